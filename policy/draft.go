@@ -62,6 +62,8 @@ type Canary struct {
 	AbortWhen []string `json:"abortWhen,omitempty"` // "down:pool/web-eu", "signal:slo"
 	State     string   `json:"state"`
 	Problem   string   `json:"problem,omitempty"` // why it was aborted
+	// TTLs is the largest TTL of what the draft changes, by zone name, for DNSSEC to wait for. From FeatureGuards.
+	TTLs map[string]uint32 `json:"ttls,omitempty"`
 }
 
 // The states of a canary.

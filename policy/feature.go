@@ -14,10 +14,11 @@ const (
 	FeatureRestore  = 8  // absent agents, and backups that are restored
 	FeatureRoles    = 9  // roles of databases, and host names that are resolved outside
 	FeatureZones    = 10 // DNSSEC, zone transfers, dynamic updates and shared certificates
+	FeatureGuards   = 11 // DNSSEC heeds canaries, review rules and delegations; emergencies interrupt rollovers
 )
 
 // FeatureLevel is the highest that this version can apply. Level 1 is what a cluster starts with.
-const FeatureLevel = FeatureZones
+const FeatureLevel = FeatureGuards
 
 // Able is the highest feature level that every member can apply, as far as this version knows levels, and who keeps it from being higher.
 func (s *State) Able() (level int, behind []string) {

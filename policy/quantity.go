@@ -4,10 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 )
 
-// Duration is a span of time that a document writes as "500ms", "30s", "2h" or as an integer of seconds.
+// Duration is a span of time that a document writes as "500ms", "30s", "2h", "90d" or as an integer of seconds.
 type Duration time.Duration
 
 // String is the duration in Go's notation ("1.5s").
@@ -37,12 +38,21 @@ func (d *Duration) UnmarshalText(text []byte) error {
 		*d = Duration(time.Duration(n) * time.Second)
 		return nil
 	}
-	v, err := time.ParseDuration(s)
+	v, err := time.ParseDuration(daysAsHours(s))
 	if err != nil {
 		return fmt.Errorf("%q is not a duration; write seconds (30) or a number with a unit (500ms, 30s, 2h)", s)
 	}
 	*d = Duration(v)
 	return nil
+}
+
+// daysAsHours turns "90d" into "2160h" and "1d12h" into "24h12h", and leaves other text alone.
+func daysAsHours(text string) string {
+	number, rest, ok := strings.Cut(text, "d")
+	if days, err := strconv.ParseUint(number, 10, 16); ok && err == nil {
+		return fmt.Sprintf("%dh%s", days*24, rest)
+	}
+	return text
 }
 
 // UnmarshalJSON reads a string or a number of seconds.

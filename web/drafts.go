@@ -10,17 +10,26 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // draftRequest is an api.DraftWrite in our nouns.
 type draftRequest struct {
-	Title    string       `json:"title"`
-	Changes  []changeItem `json:"changes"`
-	Rollback *uint64      `json:"rollback"`
-	Undo     *uint64      `json:"undo"`
-	Force    bool         `json:"force"`
+	Title    string             `json:"title"`
+	Changes  []changeItem       `json:"changes"`
+	Rollback *uint64            `json:"rollback"`
+	Undo     *uint64            `json:"undo"`
+	Force    bool               `json:"force"`
+	RollKeys *draftRoll         `json:"rollKeys"`
+	Unsign   *change.UnsignZone `json:"unsign"`
+}
+
+// draftRoll is an api.DraftRoll in our nouns.
+type draftRoll struct {
+	Zone    policy.Name      `json:"zone"`
+	Request rollover.Request `json:"request"`
 }
 
 // CreateDraft puts a change where others can look at it.
@@ -37,7 +46,9 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	var in draftRequest
 	data, err := readJSON(c, policy.MaxDraftSize, &in)
 	var body []byte
-	if err == nil {
+	if err == nil && (in.RollKeys != nil || in.Unsign != nil) {
+		body, err = s.signingDraft(in)
+	} else if err == nil {
 		body, err = in.body(data, s.cfg.Node.State())
 	}
 	var ch change.Change
@@ -63,6 +74,23 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 		c.Header("Location", base+"/drafts/"+out.Made)
 	}
 	s.render(c, status, api.DraftWritten{Id: out.Made, Index: w.Index, Replayed: w.Replayed})
+}
+
+// signingDraft is the rollover or the unsigning that was sent, encoded.
+func (s *server) signingDraft(in draftRequest) ([]byte, error) {
+	switch {
+	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
+		return nil, policy.Errorf(policy.Invalid, "a draft with rollKeys or unsign takes nothing else but a title")
+	case in.Unsign != nil && in.Unsign.Zone != "":
+		return change.EncodeBody(in.Unsign)
+	case in.RollKeys == nil || in.RollKeys.Zone == "":
+		return nil, policy.Errorf(policy.Invalid, "rollKeys and unsign need a zone")
+	}
+	roll, err := s.rollKeys(s.cfg.Node.State(), in.RollKeys.Zone, in.RollKeys.Request)
+	if err != nil {
+		return nil, err
+	}
+	return change.EncodeBody(roll)
 }
 
 // body is the change that was sent, encoded.
@@ -146,6 +174,7 @@ func (s *server) look(shown *draftShown, state, next *policy.State) error {
 	if shown.Changes, more, shown.Records = differences(state, next); more > 0 {
 		shown.Warnings = append(shown.Warnings, "some differences are not listed")
 	}
+	shown.Changes = append(shown.Changes, signingEdits(state, next)...)
 	draft, err := s.cfg.Node.Draft(next)
 	if err != nil {
 		return err

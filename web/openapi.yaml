@@ -225,7 +225,7 @@ paths:
       tags: [zones]
       summary: Back up private keys
       description: |
-        Needs no leader. The node logs who exported the keys.
+        The audit log records who exported the keys. Without a leader the export still works, and only the node logs it.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/KeyExport'}}}
@@ -3191,7 +3191,7 @@ components:
       properties:
         role: {type: string, x-go-type: string, enum: [ksk, zsk], description: Replace only this key.}
         algorithm: {$ref: '#/components/schemas/SigningAlgorithm'}
-        emergency: {type: boolean, description: 'The KSK is lost, so the new DS record precedes the new DNSKEY set. Rejected for a combined key.'}
+        emergency: {type: boolean, description: 'The KSK is lost, so the new DS record precedes the new DNSKEY set. May interrupt another rollover. Rejected for a combined key.'}
       examples: [{"role": "zsk"}]
     KeyImport:
       type: object
@@ -3546,7 +3546,7 @@ components:
     Duration:
       type: [string, integer]
       x-go-type: string
-      description: A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+      description: A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
       examples: [30s]
     Config:
       type: object
@@ -4729,7 +4729,7 @@ components:
       examples: [{"items": []}]
     DraftWrite:
       type: object
-      description: The content of a draft. Set exactly one of changes, rollback or undo.
+      description: The content of a draft. Set exactly one of changes, rollback, undo, rollKeys or unsign.
       examples: [{"title": "more weight for Frankfurt", "changes": [{"deleteZone": {"zone": "example.org"}}]}]
       additionalProperties: false
       required: [title]
@@ -4739,6 +4739,26 @@ components:
         rollback: {type: integer, format: uint64, description: The revision to roll back to., examples: [16]}
         undo: {type: integer, format: uint64, description: The revision to undo. Later revisions stay., examples: [16]}
         force: {type: boolean, description: 'For rollback and undo: allow deleting more than 10 objects or 20% of a kind, whichever is larger.'}
+        rollKeys: {$ref: '#/components/schemas/DraftRoll', x-go-type: '*DraftRoll'}
+        unsign: {$ref: '#/components/schemas/DraftUnsign', x-go-type: '*DraftUnsign'}
+    DraftRoll:
+      type: object
+      description: A key rollover that starts when the draft is published.
+      additionalProperties: false
+      required: [zone]
+      properties:
+        zone: {type: string, description: The apex.}
+        request: {$ref: '#/components/schemas/RolloverRequest'}
+      examples: [{"zone": "example.com", "request": {"role": "zsk"}}]
+    DraftUnsign:
+      type: object
+      description: An unsigning that starts when the draft is published.
+      additionalProperties: false
+      required: [zone]
+      properties:
+        zone: {type: string, description: The apex.}
+        moved: {type: boolean, description: 'Another provider serves the zone now, so its DS records stay.'}
+      examples: [{"zone": "example.com"}]
     DraftWritten:
       type: object
       description: The result of creating or updating a draft.

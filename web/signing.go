@@ -108,13 +108,22 @@ func (s *server) UnsignZone(c *gin.Context, _ string, params api.UnsignZoneParam
 func (s *server) RollZoneKeys(c *gin.Context, _ string, params api.RollZoneKeysParams) {
 	var in rollover.Request
 	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
-		signing := state.SigningOf(z.Name.Key())
-		if signing == nil { // the change is refused, scopes first
-			return change.RollKeys{Zone: z.Name, Request: in}, nil
-		}
-		keys, err := s.makeKeys(rollover.NextKeys(signing, in))
-		return change.RollKeys{Zone: z.Name, Request: in, Keys: keys}, err
+		return s.rollKeys(state, z.Name, in)
 	})
+}
+
+// rollKeys makes the keys for a rollover.
+func (s *server) rollKeys(state *policy.State, zone policy.Name, r rollover.Request) (b change.RollKeys, err error) {
+	b = change.RollKeys{Zone: zone, Request: r}
+	signing := state.SigningOf(zone.Key())
+	if signing == nil { // the change is refused, scopes first
+		return b, nil
+	}
+	if r.Emergency && state.Feature >= policy.FeatureGuards {
+		b.Damage = rollover.FindDamage(signing, s.cfg.Node.Open)
+	}
+	b.Keys, err = s.makeKeys(b.Order(state, signing))
+	return b, err
 }
 
 func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeignKeysParams) {

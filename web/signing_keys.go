@@ -118,13 +118,20 @@ func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 	}
 	var in api.KeyExport
 	var file *backup.ZoneKeys
-	_, err := readJSON(c, maxSmall, &in)
+	note, err := s.envelope(c, "", "", nil)
+	if err == nil {
+		_, err = readJSON(c, maxSmall, &in)
+	}
 	if err == nil {
 		file, err = s.lockKeys(state, z.Name, in.Passphrase)
 	}
 	if err != nil {
 		s.refuse(c, err)
 		return
+	}
+	note.Body, note.Override, note.Scopes = change.NoteKeyExport{Zone: z.Name}, nil, nil
+	if _, err := s.try(c, note, 0); err != nil { // keys can still be rescued from a cluster without a leader
+		s.cfg.Log.Warn("a key export may be missing from the audit log", "zone", z.Name.String(), "error", err)
 	}
 	s.cfg.Log.Info("DNSSEC keys were exported", "zone", z.Name.String(), "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr)
 	read(c, state, state.Revision)

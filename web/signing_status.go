@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -44,6 +45,10 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	}
 	if signing != nil {
 		out.add(signing)
+		if len(rollover.FindDamage(signing, s.cfg.Node.Open)) > 0 {
+			out.Warnings = append(out.Warnings, "a KSK cannot be decrypted, so validating resolvers get no answers; "+
+				"repair it with meridian zone key import, or without a backup run meridian zone key roll --emergency")
+		}
 	}
 	if warning := change.SlowDenial(state, z.Name); warning != "" {
 		out.Warnings = append(out.Warnings, warning)
@@ -101,6 +106,30 @@ func keyData(typ uint16, data []byte) string {
 	text, err := zonefile.FormatRData(typ, data)
 	if err != nil { // a parent can serve anything (RFC 3597 section 5)
 		return fmt.Sprintf(`\# %d %x`, len(data), data)
+	}
+	return text
+}
+
+// signingEdits shows the reviewers of a draft which rollovers and unsignings it starts.
+func signingEdits(from, to *policy.State) (list []api.Edit) {
+	for _, key := range to.SigningsTouched(from) {
+		if was, is := signingSummary(from.SigningOf(key)), signingSummary(to.SigningOf(key)); was != is {
+			list = append(list, api.Edit{Op: document.Change, Object: "zone/" + policy.NameOfKey(key).String(), Field: "dnssec", Old: was, New: is})
+		}
+	}
+	return list
+}
+
+func signingSummary(s *policy.Signing) string {
+	text := rollover.StateOf(s)
+	if s == nil || rollover.Step(s) == "" {
+		return text
+	}
+	text += fmt.Sprintf(" (%s)", rollover.Step(s))
+	for _, k := range s.Keys {
+		if k.Retiring {
+			text += fmt.Sprintf(", replacing key %d (%s) with %s", dnskey.Tag(k.DNSKEY), k.Role, rollover.Algorithm(s))
+		}
 	}
 	return text
 }

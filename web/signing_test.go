@@ -2,6 +2,7 @@ package web_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -105,5 +106,70 @@ func TestSigningRefusesBadForeignRecords(t *testing.T) {
 	r.settleSigning()
 	if s := r.dnssec(); len(s.Foreign) != 2 || len(s.Ds) != 2 {
 		t.Errorf("foreign %+v, DS %q", s.Foreign, s.Ds)
+	}
+}
+
+func (r *rig) shows(path, want string) {
+	r.t.Helper()
+	if got := r.call("GET", path, "").is(200).body; !strings.Contains(string(got), want) {
+		r.t.Errorf("%s lacks %q: %s", path, want, got)
+	}
+}
+
+func TestSigningKeyExportIsAudited(t *testing.T) {
+	r := loaded(t)
+	signed(r)
+	r.send("POST", dnssecPath+"/export", aPassphrase).is(200)
+	r.shows("/audit", "dnssec.export")
+}
+
+func TestSigningEmergencyInterruptsFromItsFeatureLevel(t *testing.T) {
+	r := loaded(t)
+	signedAndSettled(r)
+	r.send("POST", dnssecPath+"/rollovers", `{"role":"zsk"}`).is(200)
+	r.node.SetFeature(policy.FeatureZones)
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).refused(409, "unsafe")
+	r.node.SetFeature(policy.FeatureGuards)
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).is(200)
+}
+
+func TestSigningReplacesAKSKThatCannotBeDecrypted(t *testing.T) {
+	r := loaded(t)
+	signedAndSettled(r)
+	state, key := r.node.State().Clone(), policy.MustName("example.com").Key()
+	signing, _ := state.Signings.Get(key)
+	signing.Keys = slices.Clone(signing.Keys)
+	signing.Keys[0].Sealed = []byte("damaged")
+	state.Signings.Set(key, signing)
+	r.node.Return(state)
+	r.shows(dnssecPath, "a KSK cannot be decrypted")
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).is(200)
+	if s := r.dnssec(); s.Keys[0].SignsKeys || !s.Keys[2].SignsKeys || !s.Keys[2].Published || len(s.Ds) != 2 || len(s.Warnings) > 0 {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestSigningByDraft(t *testing.T) {
+	for body, state := range map[string]string{
+		`"rollKeys":{"zone":"example.com","request":{"role":"zsk"}}`: "rolling", `"unsign":{"zone":"example.com"}`: "leaving",
+	} {
+		r := loaded(t)
+		signedAndSettled(r)
+		for _, bad := range []string{body + `,"undo":1`, `"unsign":{}`, `"rollKeys":{}`} {
+			r.send("POST", "/drafts", `{"title":"keys",`+bad+`}`).refused(422, "invalid")
+		}
+		path := "/drafts/" + into[api.DraftWritten](r.send("POST", "/drafts", `{"title":"keys",`+body+`}`).is(201)).Id
+		r.shows(path, state)
+		r.shows(dnssecPath, "waiting-for-ds")
+		r.call("POST", path+"/publish", "").is(200)
+		r.shows(dnssecPath, state)
+	}
+}
+
+func TestSigningPolicyTakesDays(t *testing.T) {
+	r := loaded(t)
+	r.call("PUT", "/config?merge=true", "signingPolicies: [{name: example.com, kskLifetime: 90d, validity: 1d12h}]", "Content-Type", "application/yaml").is(200)
+	if p := r.dnssec().Policy; p.KskLifetime != "2160h0m0s" || p.Validity != "36h0m0s" {
+		t.Errorf("%+v", p)
 	}
 }

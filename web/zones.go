@@ -88,7 +88,7 @@ func (s *server) download(c *gin.Context, media string, z *policy.Zone, write fu
 }
 
 func noZone(apex policy.Name) error {
-	return policy.Errorf(policy.NotFound, "there is no zone %s; list zones with GET %s/zones", apex, base)
+	return policy.Errorf(policy.NotFound, "there is no zone %s; see meridian zone list", apex)
 }
 
 // writeZoneJSON writes an api.Zone, one RRset after the other.

@@ -34,7 +34,7 @@ func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (
 	} else {
 		e.Edits, e.Omitted = edits(was, is)
 	}
-	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 {
+	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" {
 		return 0 // nothing happened
 	}
 	is.Record(e)

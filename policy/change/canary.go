@@ -60,6 +60,12 @@ func (b StartCanary) apply(d *making) error {
 	v.Canary = &policy.Canary{
 		Nodes: b.Nodes, Actor: d.change.Actor, StartedAt: d.Clock, EndsAt: d.Clock + int64(b.For), Hold: b.Hold, AbortWhen: b.AbortWhen, State: policy.CanaryRunning,
 	}
+	if d.Feature >= policy.FeatureGuards {
+		if err := checkCanarySigning(d.State, after, v); err != nil {
+			return err
+		}
+		v.Canary.TTLs = draftedTTLs(d.State, after)
+	}
 	d.Drafts.Set(v.ID, v)
 	d.outcome.Revision = d.Revision
 	return nil

@@ -52,6 +52,7 @@ var kinds = []kind{
 	{"dnssec.roll", 1, func() Body { return new(RollKeys) }},
 	{"dnssec.foreign", 1, func() Body { return new(EditForeignKeys) }},
 	{"dnssec.unsign", 1, func() Body { return new(UnsignZone) }},
+	{"dnssec.export", 1, func() Body { return new(NoteKeyExport) }},
 	{"dnssec.step", 1, func() Body { return new(StepSignings) }},
 	{"config.put", 1, func() Body { return new(PutConfig) }},
 	{"control.put", 1, func() Body { return new(PutControl) }},
@@ -205,7 +206,7 @@ func needs(b Body) (level int) {
 	case DeleteToken, *DeleteToken:
 		return policy.FeatureAccess
 	case Rollback, *Rollback, PutObject, *PutObject, DeleteObject, *DeleteObject, PutNotified, *PutNotified,
-		PutDraft, *PutDraft, ReviewDraft, *ReviewDraft, PublishDraft, *PublishDraft, CloseDraft, *CloseDraft, EndCanary, *EndCanary:
+		ReviewDraft, *ReviewDraft, PublishDraft, *PublishDraft, CloseDraft, *CloseDraft, EndCanary, *EndCanary:
 		return policy.FeatureReview
 	case PutSwitch, *PutSwitch, DeleteSwitch, *DeleteSwitch:
 		return policy.FeatureDrill

@@ -11,7 +11,13 @@ import (
 )
 
 // draftable are the kinds of change that a draft may hold.
-var draftable = map[string]bool{"batch": true, "revision.rollback": true}
+var draftable = map[string]bool{"batch": true, "revision.rollback": true, "dnssec.roll": true, "dnssec.unsign": true}
+
+// holdsSigning says whether a draft's body is a rollover or an unsigning.
+func holdsSigning(body []byte) bool {
+	e, err := open(body)
+	return err == nil && strings.HasPrefix(e.head.Kind, "dnssec.")
+}
 
 // PutDraft makes a draft, or puts another change into one: what was said of that before is
 // forgotten then, and it is based on the state of now.
@@ -57,6 +63,13 @@ func (d *making) openDraft(id string) (policy.Draft, error) {
 		return v, policy.Errorf(policy.Conflict, "the draft %s was %s; make another one", id, v.Closed)
 	}
 	return v, nil
+}
+
+func (b PutDraft) level() int {
+	if holdsSigning(b.Body) {
+		return policy.FeatureGuards
+	}
+	return policy.FeatureReview
 }
 
 func (b PutDraft) apply(d *making) error {
@@ -306,11 +319,16 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 	list, omitted := edits(d.base, after)
 	kinds := map[string]string{} // with an object of each
 	rules := map[string]bool{}
+	signing := false
 	for _, e := range list {
 		kind, name, _ := strings.Cut(e.Object, "/")
 		switch kind {
 		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
 			kind = "zone"
+		case "dnssec":
+			if d.Feature >= policy.FeatureGuards && rollsOrLeaves(d.base, after, policy.MustName(name)) {
+				kind, signing = "zone", true
+			}
 		case "review-rule":
 			rules[name] = true
 		}
@@ -348,6 +366,9 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 			}
 			if approved != nil {
 				return policy.Errorf(policy.Unsafe, "the review rule %q wants %s than %s to approve the draft %s, and %d may count", name, others(need), approved.Author, approved.ID, len(have))
+			}
+			if signing {
+				return policy.Errorf(policy.Unsafe, "review rule %q requires approval for key rollovers and unsigning; run meridian zone key roll or meridian zone unsign with --draft TITLE", name)
 			}
 			return policy.Errorf(policy.Unsafe, "the review rule %q wants %s to approve a change of %s: make a draft of it (meridian draft create)", name, others(need), covered)
 		}

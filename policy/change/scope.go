@@ -65,7 +65,7 @@ var reach = map[string]changed{
 	"signal.delete": about(func(s *policy.State, b *DeleteSignal) []string { return goingBy(s, b.Name) }),
 	"batch":         inner, "stage.commit": inner, "stage.chunk": inner,
 
-	"dnssec.sign": signedZone, "dnssec.roll": signedZone, "dnssec.unsign": signedZone, "dnssec.foreign": nobody, "dnssec.step": nobody,
+	"dnssec.sign": signedZone, "dnssec.roll": signedZone, "dnssec.unsign": signedZone, "dnssec.export": nobody, "dnssec.foreign": nobody, "dnssec.step": nobody,
 
 	"cluster.init": nobody, "cluster.recover": nobody, "feature.raise": nobody, "member.put": nobody, "member.delete": nobody,
 	"control.expire": nobody, "verdicts.record": nobody, "measured.expire": nobody, "cookies.roll": nobody, "serials.raise": nobody,

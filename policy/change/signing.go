@@ -20,6 +20,12 @@ type RollKeys struct {
 	Zone    policy.Name      `json:"zone"`
 	Request rollover.Request `json:"request,omitzero"`
 	Keys    []policy.ZoneKey `json:"keys"`
+	Damage  rollover.Damage  `json:"damage,omitempty"` // in an emergency; from policy.FeatureGuards
+}
+
+// NoteKeyExport puts an export of a zone's private keys into the audit log, and changes nothing else.
+type NoteKeyExport struct {
+	Zone policy.Name `json:"zone"`
 }
 
 // EditForeignKeys adds and removes the records of another signer.
@@ -51,11 +57,13 @@ func (SignZone) level() int        { return policy.FeatureZones }
 func (RollKeys) level() int        { return policy.FeatureZones }
 func (EditForeignKeys) level() int { return policy.FeatureZones }
 func (UnsignZone) level() int      { return policy.FeatureZones }
+func (NoteKeyExport) level() int   { return policy.FeatureGuards }
 func (StepSignings) level() int    { return policy.FeatureZones }
 
 func (b SignZone) subject() string        { return "zone/" + b.Policy.Name.String() }
 func (b RollKeys) subject() string        { return "zone/" + b.Zone.String() }
 func (b EditForeignKeys) subject() string { return "zone/" + b.Zone.String() }
+func (b NoteKeyExport) subject() string   { return "zone/" + b.Zone.String() }
 func (b UnsignZone) subject() string      { return "zone/" + b.Zone.String() }
 
 // signedZone is the scope rule of a change to one zone's signing.
@@ -99,12 +107,32 @@ func (b SignZone) apply(d *making) error {
 	return nil
 }
 
+func (b NoteKeyExport) apply(d *making) error { return Admit(d.State, b) }
+
+// interrupts says whether the rollover is a rollover.Emergency.
+func (b RollKeys) interrupts(state *policy.State) bool {
+	return state.Feature >= policy.FeatureGuards && b.Request.Emergency && b.Request.Role != policy.KeyZSK
+}
+
+// Order says which keys the rollover needs, or why it will be refused.
+func (b RollKeys) Order(state *policy.State, s *policy.Signing) (rollover.Order, error) {
+	if b.interrupts(state) {
+		return rollover.EmergencyKeys(s, b.Request, b.Damage)
+	}
+	return rollover.NextKeys(s, b.Request)
+}
+
 func (b RollKeys) apply(d *making) error {
 	s, err := d.matchSigned(b.Zone)
 	if err != nil {
 		return err
 	}
-	if s, err = rollover.Roll(s, b.Request, b.Keys, d.signingNow()); err != nil {
+	if b.interrupts(d.State) {
+		s, err = rollover.Emergency(s, b.Request, b.Damage, b.Keys, d.signingNow())
+	} else {
+		s, err = rollover.Roll(s, b.Request, b.Keys, d.signingNow())
+	}
+	if err != nil {
 		return err
 	}
 	if p := s.Policy; p.Algorithm != 0 && b.Request.Algorithm != 0 { // or the policy would roll it back
@@ -209,6 +237,7 @@ func (f ZoneFindings) Next(state *policy.State, now rollover.Now) *policy.Signin
 		}
 	}
 	lingering, _ := state.Lingering.Get(key)
+	f.LargestTTL = max(f.LargestTTL, canaryTTL(state, f.Zone))
 	next := rollover.Advance(s, f.Findings, lingering, now)
 	if next == nil && rollover.CheckUnsign(state, z) != nil {
 		return s
@@ -222,6 +251,16 @@ func Signed(s *policy.State, zone policy.Name) (*policy.Signing, error) {
 		return signing, nil
 	}
 	return nil, policy.Errorf(policy.Conflict, "zone %[1]s is not signed by Meridian; run meridian zone sign %[1]s first", zone)
+}
+
+// rollsOrLeaves says whether a zone began a rollover or its unsigning between two states.
+func rollsOrLeaves(before, after *policy.State, zone policy.Name) bool {
+	was, is := before.SigningOf(zone.Key()), after.SigningOf(zone.Key())
+	if was == nil || is == nil {
+		return false
+	}
+	rolls := len(is.Keys) > len(was.Keys) && rollover.StateOf(is) == rollover.Rolling
+	return rolls || is.Leaving != "" && is.Leaving != was.Leaving
 }
 
 func (d *making) matchSigned(zone policy.Name) (*policy.Signing, error) {

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -21,24 +22,28 @@ func (d *making) followSigning(before *policy.State) error {
 		}
 	}
 	d.lingerServices(before)
+	d.lingerCanaries(before)
 	for _, name := range d.SigningPolicies.Touched(before.SigningPolicies) {
 		if err := d.followSigningPolicy(policy.MustName(name)); err != nil {
 			return err
 		}
 	}
-	d.warnOfDelegations(before)
+	if err := d.checkDelegations(before); err != nil {
+		return err
+	}
 	return d.followBootstrap(before)
 }
 
-// warnOfDelegations only warns, because a child zone is usually created before its delegation and deleted after it.
-func (d *making) warnOfDelegations(before *policy.State) {
+// checkDelegations warns of zones that their signed parent breaks, and refuses to leave another without a delegation.
+func (d *making) checkDelegations(before *policy.State) error {
+	guards := d.Feature >= policy.FeatureGuards && !d.restores && !d.fetches
 	var zones []*policy.Zone
 	for _, key := range d.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
 		if is, ok := d.Zones.Get(key); ok && was != nil {
 			zones = append(zones, rollover.ChangedChildren(d.State, was, is, policy.TypeNS)...)
-		} else if ok {
-			zones = append(zones, rollover.Family(d.State, is.Name)...)
+		} else if ok || guards && was != nil {
+			zones = append(zones, rollover.Family(d.State, policy.NameOfKey(key))...)
 		}
 	}
 	for _, name := range d.SigningPolicies.Touched(before.SigningPolicies) {
@@ -47,6 +52,17 @@ func (d *making) warnOfDelegations(before *policy.State) {
 	broken := rollover.BrokenDelegations(d.State, zones)
 	slices.Sort(broken)
 	d.outcome.Warnings = append(d.outcome.Warnings, slices.Compact(broken)...)
+	if !guards {
+		return nil
+	}
+	slices.SortFunc(zones, func(a, b *policy.Zone) int { return cmp.Compare(a.Name, b.Name) })
+	for _, z := range zones {
+		if parent := rollover.Undelegated(d.State, z.Name); parent != nil && rollover.Undelegated(before, z.Name) == nil {
+			return policy.Errorf(policy.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; "+
+				"add them to %[2]s first, and keep them until %[1]s is deleted", z.Name, parent.Name)
+		}
+	}
+	return nil
 }
 
 func (d *making) followSignedZone(before *policy.State, key string) error {
@@ -171,7 +187,7 @@ var signings = objects{
 			keys[dnskey.Tag(k.DNSKEY)] = k
 		}
 		return raw(map[string]any{
-			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
+			"state": rollover.AuditedState(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
 		})
 	},
 }

@@ -29,12 +29,13 @@ type trialOf struct {
 	draft                           string
 	version, epoch, revision, since uint64
 	zones                           uint64 // transfers change them without a revision
+	signed                          int    // the leader signs zones without a revision
 	feature                         int
 }
 
 // make makes the draft, if what was made before does not stand any more.
 func (t *Trial) make(s *policy.State, v policy.Draft) {
-	of := trialOf{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), feature: s.Feature}
+	of := trialOf{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), signed: s.Signings.Len() + s.Takeovers.Len(), feature: s.Feature}
 	if s.AuditHead != nil {
 		of.since = s.AuditHead.Since // a rollback reaches no further
 	}
@@ -42,7 +43,9 @@ func (t *Trial) make(s *policy.State, v policy.Draft) {
 		return
 	}
 	*t = Trial{of: of}
-	t.after, t.err = Drafted(s, v)
+	if t.after, t.err = Drafted(s, v); t.err == nil {
+		t.err = checkCanarySigning(s, t.after, v)
+	}
 }
 
 // fits says why a draft cannot be published.

@@ -56,7 +56,8 @@ var steps = map[policy.SigningStep]step{
 		k.Offered, k.SignsKeys = current(*k), k.SignsKeys && anchors(*k)
 	}},
 	stepReplaceKSK: {shown: "the new KSK", change: func(k *policy.ZoneKey) {
-		k.Published, k.SignsKeys = !k.Retiring, !k.Retiring
+		stays := !k.Retiring || !anchors(*k) // an interrupted rollover removes its ZSK later
+		k.Published, k.SignsKeys = stays, stays
 	}},
 	stepUnpublish: {shown: "the new keys alone", change: func(k *policy.ZoneKey) {
 		k.Published = !k.Retiring

@@ -981,7 +981,7 @@ type CanaryWrite struct {
 	// Examples: ["down:pool/web-eu","signal:slo"]
 	AbortWhen []string `json:"abortWhen,omitempty,omitzero"`
 
-	// For A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// For A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	For Duration `json:"for"`
@@ -1241,7 +1241,7 @@ type CityList struct {
 //
 // Examples: {"difference":"-1.2ms","off":false,"uncertainty":"400µs"}
 type ClockDifference struct {
-	// Difference A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Difference A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Difference Duration `json:"difference"`
@@ -1249,7 +1249,7 @@ type ClockDifference struct {
 	// Off The offset exceeds 500 ms, even allowing for the margin of error.
 	Off bool `json:"off"`
 
-	// Uncertainty A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Uncertainty A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Uncertainty Duration `json:"uncertainty"`
@@ -1301,7 +1301,7 @@ type ClusterStatus struct {
 	// Examples: {"vantages":1,"voters":1}
 	Spare *Spare `json:"spare,omitempty,omitzero"`
 
-	// StateAge A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// StateAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	StateAge Duration `json:"stateAge"`
@@ -1645,7 +1645,7 @@ type ControlPut struct {
 	// Examples: drain
 	Action string `json:"action"`
 
-	// ExpiresIn A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// ExpiresIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
@@ -1668,7 +1668,7 @@ type ControlPut struct {
 	// Examples: 20
 	Share *int `json:"share,omitempty,omitzero"`
 
-	// StartsIn A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// StartsIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	StartsIn Duration `json:"startsIn,omitempty,omitzero"`
@@ -1719,7 +1719,7 @@ type ControlRequest struct {
 	// Examples: drain
 	Action string `json:"action"`
 
-	// ExpiresIn A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// ExpiresIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
@@ -1742,7 +1742,7 @@ type ControlRequest struct {
 	// Examples: 20
 	Share *int `json:"share,omitempty,omitzero"`
 
-	// StartsIn A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// StartsIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	StartsIn Duration `json:"startsIn,omitempty,omitzero"`
@@ -1864,7 +1864,7 @@ type DatabaseCheck struct {
 	// Database The database to open.
 	Database string `json:"database,omitempty,omitzero"`
 
-	// MaxLag A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxLag Duration `json:"maxLag,omitempty,omitzero"`
@@ -2120,7 +2120,7 @@ type Dnssec struct {
 	// Until When the wait ends. Absent if that depends on others.
 	Until time.Time `json:"until,omitempty,omitzero"`
 
-	// Validity A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Validity A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Validity Duration `json:"validity,omitempty,omitzero"`
@@ -2268,6 +2268,19 @@ type DraftList struct {
 	Items []Draft `json:"items"`
 }
 
+// DraftRoll A key rollover that starts when the draft is published.
+//
+// Examples: {"request":{"role":"zsk"},"zone":"example.com"}
+type DraftRoll struct {
+	// Request Which keys to replace. An empty object replaces all of them.
+	//
+	// Examples: {"role":"zsk"}
+	Request RolloverRequest `json:"request,omitempty,omitzero"`
+
+	// Zone The apex.
+	Zone string `json:"zone"`
+}
+
 // DraftShown A draft and a preview of its effect.
 //
 // Examples: {"changes":[],"draft":{"author":"user/anna","base":16,"createdAt":"2026-11-26T10:00:00Z","id":"d17","reviews":[{"actor":"user/bert","approve":true,"at":"2026-11-26T10:05:00Z"}],"state":"open","title":"more weight for Frankfurt","version":88},"effects":[],"fits":true,"warnings":[]}
@@ -2302,7 +2315,18 @@ type DraftShown struct {
 	Warnings []string `json:"warnings"`
 }
 
-// DraftWrite The content of a draft. Set exactly one of changes, rollback or undo.
+// DraftUnsign An unsigning that starts when the draft is published.
+//
+// Examples: {"zone":"example.com"}
+type DraftUnsign struct {
+	// Moved Another provider serves the zone now, so its DS records stay.
+	Moved bool `json:"moved,omitempty,omitzero"`
+
+	// Zone The apex.
+	Zone string `json:"zone"`
+}
+
+// DraftWrite The content of a draft. Set exactly one of changes, rollback, undo, rollKeys or unsign.
 //
 // Examples: {"changes":[{"deleteZone":{"zone":"example.org"}}],"title":"more weight for Frankfurt"}
 type DraftWrite struct {
@@ -2311,6 +2335,11 @@ type DraftWrite struct {
 
 	// Force For rollback and undo: allow deleting more than 10 objects or 20% of a kind, whichever is larger.
 	Force bool `json:"force,omitempty,omitzero"`
+
+	// RollKeys A key rollover that starts when the draft is published.
+	//
+	// Examples: {"request":{"role":"zsk"},"zone":"example.com"}
+	RollKeys *DraftRoll `json:"rollKeys,omitempty,omitzero"`
 
 	// Rollback The revision to roll back to.
 	//
@@ -2326,6 +2355,11 @@ type DraftWrite struct {
 	//
 	// Examples: 16
 	Undo uint64 `json:"undo,omitempty,omitzero"`
+
+	// Unsign An unsigning that starts when the draft is published.
+	//
+	// Examples: {"zone":"example.com"}
+	Unsign *DraftUnsign `json:"unsign,omitempty,omitzero"`
 }
 
 // DraftWritten The result of creating or updating a draft.
@@ -2521,7 +2555,7 @@ type DrillPlan struct {
 	// Examples: {"over":"10m","pauseWhen":["load:region/eu-central\u003e90"]}
 	Ramp *RampPlan `json:"ramp,omitempty,omitzero"`
 
-	// ReturnOver A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// ReturnOver A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	ReturnOver Duration `json:"returnOver,omitempty,omitzero"`
@@ -2630,7 +2664,7 @@ type DrillStep struct {
 	// OnFailure Whether a failure aborts the run and restores everything, or lets it continue.
 	OnFailure DrillStepOnFailure `json:"onFailure,omitempty,omitzero"`
 
-	// Over A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Over A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Over Duration `json:"over,omitempty,omitzero"`
@@ -2752,7 +2786,7 @@ type DrillWebhook struct {
 	Url string `json:"url"`
 }
 
-// Duration A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+// Duration A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 //
 // Examples: 30s
 type Duration = string
@@ -2905,7 +2939,7 @@ type EndpointHealth struct {
 	// Examples: endpoint/web-us-east/a
 	Endpoint string `json:"endpoint"`
 
-	// Lag A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Lag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Lag Duration `json:"lag,omitempty,omitzero"`
@@ -2964,7 +2998,7 @@ type EndpointHistory struct {
 	// Missing The labels of unreachable nodes.
 	Missing []string `json:"missing"`
 
-	// Step A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Step A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Step Duration `json:"step"`
@@ -3049,7 +3083,7 @@ type Evidence struct {
 	// TlsVersion The TLS version. For on-demand probes only.
 	TlsVersion string `json:"tlsVersion,omitempty,omitzero"`
 
-	// Took A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Took A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Took Duration `json:"took"`
@@ -3156,7 +3190,7 @@ type FeatureStatus struct {
 	// Level The active level.
 	Level int `json:"level"`
 
-	// RaisedIn A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// RaisedIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	RaisedIn Duration `json:"raisedIn,omitempty,omitzero"`
@@ -3294,7 +3328,7 @@ type HTTPCheck struct {
 	// Insecure For https: skip certificate verification.
 	Insecure bool `json:"insecure,omitempty,omitzero"`
 
-	// MaxLatency A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxLatency A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxLatency Duration `json:"maxLatency,omitempty,omitzero"`
@@ -3423,7 +3457,7 @@ type HealthVoice struct {
 	// Against The number of consecutive samples that contradict the status, up to 255.
 	Against int `json:"against,omitempty,omitzero"`
 
-	// Age A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -3438,12 +3472,12 @@ type HealthVoice struct {
 	// Fresh The report is recent enough to count.
 	Fresh bool `json:"fresh"`
 
-	// Lag A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Lag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Lag Duration `json:"lag,omitempty,omitzero"`
 
-	// Latency A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Latency A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Latency Duration `json:"latency,omitempty,omitzero"`
@@ -3568,7 +3602,7 @@ type LatencyPage struct {
 //
 // Examples: {"measurements":[{"client":"192.0.2.0/24","ms":12.5,"region":"us-east"}]}
 type LatencyPut struct {
-	// MaxAge A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge,omitempty,omitzero"`
@@ -3581,7 +3615,7 @@ type LatencyPut struct {
 //
 // Examples: {"age":"10s","at":"2026-01-02T03:04:05Z","expiresAt":"2026-01-02T03:05:05Z","target":"pool/web-us-east","value":850}
 type Load struct {
-	// Age A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -3621,7 +3655,7 @@ type LoadPut struct {
 //
 // Examples: {"maxAge":"1m","target":"pool/web-us-east","value":850}
 type LoadValue struct {
-	// MaxAge A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge,omitempty,omitzero"`
@@ -3780,7 +3814,7 @@ type MemberStatus struct {
 	// Id Raft server ID.
 	Id string `json:"id"`
 
-	// LastHeard A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// LastHeard A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	LastHeard Duration `json:"lastHeard"`
@@ -3852,7 +3886,7 @@ type MongoDBCheck struct {
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// MaxLag A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxLag Duration `json:"maxLag,omitempty,omitzero"`
@@ -3906,7 +3940,7 @@ type Monitor struct {
 	// Examples: {"port":50051,"service":"shop.v1.Cart"}
 	Grpc GRPCCheck `json:"grpc,omitempty,omitzero"`
 
-	// HoldDown A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// HoldDown A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	HoldDown Duration `json:"holdDown,omitempty,omitzero"`
@@ -3926,7 +3960,7 @@ type Monitor struct {
 	// Examples: {}
 	Icmp ICMPCheck `json:"icmp,omitempty,omitzero"`
 
-	// Interval A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Interval A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Interval Duration `json:"interval,omitempty,omitzero"`
@@ -3957,7 +3991,7 @@ type Monitor struct {
 	// Quorum How many vantages must agree that a check is down. Use majority (the default), all, any or a number. The mapping form can also require a number of regions, providers and continents. More than half of the assigned vantages must always vote. Without agreement, the verdict stays unchanged.
 	Quorum Quorum `json:"quorum,omitempty,omitzero"`
 
-	// Ramp A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Ramp A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Ramp Duration `json:"ramp,omitempty,omitzero"`
@@ -3989,7 +4023,7 @@ type Monitor struct {
 	// Examples: {"port":25}
 	Tcp TCPCheck `json:"tcp,omitempty,omitzero"`
 
-	// Timeout A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Timeout A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Timeout Duration `json:"timeout,omitempty,omitzero"`
@@ -4154,7 +4188,7 @@ type NodeDeparture struct {
 //
 // Examples: {"age":"2s","answers":{"noError":48,"nxDomain":1,"other":0,"refused":1,"servFail":0},"byTransport":{"dot":0,"tcp":1,"udp":49},"dropped":0,"history":[{"nxDomain":1,"queries":50,"refused":1,"until":"2026-01-02T03:04:05Z"}],"id":"6f1c","node":"ns1","queries":50,"uptime":"3h"}
 type NodeStats struct {
-	// Age A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -4184,7 +4218,7 @@ type NodeStats struct {
 	// Queries Queries received.
 	Queries float64 `json:"queries"`
 
-	// Uptime A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Uptime A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Uptime Duration `json:"uptime"`
@@ -4458,7 +4492,7 @@ type ParentServer struct {
 //
 // Examples: {"servers":["192.0.2.53"]}
 type ParentSettings struct {
-	// CheckEvery A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// CheckEvery A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	CheckEvery Duration `json:"checkEvery,omitempty,omitzero"`
@@ -4517,22 +4551,22 @@ type Percent = string
 //
 // Examples: {"connect":"4ms","firstByte":"7ms"}
 type Phases struct {
-	// Connect A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Connect A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Connect Duration `json:"connect,omitempty,omitzero"`
 
-	// Dns A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Dns A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Dns Duration `json:"dns,omitempty,omitzero"`
 
-	// FirstByte A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// FirstByte A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	FirstByte Duration `json:"firstByte,omitempty,omitzero"`
 
-	// Tls A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Tls A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Tls Duration `json:"tls,omitempty,omitzero"`
@@ -4795,7 +4829,7 @@ type Primary struct {
 	// Since When it became the primary.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
-	// WithoutPrimary A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// WithoutPrimary A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	WithoutPrimary Duration `json:"withoutPrimary,omitempty,omitzero"`
@@ -5061,7 +5095,7 @@ type Ramp struct {
 	// Done The number of completed steps. It decreases while the ramp reverses.
 	Done int `json:"done"`
 
-	// Every A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Every A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Every Duration `json:"every"`
@@ -5085,12 +5119,12 @@ type RampPlan struct {
 	// Examples: ["signal:errors"]
 	BackWhen []string `json:"backWhen,omitempty,omitzero"`
 
-	// Every A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Every A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Every Duration `json:"every,omitempty,omitzero"`
 
-	// Over A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Over A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Over Duration `json:"over,omitempty,omitzero"`
@@ -5216,7 +5250,7 @@ type RedisCheck struct {
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// MaxLag A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxLag Duration `json:"maxLag,omitempty,omitzero"`
@@ -5517,7 +5551,7 @@ type ReportTimes struct {
 //
 // Examples: {"after":"4m28s","client":"91.10.3.0/24","count":3,"country":"DE","firstAt":"2026-01-02T03:05:05Z","lastAt":"2026-01-02T03:09:05Z","to":"192.0.2.10"}
 type Residual struct {
-	// After A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// After A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	After Duration `json:"after"`
@@ -5805,7 +5839,7 @@ type RolloverRequest struct {
 	// Examples: ed25519
 	Algorithm SigningAlgorithm `json:"algorithm,omitempty,omitzero"`
 
-	// Emergency The KSK is lost, so the new DS record precedes the new DNSKEY set. Rejected for a combined key.
+	// Emergency The KSK is lost, so the new DS record precedes the new DNSKEY set. May interrupt another rollover. Rejected for a combined key.
 	Emergency bool `json:"emergency,omitempty,omitzero"`
 
 	// Role Replace only this key.
@@ -5816,7 +5850,7 @@ type RolloverRequest struct {
 //
 // Examples: {"age":"10s","at":"2026-01-02T03:04:05Z","expiresAt":"2026-01-03T03:04:05Z","ms":12.5,"region":"us-east","samples":1}
 type RoundTrip struct {
-	// Age A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -5933,7 +5967,7 @@ type SafetyRule struct {
 	// Examples: change-window
 	Gate string `json:"gate,omitempty,omitzero"`
 
-	// MinBetween A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MinBetween A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MinBetween Duration `json:"minBetween,omitempty,omitzero"`
@@ -6010,7 +6044,7 @@ type SafetyStandingState string
 //
 // Examples: {"for":"10m","sample":"1/100"}
 type SamplePut struct {
-	// For A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// For A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	For Duration `json:"for,omitempty,omitzero"`
@@ -6411,7 +6445,7 @@ type Signal struct {
 	// Examples: ci
 	ActorName string `json:"actorName,omitempty,omitzero"`
 
-	// Age A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -6419,7 +6453,7 @@ type Signal struct {
 	// At When the signal was last set, by the cluster's clock.
 	At time.Time `json:"at"`
 
-	// MaxAge A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge"`
@@ -6478,7 +6512,7 @@ type SignalList struct {
 //
 // Examples: {"maxAge":"5m","reason":"error budget is spent","status":"down"}
 type SignalPut struct {
-	// MaxAge A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge,omitempty,omitzero"`
@@ -6544,12 +6578,12 @@ type SigningPolicy struct {
 	// Keys One combined key, or a KSK and a ZSK. Defaults to the existing scheme, or combined. Changing it starts a rollover.
 	Keys string `json:"keys,omitempty,omitzero"`
 
-	// KskLifetime A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// KskLifetime A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	KskLifetime Duration `json:"kskLifetime,omitempty,omitzero"`
 
-	// Margin A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Margin A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Margin Duration `json:"margin,omitempty,omitzero"`
@@ -6567,12 +6601,12 @@ type SigningPolicy struct {
 	// Examples: {"servers":["192.0.2.53"]}
 	Parent ParentSettings `json:"parent,omitempty,omitzero"`
 
-	// Validity A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Validity A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Validity Duration `json:"validity,omitempty,omitzero"`
 
-	// ZskLifetime A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// ZskLifetime A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	ZskLifetime Duration `json:"zskLifetime,omitempty,omitzero"`
@@ -6760,7 +6794,7 @@ type Switchover struct {
 	// Examples: {"port":8008}
 	Patroni *PatroniSwitchover `json:"patroni,omitempty,omitzero"`
 
-	// Timeout A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Timeout A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Timeout Duration `json:"timeout,omitempty,omitzero"`
@@ -7058,7 +7092,7 @@ type TokenMade struct {
 //
 // Examples: {"expiresIn":"720h","name":"ci","role":"editor"}
 type TokenWrite struct {
-	// ExpiresIn A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// ExpiresIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
@@ -7354,7 +7388,7 @@ type VantagePoint struct {
 	// At When the step began.
 	At time.Time `json:"at"`
 
-	// Latency A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Latency A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Latency Duration `json:"latency,omitempty,omitzero"`
@@ -7362,7 +7396,7 @@ type VantagePoint struct {
 	// Loss The share of the samples that failed.
 	Loss float64 `json:"loss"`
 
-	// Max A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Max A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Max Duration `json:"max,omitempty,omitzero"`
@@ -7383,7 +7417,7 @@ type Verdict struct {
 	// Examples: web-us-east/a@web
 	Check string `json:"check"`
 
-	// Penalty A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Penalty A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Penalty Duration `json:"penalty,omitempty,omitzero"`
@@ -7451,7 +7485,7 @@ type VerdictEdge struct {
 	// Index The Raft index of the change.
 	Index uint64 `json:"index"`
 
-	// Penalty A number with a unit (500ms, 30s, 2h), or whole seconds. Responses always include the unit.
+	// Penalty A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
 	Penalty Duration `json:"penalty,omitempty,omitzero"`
@@ -11127,7 +11161,7 @@ type ClientInterface interface {
 
 	// ExportZoneKeysWithBody Back up private keys
 	//
-	// Needs no leader. The node logs who exported the keys.
+	// The audit log records who exported the keys. Without a leader the export still works, and only the node logs it.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -11136,7 +11170,7 @@ type ClientInterface interface {
 
 	// ExportZoneKeys Back up private keys
 	//
-	// Needs no leader. The node logs who exported the keys.
+	// The audit log records who exported the keys. Without a leader the export still works, and only the node logs it.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -15395,7 +15429,7 @@ func (c *Client) SignZone(ctx context.Context, zone ZonePath, params *SignZonePa
 
 // ExportZoneKeysWithBody Back up private keys
 //
-// Needs no leader. The node logs who exported the keys.
+// The audit log records who exported the keys. Without a leader the export still works, and only the node logs it.
 //
 // Takes any type of body and a specified content type.
 //
@@ -15414,7 +15448,7 @@ func (c *Client) ExportZoneKeysWithBody(ctx context.Context, zone ZonePath, cont
 
 // ExportZoneKeys Back up private keys
 //
-// Needs no leader. The node logs who exported the keys.
+// The audit log records who exported the keys. Without a leader the export still works, and only the node logs it.
 //
 // Takes a body of the `application/json` content type.
 //

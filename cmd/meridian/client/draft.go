@@ -208,35 +208,7 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 			} else {
 				body["rollback"], body["force"] = back, force
 			}
-			sent, err := json.Marshal(body)
-			if err != nil {
-				return err
-			}
-			conn, err := g.connect()
-			if err != nil {
-				return err
-			}
-			ctx := cmd.Context()
-			call := func() (*http.Response, error) {
-				if into != "" {
-					return conn.PutDraftWithBody(ctx, into, nil, "application/json", strings.NewReader(string(sent)))
-				}
-				return conn.CreateDraftWithBody(ctx, nil, "application/json", strings.NewReader(string(sent)))
-			}
-			if done, err := rehearse.show(cmd, g, conn, call, "the draft only; no DNS answers change"); done || err != nil {
-				return err
-			}
-			made, r, err := decode[api.DraftWritten](read(call()))
-			if err != nil {
-				return err
-			}
-			out := cmd.OutOrStdout()
-			if done, err := g.structured(out, r.body); done || err != nil {
-				return err
-			}
-			fmt.Fprintf(out, "Created draft %s. Review it: meridian draft show %s\n", made.Id, made.Id)
-			undo(out, "draft", "withdraw", made.Id)
-			return nil
+			return sendDraft(cmd, g, rehearse, into, body)
 		},
 	}
 	rehearse = dryFlag(c)
@@ -249,6 +221,39 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 	c.Flags().Uint64Var(&back, "rollback", 0, "propose rolling back to this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")
 	return c
+}
+
+// sendDraft creates a draft, or replaces the content of the one named by into.
+func sendDraft(cmd *cobra.Command, g *globals, rehearse *dry, into string, body any) error {
+	sent, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	conn, err := g.connect()
+	if err != nil {
+		return err
+	}
+	ctx := cmd.Context()
+	call := func() (*http.Response, error) {
+		if into != "" {
+			return conn.PutDraftWithBody(ctx, into, nil, "application/json", strings.NewReader(string(sent)))
+		}
+		return conn.CreateDraftWithBody(ctx, nil, "application/json", strings.NewReader(string(sent)))
+	}
+	if done, err := rehearse.show(cmd, g, conn, call, "the draft only; no DNS answers change"); done || err != nil {
+		return err
+	}
+	made, r, err := decode[api.DraftWritten](read(call()))
+	if err != nil {
+		return err
+	}
+	out := cmd.OutOrStdout()
+	if done, err := g.structured(out, r.body); done || err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "Created draft %s. Review it: meridian draft show %s\n", made.Id, made.Id)
+	undo(out, "draft", "withdraw", made.Id)
+	return nil
 }
 
 // draftAct is a command that does one thing with a draft.

@@ -89,6 +89,9 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 			case zsk && !ksk:
 				request.Role = "zsk"
 			}
+			if cmd.Flags().Changed("draft") {
+				return sendDraft(cmd, g, w.rehearse, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
+			}
 			return w.send(cmd, args[0], func(ctx context.Context, conn *client) (*http.Response, error) {
 				return conn.RollZoneKeys(ctx, args[0], nil, request)
 			})
@@ -99,6 +102,7 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 	c.Flags().StringVar(&request.Algorithm, "algorithm", "", "change to ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8)")
 	c.Flags().BoolVar(&request.Emergency, "emergency", false, "the KSK is lost")
 	c.MarkFlagsMutuallyExclusive("zsk", "emergency")
+	w.draftFlag(c)
 	return w.flags(c)
 }
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -61,11 +61,11 @@ func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api
 	changed, given := cmd.Flags().Changed, policyFields(&f.given)
 	for i, flag := range policyFields(&p) {
 		if changed(flag.name) {
-			*flag.field = daysAsHours(strings.ToLower(*given[i].field))
+			*flag.field = plainDuration(strings.ToLower(*given[i].field))
 		}
 	}
 	if changed("key-ttl") {
-		if err := (*policy.Seconds)(&p.KeyTTL).UnmarshalText([]byte(daysAsHours(cmp.Or(f.keyTTL, "0")))); err != nil {
+		if err := (*policy.Seconds)(&p.KeyTTL).UnmarshalText([]byte(cmp.Or(f.keyTTL, "0"))); err != nil {
 			return p, "", fmt.Errorf("--key-ttl: %w", err)
 		}
 	}
@@ -81,11 +81,11 @@ func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api
 	return p, r.revision(), nil
 }
 
-// daysAsHours turns "90d" into "2160h", and leaves other text alone.
-func daysAsHours(text string) string {
-	number, ok := strings.CutSuffix(text, "d")
-	if days, err := strconv.ParseUint(number, 10, 16); ok && err == nil {
-		return fmt.Sprintf("%dh", days*24)
+// plainDuration rewrites "90d" in hours, which nodes of earlier versions need. It leaves other text alone.
+func plainDuration(text string) string {
+	var d policy.Duration
+	if strings.HasSuffix(text, "d") && d.UnmarshalText([]byte(text)) == nil {
+		return fmt.Sprintf("%.0fh", time.Duration(d).Hours())
 	}
 	return text
 }
@@ -94,6 +94,11 @@ func daysAsHours(text string) string {
 type signingWrite struct {
 	g        *globals
 	rehearse *dry
+	title    string // of the draft to create instead
+}
+
+func (w *signingWrite) draftFlag(c *cobra.Command) {
+	c.Flags().StringVar(&w.title, "draft", "", "create a draft with this `TITLE` instead, for others to approve")
 }
 
 func (w *signingWrite) flags(c *cobra.Command) *cobra.Command {
@@ -176,6 +181,9 @@ answers stay signed, and you can delete the zone after its largest TTL.`,
 		Example: "  meridian zone unsign example.com\n  meridian zone unsign example.com --moved",
 		Args:    exactly("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("draft") {
+				return sendDraft(cmd, g, w.rehearse, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
+			}
 			question := "This turns DNSSEC off for " + args[0] + " once its parent has removed the DS records."
 			if err := Confirm(cmd, yes || moved || w.rehearse.on || !onTerminal(cmd.InOrStdin()), question); err != nil {
 				return err
@@ -187,5 +195,6 @@ answers stay signed, and you can delete the zone after its largest TTL.`,
 	}
 	c.Flags().BoolVar(&moved, "moved", false, "another provider serves the zone now; leave its DS records alone")
 	yesFlag(c, &yes)
+	w.draftFlag(c)
 	return w.flags(c)
 }

@@ -63,7 +63,8 @@ func (c *client) awaitSigning(ctx context.Context, progress io.Writer, zone, sta
 	var shown string
 	for began := time.Now(); ; {
 		status, _, err := decode[api.Dnssec](read(c.GetDnssec(ctx, zone)))
-		if err != nil || status.State == state {
+		skipped := state == "waiting-for-ds" && status.State == "secure" && status.Policy.Parent.None
+		if err != nil || status.State == state || skipped {
 			return err
 		}
 		var text strings.Builder

@@ -1,0 +1,85 @@
+package change
+
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/rollover"
+)
+
+// checkCanarySigning refuses a draft whose keys or DS records would differ between nodes: steps see only the state's.
+func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
+	if holdsSigning(v.Body) {
+		return policy.Errorf(policy.Unsafe, "a canary cannot roll keys or unsign a zone, because all nodes must agree on its keys; publish the draft without one")
+	}
+	for _, signing := range s.AllSignings {
+		if !sameSet(ownDS(s, signing.Zone), ownDS(after, signing.Zone)) {
+			return policy.Errorf(policy.Unsafe, "a canary cannot change the DS records of signed zone %s, because its key rollovers depend on them; publish that change without one", signing.Zone)
+		}
+	}
+	return nil
+}
+
+// ownDS is a zone's DS set in this cluster. It may be empty.
+func ownDS(s *policy.State, zone policy.Name) policy.RRset {
+	if parent := rollover.OwnParent(s, zone); parent != nil {
+		return rollover.DSIn(parent, zone)
+	}
+	return policy.RRset{Type: policy.TypeDS}
+}
+
+// draftedTTLs is policy.Canary.TTLs. It includes unsigned zones, which may be signed next.
+func draftedTTLs(s, after *policy.State) map[string]uint32 {
+	ttls := map[string]uint32{}
+	note := func(name policy.Name, ttl uint32) {
+		if z := s.ZoneFor(name); z != nil {
+			ttls[z.Name.String()] = max(ttls[z.Name.String()], ttl)
+		}
+	}
+	for _, key := range after.Zones.Touched(s.Zones) {
+		was, _ := s.Zones.Get(key)
+		is, _ := after.Zones.Get(key)
+		if is != nil && (was == nil || was.Owners.Sum() != is.Owners.Sum()) {
+			note(is.Name, rollover.LargestTTL(is, nil))
+		}
+	}
+	for _, id := range after.Services.Touched(s.Services) {
+		if is := after.Services.Ref(id); is != nil && !same(s.Services.Ref(id), is) {
+			for _, name := range is.Spec.Owners() {
+				note(name, uint32(is.Spec.TTLRange().Max))
+			}
+		}
+	}
+	return ttls
+}
+
+// runningTTLs is the TTLs of a draft's canary while it runs. The draft may be nil.
+func runningTTLs(v *policy.Draft) map[string]uint32 {
+	if v == nil || v.Canary == nil || v.Canary.State != policy.CanaryRunning {
+		return nil
+	}
+	return v.Canary.TTLs
+}
+
+// canaryTTL is the largest TTL that running canaries add to a zone.
+func canaryTTL(s *policy.State, zone policy.Name) (ttl uint32) {
+	name := zone.String()
+	for _, v := range s.Drafts.Refs {
+		ttl = max(ttl, runningTTLs(v)[name])
+	}
+	return ttl
+}
+
+// lingerCanaries treats the TTLs of a canary that has ended like lowered ones.
+func (d *making) lingerCanaries(before *policy.State) {
+	for _, id := range d.Drafts.Touched(before.Drafts) {
+		if len(runningTTLs(d.Drafts.Ref(id))) > 0 {
+			continue
+		}
+		for zone, ttl := range runningTTLs(before.Drafts.Ref(id)) {
+			if key := policy.MustName(zone).Key(); d.Zones.Has(key) {
+				d.linger(key, time.Duration(ttl)*time.Second)
+			}
+		}
+	}
+}

@@ -1,0 +1,58 @@
+package change
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/rollover"
+)
+
+func (m *machine) canaryOf(b Body) StartCanary {
+	return StartCanary{ID: m.drafted("anna", b), Nodes: []string{"ns1"}, For: policy.MaxCanary}.on(m)
+}
+
+func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
+	const apex = "example.com"
+	slow := config("us", "eu", "ap")
+	slow.Services[0].TTL = &policy.TTL{Max: 3600, Min: 5}
+	record := EditZone{Zone: name(apex), Updates: []Update{{Add, name("a." + apex), policy.TypeA, 3600, [][]byte{{192, 0, 2, 1}}}}}
+	for _, body := range []Body{record, PutConfig{Config: slow}} {
+		for _, c := range []struct {
+			level int
+			ended bool
+			early int // CDS records within the TTL
+		}{{policy.FeatureGuards, false, 0}, {policy.FeatureGuards, true, 0}, {policy.FeatureZones, true, 1}} {
+			m, what := started(t).level(c.level).people(), fmt.Sprint(KindOf(body), c)
+			start := m.canaryOf(body)
+			m.ok(start)
+			if m.s = roundTrip(t, m.s); c.ended {
+				m.ok(CloseDraft{start.ID})
+			}
+			m.ok(signWith(apex, 1))
+			m.lookAfter(0, apex)
+			m.lookAfter(59*time.Minute, apex)
+			mustEqual(t, what+": CDS records within the TTL", len(m.signing(apex).CDS), c.early)
+			m.lookAfter(10*time.Minute, apex)
+			mustEqual(t, what+": CDS records after it", len(m.signing(apex).CDS), 1)
+		}
+	}
+}
+
+func TestCanaryServesNoOtherDSRecords(t *testing.T) {
+	m := secured(t, "example.org").people()
+	m.ok(atChild(policy.TypeNS, []byte(name("ns.example"))))
+	m.ok(PutZone{zone(t, childZone)})
+	m.ok(signWith(childZone, 2))
+	m.reaches(rollover.WaitingForDS, childZone)
+	start := m.canaryOf(atChild(policy.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
+	m.accepted(Change{Actor: "anna", Body: start}) // below FeatureGuards, the nodes and the leader stop it
+	served, _ := new(Trial).Canaried(m.s, "ns1", m.s.Clock)
+	mustEqual(t, "DS records served", len(ownDS(served, name(childZone)).Data), 0)
+	m.ok(new(Trial).Canary(m.s, *m.s.Drafts.Ref(start.ID), m.s.Clock))
+
+	m.level(policy.FeatureGuards).refuse(policy.Unsafe, "cannot change the DS records", start)
+	m.ok(PublishDraft{start.ID})
+}

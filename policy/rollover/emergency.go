@@ -1,0 +1,91 @@
+package rollover
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Damage lists the sealed private keys that cannot be decrypted. It stops matching a key once an import repairs that.
+type Damage [][]byte
+
+// FindDamage tries a zone's KSKs. It finds nothing if another key fails too: a new KSK would not help then.
+func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte, error)) (d Damage) {
+	for _, k := range s.Keys {
+		switch _, err := open(k.SealName(), k.Sealed); {
+		case err == nil:
+		case k.Role != policy.KeyKSK:
+			return nil
+		case k.SignsKeys:
+			d = append(d, k.Sealed)
+		}
+	}
+	return d
+}
+
+func (d Damage) hits(k policy.ZoneKey) bool {
+	return slices.ContainsFunc(d, func(sealed []byte) bool { return bytes.Equal(sealed, k.Sealed) })
+}
+
+// EmergencyKeys is NextKeys for a lost KSK. Unlike other rollovers, this one may interrupt another.
+func EmergencyKeys(s *policy.Signing, r Request, d Damage) (Order, error) {
+	split := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyKSK })
+	if why := uninterruptible(s, d); why != "" && split {
+		return Order{}, policy.Errorf(policy.Unsafe, "cannot replace the KSK of zone %[1]s now: "+why, s.Zone)
+	}
+	resting := *s
+	resting.Steps = nil
+	return NextKeys(&resting, r)
+}
+
+// uninterruptible says why an emergency cannot begin, and what to do. The result is a format for the zone's name.
+func uninterruptible(s *policy.Signing, d Damage) string {
+	const (
+		status = " (see meridian zone status %[1]s)"
+		anew   = "run meridian zone unsign %[1]s, and sign the zone again once it is unsigned"
+	)
+	combined := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyCombined })
+	switch {
+	case Step(s) == "":
+	case s.Leaving != "":
+		return "signing is ending, which destroys the key; let it end" + status + ", or cancel with meridian zone sign %[1]s and try again"
+	case s.Standby || Step(s) == stepSign:
+		return "signing is still starting; try again afterwards" + status + ", or " + anew
+	case combined || len(algorithms(s.Keys)) > 1:
+		return "a change of algorithm or key scheme is replacing all keys; finish it" + status + ", or " + anew
+	case len(ToShare(s)) > 0:
+		return "the other signer must publish the new ZSK first; try again after this step" + status
+	case len(s.Keys) >= MaxKeys, slices.Contains(s.Steps, stepReplaceKSK) && !slices.ContainsFunc(s.Keys, d.hits):
+		return "an emergency rollover is already running; finish it" + status + ", or " + anew
+	}
+	return ""
+}
+
+// Emergency replaces every KSK by the one that EmergencyKeys ordered (RFC 7583 section 3.3.2).
+// A ZSK rollover that it interrupts goes on afterwards.
+func Emergency(was *policy.Signing, r Request, d Damage, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+	order, err := EmergencyKeys(was, r, d)
+	if err := cmp.Or(err, order.check(keys)); err != nil {
+		return nil, err
+	}
+	s := clone(was)
+	s.Steps = []policy.SigningStep{stepAddDS, stepReplaceKSK, stepSwitchDS}
+	if slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Retiring && !anchors(k) }) {
+		s.Steps = append(s.Steps, stepSwitchSignatures)
+	}
+	s.Steps = append(s.Steps, stepRemove)
+	for i, k := range s.Keys {
+		if anchors(k) {
+			s.Keys[i].Retiring, s.Keys[i].SignsKeys = true, k.SignsKeys && !d.hits(k)
+		}
+	}
+	addKeys(s, keys, now)
+	begin(s, now)
+	if slices.ContainsFunc(s.Keys, d.hits) && !anyHas(s, func(k policy.ZoneKey) bool { return k.SignsKeys }) {
+		s.Steps = s.Steps[1:] // no trusted key can sign the old DNSKEY set, so keeping it would prolong the outage
+		begin(s, now)
+	}
+	return s, nil
+}
