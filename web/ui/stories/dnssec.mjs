@@ -30,6 +30,13 @@ export default {
       await state('secure')
       await s.sees(page.getByText(`The parent has a DS record for key ${ds.split(' ')[0]}.`))
     })
+    await s.step('what-if shows how an answer is signed', async () => {
+      await s.go(page, `/what-if?name=${zone}`, 'What-if')
+      await s.sees(page.getByText(/the parent has the DS of key \d+/))
+      await s.sees(page.getByText(/The signature is valid from/))
+      await s.look(page, 'a signed answer')
+      await page.getByRole('link', { name: `${zone} is secure` }).click()
+    })
     await s.step('only one rollover runs at a time', async () => {
       await s.confirm(page, 'Roll key')
       await state('rolling')

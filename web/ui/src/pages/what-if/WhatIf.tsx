@@ -27,6 +27,7 @@ import { Ask } from './Ask'
 import { assumptionText, serviceOf } from './assume'
 import { CityNote } from './CityNote'
 import type { Question, Show } from './route'
+import { Signature } from './Signature'
 import { assumedHealth, movedCountries } from './simulated'
 import css from './WhatIf.module.css'
 
@@ -105,6 +106,7 @@ function Told({ q, name, client, service, set }: { q: Question; name: string; cl
           </div>
         </Panel>
       )}
+      {shown && <Signature x={shown} />}
       {service
         ? <World q={q} name={serviceName(service)} explained={shown} set={set} />
         : <Panel title="Traffic by region"><Text size="sm" c="dimmed">No service steers this name, so every client gets the same answer.</Text></Panel>}
