@@ -256,6 +256,7 @@ func (r *changesReader) edit(at string, in *api.ZoneEdit) change.Body {
 		at := fmt.Sprintf("%s/updates/%d", at, i)
 		out := change.Update{Op: change.Op(u.Op), Name: r.owner(at, e.Zone, u.Name)}
 		out.Type, out.Data = r.records(at, u.Type, u.Records)
+		checkLengths(at, out, p)
 		switch wanted := out.Op == change.Add || out.Op == change.Replace; {
 		case u.Ttl != nil:
 			out.TTL = *u.Ttl

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -130,7 +131,7 @@ func (o objects) put(c *gin.Context) {
 	r := o.s.settle(c, out)
 	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // nothing else is another one by it
 		r.Warnings = append(r.Warnings, snap.ServiceWarnings(name)...)
-	} else {
+	} else if !slices.Contains([]string{"secondary-zone", "zone-transfer", "signing-policy"}, o.kind.ID) { // these change no steering
 		r.Warnings = append(r.Warnings, o.s.warnings()...)
 	}
 	o.s.render(c, status, r)

@@ -53,6 +53,18 @@ func readRecords(at string, typ uint16, texts []string, p *policy.Problems) (dat
 	return data
 }
 
+// checkLengths checks the records that an update adds. Bad ones that a zone has already can still be deleted.
+func checkLengths(at string, u change.Update, p *policy.Problems) {
+	if u.Op != change.Add && u.Op != change.Replace {
+		return
+	}
+	for i, data := range u.Data {
+		if err := zonefile.CheckLength(u.Type, data); err != nil && data != nil { // nil: readRecords has reported it
+			p.Add(fmt.Sprintf("%s/records/%d", at, i), "bad %s record: %v", zonefile.TypeString(u.Type), err)
+		}
+	}
+}
+
 func checkTTL(at string, ttl uint32, p *policy.Problems) {
 	if ttl > policy.MaxTTL {
 		p.Add(at+"/ttl", "TTL %d is over the limit of %d", ttl, policy.MaxTTL)
@@ -163,6 +175,7 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 		checkTTL("", u.TTL, &p)
 	}
 	u.Data = readRecords("", typ, in.Records, &p)
+	checkLengths("", u, &p)
 	if err := document.Locate(data, "", p.Err("the RRset is not valid")); err != nil {
 		s.refuse(c, err)
 		return

@@ -218,3 +218,15 @@ func TestChangesAreRefusedWithPointers(t *testing.T) {
 		t.Error("a refused call changed something")
 	}
 }
+
+func TestEditsRefuseADigestOfTheWrongLength(t *testing.T) {
+	const path = "/zones/example.com/rrsets/host.example.com/SSHFP"
+	r := loaded(t)
+	edit := func(op string) string {
+		return `{"changes":[{"editZone":{"zone":"example.com","updates":[{` + op + `,"name":"host.example.com","type":"SSHFP","records":["4 2 abcd"]}]}}]}`
+	}
+	r.send("PUT", path, `{"ttl":60,"records":["4 2 abcd"]}`).refused(422, "invalid")
+	r.send("PUT", path, `{"ttl":60,"records":["4 2 `+strings.Repeat("ab", 32)+`"]}`).is(201)
+	r.send("POST", "/changes", edit(`"op":"add","ttl":60`)).refused(422, "invalid")
+	r.send("POST", "/changes", edit(`"op":"deleteRecords"`)).is(200)
+}

@@ -1,8 +1,12 @@
 package web_test
 
 import (
+	"strings"
+	"testing"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 const consumedCatalog = `{"name":"catalog.example","primaries":["192.0.2.1"],"catalog":true}`
@@ -16,5 +20,20 @@ func putHeldCatalog(r *rig) {
 	list.Listed, drop.Dropped = []change.CatalogMember{{Zone: member, ID: "m1"}}, []policy.Name{member}
 	if _, err := r.node.Do(change.Change{Body: change.RecordFetches{Fetches: []change.Fetch{list, drop}}}); err != nil {
 		r.t.Fatal(err)
+	}
+}
+
+func TestTransferSettingsRepeatNoSteeringWarnings(t *testing.T) {
+	r := loaded(t)
+	if w := into[api.WriteResult](r.send("PUT", "/services/slow.example.com", `{"name":"slow.example.com","ttl":3600,"steer":{"pool":"web-eu"}}`).is(201)); len(w.Warnings) == 0 {
+		t.Fatal("there is no warning to repeat")
+	}
+	for path, body := range map[string]string{
+		"/secondary-zones/catalog.example": consumedCatalog,
+		"/zone-transfers/copy":             `{"name":"copy","zones":["example.org"],"secondaries":["192.0.2.1"]}`,
+	} {
+		if got := r.send("PUT", path, body).is(201).body; strings.Contains(string(got), "slow.example.com") {
+			t.Errorf("%s: %s", path, got)
+		}
 	}
 }

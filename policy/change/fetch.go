@@ -22,6 +22,7 @@ type Fetch struct {
 	Asked   uint64                 `json:"asked"`             // Fetched.Asked when the refresh began
 	Done    bool                   `json:"done,omitempty"`    // the refresh has ended
 	Problem string                 `json:"problem,omitempty"` // it failed
+	Blocked bool                   `json:"blocked,omitempty"` // it ended because of StillBlocked; from policy.FeatureGuards
 	Version *policy.FetchedVersion `json:"version,omitempty"` // it transferred the zone
 
 	// Records come in one or more steps. They are served once the last one arrives.
@@ -118,7 +119,7 @@ func (d *making) assemble(step Fetch) *policy.Zone {
 }
 
 func (d *making) finishFetch(f *policy.Fetched, step Fetch, steered steeredIn) {
-	f.Pending, f.Blocked, f.Problem = false, false, step.Problem
+	f.Pending, f.Blocked, f.Problem = false, step.Blocked, step.Problem
 	f.Full = f.Full && f.Catalog != "" && step.Problem != "" // a catalog asks for a reset only once
 	switch {
 	case step.Version == nil:
@@ -152,9 +153,7 @@ func (d *making) takeTransfer(f *policy.Fetched, step Fetch, steered steeredIn) 
 	}
 	if d.Presigned(z) && !(existed && old.Signed()) {
 		if name := steered(f.Zone); name != "" {
-			f.Blocked = true
-			f.Problem = fmt.Sprintf("serial %d is signed, and its signatures cannot cover the steered name %s, so it is not served; "+
-				"delete the service, or take over signing with meridian zone sign, before you publish a DS record", z.Serial(), name)
+			f.Blocked, f.Problem = true, blockedText(z.Serial(), name)
 			return
 		}
 	}
@@ -162,6 +161,20 @@ func (d *making) takeTransfer(f *policy.Fetched, step Fetch, steered steeredIn) 
 		z.Rev = max(z.Rev, old.Rev+1)
 	}
 	d.Zones.Set(f.Zone.Key(), z)
+}
+
+// StillBlocked says whether a transfer of this serial would be blocked as the last one was, and so can be skipped.
+func StillBlocked(s *policy.State, f *policy.Fetched, serial uint32) bool {
+	if s.Feature < policy.FeatureGuards || !f.Blocked || f.Pending || s.Signings.Has(f.Zone.Key()) {
+		return false
+	}
+	name := (&making{State: s, base: s}).steeredZones()(f.Zone)
+	return name != "" && f.Problem == blockedText(serial, name)
+}
+
+func blockedText(serial uint32, steered policy.Name) string {
+	return fmt.Sprintf("serial %d is signed, and its signatures cannot cover the steered name %s, so it is not served; "+
+		"delete the service, or take over signing with meridian zone sign, before you publish a DS record", serial, steered)
 }
 
 // steeredIn returns a steered name that is in a zone, or would be once the zone arrives. It is "" if there is none.

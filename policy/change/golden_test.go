@@ -77,7 +77,7 @@ func samples(t fataler) []Change {
 		with(&RecoverCluster{member}),
 		with(&PutZone{zone(t, "example.com", "www.example.com A", `a\.b.example.com TXT`, "*.example.com AAAA")}),
 		with(&DeleteZone{name(`\000.example.com`)}),
-		with(&RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", &policy.FetchedVersion{SOATimers: policy.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
+		with(&RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.FetchedVersion{SOATimers: policy.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
 			[]byte{0, 1}, true, true, 1 << 63, []CatalogMember{{name("a.example"), "m1", name("catalog.example")}}, []policy.Name{name("b.example")}}}}),
 		with(&RefreshZone{name("example.org"), true}),
 		with(&RemoveSecondary{name("example.org")}),

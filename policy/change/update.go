@@ -116,16 +116,11 @@ func (b UpdateZone) apply(d *making) error {
 		}
 		return rcode(first.Rcode).errorf("%s", first.Reason)
 	}
-	key := d.TSIGKeys.Ref(b.Key.Key())
-	z, exists := d.Zones.Get(b.Zone.Key())
-	switch {
-	case d.Fetched.Has(b.Zone.Key()):
-		return denied.errorf("%s is a secondary zone; send the update to its primary", b.Zone)
-	case !exists:
-		return notAuth.errorf("%s is not a zone here", b.Zone)
-	case key == nil || !grantsIn(key, b.Zone):
-		return denied.errorf("key %s has no grant in zone %s; see meridian tsig list", b.Key, b.Zone)
+	if err := b.Granted(d.State); err != nil {
+		return err
 	}
+	key := d.TSIGKeys.Ref(b.Key.Key())
+	z, _ := d.Zones.Get(b.Zone.Key())
 	d.unreviewed = key.SkipReview
 	u := d.beginUpdate(z, slices.Concat(b.Prerequisites, b.Updates))
 	for _, r := range b.Updates {
@@ -144,6 +139,19 @@ func (b UpdateZone) apply(d *making) error {
 	}
 	if d.Revision != d.base.Revision && !d.Editions.Has(z.Name.Key()) { // the serial is managed from now on
 		d.Editions.Set(z.Name.Key(), policy.Edition{Zone: z.Name, Serial: z.Serial()})
+	}
+	return nil
+}
+
+// Granted refuses an update whose key can change nothing in its zone.
+func (b UpdateZone) Granted(s *policy.State) error {
+	switch key := s.TSIGKeys.Ref(b.Key.Key()); {
+	case s.Fetched.Has(b.Zone.Key()):
+		return denied.errorf("%s is a secondary zone; send the update to its primary", b.Zone)
+	case !s.Zones.Has(b.Zone.Key()):
+		return notAuth.errorf("%s is not a zone here", b.Zone)
+	case key == nil || !grantsIn(key, b.Zone):
+		return denied.errorf("key %s has no grant in zone %s; see meridian tsig list", b.Key, b.Zone)
 	}
 	return nil
 }

@@ -178,7 +178,8 @@ func (r *refresh) news(last change.Fetch) bool {
 	if r.Pending || last.Version != nil || last.Problem != r.Problem || r.State().Arrivals.Has(r.Zone.Key()) {
 		return true
 	}
-	return last.Problem == "" && r.Clock()-r.Refreshed >= int64(seconds(r.Last.Refresh)/2)
+	alive := last.Problem == "" || last.Blocked && r.Last != nil
+	return alive && r.Clock()-r.Refreshed >= int64(seconds(r.Last.Refresh)/2)
 }
 
 func (p *schedule) reschedule(z policy.Fetched, err error, now int64) {

@@ -73,6 +73,9 @@ func (r *refresh) from(ctx context.Context, primary netip.AddrPort) ([]change.Fe
 	if wanted, err := r.wants(serial); !wanted {
 		return nil, err
 	}
+	if change.StillBlocked(r.State(), &r.Fetched, serial) {
+		return []change.Fetch{{Zone: r.Zone, Asked: r.Asked, Done: true, Blocked: true, Problem: r.Problem}}, nil
+	}
 	var since *policy.Zone
 	if !r.afresh() {
 		since = r.have

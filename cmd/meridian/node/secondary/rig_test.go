@@ -38,12 +38,13 @@ type rig struct {
 	t           *testing.T
 	applying    sync.Mutex
 	state       atomic.Pointer[policy.State]
+	transfers   atomic.Int64
 	ahead, skew atomic.Int64 // of the state's clock and of the wall clock
 }
 
 func newRig(t *testing.T) *rig {
 	r, s := &rig{t: t}, policy.NewState()
-	s.Feature = policy.FeatureZones
+	s.Feature = policy.FeatureLevel
 	s.TSIGKeys.Set(keyName.Key(), policy.TSIGKey{Name: keyName})
 	r.state.Store(s)
 	r.Fetcher = &Fetcher{
@@ -55,7 +56,7 @@ func newRig(t *testing.T) *rig {
 		},
 		Secret: func(name string) (string, error) { return string(r.State().Secrets.Ref(name).Sealed), nil },
 		Check:  func(netip.AddrPort) error { return nil },
-		Count:  func(bool, error) {},
+		Count:  func(bool, error) { r.transfers.Add(1) },
 	}
 	var running sync.WaitGroup
 	running.Go(func() { r.Run(t.Context()) })

@@ -118,6 +118,9 @@ func (s *Server) decide(ctx context.Context, r *dnsserver.Request) policy.Update
 	if err := readSections(r, body); err != nil {
 		return failure(dns.RcodeFormatError, "%v", err)
 	}
+	if refusal, ok := errors.AsType[*policy.Error](body.Granted(state)); ok && len(key.Grants) == 0 {
+		return change.AnswerTo(policy.Outcome{Refused: refusal}) // or a transfer partner could flush the audit log
+	}
 	if !s.allow(r.Key, key.UpdateRate(), now) {
 		s.limited.Inc()
 		return failure(dns.RcodeRefused, "key %s is over its limit of %d updates a minute", r.Key, key.UpdateRate())

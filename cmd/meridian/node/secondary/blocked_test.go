@@ -1,0 +1,36 @@
+package secondary
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/probes/peertest"
+)
+
+func TestBlockedSerialIsTransferredOnce(t *testing.T) {
+	t.Parallel()
+	plain, signed, r := startPrimary(t, peertest.Knot, nil, zoneText(10, 1)), peertest.NewNameserver(t, peertest.Knot), newRig(t)
+	signed.Start(peertest.Zone{Name: apex, Text: zoneText(20, 1), Signed: true})
+	r.configure(policy.SecondaryZone{Primaries: []string{plain.Addr}}, "")
+	r.do(change.PutConfig{Merge: true, Config: policy.Config{
+		Regions:  []policy.Region{{Name: "eu"}},
+		Pools:    []policy.Pool{{Name: "web", Region: "eu", Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}},
+		Services: []policy.Service{{Name: policy.MustName("www." + apex), Steer: policy.Steering{Pool: "web"}}},
+	}}, "")
+	r.configure(policy.SecondaryZone{Primaries: []string{signed.Addr}}, "is signed")
+
+	before, later := r.transfers.Load(), r.Clock()+int64(time.Hour)
+	r.ahead.Add(int64(time.Hour))
+	r.await("a retry puts off the expiry", func(f policy.Fetched) bool { return f.Blocked && f.Refreshed >= later })
+	if n := r.transfers.Load() - before; n != 0 {
+		t.Errorf("%d more transfers", n)
+	}
+	if err := r.apply(t.Context(), change.DeleteObject{Object: "service/www." + apex}); err != nil {
+		t.Fatal(err)
+	}
+	r.await("the zone is served", func(f policy.Fetched) bool { return f.Problem == "" })
+	r.matches(signed)
+}
