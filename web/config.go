@@ -138,9 +138,6 @@ func (s *server) warnings() []string {
 func (s *server) plan(c *gin.Context, ch change.Change, doc *policy.Config, merge bool, data []byte) {
 	state := s.cfg.Node.State()
 	next, out, err := dryRun(state, ch)
-	if err == nil {
-		err = s.mayFetch(c, ch.Body)
-	}
 	if err != nil {
 		s.refuse(c, locate(err, data, doc, state, merge))
 		return

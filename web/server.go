@@ -39,8 +39,6 @@ type Config struct {
 
 	MetricsNeedToken bool             // from local requests too
 	SigningTime      func() time.Time // the clock that DNS answers are signed by; nil: Now
-
-	CheckAddress func(netip.AddrPort) error // refuses what probing.allow does not cover; nil: nothing
 }
 
 // server answers the routes of routes.ServerInterface, and those of objects.

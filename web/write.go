@@ -152,9 +152,6 @@ func (s *server) try(c *gin.Context, ch change.Change, size int) (policy.Outcome
 			return policy.Outcome{}, err
 		}
 	}
-	if err := s.mayFetch(c, ch.Body); err != nil {
-		return policy.Outcome{}, err
-	}
 	if len(ch.Scopes) > 0 { // what they do not reach is refused here already, and costs the log nothing
 		if _, _, err := s.would(ch); policy.KindOf(err) == forbidden {
 			return policy.Outcome{}, err

@@ -244,27 +244,3 @@ func (t transferred) covers(s *policy.State, edit policy.AuditEdit) bool {
 	name, err := policy.ParseName(zone)
 	return t[zone] || err == nil && s.Fetched.Has(name.Key())
 }
-
-// SecondariesIn lists the secondary zones that a change sets, as it is proposed or as a draft holds it.
-func SecondariesIn(b Body) (list []policy.SecondaryZone) {
-	switch b := b.(type) {
-	case PutConfig:
-		return b.Config.SecondaryZones
-	case *PutConfig:
-		return b.Config.SecondaryZones
-	case PutObject:
-		return b.Config.SecondaryZones
-	case *PutObject:
-		return b.Config.SecondaryZones
-	case *Batch:
-		return SecondariesIn(*b)
-	case Batch:
-		for _, p := range b.Parts {
-			list = append(list, SecondariesIn(p.Body)...)
-		}
-	case PutDraft:
-		held, _ := decodeDraft(b.Body) // Apply refuses what cannot be read
-		return SecondariesIn(held)
-	}
-	return list
-}

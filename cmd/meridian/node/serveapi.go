@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/web"
 )
 
@@ -38,7 +37,6 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	handler := web.New(web.Config{
 		Node: n, Local: n.glass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime,
-		CheckAddress: probes.Guard{Allow: n.cfg.Probing.Allow}.Check,
 	})
 	server := web.NewServer(handler)
 	stop := context.AfterFunc(ctx, func() {
