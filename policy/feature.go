@@ -14,7 +14,7 @@ const (
 	FeatureRestore  = 8  // absent agents, and backups that are restored
 	FeatureRoles    = 9  // roles of databases, and host names that are resolved outside
 	FeatureZones    = 10 // DNSSEC, zone transfers, dynamic updates and shared certificates
-	FeatureGuards   = 11 // DNSSEC heeds canaries, review rules and delegations; emergencies interrupt rollovers
+	FeatureGuards   = 11 // DNSSEC heeds canaries and delegations; rollovers can be drafted or interrupted
 )
 
 // FeatureLevel is the highest that this version can apply. Level 1 is what a cluster starts with.

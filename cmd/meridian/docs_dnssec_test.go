@@ -41,7 +41,7 @@ func TestDocsDNSSEC(t *testing.T) {
 			registrar.Go(func() { c.playRegistrar(t.Context()) })
 		}
 	}
-	c.showsMetric(`meridian_dnssec_zone_state{state="secure",zone="org"} 1`) // by its policy alone
+	c.showsMetric(`meridian_dnssec_zone_state{state="waiting-for-ds",zone="org"} 1`) // by its policy alone
 	c.showsMetric(`meridian_metrics_omitted{kind="zone"} 0`)
 }
 

@@ -319,16 +319,11 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 	list, omitted := edits(d.base, after)
 	kinds := map[string]string{} // with an object of each
 	rules := map[string]bool{}
-	signing := false
 	for _, e := range list {
 		kind, name, _ := strings.Cut(e.Object, "/")
 		switch kind {
 		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
 			kind = "zone"
-		case "dnssec":
-			if d.Feature >= policy.FeatureGuards && rollsOrLeaves(d.base, after, policy.MustName(name)) {
-				kind, signing = "zone", true
-			}
 		case "review-rule":
 			rules[name] = true
 		}
@@ -366,9 +361,6 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 			}
 			if approved != nil {
 				return policy.Errorf(policy.Unsafe, "the review rule %q wants %s than %s to approve the draft %s, and %d may count", name, others(need), approved.Author, approved.ID, len(have))
-			}
-			if signing {
-				return policy.Errorf(policy.Unsafe, "review rule %q requires approval for key rollovers and unsigning; run meridian zone key roll or meridian zone unsign with --draft TITLE", name)
 			}
 			return policy.Errorf(policy.Unsafe, "the review rule %q wants %s to approve a change of %s: make a draft of it (meridian draft create)", name, others(need), covered)
 		}

@@ -253,16 +253,6 @@ func Signed(s *policy.State, zone policy.Name) (*policy.Signing, error) {
 	return nil, policy.Errorf(policy.Conflict, "zone %[1]s is not signed by Meridian; run meridian zone sign %[1]s first", zone)
 }
 
-// rollsOrLeaves says whether a zone began a rollover or its unsigning between two states.
-func rollsOrLeaves(before, after *policy.State, zone policy.Name) bool {
-	was, is := before.SigningOf(zone.Key()), after.SigningOf(zone.Key())
-	if was == nil || is == nil {
-		return false
-	}
-	rolls := len(is.Keys) > len(was.Keys) && rollover.StateOf(is) == rollover.Rolling
-	return rolls || is.Leaving != "" && is.Leaving != was.Leaving
-}
-
 func (d *making) matchSigned(zone policy.Name) (*policy.Signing, error) {
 	if err := d.matchSigningPolicy(zone); err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -12,12 +13,33 @@ func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
 	if holdsSigning(v.Body) {
 		return policy.Errorf(policy.Unsafe, "a canary cannot roll keys or unsign a zone, because all nodes must agree on its keys; publish the draft without one")
 	}
-	for _, signing := range s.AllSignings {
-		if !sameSet(ownDS(s, signing.Zone), ownDS(after, signing.Zone)) {
-			return policy.Errorf(policy.Unsafe, "a canary cannot change the DS records of signed zone %s, because its key rollovers depend on them; publish that change without one", signing.Zone)
+	return checkCanaryDS(s, changedDS(s, after))
+}
+
+// checkCanaryDS refuses a canary that changes the DS records of these zones while one of them takes a step.
+func checkCanaryDS(s *policy.State, zones []policy.Name) error {
+	if s.Feature < policy.FeatureGuards {
+		return nil
+	}
+	for _, zone := range zones {
+		if signing := s.SigningOf(zone.Key()); signing != nil && rollover.Step(signing) != "" {
+			return policy.Errorf(policy.Unsafe, "a canary cannot change the DS records of zone %s while its keys are changing; publish that change without one", zone)
 		}
 	}
 	return nil
+}
+
+// changedDS lists, in order, the cluster's zones whose DS records a draft changes.
+func changedDS(s, after *policy.State) (zones []policy.Name) {
+	for _, key := range after.Zones.Touched(s.Zones) {
+		for _, z := range rollover.Family(s, policy.NameOfKey(key)) {
+			if !sameSet(ownDS(s, z.Name), ownDS(after, z.Name)) {
+				zones = append(zones, z.Name)
+			}
+		}
+	}
+	slices.Sort(zones)
+	return slices.Compact(zones)
 }
 
 // ownDS is a zone's DS set in this cluster. It may be empty.

@@ -41,18 +41,27 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 	}
 }
 
-func TestCanaryServesNoOtherDSRecords(t *testing.T) {
+func TestCanaryServesNoOtherDSRecordsDuringARollover(t *testing.T) {
 	m := secured(t, "example.org").people()
 	m.ok(atChild(policy.TypeNS, []byte(name("ns.example"))))
 	m.ok(PutZone{zone(t, childZone)})
 	m.ok(signWith(childZone, 2))
 	m.reaches(rollover.WaitingForDS, childZone)
 	start := m.canaryOf(atChild(policy.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
-	m.accepted(Change{Actor: "anna", Body: start}) // below FeatureGuards, the nodes and the leader stop it
-	served, _ := new(Trial).Canaried(m.s, "ns1", m.s.Clock)
-	mustEqual(t, "DS records served", len(ownDS(served, name(childZone)).Data), 0)
-	m.ok(new(Trial).Canary(m.s, *m.s.Drafts.Ref(start.ID), m.s.Clock))
+	m.level(policy.FeatureGuards).accepted(Change{Actor: "anna", Body: start})
+	var trial Trial
+	served := func(s *policy.State) int {
+		s, _ = trial.Canaried(s, "ns1", s.Clock)
+		return len(ownDS(s, name(childZone)).Data)
+	}
+	mustEqual(t, "DS records at rest", served(m.s), 1)
+	m.ok(RollKeys{Zone: name(childZone), Keys: zoneKeys(3)})
+	mustEqual(t, "DS records in a rollover", served(m.s), 0)
+	earlier := m.s.Clone()
+	earlier.Feature = policy.FeatureZones
+	mustEqual(t, "DS records at the level before", served(earlier), 1)
 
-	m.level(policy.FeatureGuards).refuse(policy.Unsafe, "cannot change the DS records", start)
+	m.ok(trial.Canary(m.s, *m.s.Drafts.Ref(start.ID), m.s.Clock))
+	m.refuse(policy.Unsafe, "cannot change the DS records", start)
 	m.ok(PublishDraft{start.ID})
 }

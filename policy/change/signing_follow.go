@@ -34,7 +34,7 @@ func (d *making) followSigning(before *policy.State) error {
 	return d.followBootstrap(before)
 }
 
-// checkDelegations warns of zones that their signed parent breaks, and refuses to leave another without a delegation.
+// checkDelegations warns of zones that their signed parent breaks, and refuses to break names that work.
 func (d *making) checkDelegations(before *policy.State) error {
 	guards := d.Feature >= policy.FeatureGuards && !d.restores && !d.fetches
 	var zones []*policy.Zone
@@ -57,9 +57,8 @@ func (d *making) checkDelegations(before *policy.State) error {
 	}
 	slices.SortFunc(zones, func(a, b *policy.Zone) int { return cmp.Compare(a.Name, b.Name) })
 	for _, z := range zones {
-		if parent := rollover.Undelegated(d.State, z.Name); parent != nil && rollover.Undelegated(before, z.Name) == nil {
-			return policy.Errorf(policy.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; "+
-				"add them to %[2]s first, and keep them until %[1]s is deleted", z.Name, parent.Name)
+		if err := rollover.CheckDelegation(before, d.State, z.Name); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -187,7 +186,7 @@ var signings = objects{
 			keys[dnskey.Tag(k.DNSKEY)] = k
 		}
 		return raw(map[string]any{
-			"state": rollover.AuditedState(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
+			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
 		})
 	},
 }

@@ -116,44 +116,56 @@ func TestSigningRefusesNSEC3WithoutRoomForAHash(t *testing.T) {
 	m.refuse(policy.Invalid, "too long for nsec3", long)
 }
 
-func TestSigningRefusesAChildWithoutDelegation(t *testing.T) {
-	const want = "would have no NS records"
+func TestSigningRefusesOnlyHarmfulMissingDelegations(t *testing.T) {
+	const apex, want = "example.org", "no NS records"
 	child, delegate := PutZone{zone(t, childZone)}, atChild(policy.TypeNS, []byte(name("ns.example")))
+	warns := func(m *machine, b Body) {
+		t.Helper()
+		if got := m.ok(b).Warnings; !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("warnings: %q", got)
+		}
+	}
 	m := started(t).level(policy.FeatureGuards)
-	m.ok(PutZone{zone(t, "example.org")})
+	m.ok(PutZone{zone(t, apex, "www.example.org A")})
 	m.ok(child)
-	m.refuse(policy.Unsafe, want, signWith("example.org", 1))
+	warns(m, signWith(apex, 1))
 	m.ok(delegate)
-	m.ok(signWith("example.org", 1))
+	warns(m, atChild(policy.TypeNS)) // no DS record is given out yet
+	m.ok(delegate)
+	m.reaches(rollover.WaitingForDS, apex)
 	m.refuse(policy.Unsafe, want, atChild(policy.TypeNS))
-	m.refuse(policy.Unsafe, want, PutZone{zone(t, "example.org")})
+	m.reaches(rollover.Secure, apex, 1)
+	m.refuse(policy.Unsafe, want, PutZone{zone(t, apex)})
 	m.ok(DeleteZone{name(childZone)})
 	m.ok(atChild(policy.TypeNS))
-	m.refuse(policy.Unsafe, want, child)
-	m.ok(Batch{[]Part{{Body: child}, {Body: delegate}}})
+	warns(m, child) // it hides nothing
+	warns(m, signWith(childZone, 2))
 
-	m = secured(t, "example.org") // what was broken before the upgrade blocks nothing
-	m.ok(child)
-	m.level(policy.FeatureGuards).ok(signWith(childZone, 2))
+	for _, hidden := range []string{childZone, "www." + childZone, "*." + apex} {
+		m = secured(t, apex)
+		m.ok(PutZone{zone(t, apex, hidden+" A")})
+		warns(m, child) // as logs of the level before have it
+		m.ok(DeleteZone{name(childZone)})
+		m.level(policy.FeatureGuards).refuse(policy.Unsafe, "would hide names", child)
+		m.ok(Batch{[]Part{{Body: child}, {Body: delegate}}})
+	}
 }
 
 func TestSigningUnderAReviewRule(t *testing.T) {
 	const apex = "example.org"
 	m := secured(t, apex).people()
-	m.ok(DeleteObject{Object: "signingPolicy/" + apex})
 	m.ok(PutConfig{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four-eyes", Kinds: []string{"zone"}}}}, Merge: true})
-	m.ok(RollKeys{Zone: name(apex), Keys: zoneKeys(2)}) // as logs of the level before have it
-	m.reaches(rollover.Secure, apex, 2)
 	m.refuse(policy.Conflict, "needs feature level 11", PutDraft{Title: "early", Body: encoded(t, UnsignZone{Zone: name(apex)})})
 
 	m.level(policy.FeatureGuards)
+	m.ok(RollKeys{Zone: name(apex), Keys: zoneKeys(2)}) // it leaves the policy alone
+	m.reaches(rollover.Secure, apex, 2)
+	m.refuse(policy.Unsafe, "four-eyes", UnsignZone{Zone: name(apex)})
 	for _, c := range []struct {
 		body  Body
 		state string
 	}{{RollKeys{Zone: name(apex), Keys: zoneKeys(3)}, rollover.Secure}, {UnsignZone{Zone: name(apex)}, rollover.Leaving}} {
-		m.refuse(policy.Unsafe, "--draft", c.body)
 		id := m.accepted(Change{Actor: "anna", Body: PutDraft{Title: "keys", Body: encoded(t, c.body)}}).Made
-		m.refuse(policy.Unsafe, "0 may count", PublishDraft{id})
 		m.accepted(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
 		m.refuse(policy.Unsafe, "a canary cannot roll", StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.MinCanary}.on(m))
 		m.ok(PublishDraft{id})

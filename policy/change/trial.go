@@ -1,6 +1,10 @@
 package change
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"cmp"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
 
 // Drafted is the state that an open draft would make of this one.
 func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) {
@@ -21,7 +25,8 @@ type Trial struct {
 	of    trialOf
 	after *policy.State
 	err   error
-	stale *error // what untouched says; nil: it was not asked
+	ds    []policy.Name // what changedDS says
+	stale *error        // what untouched says; nil: it was not asked
 }
 
 // trialOf is all that a trial depends on.
@@ -29,13 +34,12 @@ type trialOf struct {
 	draft                           string
 	version, epoch, revision, since uint64
 	zones                           uint64 // transfers change them without a revision
-	signed                          int    // the leader signs zones without a revision
 	feature                         int
 }
 
 // make makes the draft, if what was made before does not stand any more.
 func (t *Trial) make(s *policy.State, v policy.Draft) {
-	of := trialOf{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), signed: s.Signings.Len() + s.Takeovers.Len(), feature: s.Feature}
+	of := trialOf{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), feature: s.Feature}
 	if s.AuditHead != nil {
 		of.since = s.AuditHead.Since // a rollback reaches no further
 	}
@@ -44,7 +48,7 @@ func (t *Trial) make(s *policy.State, v policy.Draft) {
 	}
 	*t = Trial{of: of}
 	if t.after, t.err = Drafted(s, v); t.err == nil {
-		t.err = checkCanarySigning(s, t.after, v)
+		t.ds = changedDS(s, t.after)
 	}
 }
 
@@ -58,7 +62,7 @@ func (t *Trial) fits(s *policy.State, v policy.Draft) error {
 	if t.err != nil {
 		return t.err
 	}
-	return *t.stale
+	return cmp.Or(*t.stale, checkCanaryDS(s, t.ds))
 }
 
 // Canaried is the state that a node answers by: with the draft made that is in use there. A draft that does not fit
@@ -71,6 +75,9 @@ func (t *Trial) Canaried(s *policy.State, node string, now int64) (*policy.State
 	}
 	if t.make(s, v); t.err != nil {
 		return s, t.err
+	}
+	if err := checkCanaryDS(s, t.ds); err != nil {
+		return s, err
 	}
 	return t.onto(s), nil
 }

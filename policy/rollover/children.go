@@ -109,14 +109,6 @@ func BrokenDelegations(s *policy.State, zones []*policy.Zone) (list []string) {
 	return list
 }
 
-// Undelegated is the signed parent in this cluster that has no NS records for a zone, or nil.
-func Undelegated(s *policy.State, zone policy.Name) *policy.Zone {
-	if parent := signedParent(s, zone); parent != nil && s.Zones.Has(zone.Key()) && !delegated(parent, zone) {
-		return parent
-	}
-	return nil
-}
-
 // CheckChild refuses DS records in one of the cluster's zones that would break another.
 func CheckChild(s *policy.State, child *policy.Zone, set [][]byte) error {
 	if signing := s.Signings.Ref(child.Name.Key()); signing != nil {

@@ -44,14 +44,6 @@ func timeText(clock int64) string { return time.Unix(0, clock).UTC().Format("200
 
 // StateOf is the state of a zone. Its Signing may be nil.
 func StateOf(s *policy.Signing) string {
-	if s != nil && Step(s) == "" && parentless(s) { // no DS record will come
-		return Secure
-	}
-	return AuditedState(s)
-}
-
-// AuditedState is StateOf as the audit log stores it, which cannot change: a private zone rests at WaitingForDS.
-func AuditedState(s *policy.Signing) string {
 	switch {
 	case s == nil:
 		return Unsigned

@@ -63,8 +63,7 @@ func (c *client) awaitSigning(ctx context.Context, progress io.Writer, zone, sta
 	var shown string
 	for began := time.Now(); ; {
 		status, _, err := decode[api.Dnssec](read(c.GetDnssec(ctx, zone)))
-		skipped := state == "waiting-for-ds" && status.State == "secure" && status.Policy.Parent.None
-		if err != nil || status.State == state || skipped {
+		if err != nil || status.State == state {
 			return err
 		}
 		var text strings.Builder
@@ -138,6 +137,8 @@ func printSigningState(w io.Writer, s api.Dnssec) {
 	}
 	if s.Action != "" {
 		fmt.Fprintf(w, "Action needed: %s\n", s.Action)
+	} else if s.State == "waiting-for-ds" && s.Waiting == "" && s.Policy.Parent.None {
+		fmt.Fprintln(w, "Nothing is left to do: the zone is signed and has no parent, so it stays in this state.")
 	}
 	printWarnings(w, s.Warnings)
 }

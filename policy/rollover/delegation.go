@@ -1,0 +1,65 @@
+package rollover
+
+import "github.com/meridian-gtm/meridian/policy"
+
+// CheckDelegation refuses a change after which validators reject names that worked before, because a zone's signed
+// parent has no NS records for it. BrokenDelegations warns of the harmless cases.
+func CheckDelegation(before, after *policy.State, zone policy.Name) error {
+	parent := signedParent(after, zone)
+	if parent == nil || delegated(parent, zone) || !mayBeValidated(before, parent.Name) {
+		return nil
+	}
+	switch holder := before.ZoneFor(zone); {
+	case alreadyBroken(before, holder):
+	case holder.Name == zone:
+		return policy.Errorf(policy.Unsafe, "validating resolvers would reject zone %[1]s, because its signed parent %[2]s would have no NS records for it; "+
+			"keep them until %[1]s is deleted", zone, parent.Name)
+	case answersUnder(before, holder, zone):
+		return policy.Errorf(policy.Unsafe, "zone %[1]s would hide names that work now, and validating resolvers would reject them, "+
+			"because its signed parent %[2]s would have no NS records for it; add those to %[2]s first", zone, parent.Name)
+	}
+	return nil
+}
+
+// mayBeValidated says whether resolvers may have a DS record or a trust anchor for a zone.
+func mayBeValidated(state *policy.State, zone policy.Name) bool {
+	s := state.Signings.Ref(zone.Key())
+	switch {
+	case s == nil:
+		z, ok := state.Zones.Get(zone.Key())
+		return ok && state.Presigned(z)
+	case s.Leaving != "" && dsGone(s):
+		return s.Trusted && state.Clock < s.Parent.Settles
+	}
+	return hasDS(s) || s.Imported || s.Trusted || Step(s) != stepSign
+}
+
+// alreadyBroken says whether a zone, or one above it, has a broken delegation.
+func alreadyBroken(s *policy.State, z *policy.Zone) bool {
+	var chain []*policy.Zone
+	for ; z != nil; z = servedParent(s, z.Name) {
+		chain = append(chain, z)
+	}
+	return len(BrokenDelegations(s, chain)) > 0
+}
+
+// answersUnder says whether a zone's records or services answer at or below a name, also through a wildcard.
+func answersUnder(s *policy.State, z *policy.Zone, top policy.Name) bool {
+	steered := map[policy.Name]bool{} // with empty non-terminals
+	for _, o := range s.Services.Refs {
+		for _, name := range o.Spec.Owners() {
+			if name.Under(z.Name) && s.ZoneFor(name).Name == z.Name {
+				for ; name != z.Name; name = name.Parent() {
+					steered[name] = true
+				}
+			}
+		}
+	}
+	exists := func(name policy.Name) bool { return steered[name] || z.Owner(name) != nil }
+	encloser := top
+	for encloser != z.Name && !exists(encloser) {
+		encloser = encloser.Parent()
+	}
+	const asterisk = "\x01*" // the label in wire form
+	return encloser == top || exists(asterisk+encloser)
+}
