@@ -58,6 +58,9 @@ function Notices({ status }: { status: Dnssec }) {
     <>
       {status.dsWithoutKey && <Alert color="red" variant="light" title="Validating resolvers reject this zone">None of the parent's DS records matches a key in use.</Alert>}
       {status.action && <Alert color="yellow" variant="light" title="Your next step">{sentence(status.action)}</Alert>}
+      {status.state === 'waiting-for-ds' && status.policy?.parent?.none && !status.waiting && !status.action && (
+        <Alert variant="light" title="Nothing is left to do">The zone is signed and has no parent, so it stays in this state.</Alert>
+      )}
       {status.warnings.length > 0 && (
         <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{status.warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>
       )}
