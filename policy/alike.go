@@ -50,6 +50,9 @@ func (s *Steering) lists() [5]*[]Branch {
 	return [5]*[]Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo}
 }
 
+// LongTree is the length of JSON from which readers remember a steering tree, so that equal ones are read once.
+const LongTree = 128
+
 // listed are lists of branches that services had of late, by their hash. It is only a shortcut: what is in it is used where it is equal.
 var (
 	listed     [1 << 10]atomic.Pointer[[]Branch]
@@ -71,7 +74,7 @@ func (s *Service) share() {
 			h.WriteByte(0)
 		}
 		at := &listed[h.Sum64()%uint64(len(listed))]
-		if same := at.Load(); same != nil && slices.EqualFunc(*same, *list, alike) {
+		if same := at.Load(); same != nil && allAlike(*same, *list) {
 			*list = *same
 			continue
 		}
@@ -81,16 +84,21 @@ func (s *Service) share() {
 	}
 }
 
-// alike says whether two branches are the same to the letter. What is rare is compared at length.
-func alike(a, b Branch) bool {
-	if a.Pool != b.Pool || a.Template != b.Template {
+// allAlike says whether two lists of branches are the same to the letter. What is rare is compared at length.
+func allAlike(x, y []Branch) bool {
+	if len(x) != len(y) {
 		return false
 	}
-	a.Pool, a.Template, b.Pool, b.Template = "", "", "", ""
-	return plain(&a) && plain(&b) || reflect.DeepEqual(a, b)
+	for i := range x {
+		a, b := &x[i], &y[i]
+		if a.Pool != b.Pool || a.Template != b.Template || !(plain(a) && plain(b)) && !reflect.DeepEqual(a, b) {
+			return false
+		}
+	}
+	return true
 }
 
-// plain says whether nothing of a branch is set.
+// plain says whether nothing of a branch is set but its pool or template.
 func plain(b *Branch) bool {
 	for _, list := range b.lists() {
 		if *list != nil {

@@ -61,6 +61,9 @@ func readJSON(c *gin.Context, limit int64, into any) ([]byte, error) {
 
 // checkJSON refuses what is not JSON, saying where it stops being so.
 func checkJSON(data []byte) error {
+	if json.Valid(data) {
+		return nil
+	}
 	var raw json.RawMessage
 	err := json.Unmarshal(data, &raw)
 	var syntax *json.SyntaxError

@@ -41,7 +41,7 @@ func NewEntry(c Change) (Entry, error) {
 		return Entry{}, err
 	}
 	if _, ok := k.empty().(binaryBody); !ok { // what cannot be read again would stop every node that finds it in its log
-		if err := json.Unmarshal(body, k.empty()); err != nil {
+		if err := unmarshal(body, k.empty()); err != nil {
 			return Entry{}, policy.Errorf(policy.Invalid, "%s cannot be written down: %v", k.name, err)
 		}
 	}
@@ -157,7 +157,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 		if u, ok := c.Body.(binaryBody); ok {
 			err = u.UnmarshalBinary(e.body)
 		} else {
-			err = json.Unmarshal(e.body, c.Body)
+			err = unmarshal(e.body, c.Body)
 		}
 		if err != nil {
 			return c, policy.Errorf(policy.Unsupported, "change %s has a broken body: %v", h.Kind, err)

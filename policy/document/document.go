@@ -39,7 +39,7 @@ const (
 // otherwise delete everything. An explicit {} is an empty configuration.
 //
 // A branch's "to" is taken apart: its keys stand beside the branch's others,
-// as policy.Branch says. Empty lists stay as written.
+// as policy.Branch says. Empty lists stay as written. Services may share their branches.
 //
 // The error is a *policy.Error of kind Invalid with a Problem for each mistake.
 func Decode(data []byte, file string) (*policy.Config, error) {

@@ -15,15 +15,74 @@ type jsonTree struct {
 	data         []byte
 	at           int // where line and column stand
 	line, column int
-	spare        []yaml.Node // allocated together, so that they leave no holes between the objects that stay
+	spare        []yaml.Node  // allocated together, so that they leave no holes between the objects that stay
+	free         []*yaml.Node // of values that have been read
+
+	// closed are the lists and mappings that have no Content yet. If it is nil, all are parsed at once.
+	closed map[*yaml.Node]span
 }
 
-func parseJSON(data []byte) *yaml.Node {
-	return (&jsonTree{data: data, line: 1, column: 1}).next()
+// span is where a value stands in the text, and how deep: the root is at 1.
+type span struct{ from, to, depth int }
+
+// closedDepth is how deep values are left closed: the lists of a document, their objects, and the parts of those.
+// The whole tree of a document would take thirty times the memory of its text.
+const closedDepth = 4
+
+func parseJSON(data []byte) *yaml.Node { return new(jsonTree).parse(data) }
+
+func (t *jsonTree) parse(data []byte) *yaml.Node {
+	t.data, t.line, t.column = data, 1, 1
+	return t.next(1)
+}
+
+// open gives a closed node its content.
+func (t *jsonTree) open(n *yaml.Node, at span) {
+	t.at, t.line, t.column = at.from, n.Line, n.Column
+	t.fill(n, at.depth)
+}
+
+func (t *jsonTree) fill(n *yaml.Node, depth int) {
+	t.take(1)
+	for child := t.next(depth + 1); child != nil; child = t.next(depth + 1) {
+		n.Content = append(n.Content, child)
+	}
+}
+
+// release takes the content of a node back, to use its memory again.
+func (t *jsonTree) release(n *yaml.Node) {
+	for _, child := range n.Content {
+		if child.Kind != yaml.ScalarNode {
+			t.release(child)
+			delete(t.closed, child)
+		}
+	}
+	t.free, n.Content = append(t.free, n.Content...), n.Content[:0]
+}
+
+// skip moves past a list or mapping.
+func (t *jsonTree) skip() {
+	rest, open, quoted := t.data[t.at:], 0, false
+	for i := 0; ; i++ {
+		switch c := rest[i]; {
+		case c == '"':
+			quoted = !quoted
+		case c == '\\':
+			i++
+		case quoted:
+		case c == '{' || c == '[':
+			open++
+		case c == '}' || c == ']':
+			if open--; open == 0 {
+				t.take(i + 1)
+				return
+			}
+		}
+	}
 }
 
 // next is the next value, or nil at a closing bracket.
-func (t *jsonTree) next() *yaml.Node {
+func (t *jsonTree) next(depth int) *yaml.Node {
 	for strings.IndexByte(" \t\r\n,:", t.data[t.at]) >= 0 {
 		t.take(1)
 	}
@@ -39,9 +98,11 @@ func (t *jsonTree) next() *yaml.Node {
 		if first == '{' {
 			n.Kind, n.Tag = yaml.MappingNode, "!!map"
 		}
-		t.take(1)
-		for child := t.next(); child != nil; child = t.next() {
-			n.Content = append(n.Content, child)
+		if from := t.at; t.closed != nil && depth > 1 && depth <= closedDepth {
+			t.skip()
+			t.closed[n] = span{from, t.at, depth}
+		} else {
+			t.fill(n, depth)
 		}
 	case '"':
 		n.Tag, n.Value, n.Style = "!!str", t.text(), yaml.DoubleQuotedStyle
@@ -59,6 +120,12 @@ func (t *jsonTree) next() *yaml.Node {
 }
 
 func (t *jsonTree) node() *yaml.Node {
+	if last := len(t.free) - 1; last >= 0 {
+		n := t.free[last]
+		t.free = t.free[:last]
+		*n = yaml.Node{Kind: yaml.ScalarNode, Line: t.line, Column: t.column, Content: n.Content}
+		return n
+	}
 	if len(t.spare) == 0 {
 		t.spare = make([]yaml.Node, min(256, 1+len(t.data)/8))
 	}

@@ -19,13 +19,15 @@ import (
 // parseText makes the tree of a text; nil when there is nothing in it. JSON
 // has a reader of its own: nearly every JSON text is YAML too, but not those
 // with characters outside the basic plane escaped, or with very long keys.
-func parseText(data []byte) (*yaml.Node, *policy.Problem) {
+func parseText(data []byte) (*yaml.Node, *policy.Problem) { return parseWith(data, new(jsonTree)) }
+
+func parseWith(data []byte, tree *jsonTree) (*yaml.Node, *policy.Problem) {
 	if len(data) > MaxSize {
 		return nil, &policy.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}
 	}
 	data = policy.PlainText(data)
 	if json.Valid(data) && utf8.Valid(data) {
-		return parseJSON(data), nil
+		return tree.parse(data), nil
 	}
 	if p := checkText(data); p != nil {
 		return nil, p

@@ -29,15 +29,33 @@ type reader struct {
 	problems policy.Problems
 	more     int // mistakes beyond MaxProblems
 	types    map[reflect.Type][]field
+	manners  map[reflect.Type]manner
+	json     jsonTree
+	trees    map[string]policy.Steering // the long ones that were read without a mistake, by their text
+}
+
+// manner is how a type wants to be read.
+type manner struct{ text, keyed bool }
+
+func (r *reader) mannerOf(t reflect.Type) manner {
+	m, ok := r.manners[t]
+	if !ok {
+		m = manner{reflect.PointerTo(t).Implements(textType), reflect.PointerTo(t).Implements(keyedType)}
+		r.manners[t] = m
+	}
+	return m
 }
 
 func newReader(file string) *reader {
-	return &reader{file: file, types: map[reflect.Type][]field{}}
+	return &reader{
+		file: file, types: map[reflect.Type][]field{}, manners: map[reflect.Type]manner{},
+		json: jsonTree{closed: map[*yaml.Node]span{}}, trees: map[string]policy.Steering{},
+	}
 }
 
 // parse makes the tree; not ok when the text is no document at all.
 func (r *reader) parse(data []byte) (root *yaml.Node, ok bool) {
-	root, p := parseText(data)
+	root, p := parseWith(data, &r.json)
 	if p != nil {
 		p.File = r.file
 		r.problems = append(r.problems, *p)
@@ -70,19 +88,25 @@ func (r *reader) value(n, key *yaml.Node, at string, v reflect.Value, depth int)
 	if !r.plain(n, at, depth) {
 		return
 	}
-	isText := reflect.PointerTo(v.Type()).Implements(textType)
+	if n.Kind != yaml.ScalarNode {
+		if where, closed := r.json.closed[n]; closed {
+			r.closed(n, key, at, v, where)
+			return
+		}
+	}
+	manner := r.mannerOf(v.Type())
 	if isNull(n) {
-		r.null(n, key, at, v, isText)
+		r.null(n, key, at, v, manner.text)
 		return
 	}
 	switch {
-	case isText && (n.Kind != yaml.MappingNode || !r.long(v.Type())):
+	case manner.text && (n.Kind != yaml.MappingNode || !r.long(v.Type())):
 		r.text(n, at, v)
 		return
 	case v.Type() == reflect.TypeFor[[]byte]():
 		r.bytes(n, at, v)
 		return
-	case reflect.PointerTo(v.Type()).Implements(keyedType):
+	case manner.keyed:
 		r.keyed(n, at, v.Addr().Interface().(Keyed), depth)
 		return
 	}
@@ -100,6 +124,25 @@ func (r *reader) value(n, key *yaml.Node, at string, v reflect.Value, depth int)
 		r.mapping(n, at, v, depth)
 	default:
 		r.scalar(n, at, v)
+	}
+}
+
+// closed is value for a node of JSON that has yet to be parsed. A steering tree that many services have is read once.
+func (r *reader) closed(n, key *yaml.Node, at string, v reflect.Value, where span) {
+	delete(r.json.closed, n)
+	text := r.json.data[where.from:where.to]
+	tree, shares := v.Addr().Interface().(*policy.Steering)
+	if shares = shares && len(text) >= policy.LongTree && v.IsZero(); shares {
+		if known, ok := r.trees[string(text)]; ok {
+			*tree = known
+			return
+		}
+	}
+	r.json.open(n, where)
+	r.value(n, key, at, v, where.depth)
+	r.json.release(n)
+	if shares && len(r.problems) == 0 {
+		r.trees[string(text)] = *tree
 	}
 }
 
@@ -142,9 +185,9 @@ func (r *reader) structure(n *yaml.Node, at string, v reflect.Value, depth int) 
 		return
 	}
 	fields := r.fields(v.Type())
-	given := r.keys(n, at, fields, depth, func(i int) reflect.Value { return fields[i].of(v) })
+	r.keys(n, at, fields, depth, func(i int) reflect.Value { return fields[i].of(v) })
 	if v.Type() == branchType {
-		r.takeApart(v.Addr().Interface().(*policy.Branch), given, at)
+		r.takeApart(v.Addr().Interface().(*policy.Branch), n, at)
 	}
 }
 
@@ -163,15 +206,13 @@ func (r *reader) keyed(n *yaml.Node, at string, v Keyed, depth int) {
 	r.keys(n, at, fields, depth, func(i int) reflect.Value { return reflect.ValueOf(v.Under(fields[i].name)).Elem() })
 }
 
-// keys reads a mapping, each value into what of gives for the field of its key. It gives the nodes of the keys.
-func (r *reader) keys(n *yaml.Node, at string, fields []field, depth int, of func(i int) reflect.Value) map[string]*yaml.Node {
-	given := map[string]*yaml.Node{}
+// keys reads a mapping, each value into what of gives for the field of its key.
+func (r *reader) keys(n *yaml.Node, at string, fields []field, depth int, of func(i int) reflect.Value) {
 	if n.Kind != yaml.MappingNode {
 		r.add(n, at, "expected a mapping (with keys %s), not %s", names(fields), describe(n))
-		return given
+		return
 	}
 	r.members(n, at, func(key, value *yaml.Node) {
-		given[key.Value] = key
 		at := at + "/" + escape(key.Value)
 		i := slices.IndexFunc(fields, func(f field) bool { return f.name == key.Value })
 		if i < 0 {
@@ -180,13 +221,17 @@ func (r *reader) keys(n *yaml.Node, at string, fields []field, depth int, of fun
 		}
 		r.value(value, key, at, of(i), depth+1)
 	})
-	return given
 }
 
 // takeApart moves what a branch has under "to" beside its other keys.
-func (r *reader) takeApart(b *policy.Branch, given map[string]*yaml.Node, at string) {
+func (r *reader) takeApart(b *policy.Branch, n *yaml.Node, at string) {
+	if b.To == nil {
+		return
+	}
+	given := map[string]*yaml.Node{}
+	new(reader).members(n, at, func(key, _ *yaml.Node) { given[key.Value] = key }) // its mistakes are noted already
 	to := given["to"]
-	if to == nil || b.To == nil {
+	if to == nil {
 		return
 	}
 	var both []string
