@@ -131,6 +131,8 @@ func (o objects) put(c *gin.Context) {
 	r := o.s.settle(c, out)
 	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // nothing else is another one by it
 		r.Warnings = append(r.Warnings, snap.ServiceWarnings(name)...)
+	} else if err == nil && o.kind.ID == "pool" {
+		r.Warnings = append(r.Warnings, snap.PoolWarnings(name)...)
 	} else if !slices.Contains([]string{"secondary-zone", "zone-transfer", "signing-policy"}, o.kind.ID) { // these change no steering
 		r.Warnings = append(r.Warnings, o.s.warnings()...)
 	}

@@ -54,7 +54,7 @@ func compileAs(prev *Snapshot, state *policy.State, local Local, folds bool) (*S
 	}
 	s.world(prev)
 	s.index = &index{pools: make(map[string]int32, state.Pools.Len()), services: make(map[string]int32, state.Services.Len())}
-	var pools []*steer.Pool
+	pools := make([]*steer.Pool, 0, state.Pools.Len())
 	s.maps, s.alike = map[string]*geography{}, map[likeness]*Service{}
 	for name, o := range state.Pools.Refs {
 		p := prev.lastPool(name).Renew(state, &o.Spec, s.answers(prev, &o.Spec), s.beside())
@@ -65,19 +65,7 @@ func compileAs(prev *Snapshot, state *policy.State, local Local, folds bool) (*S
 	for _, r := range state.Regions.All {
 		s.index.entangled = s.index.entangled || r.Spec.Capacity != nil
 	}
-	users := make([][]int32, len(pools))
-	for id, o := range state.Services.Refs {
-		n := int32(len(s.index.services))
-		for name := range state.PoolsOf(&o.Spec) {
-			if i, ok := s.index.pools[name]; ok {
-				if list := users[i]; len(list) == 0 || list[len(list)-1] != n {
-					users[i] = append(list, n)
-				}
-			}
-		}
-		s.index.services[id] = n
-	}
-	s.users = NewList(len(users), func(i int32) *[]int32 { return &users[i] })
+	s.placeServices()
 	services := make([]*Service, 0, state.Services.Len())
 	for id, o := range state.Services.Refs {
 		var last *Service
@@ -150,20 +138,16 @@ func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(n
 }
 
 func (s *Snapshot) pool(name string) *steer.Pool {
-	if s.index != nil {
-		if i, ok := s.index.pools[name]; ok {
-			return s.pools.At(i)
-		}
+	if i, ok := s.poolPlace(name); ok {
+		return s.pools.At(i)
 	}
 	return nil
 }
 
 // lastPool is a pool as it was last compiled, be it for a snapshot before.
 func (s *Snapshot) lastPool(name string) *steer.Pool {
-	if s.index != nil {
-		if i, ok := s.index.pools[name]; ok {
-			return s.pools.Last(i)
-		}
+	if i, ok := s.poolPlace(name); ok {
+		return s.pools.Last(i)
 	}
 	return nil
 }
@@ -177,14 +161,22 @@ func (s *Snapshot) serviceByID(id string) *Service {
 
 // place is where a service is in Services.
 func (s *Snapshot) place(id string) (i int32, ok bool) {
-	if i, ok = s.added[id]; !ok && s.index != nil {
+	if i, ok = s.moved[id]; !ok && s.index != nil {
 		i, ok = s.index.services[id]
+	}
+	return i, ok && i != nowhere
+}
+
+// nowhere is the place of a service that was deleted.
+const nowhere = -1
+
+// poolPlace is where a pool is in pools.
+func (s *Snapshot) poolPlace(name string) (i int32, ok bool) {
+	if i, ok = s.newPools[name]; !ok && s.index != nil {
+		i, ok = s.index.pools[name]
 	}
 	return i, ok
 }
-
-// sharers counts the services that use a pool.
-func (s *Snapshot) sharers(pool string) int { return len(*s.users.At(s.index.pools[pool])) }
 
 // world settles what is known of clients: the geographic data under the
 // overrides of the document, and the measured round-trip times.

@@ -55,7 +55,11 @@ func geographyKey(t *steer.Tree, rtt *latencies) string {
 			case "latency":
 				fmt.Fprintf(&b, "%v,", c.Regions)
 			}
-			fmt.Fprintf(&b, "%v,%v,%v,%v;", c.Place.Located, c.Place.Point.Lat, c.Place.Point.Lon, c.Place.Bias)
+			place := strconv.AppendBool(make([]byte, 0, 64), c.Place.Located)
+			for _, n := range []uint64{math.Float64bits(c.Place.Point.Lat), math.Float64bits(c.Place.Point.Lon), uint64(c.Place.Bias)} {
+				place = strconv.AppendUint(append(place, ','), n, 32)
+			}
+			b.Write(append(place, ';'))
 		}
 		b.WriteByte('|')
 	}

@@ -87,9 +87,13 @@ func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 		}
 		groups[k] = append(groups[k], Place{old.ID, i})
 	}
-	if prev.index == s.index && prev.Services.Len() <= s.Services.Len() { // its services are in the same places
+	if prev.index == s.index { // most of its services are in the same places
 		for _, i := range prev.Services.Unshared(&s.Services) {
-			compare(i, prev.Services.At(i), s.Services.At(i))
+			if old := prev.Services.At(i); int(i) < s.Services.Len() && s.Services.Last(i).ID == old.ID {
+				compare(i, old, s.Services.At(i))
+			} else {
+				compare(i, old, s.serviceByID(old.ID))
+			}
 		}
 	} else {
 		for i, old := range prev.Services.All() {
@@ -123,18 +127,16 @@ func (svc *Service) names(endpoints map[string]bool) bool {
 
 // Serving calls yield for each service that hands out some of the endpoints now, with the largest TTL.
 func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, service, endpoint string, ttl uint32)) {
-	var users []int32
-	pools := map[string]bool{}
+	var pools []int32
 	for id := range endpoints {
 		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-		if at, ok := s.index.pools[pool]; ok && !pools[pool] {
-			pools[pool] = true
-			users = append(users, *s.users.At(at)...)
+		if at, ok := s.poolPlace(pool); ok {
+			pools = append(pools, at)
 		}
 	}
-	slices.Sort(users)
+	slices.Sort(pools)
 	alike := map[*steer.Tree]map[string]uint32{} // what services of a tree hand out of the endpoints
-	for _, i := range slices.Compact(users) {
+	for _, i := range s.usersOf(slices.Compact(pools)) {
 		svc := s.Services.At(i)
 		if len(svc.Sets) <= fewSets && !svc.names(endpoints) {
 			continue

@@ -25,7 +25,7 @@ func (s *Snapshot) hide(prev *Snapshot) {
 	services := is.Services.Touched(was.Services)
 	h := hider{s, map[string]bool{}}
 	if endpoints || !s.SameZones(prev) {
-		services = slices.AppendSeq(services, maps.Keys(s.added))
+		services = slices.AppendSeq(services, maps.Keys(s.moved))
 		for key, z := range s.zones {
 			if (endpoints || z != prev.zones[key]) && (is.Fetched.Has(key) || was.Fetched.Has(key)) {
 				for _, over := range z.overlaid {
@@ -59,6 +59,9 @@ func (h hider) show(key string, name policy.Name) {
 		sets = slices.DeleteFunc(slices.Clone(sets), isProof)
 	}
 	served, _ := z.Owners.Get(name.Key())
+	if served == nil || served.Service == 0 { // its service was deleted
+		return
+	}
 	sets = h.State.Unhidden(h.Services.Last(served.Service-1).Spec(), z.static, name, sets)
 	if slices.EqualFunc(sets, served.RRsets, func(a, b policy.RRset) bool { return a.Type == b.Type }) {
 		return

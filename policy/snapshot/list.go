@@ -129,6 +129,14 @@ func (l List[T]) Longer(n int) List[T] {
 	return l
 }
 
+// Shorter is a list without its last place.
+func (l List[T]) Shorter() List[T] {
+	l.length--
+	l = l.With([]int32{int32(l.length)}, func(int32) *T { return nil }) // a chunk of its own, for Finish to end earlier in
+	l.chunks = l.chunks[:(l.length+inChunk)>>chunkBits]
+	return l
+}
+
 // With is a list with other elements at some places, which are in order. It shares all other chunks.
 func (l List[T]) With(places []int32, at func(int32) *T) List[T] {
 	return l.change(places, nil, func(c *chunk[T], i int32) { c.made[i&inChunk].Store(at(i)) })
@@ -198,10 +206,10 @@ func (c *chunk[T]) copy(make func(i int32, last *T) *T) *chunk[T] {
 	return next
 }
 
-// Unshared lists the places of a list whose chunks it does not share with another, which is no shorter.
+// Unshared lists the places of a list whose chunks it does not share with another.
 func (l *List[T]) Unshared(other *List[T]) (places []int32) {
 	for c := range l.chunks {
-		if l.chunks[c] == other.chunks[c] {
+		if c < len(other.chunks) && l.chunks[c] == other.chunks[c] {
 			continue
 		}
 		for i := c << chunkBits; i < min(l.length, (c+1)<<chunkBits); i++ {

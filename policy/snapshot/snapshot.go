@@ -30,8 +30,9 @@ type Snapshot struct {
 	// What the next compilation takes over as it is:
 	pools    List[steer.Pool]
 	index    *index
-	added    map[string]int32      // places of the services that came after index was made
-	users    List[[]int32]         // the services that a pool has a part in, by pool
+	moved    map[string]int32      // places of the services that came, went or moved after index was made
+	newPools map[string]int32      // places of the pools that came after it
+	users    List[users]           // the services that a pool has a part in, by pool
 	own      map[string]bool       // services with controls of their own
 	maps     map[string]*geography // by the places asked for
 	folds    bool                  // there are many geographies, and they are folded
@@ -53,10 +54,10 @@ type Zone struct {
 	Presigned   bool            // it came from its primary with signatures, and is served with those
 	Expired     bool            // its primaries have been gone for too long
 
-	static   *policy.Zone
-	overlaid []overlay // the steered names laid over static
-	grown    bool      // it has more steered names than overlaid lists
-	managed  bool      // its apex has a serial or keys that static lacks
+	static    *policy.Zone
+	overlaid  []overlay // the steered names laid over static
+	resteered bool      // it has other steered names than overlaid lists
+	managed   bool      // its apex has a serial or keys that static lacks
 }
 
 // Effective is the status that an endpoint of a pool is answered by, its drains

@@ -17,13 +17,15 @@ type news struct {
 	pools     []string // that are declared otherwise
 	services  []string // likewise, under the same names
 	added     []string // services that are new
+	deleted   []string // services that are gone
+	newPools  []string
 	zones     []string // whose records, keys or serial differ, by key
 }
 
 // maxDeclared is how many services may change before compiling all of them is quicker.
 const maxDeclared = 256
 
-// addedPart limits appended services to 1/addedPart of those in the last full compilation.
+// addedPart limits the services and pools that came or went to 1/addedPart of the services in the last full compilation.
 const addedPart = 16
 
 // since finds what may look otherwise than in prev. Not ok: too much may, and all has to be compiled.
@@ -41,19 +43,43 @@ func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 			return n, false
 		}
 	}
-	for _, id := range is.Services.Touched(was.Services) {
+	services := is.Services.Touched(was.Services)
+	if len(services) > maxDeclared {
+		return n, false
+	}
+	for _, id := range services {
 		switch before, after := was.Services.Ref(id), is.Services.Ref(id); {
-		case after == nil || before != nil && !slices.Equal(before.Spec.Owners(), after.Spec.Owners()): // names leave the zones
+		case before == nil && after == nil:
+		case after == nil && len(was.HiddenBy(&before.Spec)) > 0: // records come back
+			return n, false
+		case after != nil && before != nil && !slices.Equal(before.Spec.Owners(), after.Spec.Owners()): // names leave the zones
 			return n, false
 		case !slices.Equal(boundedPools(is, before), boundedPools(is, after)): // their other services get a different share of the load
 			return n, false
+		case after == nil:
+			n.deleted = append(n.deleted, id)
 		case before == nil:
 			n.added = append(n.added, id)
 		default:
 			n.services = append(n.services, id)
 		}
 	}
-	if len(n.services)+len(n.added) > maxDeclared || len(prev.added)+len(n.added) > len(prev.index.services)/addedPart {
+	pools, ok := is.Pools.Since(was.Pools)
+	if !ok && is.Pools.Sum() != was.Pools.Sum() {
+		return n, false
+	}
+	slices.Sort(pools)
+	for _, name := range slices.Compact(pools) {
+		switch {
+		case !is.Pools.Has(name):
+			return n, false
+		case was.Pools.Has(name):
+			n.pools = append(n.pools, name)
+		default:
+			n.newPools = append(n.newPools, name)
+		}
+	}
+	if len(prev.moved)+len(n.added)+len(n.deleted)+len(prev.newPools)+len(n.newPools) > len(prev.index.services)/addedPart {
 		return n, false
 	}
 	if n.zones, ok = since(is.Zones, was.Zones); !ok {
@@ -64,9 +90,6 @@ func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 		if _, ok := z.Owners.Since(prev.zones[key].static.Owners); !ok { // imported as a whole
 			return n, false
 		}
-	}
-	if n.pools, ok = since(is.Pools, was.Pools); !ok {
-		return n, false
 	}
 	if len(n.zones) > 0 || was.Resolutions.Sum() != is.Resolutions.Sum() {
 		n.pools = append(n.pools, resolving(is)...)
@@ -143,57 +166,100 @@ func differ(a, b map[string]policy.Duration) (keys []string) {
 // is declared otherwise is compiled at once.
 func (s *Snapshot) update(prev *Snapshot, n news) error {
 	s.geo, s.census, s.rtt, s.index, s.users, s.maps, s.zones, s.borrowed = prev.geo, prev.census, prev.rtt, prev.index, prev.users, prev.maps, prev.zones, true
-	s.pools, s.Services, s.added = prev.pools, prev.Services, prev.added
+	s.pools, s.Services, s.moved, s.newPools = prev.pools, prev.Services, prev.moved, prev.newPools
 	if n.everybody {
 		s.pools, s.Services = s.pools.AllAnew(s.poolAgain), s.Services.AllAnew(s.again)
 	}
-	made := map[int32]*steer.Pool{}
-	users := func(pools []string) (list []int32) {
-		for _, name := range pools {
-			i, ok := s.index.pools[name]
-			if !ok {
-				continue // a verdict on what is gone
-			}
-			o, _ := s.State.Pools.Get(name)
-			if p := steer.NewPool(s.State, &o.Spec, s.answers(prev, &o.Spec), s.beside()); !prev.pools.At(i).Equal(p) {
-				made[i] = p
-				list = append(list, *s.users.At(i)...)
-			}
-		}
-		slices.Sort(list)
-		return slices.Compact(list)
+	if len(n.added)+len(n.deleted) > 0 {
+		s.moved = copyOf(s.moved)
 	}
-	dirty, declared := users(n.judged), users(n.pools)
-	if len(made) > 0 {
-		s.pools = s.pools.With(slices.Sorted(maps.Keys(made)), func(i int32) *steer.Pool { return made[i] })
-		s.Services = s.Services.Anew(dirty, nil, s.again)
+	var steered []overlay
+	var unused []*geography // that may have lost their last service
+	for _, id := range n.deleted {
+		i, _ := s.place(id)
+		unused = append(unused, s.Services.Last(i).geo)
+		steered = append(steered, s.remove(i)...)
 	}
-	s.makeRoom(n.added)
-	s.editZones(n.zones, n.added)
+	s.addPools(prev, n.newPools)
+	judged, declared := s.renewPools(prev, n.judged), s.usersOf(s.renewPools(prev, n.pools))
+	if slices.ContainsFunc(judged, func(i int32) bool { return s.users.At(i).len() > s.Services.Len()/2 }) {
+		s.Services = s.Services.AllAnew(s.again) // quicker than to list them
+	} else if len(judged) > 0 {
+		s.Services = s.Services.Anew(s.usersOf(judged), nil, s.again)
+	}
+	for i, id := range n.added {
+		s.moved[id] = int32(s.Services.Len() + i)
+		steered = append(steered, overlays(&s.State.Services.Ref(id).Spec, s.moved[id])...)
+	}
+	s.editZones(n.zones, steered)
 	edited := make(map[int32]string, len(n.services)+len(n.added))
 	for _, id := range slices.Concat(n.services, n.added) {
 		i, _ := s.place(id)
 		edited[i] = id
 	}
-	if len(edited)+len(declared) == 0 {
+	if len(edited)+len(declared)+len(unused) == 0 {
 		return nil
 	}
 	declared = slices.AppendSeq(declared, maps.Keys(edited))
 	slices.Sort(declared)
-	return s.declare(prev, slices.Compact(declared), edited)
+	return s.declare(prev, slices.Compact(declared), edited, unused)
 }
 
-// makeRoom gives new services their places after the others.
-func (s *Snapshot) makeRoom(ids []string) {
-	if len(ids) == 0 {
+// copyOf is maps.Clone, but never nil.
+func copyOf(places map[string]int32) map[string]int32 {
+	if places == nil {
+		return map[string]int32{}
+	}
+	return maps.Clone(places)
+}
+
+// remove takes the service at a place out, and moves the last one there. It returns what that means for the zones.
+func (s *Snapshot) remove(place int32) []overlay {
+	end := int32(s.Services.Len() - 1)
+	gone, last := s.Services.Last(place), s.Services.Last(end)
+	s.employ(place, gone.Spec(), last.Spec())
+	s.employ(end, last.Spec(), new(policy.Service))
+	s.Services = s.Services.Anew([]int32{place}, func(int32) *Service { return last }, s.again).Shorter()
+	s.moved[last.ID] = place
+	s.moved[gone.ID] = nowhere
+	return append(overlays(last.Spec(), place), overlays(gone.Spec(), nowhere)...)
+}
+
+// addPools gives new pools their places after the others.
+func (s *Snapshot) addPools(prev *Snapshot, names []string) {
+	if len(names) == 0 {
 		return
 	}
-	added := make(map[string]int32, len(s.added)+len(ids))
-	maps.Copy(added, s.added)
-	for i, id := range ids {
-		added[id] = int32(s.Services.Len() + i)
+	s.newPools = copyOf(s.newPools)
+	places := make([]int32, len(names))
+	for i, name := range names {
+		places[i] = int32(s.pools.Len() + i)
+		s.newPools[name] = places[i]
 	}
-	s.added, s.Services = added, s.Services.Longer(len(ids))
+	s.users = s.users.Longer(len(names)).With(places, func(int32) *users { return new(users) })
+	s.pools = s.pools.Longer(len(names)).With(places, func(i int32) *steer.Pool { return s.newPool(prev, names[i-places[0]]) })
+}
+
+func (s *Snapshot) newPool(prev *Snapshot, name string) *steer.Pool {
+	spec := &s.State.Pools.Ref(name).Spec
+	return steer.NewPool(s.State, spec, s.answers(prev, spec), s.beside())
+}
+
+// renewPools compiles pools of prev again, and returns the places of those that differ, in order.
+func (s *Snapshot) renewPools(prev *Snapshot, names []string) []int32 {
+	made := map[int32]*steer.Pool{}
+	for _, name := range names {
+		if i, ok := prev.poolPlace(name); ok { // else it is new, or a verdict on what is gone
+			if p := s.newPool(prev, name); !prev.pools.At(i).Equal(p) {
+				made[i] = p
+			}
+		}
+	}
+	places := slices.Sorted(maps.Keys(made))
+	if len(places) > 0 {
+		s.pools = s.pools.With(places, func(i int32) *steer.Pool { return made[i] })
+	}
+	return places
 }
 
 // poolAgain gives a pool as verdicts and controls have it now, from what it was last. Queries call it too.
@@ -203,16 +269,19 @@ func (s *Snapshot) poolAgain(_ int32, last *steer.Pool) *steer.Pool {
 }
 
 // declare compiles services of which something is declared otherwise: of those that are edited, all.
-func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]string) error {
+func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]string, unused []*geography) error {
 	s.alike = map[likeness]*Service{}
 	defer func() { s.alike = nil }()
-	services, elsewhere := make(map[int32]*Service, len(places)), false
+	services, added := make(map[int32]*Service, len(places)), 0
+	var none policy.Service
 	for _, i := range places {
 		var last *Service
-		was := new(policy.Service)
-		if int(i) < prev.Services.Len() {
-			last = prev.Services.Last(i)
+		was := &none
+		if int(i) < s.Services.Len() {
+			last = s.Services.Last(i)
 			was = last.Spec()
+		} else {
+			added++
 		}
 		id, isEdited := edited[i]
 		old := last
@@ -227,16 +296,12 @@ func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]stri
 			return fmt.Errorf("service %s: %w", id, err)
 		}
 		services[i] = svc
-		elsewhere = elsewhere || last != nil && svc.geo != last.geo
-	}
-	s.Services = s.Services.Anew(places, func(i int32) *Service { return services[i] }, s.again)
-	if elsewhere { // a pool's middle has moved, or a service asks for other places; forget what nobody asks for any more
-		s.maps, s.borrowed = make(map[string]*geography, len(prev.maps)), false
-		for i := range int32(s.Services.Len()) {
-			g := s.Services.Last(i).geo
-			s.maps[g.key] = g
+		if last != nil && svc.geo != last.geo && !slices.Contains(unused, last.geo) { // a pool's middle has moved, or it asks for other places
+			unused = append(unused, last.geo)
 		}
 	}
+	s.Services = s.Services.Longer(added).Anew(places, func(i int32) *Service { return services[i] }, s.again)
+	s.forget(unused)
 	if (len(s.maps) > maxDivided) != s.folds {
 		return errFolds
 	}
@@ -244,29 +309,17 @@ func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]stri
 	return nil
 }
 
-// employ notes which pools a service has a part in that is declared otherwise.
-func (s *Snapshot) employ(service int32, was, is *policy.Service) {
-	pools := func(svc *policy.Service) (list []int32) {
-		for name := range s.State.PoolsOf(svc) {
-			if i, ok := s.index.pools[name]; ok {
-				list = append(list, i)
-			}
-		}
-		slices.Sort(list)
-		return slices.Compact(list)
+// forget drops those of the geographies that no service asks for.
+func (s *Snapshot) forget(geographies []*geography) {
+	unused := map[*geography]bool{}
+	for _, g := range geographies {
+		unused[g] = true
 	}
-	before, now := pools(was), pools(is)
-	if slices.Equal(before, now) {
-		return
+	for i := 0; i < s.Services.Len() && len(unused) > 0; i++ {
+		delete(unused, s.Services.Last(int32(i)).geo)
 	}
-	changed := slices.Concat(before, now)
-	slices.Sort(changed)
-	s.users = s.users.With(slices.Compact(changed), func(i int32) *[]int32 {
-		users := slices.DeleteFunc(slices.Clone(*s.users.At(i)), func(user int32) bool { return user == service })
-		if slices.Contains(now, i) {
-			at, _ := slices.BinarySearch(users, service)
-			users = slices.Insert(users, at, service)
-		}
-		return &users
-	})
+	if len(unused) > 0 {
+		s.maps, s.borrowed = maps.Clone(s.maps), false
+		maps.DeleteFunc(s.maps, func(_ string, g *geography) bool { return unused[g] })
+	}
 }

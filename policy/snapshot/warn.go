@@ -3,6 +3,7 @@ package snapshot
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"sync"
 
@@ -17,10 +18,38 @@ import (
 // expect: branches that no client can reach with the geographic data at hand, kinds of
 // answer that pull traffic away from regions, and records that lead past steering.
 func (s *Snapshot) Warnings() []string {
-	var list []string
+	list := s.warningsOf(s.Services.All())
+	for _, o := range s.State.Pools.Refs {
+		list = append(list, s.answerWarnings(&o.Spec)...)
+	}
+	return append(list, s.otherWarnings()...)
+}
+
+// PoolWarnings are those of Warnings that are about one pool, the services that use it, and monitors if it has any.
+func (s *Snapshot) PoolWarnings(name string) []string {
+	at, ok := s.poolPlace(name)
+	if !ok {
+		return nil
+	}
+	pool, places := &s.State.Pools.Ref(name).Spec, s.users.At(at).appendTo(nil)
+	users := NewList(len(places), func(i int32) *Service { return s.Services.At(places[i]) })
+	list := append(s.warningsOf(users.All()), s.answerWarnings(pool)...)
+	if pool.Monitored() {
+		list = append(list, s.monitorWarnings()...)
+	}
+	var hidden []policy.HiddenSet
+	if s.State.Fetched.Len() > 0 {
+		for _, svc := range users.All() {
+			hidden = append(hidden, s.State.HiddenBy(svc.Spec())...)
+		}
+	}
+	return append(list, HiddenWarnings(hidden)...)
+}
+
+func (s *Snapshot) warningsOf(services iter.Seq2[int, *Service]) (list []string) {
 	var bare, tree *steer.Tree // of the service before, which is often steered alike
 	sound := false             // that tree has no warnings
-	for _, svc := range s.Services.All() {
+	for _, svc := range services {
 		if svc.unwarned.Load() {
 			continue
 		}
@@ -35,11 +64,16 @@ func (s *Snapshot) Warnings() []string {
 		svc.unwarned.Store(len(found) == 0 && svc.TTL >= shortTTL && svc.TTL <= longTTL) // other TTLs get a warning once a pool has a monitor
 		list = append(list, found...)
 	}
-	list = append(list, s.answerWarnings()...)
-	list = append(list, s.quorumWarnings()...)
-	list = append(list, s.signalWarnings()...)
-	list = append(list, s.credentialWarnings()...)
-	list = append(list, HiddenWarnings(s.State.Hidden())...)
+	return list
+}
+
+func (s *Snapshot) monitorWarnings() []string {
+	return slices.Concat(s.quorumWarnings(), s.signalWarnings(), s.credentialWarnings())
+}
+
+// otherWarnings are about neither services nor pools.
+func (s *Snapshot) otherWarnings() []string {
+	list := append(s.monitorWarnings(), HiddenWarnings(s.State.Hidden())...)
 	for _, o := range s.State.Receivers.All {
 		for _, text := range o.Spec.Warnings() {
 			list = append(list, wording.Plain(text))
@@ -181,11 +215,10 @@ func (svc *Service) familyWarnings() []string {
 }
 
 // answerWarnings tells of answers that endpoints should have and do not.
-func (s *Snapshot) answerWarnings() (list []string) {
-	for name, o := range s.State.Pools.Refs {
-		for i := range o.Spec.Endpoints {
-			e := &o.Spec.Endpoints[i]
-			id := policy.EndpointID(name, e.Name)
+func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
+	for i := range pool.Endpoints {
+		if e := &pool.Endpoints[i]; len(e.Records) > 0 || e.Flattens() {
+			id := policy.EndpointID(pool.Name, e.Name)
 			if _, problems := zonefile.Records(e); len(problems) > 0 {
 				list = append(list, fmt.Sprintf("%s: skipping records that this version cannot read: %s", id, problems[0].String()))
 			}

@@ -98,9 +98,12 @@ func (s *Snapshot) credentialWarnings() (list []string) {
 }
 
 func (s *Snapshot) ttlWarnings(svc *Service) []string {
+	if svc.TTL >= shortTTL && svc.TTL <= longTTL {
+		return nil
+	}
 	checked := slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool {
-		o, ok := s.State.Pools.Get(p.Name)
-		return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return o.Spec.SetOf(&e) != nil })
+		o := s.State.Pools.Ref(p.Name)
+		return o != nil && o.Spec.Monitored()
 	})
 	switch {
 	case !checked:

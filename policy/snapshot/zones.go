@@ -14,12 +14,20 @@ type overlay struct {
 	index int32
 }
 
+// overlays are the names of a service at a place, which may be nowhere.
+func overlays(svc *policy.Service, place int32) (list []overlay) {
+	for _, name := range svc.Owners() {
+		list = append(list, overlay{name, place + 1})
+	}
+	return list
+}
+
 // overlayZones lays the steered names over their zones, keeping the zones of
 // prev where neither records nor steered names have changed. A zone of which one
 // record was edited takes time by its steered names, not by its records: its tree is shared, and only they are put in.
 func (s *Snapshot) overlayZones(prev *Snapshot) {
 	stale := restyled(prev.State, s.State)
-	if len(prev.added)+len(stale) == 0 && s.named(prev) && !catalogsDiffer(prev.State, s.State) {
+	if len(prev.moved)+len(stale) == 0 && s.named(prev) && !catalogsDiffer(prev.State, s.State) {
 		s.zones = prev.zones
 		return
 	}
@@ -35,7 +43,7 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 	for key, static := range s.State.Zones.All {
 		over := steered[static.Name]
 		_, differs := slices.BinarySearch(stale, key)
-		if old := prev.zones[key]; old != nil && !differs && old.static == static && !old.grown && slices.Equal(old.overlaid, over) {
+		if old := prev.zones[key]; old != nil && !differs && old.static == static && !old.resteered && slices.Equal(old.overlaid, over) {
 			s.zones[key] = old
 			continue
 		}
@@ -79,9 +87,10 @@ func newZone(state *policy.State, static *policy.Zone, over []overlay) *Zone {
 	return z
 }
 
-// editZones brings edited records and the names of new services into the zones. It looks at no other name.
-func (s *Snapshot) editZones(edited, added []string) {
-	if len(edited)+len(added) == 0 {
+// editZones brings edited records and the names of services that came, went or moved into the zones, in that order.
+// It looks at no other name.
+func (s *Snapshot) editZones(edited []string, steered []overlay) {
+	if len(edited)+len(steered) == 0 {
 		return
 	}
 	own := map[string]*Zone{}
@@ -105,13 +114,11 @@ func (s *Snapshot) editZones(edited, added []string) {
 		}
 		z.static = static
 	}
-	for _, id := range added {
-		for _, name := range s.State.Services.Ref(id).Spec.Owners() {
-			if static := s.State.ZoneFor(name); static != nil {
-				z := open(static.Name.Key())
-				z.steer(overlay{name, s.added[id] + 1})
-				z.grown = true
-			}
+	for _, over := range steered {
+		if static := s.State.ZoneFor(over.name); static != nil {
+			z := open(static.Name.Key())
+			z.steer(over)
+			z.resteered = true
 		}
 	}
 	s.zones = maps.Clone(s.zones)

@@ -9,32 +9,31 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// Member is an endpoint as an evaluation sees it.
+// Member is an endpoint as an evaluation sees it. There may be very many, so the small fields stand together.
 type Member struct {
-	ID       string // "endpoint/web/a"
-	Region   string
-	Weight   int // as configured
+	ID      string // "endpoint/web/a"
+	Region  string
+	Why     string          // why Status is what it is, when that is not the verdict
+	Drained string          // the control that drains it, or ""
+	Forced  string          // the control that says what Status is, or ""
+	Shared  string          // the control that says what Share is, or ""
+	Role    string          // that a majority sees it in: policy.RolePrimary, RoleReplica or ""
+	Weight  int             // as configured
+	Share   int             // percent of its usual clients that it keeps
+	Ramp    int             // share of its weight it has back, in percent
+	Since   int64           // State clock at the last change of Measured
+	Fell    int64           // State clock since when it is fallen
+	Need    policy.Duration // how long it takes until its verdict can change, at the least; 0 when it cannot
+	Doubt   policy.Duration // how soon its verdict may change, while samples speak against it
+
 	Measured policy.Status
 	Status   policy.Status // effective, drains aside
-	Pending  bool          // a monitor checks it, and there has been no verdict yet
-	Why      string        // why Status is what it is, when that is not the verdict
-	Drained  string        // the control that drains it, or ""
-	Forced   string        // the control that says what Status is, or ""
-	Share    int           // percent of its usual clients that it keeps
-	Shared   string        // the control that says so, or ""
-	Ramp     int           // share of its weight it has back, in percent
-	Since    int64         // State clock at the last change of Measured
-	Fell     int64         // State clock since when it is fallen
-	// Need is how long it takes until its verdict can change, at the least; 0 when it cannot.
-	Need policy.Duration
-	Near bool // a control is about to take more of it, or is on its way
-	Has  [policy.AnswerKinds]bool
-
-	Role    string          // that a majority sees it in: policy.RolePrimary, RoleReplica or ""
-	Lagging bool            // further behind than its monitor allows
-	Primary bool            // it is the pool's primary, whatever it is seen to be now
-	Unfit   bool            // a replica, though its monitor wants the primary
-	Doubt   policy.Duration // how soon its verdict may change, while samples speak against it
+	Has      [policy.AnswerKinds]bool
+	Pending  bool // a monitor checks it, and there has been no verdict yet
+	Near     bool // a control is about to take more of it, or is on its way
+	Lagging  bool // further behind than its monitor allows
+	Primary  bool // it is the pool's primary, whatever it is seen to be now
+	Unfit    bool // a replica, though its monitor wants the primary
 }
 
 // weight is the effective weight: the ramp scales it, but never to nothing.
@@ -79,7 +78,7 @@ type Pool struct {
 	Answers   []Answers     // the members', in the same order
 	Place     geo.Candidate // weighted middle of its members' regions
 
-	Pressure Pressure
+	Pressure *Pressure // shared: do not change it
 }
 
 // Answers is what a member answers with.
@@ -195,7 +194,10 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 		}
 	}
 	p.Place = middle.candidate()
-	p.Pressure = pressure(s, spec)
+	p.Pressure = &atEase
+	if own := pressure(s, spec); own != atEase {
+		p.Pressure = new(own)
+	}
 	p.Settle()
 }
 
@@ -227,7 +229,7 @@ func (m *Member) force(f policy.Force) {
 
 // Equal says whether two evaluations would see the same pool.
 func (p *Pool) Equal(q *Pool) bool {
-	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place && p.Pressure == q.Pressure && slices.Equal(p.Members, q.Members) &&
+	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place && *p.Pressure == *q.Pressure && slices.Equal(p.Members, q.Members) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
 

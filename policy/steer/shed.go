@@ -19,9 +19,12 @@ type Pressure struct {
 	Low, High float64
 }
 
+// atEase is the pressure of all pools without a capacity or a load.
+var atEase = Pressure{Room: math.Inf(1), Low: math.Inf(1), High: math.Inf(1)}
+
 // pressure reads what the state knows of a pool's load and capacity. What no load was told of is at ease.
 func pressure(s *policy.State, spec *policy.Pool) Pressure {
-	p := Pressure{Room: math.Inf(1), Low: math.Inf(1), High: math.Inf(1)}
+	p := atEase
 	load, known := s.PoolLoad(spec)
 	p.Load, p.Known = load, known
 	if spec.Capacity != nil {
@@ -99,7 +102,7 @@ type Demand struct {
 // of is a pool's part that is a service's own. What no load was told of has the part of the service's
 // load that its clients are of all its clients.
 func (d Demand) of(p *Pool, clients float64) Pressure {
-	own, n := p.Pressure, float64(max(1, d.Sharers(p.Name)))
+	own, n := *p.Pressure, float64(max(1, d.Sharers(p.Name)))
 	own.Load, own.Room = own.Load/n, own.Room/n
 	if !d.Known || own.Known || !own.Bounded {
 		return own

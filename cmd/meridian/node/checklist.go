@@ -109,7 +109,8 @@ func (l *checkList) get(id string) *policy.Check {
 // checkCache keeps the list of checks for as long as all that it is made from stays the same.
 type checkCache struct {
 	mu       sync.Mutex
-	sums     [5]uint64
+	sums     [4]uint64
+	pools    *policy.Tree[policy.Object[policy.Pool]]
 	services *policy.Tree[policy.Object[policy.Service]]
 	list     *checkList
 }
@@ -117,13 +118,16 @@ type checkCache struct {
 func (c *checkCache) of(s *policy.State) *checkList {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	sums := [5]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Pools.Sum(), s.Templates.Sum()}
-	if c.list == nil || c.sums != sums || slices.ContainsFunc(s.Services.Touched(c.services), func(id string) bool {
+	sums := [4]uint64{s.Members.Sum(), s.Regions.Sum(), s.Monitors.Sum(), s.Templates.Sum()}
+	if c.list == nil || c.sums != sums || slices.ContainsFunc(s.Pools.Touched(c.pools), func(name string) bool {
+		was, is := c.pools.Ref(name), s.Pools.Ref(name)
+		return was != nil && was.Spec.Monitored() || is != nil && is.Spec.Monitored()
+	}) || slices.ContainsFunc(s.Services.Touched(c.services), func(id string) bool {
 		return !maps.Equal(monitoredPools(s, c.services.Ref(id)), monitoredPools(s, s.Services.Ref(id)))
 	}) {
 		c.list = listOf(s)
 	}
-	c.sums, c.services = sums, s.Services
+	c.sums, c.pools, c.services = sums, s.Pools, s.Services
 	return c.list
 }
 

@@ -1,0 +1,104 @@
+package snapshot
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Services and pools that come and go, among other changes, give what a whole compilation gives, mostly without one.
+func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
+	compile := func(prev *Snapshot, state *policy.State) *Snapshot {
+		s, err := Compile(prev, state, Local{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	r := rand.New(rand.NewPCG(5, 6))
+	apex := policy.MustName("example.com")
+	state := manyServices(770, nearestOf) // the last chunk comes and goes
+	state.Zones.Set(apex.Key(), policy.NewZone(apex))
+	s, quick := compile(nil, state), 0
+	const steps = 240
+	for step := range steps {
+		state = state.Clone()
+		state.Index++
+		for range 1 + r.IntN(3) {
+			comeOrGo(r, state)
+		}
+		next := compile(s, state)
+		if next.index == s.index {
+			quick++
+		}
+		if step%4 == 3 { // in between, much stays to be worked out
+			next.Finish(func() bool { return true })
+			got, want := allAbout(next, s), allAbout(compile(nil, state), s)
+			for i := range max(len(got), len(want)) {
+				if i >= min(len(got), len(want)) || got[i] != want[i] {
+					t.Fatalf("step %d: %q, want %q", step, got[i:min(i+1, len(got))], want[i:min(i+1, len(want))])
+				}
+			}
+		}
+		s = next
+	}
+	if quick < steps*9/10 {
+		t.Errorf("only %d of %d changes were spared a whole compilation", quick, steps)
+	}
+}
+
+func comeOrGo(r *rand.Rand, s *policy.State) {
+	id := fmt.Sprintf("s%d.example.com", 760+r.IntN(16)) // changeSomething leaves these alone
+	switch r.IntN(5) {
+	case 0:
+		s.Services.Delete(id)
+	case 1:
+		pool, _ := s.Pools.Get(fmt.Sprint("own", r.IntN(600)))
+		pool.Spec.Name = fmt.Sprint("new", r.IntN(100))
+		s.Pools.Set(pool.Spec.Name, pool)
+		steering := nearestOf(policy.Branch{Steering: policy.Steering{Pool: pool.Spec.Name}}, policy.Branch{Steering: policy.Steering{Pool: "shared1-us"}})
+		s.Services.Set(id, policy.Object[policy.Service]{Rev: s.Index, Spec: policy.Service{Name: policy.MustName(id), Steer: steering}})
+	default:
+		changeSomething(r, s)
+	}
+}
+
+// allAbout describes a snapshot, and what left the answers since another, without any places.
+func allAbout(s, prev *Snapshot) []string {
+	list := append(s.Warnings(), fmt.Sprint(s.Services.Len(), slices.Sorted(maps.Keys(s.maps))))
+	for _, z := range s.zones {
+		for key, o := range z.Owners.All {
+			list = append(list, fmt.Sprint(key, o.Children))
+			if o.Service > 0 {
+				svc := s.Services.At(o.Service - 1)
+				list = append(list, fmt.Sprint(key, svc.ID, svc.handed(), svc.Sets, s.serviceByID(svc.ID) == svc))
+			}
+		}
+	}
+	for i, p := range s.Pools() {
+		for _, user := range s.usersOf([]int32{int32(i)}) {
+			list = append(list, fmt.Sprint(p.Name, " serves ", s.Services.At(user).ID, " of ", s.sharers(p.Name)))
+		}
+	}
+	for _, d := range s.Left(prev) {
+		for _, svc := range d.Services {
+			list = append(list, fmt.Sprint(d.Endpoint, " left ", svc, d.TTL, d.Stays))
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
+func TestPoolWarningsAreThoseOfItsServices(t *testing.T) {
+	s, err := Compile(nil, manyServices(3, nearestOf), Local{}) // without geographic data, no branch is the nearest
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := s.PoolWarnings("own1"), s.ServiceWarnings("s1.example.com"); len(got) == 0 || !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

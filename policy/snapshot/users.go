@@ -1,0 +1,123 @@
+package snapshot
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// users is the places of the services that use a pool. It never changes.
+type users struct {
+	list  []int32 // in order
+	since *flips  // nil: list is all there is to it
+}
+
+// flips are the places that have joined or left a long list, so that one more does not copy it.
+type flips struct {
+	places []int32 // in order
+	gained int
+}
+
+const maxFlips = 256
+
+func (u *users) len() int {
+	if u.since == nil {
+		return len(u.list)
+	}
+	return len(u.list) + u.since.gained
+}
+
+// appendTo appends the places, in order.
+func (u *users) appendTo(list []int32) []int32 {
+	rest := u.list
+	if u.since != nil {
+		list = slices.Grow(list, u.len())
+		for _, place := range u.since.places {
+			at, left := slices.BinarySearch(rest, place)
+			if list, rest = append(list, rest[:at]...), rest[at:]; left {
+				rest = rest[1:]
+			} else {
+				list = append(list, place)
+			}
+		}
+	}
+	return append(list, rest...)
+}
+
+// flipped is u without a place that it has, or with one that it lacks.
+func (u *users) flipped(place int32) *users {
+	var f flips
+	if u.since != nil {
+		f = flips{slices.Clone(u.since.places), u.since.gained}
+	}
+	at, again := slices.BinarySearch(f.places, place)
+	if again {
+		f.places = slices.Delete(f.places, at, at+1)
+	} else {
+		f.places = slices.Insert(f.places, at, place)
+	}
+	if _, listed := slices.BinarySearch(u.list, place); listed == again {
+		f.gained++
+	} else {
+		f.gained--
+	}
+	next := &users{u.list, &f}
+	if len(f.places) > min(maxFlips, len(u.list)) {
+		return &users{list: next.appendTo(nil)}
+	}
+	return next
+}
+
+// poolPlaces lists the places of a service's pools, each once and in order.
+func (s *Snapshot) poolPlaces(svc *policy.Service) (list []int32) {
+	for name := range s.State.PoolsOf(svc) {
+		if i, ok := s.poolPlace(name); ok {
+			list = append(list, i)
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// placeServices gives all services their places, and finds the users of each pool.
+func (s *Snapshot) placeServices() {
+	all := make([]users, s.pools.Len())
+	var last policy.SteeringID
+	var pools []int32
+	for id, o := range s.State.Services.Refs {
+		if steering := o.Spec.SteeringID(); steering != last {
+			last, pools = steering, s.poolPlaces(&o.Spec)
+		}
+		place := int32(len(s.index.services))
+		for _, i := range pools {
+			all[i].list = append(all[i].list, place)
+		}
+		s.index.services[id] = place
+	}
+	s.users = NewList(len(all), func(i int32) *users { return &all[i] })
+}
+
+// employ notes that the service at a place has other pools.
+func (s *Snapshot) employ(place int32, was, is *policy.Service) {
+	before, now := s.poolPlaces(was), s.poolPlaces(is)
+	changed := slices.DeleteFunc(slices.Concat(before, now), func(i int32) bool { return slices.Contains(before, i) && slices.Contains(now, i) })
+	if len(changed) > 0 {
+		slices.Sort(changed)
+		s.users = s.users.With(changed, func(i int32) *users { return s.users.At(i).flipped(place) })
+	}
+}
+
+// usersOf lists the places of the services that use any of the pools, in order.
+func (s *Snapshot) usersOf(pools []int32) (list []int32) {
+	for _, i := range pools {
+		list = s.users.At(i).appendTo(list)
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// sharers counts the services that use a pool.
+func (s *Snapshot) sharers(pool string) int {
+	i, _ := s.poolPlace(pool)
+	return s.users.At(i).len()
+}
