@@ -2,6 +2,7 @@ package policy
 
 import (
 	"cmp"
+	"encoding/json"
 	"iter"
 	"slices"
 	"strings"
@@ -28,6 +29,10 @@ type objects interface {
 
 	Get(s *State, name string) (object any, revision uint64, ok bool)
 	Set(s *State, name string, object any, revision uint64)
+	// Create is Set for a new object. It does nothing, and returns false, if the name is taken or the object has no JSON.
+	Create(s *State, name string, object any, revision uint64) bool
+	// JSON is an object's encoding, or nil if there is no such object.
+	JSON(s *State, name string) json.RawMessage
 	Delete(s *State, name string)
 	// Keys are the names of the objects in a state, in order.
 	Keys(s *State) iter.Seq[string]
@@ -121,6 +126,27 @@ func (o objectsOf[T]) Get(s *State, name string) (any, uint64, bool) {
 
 func (o objectsOf[T]) Set(s *State, name string, object any, revision uint64) {
 	o.tree(s).Set(name, Object[T]{Rev: revision, Spec: *object.(*T)})
+}
+
+func (o objectsOf[T]) Create(s *State, name string, object any, revision uint64) bool {
+	if o.tree(s).Has(name) {
+		return false
+	}
+	v := &Object[T]{Rev: revision, Spec: *object.(*T)}
+	text, err := json.Marshal(v)
+	if err == nil {
+		o.tree(s).set(name, v, hashBytes(name, text))
+	}
+	return err == nil
+}
+
+func (o objectsOf[T]) JSON(s *State, name string) json.RawMessage {
+	v := o.tree(s).Ref(name)
+	if v == nil {
+		return nil
+	}
+	text, _ := json.Marshal(&v.Spec) // it was encoded for its hash
+	return text
 }
 
 func (o objectsOf[T]) Delete(s *State, name string) { o.tree(s).Delete(name) }

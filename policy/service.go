@@ -2,7 +2,6 @@ package policy
 
 import (
 	"iter"
-	"slices"
 )
 
 // Service is a steered owner name in a zone, or several that are steered alike.
@@ -127,7 +126,12 @@ func (s *Steering) fences(template func(string) *Steering, depth int) bool {
 		return t != nil && t.fences(template, depth+1)
 	}
 	_, children := s.Kind()
-	return slices.ContainsFunc(children, func(b Branch) bool { return b.fences(template, depth+1) })
+	for i := range children {
+		if children[i].fences(template, depth+1) {
+			return true
+		}
+	}
+	return false
 }
 
 // steers says whether a document has anything in it that came with

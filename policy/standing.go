@@ -121,5 +121,10 @@ func (s *Steering) roles() bool {
 		return true
 	}
 	_, children := s.Kind()
-	return slices.ContainsFunc(children, func(b Branch) bool { return b.roles() })
+	for i := range children {
+		if children[i].roles() {
+			return true
+		}
+	}
+	return false
 }

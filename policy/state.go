@@ -137,7 +137,7 @@ func NewState() *State {
 		Zones: NewTree(func(key string, z *Zone) uint64 {
 			return mix(hashBytes(key) + z.Rev + mix(z.Owners.Sum()+uint64(z.ID)))
 		}),
-		Staged: NewTree(hashStaged), Latencies: NewTree(hashLatency), Audit: NewTree(hashAudit), Arrivals: NewTree(hashArrival),
+		IDs: NewTree(hashID), Staged: NewTree(hashStaged), Latencies: NewTree(hashLatency), Audit: NewTree(hashAudit), Arrivals: NewTree(hashArrival),
 	}
 	for _, t := range Tables {
 		t.start(s)

@@ -3,6 +3,7 @@ package policy
 import (
 	"encoding/json"
 	"sort"
+	"strconv"
 	"sync"
 
 	"github.com/tidwall/btree"
@@ -76,18 +77,20 @@ func (t *Tree[V]) Ref(key string) *V {
 func (t *Tree[V]) Has(key string) bool { _, ok := t.m.Get(key); return ok }
 
 // Set puts an entry in, or replaces it.
-func (t *Tree[V]) Set(key string, v V) {
+func (t *Tree[V]) Set(key string, v V) { t.set(key, &v, t.hash(key, v)) }
+
+func (t *Tree[V]) set(key string, v *V, hash uint64) {
 	if t.keep != nil {
-		t.keep(&v)
+		t.keep(v)
 	}
-	if old, ok := t.m.Set(key, entry{&v}); ok {
+	if old, ok := t.m.Set(key, entry{v}); ok {
 		t.sum -= t.hash(key, *old.v.(*V))
 		t.marked.Delete(key)
 	}
-	if t.mark != nil && t.mark(&v) {
-		t.marked.Set(key, entry{&v})
+	if t.mark != nil && t.mark(v) {
+		t.marked.Set(key, entry{v})
 	}
-	t.sum += t.hash(key, v)
+	t.sum += hash
 	t.touch(key)
 }
 
@@ -223,6 +226,11 @@ func hashJSON[V any](key string, v V) uint64 {
 		panic("policy: a noun that cannot be encoded: " + err.Error()) // every noun encodes; a test proves it
 	}
 	return hashBytes(key, b)
+}
+
+// hashID is hashJSON, only quicker.
+func hashID(key string, id uint32) uint64 {
+	return hashBytes(key, strconv.AppendUint(make([]byte, 0, 10), uint64(id), 10))
 }
 
 func jsonTree[V any]() *Tree[V] { return NewTree(hashJSON[V]) }

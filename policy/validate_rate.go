@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -11,13 +12,64 @@ import (
 // there (S-17). Addresses that a node's own configuration must allow by hand are not counted.
 const MaxTargetRate = 100
 
+// probe is what checks have in common that share their probes.
+type probe struct {
+	revision uint64
+	interval Duration
+	timeout  Duration
+}
+
+// hostProbe is a probe with one of the hosts that it counts for.
+type hostProbe struct {
+	probe
+	host string
+}
+
+// probesOf lists all that a pool contributes to targetRates.
+func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe) {
+	for i := range pool.Endpoints {
+		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
+		for _, name := range names {
+			if at, ok := monitors[name]; ok {
+				m := c.Monitors[at].WithDefaults()
+				check := newCheck(pool, &pool.Endpoints[i], m, "")
+				for _, host := range check.hosts() {
+					list = append(list, hostProbe{probe{check.Revision, m.Interval, m.Timeout}, host})
+				}
+			}
+		}
+	}
+	return list
+}
+
+// mayProbe lists, in order, the pools whose checks connect to one of the hosts. It may list others too.
+func (s *State) mayProbe(hosts map[string]bool) (pools []Pool) {
+	addrs := map[netip.Addr]bool{}
+	for host := range hosts {
+		if a, err := netip.ParseAddr(host); err == nil {
+			addrs[a] = true
+		}
+	}
+	all := false // a monitor names one of them itself
+	for _, m := range s.Monitors.Refs {
+		check := newCheck(new(Pool), new(Endpoint), m.Spec.WithDefaults(), "")
+		all = all || slices.ContainsFunc(check.hosts(), func(host string) bool { return hosts[host] })
+	}
+	for _, o := range s.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			if all || addrs[e.Address] || len(e.Addresses) > 0 && addrs[e.Addresses[0]] || e.Probe != nil && addrs[e.Probe.Address] ||
+				e.Hostname != "" && hosts[strings.TrimSuffix(e.Hostname.String(), ".")] {
+				pools = append(pools, o.Spec)
+				break
+			}
+		}
+	}
+	return pools
+}
+
 // targetRates refuses a document that would have probers flood somebody.
 func (c *Config) targetRates(monitors map[string]int, p *Problems) {
-	type probe struct {
-		revision uint64
-		interval Duration
-		timeout  Duration
-	}
 	seen := map[probe]bool{} // checks that ask the same of one target share its probes
 	rates, told := map[string]float64{}, map[string]bool{}
 	for i := range c.Pools {

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -14,13 +15,30 @@ type trees struct {
 	templates map[string]int
 	measured  map[string]extent // templates by name
 	path      []string          // of templates, on the way to the one that is measured
+	aliases   bool              // some pool has an endpoint that is answered as a CNAME
+	sound     map[soundList]bool
+}
+
+// soundList is a long list of branches that has no mistakes. Thousands of services may share it.
+type soundList struct {
+	first         *Branch
+	length, depth int
+	kind          string
+}
+
+const longList = 8
+
+func anyAlias(pools []Pool) bool {
+	return slices.ContainsFunc(pools, func(p Pool) bool {
+		return slices.ContainsFunc(p.Endpoints, func(e Endpoint) bool { return e.Alias() })
+	})
 }
 
 // extent is how big a tree is with its templates put in.
 type extent struct{ depth, branches int }
 
 func newTrees(c *Config, pools, monitors map[string]int, p *Problems) *trees {
-	t := &trees{c: c, p: p, pools: pools, monitors: monitors, measured: map[string]extent{}}
+	t := &trees{c: c, p: p, pools: pools, monitors: monitors, measured: map[string]extent{}, aliases: anyAlias(c.Pools), sound: map[soundList]bool{}}
 	t.templates = index(p, "/templates", c.Templates, func(o Template) string { return o.Name }, CheckLabel)
 	for i := range c.Templates {
 		at := fmt.Sprintf("/templates/%d", i)
@@ -178,6 +196,13 @@ func (t *trees) branch(at string, s *Steering, depth int) {
 	if s.MinAvailable < 0 || s.MinAvailable > len(children) {
 		p.Add(at+"/minAvailable", "minAvailable of %d is not within 0 to the %d branches", s.MinAvailable, len(children))
 	}
+	if len(children) >= longList && s.Default == nil {
+		list, found := soundList{&children[0], len(children), depth, kind}, len(*p)
+		if t.sound[list] {
+			return
+		}
+		defer func() { t.sound[list] = len(*p) == found }()
+	}
 	taken := map[string]string{}
 	for i := range children {
 		c, at := &children[i], fmt.Sprintf("%s/%s/%d", at, kind, i)
@@ -202,19 +227,20 @@ func (t *trees) role(at, role string, pool *Pool) {
 		return
 	}
 	for i := range pool.Endpoints {
-		e, seen := &pool.Endpoints[i], false
-		names, _ := pool.SetOf(e).Names()
-		for _, name := range names {
-			if at, ok := t.monitors[name]; ok {
-				m := &t.c.Monitors[at]
-				seen = seen || m.SeesRoles() && (role == RolePrimary || !m.WantsPrimary())
-			}
-		}
-		if !seen {
+		if e := &pool.Endpoints[i]; !t.sees(role, pool, e) {
 			t.p.Add(at, "role %s takes a monitor that tells every role, and endpoint %q of pool %q has none; write role: observe at its monitor (postgres, mysql, redis), or roles (http, https)", role, e.Name, pool.Name)
 			return
 		}
 	}
+}
+
+// sees says whether a monitor can tell that an endpoint is in a role.
+func (t *trees) sees(role string, pool *Pool, e *Endpoint) bool {
+	names, _ := pool.SetOf(e).Names()
+	return slices.ContainsFunc(names, func(name string) bool {
+		at, ok := t.monitors[name]
+		return ok && t.c.Monitors[at].SeesRoles() && (role == RolePrimary || !t.c.Monitors[at].WantsPrimary())
+	})
 }
 
 // options checks what a branch is to its parent.
@@ -242,6 +268,9 @@ func (t *trees) options(at, parent string, c *Branch) {
 // records of other types for another: resolvers keep a CNAME for every type.
 // A CNAME is also alone in its answer.
 func (t *trees) aliasAlone(at string, s *Service) {
+	if !t.aliases {
+		return
+	}
 	alias, records := "", ""
 	for name := range poolsOf(s, t.find) {
 		i, ok := t.pools[name]

@@ -156,7 +156,9 @@ func edits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 		}
 	}
 	for _, t := range objectTables {
-		for _, key := range t.touched(was, is) {
+		keys := t.touched(was, is)
+		list = slices.Grow(list, len(keys))
+		for _, key := range keys {
 			note(t.prefix+key, "", t.value(was, key), t.value(is, key))
 		}
 	}

@@ -62,6 +62,11 @@ func (d *making) put(kind policy.ObjectKind, c *policy.Config, merge, force bool
 	changed, before := 0, kind.Len(d.State)
 	keep := map[string]bool{}
 	for n, v := range kind.In(c) {
+		if kind.Create(d.State, n, v, d.next()) {
+			keep[n] = true
+			changed++
+			continue
+		}
 		if _, err := json.Marshal(v); err != nil { // a number that is none, which no log or hash can hold
 			return 0, policy.Errorf(policy.Invalid, "%s %q cannot be written down: %v", kind.Name, n, err)
 		}
@@ -153,6 +158,12 @@ func (d *making) number(c *policy.Config, force bool) error {
 	if err := guard(len(gone), before, "endpoint", force); err != nil {
 		return err
 	}
+	d.renumber(c, gone)
+	return nil
+}
+
+// renumber gives ids to the objects of c that have none, and takes those that are gone.
+func (d *making) renumber(c *policy.Config, gone []string) {
 	for _, r := range c.Regions {
 		d.id("region/" + r.Name)
 	}
@@ -176,7 +187,6 @@ func (d *making) number(c *policy.Config, force bool) error {
 		d.Pools.Compact()
 		d.Services.Compact()
 	}
-	return nil
 }
 
 // dropOrphanVerdicts forgets verdicts on checks that no longer exist.

@@ -40,39 +40,45 @@ func (f *fittings) has(s *policy.State) bool {
 	return i >= 0
 }
 
-// redeclared says whether a state that fitted together has only gained services, or has services changed under the
-// same names, and whether these fit too. Then nothing else needs a look.
-func (d *making) redeclared(before *policy.State) bool {
-	if !fitted.has(before) || before.Zones.Sum() != d.Zones.Sum() {
-		return false
+// fittingPart returns the pools and services that are new or changed, if they are all that differs from a state that
+// fitted together, but for deleted services, and if everything still fits. Not ok: the whole needs a look.
+func (d *making) fittingPart(before *policy.State) (part *policy.Config, ok bool) {
+	if !fitted.has(before) || d.restores || before.Zones.Sum() != d.Zones.Sum() {
+		return nil, false
 	}
-	for _, k := range policy.ObjectKinds {
-		if k.Name != "service" && len(k.Touched(before, d.State)) > 0 {
-			return false
-		}
-	}
-	var added []policy.Name
-	for _, id := range d.Services.Touched(before.Services) {
-		was, is := before.Services.Ref(id), d.Services.Ref(id)
-		if is == nil || !d.Fits(&is.Spec) || d.checkServices([]policy.Service{is.Spec}) != nil {
-			return false
-		}
-		if was == nil {
-			added = append(added, is.Spec.Owners()...)
-		} else if !slices.Equal(was.Spec.Owners(), is.Spec.Owners()) {
-			return false
-		}
-	}
-	return d.vacant(before, added) && d.checkReviewRules() == nil
+	part, ok = d.ValidSince(before)
+	return part, ok && len(lostEndpoints(before, part)) <= GuardedDeletes(0) && d.checkServices(part.Services) == nil &&
+		d.checkFlattened() == nil && d.checkReviewRules() == nil && d.checkSecrets(part) == nil
 }
 
-// vacant says whether new services may take these names: no other service steers them, and no endpoint flattens them.
-func (d *making) vacant(before *policy.State, names []policy.Name) bool {
-	if len(names) == 0 {
-		return true
+// lostEndpoints lists the ids of the endpoints that the pools of part no longer have.
+func lostEndpoints(before *policy.State, part *policy.Config) (ids []string) {
+	for _, pool := range part.Pools {
+		was, _ := before.Pools.Get(pool.Name)
+		for _, old := range was.Spec.Endpoints {
+			if !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool { return e.Name == old.Name }) {
+				ids = append(ids, policy.EndpointID(pool.Name, old.Name))
+			}
+		}
 	}
-	slices.Sort(names)
-	return len(before.SteeredBy(names...)) == 0 && len(slices.Compact(names)) == len(names) && d.checkFlattened() == nil
+	return ids
+}
+
+// settlePart does what number and dropOrphanVerdicts do, for what fittingPart returned.
+func (d *making) settlePart(before *policy.State, part *policy.Config) {
+	d.renumber(part, lostEndpoints(before, part))
+	had, has := map[string]bool{}, map[string]bool{}
+	for i := range part.Pools {
+		if was := before.Pools.Ref(part.Pools[i].Name); was != nil {
+			addChecks(had, &was.Spec)
+			addChecks(has, &part.Pools[i])
+		}
+	}
+	for check := range had {
+		if !has[check] {
+			d.Verdicts.Delete(check)
+		}
+	}
 }
 
 // putEdited is putZone for a zone whose edited names clash with no service. Only flattened host names can stop

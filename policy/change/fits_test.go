@@ -44,7 +44,7 @@ func TestOneServiceFitsAsTheWholeDoes(t *testing.T) {
 		}
 		fitted.add(base)
 		d := &making{State: whole, base: base}
-		if want.Refused == nil && d.redeclared(base) {
+		if _, ok := d.fittingPart(base); ok && want.Refused == nil {
 			taken++
 		}
 		one, got, err := Apply(base, base.Index+1, c)

@@ -63,14 +63,8 @@ func ofDocument(k policy.ObjectKind) objects {
 	return objects{
 		prefix:  k.ID + "/",
 		touched: k.Touched,
-		value: func(s *policy.State, key string) json.RawMessage {
-			v, _, ok := k.Get(s, key)
-			if !ok {
-				return nil
-			}
-			return raw(v)
-		},
-		count: k.Len,
+		value:   k.JSON,
+		count:   k.Len,
 		set: func(s *policy.State, key string, value json.RawMessage, rev uint64) error {
 			if value == nil {
 				k.Delete(s, key)

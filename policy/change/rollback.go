@@ -175,10 +175,8 @@ func (d *making) takeZones(at *policy.State, force bool, rev uint64) (bool, erro
 // fits brings a draft in order whose objects, or zones, were changed as a whole: it
 // refuses what does not fit together or would hurt, and numbers what is new.
 func (d *making) fits(before *policy.State, objects, force bool) error {
-	if objects && d.redeclared(before) {
-		for _, id := range d.Services.Touched(before.Services) {
-			d.id("service/" + id)
-		}
+	if part, ok := d.fittingPart(before); ok && objects {
+		d.settlePart(before, part)
 		d.ConfigRevision = d.Revision
 		d.dropOrphanPrimaries()
 		d.dropOrphanMeasured(before)

@@ -69,7 +69,7 @@ func indexOf(s *policy.State) *index {
 
 func newIndex(s *policy.State) *index {
 	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // s may still be in the making
-	trees, sites, shapes := map[policy.SteeringID]int{}, map[[3]string]int32{}, map[string]int32{}
+	trees, sites, shapes := make(map[policy.SteeringID]int, min(s.Services.Len(), s.Pools.Len())), map[[3]string]int32{}, map[string]int32{}
 	for id, o := range s.Services.Refs {
 		key := o.Spec.SteeringID()
 		at, ok := trees[key]

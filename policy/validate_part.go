@@ -1,0 +1,166 @@
+package policy
+
+import (
+	"maps"
+	"slices"
+)
+
+// ValidSince says whether the configuration is valid, given that an earlier one was, and returns the pools and services that
+// are new or changed, in order. It looks at little else. Not ok: Config.Validate has to decide, and says what is wrong.
+func (s *State) ValidSince(before *State) (part *Config, ok bool) {
+	c := new(Config) // what pools and services refer to
+	for _, k := range ObjectKinds {
+		if k.Name != "service" && k.Name != "pool" && len(k.Touched(before, s)) > 0 {
+			return nil, false
+		}
+		if k.Name == "region" || k.Name == "monitor" || k.Name == "template" {
+			k.show(s, c)
+		}
+	}
+	t := &trees{c: c, p: new(Problems), pools: map[string]int{}, measured: map[string]extent{}, sound: map[soundList]bool{}}
+	t.monitors = index(t.p, "", c.Monitors, func(m Monitor) string { return m.Name }, CheckLabel)
+	t.templates = index(t.p, "", c.Templates, func(o Template) string { return o.Name }, CheckLabel)
+	part = new(Config)
+	if part.Pools, ok = t.poolsSince(before, s); ok {
+		part.Services, ok = t.servicesSince(before, s)
+	}
+	return part, ok && len(*t.p) == 0
+}
+
+func (t *trees) poolsSince(before, s *State) (pools []Pool, ok bool) {
+	regions := index(t.p, "", t.c.Regions, func(r Region) string { return r.Name }, CheckLabel)
+	names := s.Pools.Touched(before.Pools)
+	pools = make([]Pool, 0, len(names))
+	hosts := map[string]bool{} // that are probed otherwise
+	for _, name := range names {
+		is := s.Pools.Ref(name)
+		if is == nil || CheckLabel(name) != nil {
+			return nil, false
+		}
+		is.Spec.validate("", regions, t.monitors, t.c.Regions, t.c.Monitors, t.p)
+		var had []hostProbe
+		if was := before.Pools.Ref(name); was != nil {
+			if t.traits(&is.Spec)&^t.traits(&was.Spec) != 0 || !is.Spec.covers(&was.Spec) && s.namesTargets() {
+				return nil, false
+			}
+			had = t.c.probesOf(&was.Spec, t.monitors)
+		}
+		if has := t.c.probesOf(&is.Spec, t.monitors); !slices.Equal(had, has) {
+			for _, p := range slices.Concat(had, has) {
+				hosts[p.host] = true
+			}
+		}
+		pools = append(pools, is.Spec)
+	}
+	if len(hosts) > 0 {
+		probing := Config{Monitors: t.c.Monitors, Pools: s.mayProbe(hosts)}
+		probing.targetRates(t.monitors, t.p)
+	}
+	return pools, true
+}
+
+// traits has a bit for each thing about a pool that can make a service or template that uses it invalid, or make the
+// service clash with its zone. A pool that gains none harms none of them.
+func (t *trees) traits(pool *Pool) (bits uint64) {
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		has := []bool{e.Alias(), e.Flattens(), !t.sees(RolePrimary, pool, e), !t.sees(RoleReplica, pool, e)}
+		for k := range AnswerKinds {
+			has = append(has, e.Has(k))
+		}
+		for bit, set := range has {
+			if set {
+				bits |= 1 << bit
+			}
+		}
+	}
+	return bits
+}
+
+// covers says whether every endpoint of an earlier version of the pool is still in all the targets that it was in.
+func (o *Pool) covers(was *Pool) bool {
+	for _, old := range was.Endpoints {
+		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool {
+			return e.Name == old.Name && e.RegionOr(o) == old.RegionOr(was) && e.AZ == old.AZ && maps.Equal(e.Labels, old.Labels)
+		}) {
+			return false
+		}
+	}
+	return true
+}
+
+// namesTargets says whether the configuration may name a target, which then needs an endpoint.
+func (s *State) namesTargets() bool {
+	for _, o := range s.SafetyRules.Refs {
+		if len(o.Spec.Targets)+len(o.Spec.NeverTogether) > 0 {
+			return true
+		}
+	}
+	return s.DrillPlans.Len() > 0
+}
+
+func (t *trees) servicesSince(before, s *State) (services []Service, ok bool) {
+	ids := s.Services.Touched(before.Services)
+	services = make([]Service, 0, len(ids))
+	var added []Name
+	var last SteeringID
+	for _, id := range ids {
+		was, is := before.Services.Ref(id), s.Services.Ref(id)
+		switch {
+		case is == nil && was != nil && !slices.ContainsFunc(was.Spec.Owners(), s.namesService):
+			continue
+		case is == nil || was != nil && !slices.Equal(was.Spec.Owners(), is.Spec.Owners()):
+			return nil, false
+		case was == nil:
+			added = append(added, is.Spec.Owners()...)
+		}
+		if steering := is.Spec.SteeringID(); steering != last {
+			last = steering
+			t.takePools(s, &is.Spec)
+		}
+		t.service("", &is.Spec)
+		t.aliasAlone("", &is.Spec)
+		services = append(services, is.Spec)
+	}
+	slices.Sort(added)
+	return services, len(added) == 0 || len(before.SteeredBy(added...)) == 0 && len(slices.Compact(added)) == len(added)
+}
+
+// takePools makes the pools of a service the only ones that t knows.
+func (t *trees) takePools(s *State, svc *Service) {
+	clear(t.pools)
+	t.c.Pools = t.c.Pools[:0]
+	for name := range s.PoolsOf(svc) {
+		if _, there := t.pools[name]; there {
+			continue
+		}
+		if o := s.Pools.Ref(name); o != nil {
+			t.pools[name] = len(t.c.Pools)
+			t.c.Pools = append(t.c.Pools, o.Spec)
+		}
+	}
+	t.aliases = anyAlias(t.c.Pools)
+}
+
+// namesService says whether a safety rule or a receiver refers to a steered name.
+func (s *State) namesService(name Name) bool {
+	for _, o := range s.SafetyRules.Refs {
+		if o.Spec.Service == name {
+			return true
+		}
+	}
+	for _, o := range s.Receivers.Refs {
+		if o.Spec.Route != nil && slices.Contains(o.Spec.Route.Services, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// ConfigSum tells configurations apart.
+func (s *State) ConfigSum() (sum uint64) {
+	for _, k := range ObjectKinds {
+		sum += k.table().sum(s)
+	}
+	return sum
+}
