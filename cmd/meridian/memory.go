@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -21,7 +22,7 @@ func tendHeap(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	debug.SetGCPercent(50)
+	paceCollector(ctx)
 	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	tick := time.NewTicker(heapEvery)
 	defer tick.Stop()
@@ -37,6 +38,27 @@ func tendHeap(ctx context.Context) {
 			debug.FreeOSMemory()
 		}
 	}
+}
+
+// paceCollector sets the room for garbage, now and after each collection until ctx ends.
+func paceCollector(ctx context.Context) {
+	if ctx.Err() != nil {
+		return
+	}
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	debug.SetGCPercent(garbagePercent(int64(live[0].Value.Uint64())))
+	runtime.AddCleanup(new(*byte), paceCollector, ctx)
+}
+
+// heapBudget is the heap with which the whole process stays within 1 GiB.
+const heapBudget = 800 << 20
+
+// garbagePercent is how far a heap may grow until the next collection: by half, but less where that keeps it near
+// heapBudget. A heap far beyond the budget gains nothing by the additional collections.
+func garbagePercent(live int64) int {
+	room := max(heapBudget-live, live-heapBudget)
+	return int(min(max(100*room/max(live, 1), 12), 50))
 }
 
 // burst follows how many bytes the process has allocated since it started.
