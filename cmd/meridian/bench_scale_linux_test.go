@@ -101,20 +101,28 @@ func (n scaleNode) manyServices(services int, shared bool) {
 	for i := range parts {
 		load += n.timed(http.MethodPut, "/config?merge=true", scaleDocument(i*services/parts, (i+1)*services/parts, shared), nil)
 	}
-	var drain, edit, add, record []time.Duration
+	var drain, edit, add, remove, editPool, addPool, record []time.Duration
 	for i := range setting(n.t, "ROUNDS", 9) {
 		n.rest(300 * time.Millisecond)
 		edit = append(edit, n.timed(http.MethodPut, "/services/s1.example.com", scaleService("s1", 1, 31+i, shared), nil))
 		name := fmt.Sprint("new", i)
 		add = append(add, n.timed(http.MethodPut, "/services/"+name+".example.com", scaleService(name, 1, 30, shared), nil))
+		remove = append(remove, n.timed(http.MethodDelete, fmt.Sprintf("/services/s%d.example.com", 2+i), "", nil))
+		pool := func(name string) time.Duration {
+			return n.timed(http.MethodPut, "/pools/"+name, fmt.Sprintf(`{"name":%q,"region":%q,"endpoints":[{"name":"a","address":"127.99.0.%d"}]}`, name, benchRegions[0].name, 1+i%250), nil)
+		}
+		addPool = append(addPool, pool(name))
 		record = append(record, n.timed(http.MethodPut, "/zones/example.com/rrsets/x.example.com/A", fmt.Sprintf(`{"ttl":%d,"records":["192.0.2.9"]}`, 60+i), nil))
+		editPool = append(editPool, pool("p0"))
+		n.rest(300 * time.Millisecond)
 		var control struct{ ID string }
 		drain = append(drain, n.timed(http.MethodPost, "/controls", fmt.Sprintf(`{"target":"region/%s","action":"drain","reason":"to measure"}`, benchRegions[0].name), &control))
 		n.rest(300 * time.Millisecond)
 		n.timed(http.MethodDelete, "/controls/"+control.ID, "", nil)
 	}
 	spread := func(list []time.Duration) string { return fmt.Sprintf("%v (%v)", median(list), slices.Max(list)) }
-	n.t.Logf("| load %v | drain %s | change a service %s | add one %s | change a record %s | %s |", load, spread(drain), spread(edit), spread(add), spread(record), n.footprint())
+	n.t.Logf("| load %v | drain %s | change a service %s | add one %s | delete one %s | change a pool %s | add one %s | change a record %s | %s |",
+		load, spread(drain), spread(edit), spread(add), spread(remove), spread(editPool), spread(addPool), spread(record), n.footprint())
 }
 
 // scalePools are the numbers of a service's pools: three of its own, or the 50 that all share.

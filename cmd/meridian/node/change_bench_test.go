@@ -30,16 +30,53 @@ func TestBenchChange(t *testing.T) {
 	if len(sizes) == 0 {
 		sizes = []string{"1000", "10000", "100000"}
 	}
-	fmt.Println("| services | pools | first apply | published | a drain: applied | published, p99 | window known | a service: applied | published | a verdict: applied | published | memory, MiB |")
-	fmt.Println("|---|---|---|---|---|---|---|---|---|---|---|---|")
-	for _, shared := range []bool{false, true} {
+	fmt.Println("| pools | change | services | median, ms | slowest, ms | times the services | times the median |")
+	fmt.Println("|---|---|---|---|---|---|---|")
+	for _, pools := range []string{"own", "shared"} {
+		var runs []*timings
 		for _, size := range sizes {
 			n, err := strconv.Atoi(size)
 			if err != nil {
 				t.Fatal(err)
 			}
-			benchChange(t, n, shared)
+			runs = append(runs, benchChange(t, n, pools == "shared"))
 		}
+		printGrowth(pools, runs)
+	}
+}
+
+// timings are what each kind of change took with a number of services.
+type timings struct {
+	services int
+	kinds    []string
+	ms       map[string][]float64
+	heap     uint64 // MiB that were live at the end
+}
+
+func (m *timings) add(kind string, took time.Duration) {
+	if m.ms[kind] == nil {
+		m.kinds = append(m.kinds, kind)
+	}
+	m.ms[kind] = append(m.ms[kind], took.Seconds()*1000)
+}
+
+func (m *timings) median(kind string) float64 {
+	return slices.Sorted(slices.Values(m.ms[kind]))[len(m.ms[kind])/2]
+}
+
+// printGrowth prints each run beside the one before it.
+func printGrowth(pools string, runs []*timings) {
+	for _, kind := range runs[0].kinds {
+		for i, m := range runs {
+			growth := "|"
+			if i > 0 {
+				growth = fmt.Sprintf("%.3g | %.1f", float64(m.services)/float64(runs[i-1].services), m.median(kind)/runs[i-1].median(kind))
+			}
+			fmt.Printf("| %s | %s | %d | %.2f | %.2f | %s |\n", pools, kind, m.services, m.median(kind), slices.Max(m.ms[kind]), growth)
+		}
+	}
+	for _, m := range runs {
+		fmt.Printf("| %s | live heap | %d | %d MiB | | | |\n", pools, m.services, m.heap)
 	}
 }
 
@@ -85,24 +122,22 @@ type bench struct {
 }
 
 // apply applies a change as Raft has it done, and publishes what it made.
-func (b *bench) apply(body change.Body) (applied, published time.Duration) {
+func (b *bench) apply(body change.Body) time.Duration {
 	b.t.Helper()
 	start := time.Now()
 	next, out, err := change.Apply(b.state, b.state.Index+1, change.Change{Actor: "bench", Reason: "to measure", Clock: b.state.Clock + 1e9, Body: body})
 	if err != nil || out.Refused != nil {
 		b.t.Fatal(err, out.Refused)
 	}
-	applied = time.Since(start)
 	b.state = next
-	start = time.Now()
 	b.p.give(next)
 	for b.p.snapshot() == nil || b.p.snapshot().Position.Index < next.Index {
-		time.Sleep(100 * time.Microsecond)
+		runtime.Gosched() // a sleep would take longer than most changes
 	}
-	return applied, time.Since(start)
+	return time.Since(start)
 }
 
-func benchChange(t *testing.T, n int, shared bool) {
+func benchChange(t *testing.T, n int, shared bool) *timings {
 	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}}
 	sockets, err := dnsserver.Listen(cfg)
 	if err != nil {
@@ -130,15 +165,12 @@ func benchChange(t *testing.T, n int, shared bool) {
 		<-done
 		<-done
 	}()
-	runtime.GC()
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
 	b := &bench{t: t, state: stateAt(t, 1), p: p}
 	b.state.Feature = policy.FeatureDrill
 	z := policy.NewZone(policy.MustName("example.com"))
 	b.state.Zones.Set(z.Name.Key(), z)
-	applied, published := b.apply(change.PutConfig{Config: steered(n, shared)})
-	row := []any{n, map[bool]string{true: "50 shared", false: "own"}[shared], applied, published}
+	m := &timings{services: n, ms: map[string][]float64{}}
+	m.add("first document", b.apply(change.PutConfig{Config: steered(n, shared)}))
 	settled := func() {
 		if _, err := p.wait(ctx, b.state.Index); err != nil {
 			t.Fatal(err)
@@ -148,52 +180,54 @@ func benchChange(t *testing.T, n int, shared bool) {
 		}
 	}
 	settled()
+	poolName := map[bool]string{false: "p1-1", true: "p1"}[shared]
 	edge := func(s policy.Status) change.Body {
-		v := policy.Verdict{Check: "p1-1/e0@m", Status: s, Ramp: 100}
-		if shared {
-			v.Check = "p1/e0@m"
-		}
+		v := policy.Verdict{Check: poolName + "/e0@m", Status: s, Ramp: 100}
 		return change.RecordVerdicts{Edges: []policy.Edge{{Verdict: v}}}
 	}
 	b.apply(edge(policy.Up))
-	var took [9][]time.Duration
-	for i := range benchRounds(n) {
-		a, pub := b.apply(change.PutControl{Target: "region/r0", Action: policy.Drain})
-		start := time.Now()
+	measure := func(kind string, body change.Body) {
+		m.add(kind, b.apply(body))
 		settled()
-		took[0], took[1], took[2] = append(took[0], a), append(took[1], pub), append(took[2], time.Since(start))
+	}
+	for range benchRounds() {
+		start := time.Now()
+		measure("drain a region", change.PutControl{Target: "region/r0", Action: policy.Drain})
+		m.add("its TTL window known", time.Since(start))
 		for id := range b.state.Controls.All {
 			b.apply(change.DeleteControl{ID: id})
 		}
 		settled()
-		o, _ := b.state.Services.Get("s1.example.com")
-		o.Spec.TTL = &policy.TTL{Min: policy.Seconds(30 + i), Max: policy.Seconds(30 + i)}
-		a, pub = b.apply(change.PutObject{Config: policy.Config{Services: []policy.Service{o.Spec}}})
-		took[3], took[4] = append(took[3], a), append(took[4], pub)
-		settled()
-		a, pub = b.apply(edge([]policy.Status{policy.Down, policy.Up}[i%2]))
-		took[5], took[6] = append(took[5], a), append(took[6], pub)
-		settled()
 	}
-	for _, list := range took[:7] {
-		slices.Sort(list)
-		row = append(row, list[(len(list)*99-1)/100])
+	for i := range benchRounds() {
+		svc := b.state.Services.Ref("s1.example.com").Spec
+		svc.TTL = &policy.TTL{Min: policy.Seconds(30 + i), Max: policy.Seconds(30 + i)}
+		measure("change a service", change.PutObject{Config: policy.Config{Services: []policy.Service{svc}}})
+		svc.Name = policy.MustName(fmt.Sprintf("new%d.example.com", i))
+		measure("add a service", change.PutObject{Config: policy.Config{Services: []policy.Service{svc}}})
+		measure("delete a service", change.DeleteObject{Object: fmt.Sprintf("service/s%d.example.com", 2+i)})
+	}
+	for i := range benchRounds() {
+		measure("verdict", edge([]policy.Status{policy.Down, policy.Up}[i%2]))
+	}
+	for i := range benchRounds() {
+		pool := b.state.Pools.Ref(poolName).Spec
+		pool.Endpoints = slices.Clone(pool.Endpoints)
+		pool.Endpoints[0].Address = netip.AddrFrom4([4]byte{172, 16, 0, byte(i)})
+		measure("change a pool", change.PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+		pool.Name = fmt.Sprint("new", i)
+		measure("add a pool", change.PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
 	}
 	runtime.GC()
-	runtime.ReadMemStats(&after)
-	row = append(row, max(0, int64(after.HeapAlloc)-int64(before.HeapAlloc))>>20)
+	var mem runtime.MemStats
+	runtime.ReadMemStats(&mem)
+	m.heap = mem.HeapAlloc >> 20
 	runtime.KeepAlive(b)
-	for _, v := range row {
-		if d, ok := v.(time.Duration); ok {
-			v = fmt.Sprintf("%.1f ms", float64(d.Microseconds())/1000)
-		}
-		fmt.Printf("| %v ", v)
-	}
-	fmt.Println("|")
+	return m
 }
 
 // benchRounds is how often each change is made.
-func benchRounds(int) int {
+func benchRounds() int {
 	if n, err := strconv.Atoi(os.Getenv("MERIDIAN_BENCH_ROUNDS")); err == nil {
 		return n
 	}
