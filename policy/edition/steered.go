@@ -107,7 +107,7 @@ func (e *evaluator) pool(use poolUse) *steer.Pool {
 func healthy(m *steer.Member) steer.Member {
 	up := steer.Member{
 		ID: m.ID, Region: m.Region, Weight: m.Weight, Has: m.Has,
-		Measured: policy.Up, Status: policy.Up, Primary: m.Primary, Role: policy.RoleReplica,
+		Measured: policy.Up, Status: policy.Up, Primary: m.Primary, Remarks: &steer.Remarks{Role: policy.RoleReplica},
 	}
 	if m.Primary {
 		up.Role = policy.RolePrimary

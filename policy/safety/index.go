@@ -67,13 +67,19 @@ func indexOf(s *policy.State) *index {
 	return x
 }
 
+// recentTrees bounds the memory for finding equal trees. One that is forgotten is only listed twice.
+const recentTrees = 1 << 14
+
 func newIndex(s *policy.State) *index {
 	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // s may still be in the making
-	trees, sites, shapes := make(map[policy.SteeringID]int, min(s.Services.Len(), s.Pools.Len())), map[[3]string]int32{}, map[string]int32{}
+	trees, sites, shapes := map[policy.SteeringID]int{}, map[[3]string]int32{}, map[string]int32{}
 	for id, o := range s.Services.Refs {
 		key := o.Spec.SteeringID()
 		at, ok := trees[key]
 		if !ok {
+			if len(trees) == recentTrees {
+				clear(trees)
+			}
 			at, trees[key] = len(x.trees), len(x.trees)
 			stakes, shape := x.stakesOf(s, &o.Spec, sites)
 			if shapes[string(shape)] == 0 {

@@ -39,6 +39,7 @@ func (r *recentOutcomes) share(list []outcome) []outcome {
 	if known := slot.Load(); known != nil && slices.EqualFunc(*known, list, sameOutcome) {
 		return *known
 	}
-	slot.Store(&list)
-	return list
+	own := append(make([]outcome, 0, len(list)), list...)
+	slot.Store(&own)
+	return own
 }

@@ -370,7 +370,7 @@ func (s *Snapshot) assume(svc *Service, list []string) (*steer.Tree, error) {
 		for i := range p.Members {
 			m := &p.Members[i]
 			if status, ok := assumed[m.ID]; ok && m.Forced == "" {
-				m.Status, m.Why = status, "assumed"
+				m.Assume(status)
 			}
 		}
 		p.Settle()

@@ -135,9 +135,9 @@ func (s *Snapshot) evaluate(svc *Service) {
 		if !svc.tree.Serves[k] {
 			continue
 		}
-		list := make([]outcome, len(classes))
+		list := make([]outcome, 0, 16) // on the stack
 		for i := range classes {
-			list[i] = b.outcome(svc.tree.Evaluate(k, classes[i].Class, svc.together(), nil), k)
+			list = append(list, b.outcome(svc.tree.Evaluate(k, classes[i].Class, svc.together(), nil), k))
 		}
 		svc.classes[k] = svc.geo.outcomes.share(list)
 	}

@@ -2,8 +2,10 @@ package steer
 
 import (
 	"bytes"
+	"hash/maphash"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
@@ -11,20 +13,16 @@ import (
 
 // Member is an endpoint as an evaluation sees it. There may be very many, so the small fields stand together.
 type Member struct {
-	ID      string // "endpoint/web/a"
-	Region  string
-	Why     string          // why Status is what it is, when that is not the verdict
-	Drained string          // the control that drains it, or ""
-	Forced  string          // the control that says what Status is, or ""
-	Shared  string          // the control that says what Share is, or ""
-	Role    string          // that a majority sees it in: policy.RolePrimary, RoleReplica or ""
-	Weight  int             // as configured
-	Share   int             // percent of its usual clients that it keeps
-	Ramp    int             // share of its weight it has back, in percent
-	Since   int64           // State clock at the last change of Measured
-	Fell    int64           // State clock since when it is fallen
-	Need    policy.Duration // how long it takes until its verdict can change, at the least; 0 when it cannot
-	Doubt   policy.Duration // how soon its verdict may change, while samples speak against it
+	ID       string // "endpoint/web/a"
+	Region   string
+	*Remarks                 // shared: replace them, do not change them
+	Weight   int             // as configured
+	Share    int             // percent of its usual clients that it keeps
+	Ramp     int             // share of its weight it has back, in percent
+	Since    int64           // State clock at the last change of Measured
+	Fell     int64           // State clock since when it is fallen
+	Need     policy.Duration // how long it takes until its verdict can change, at the least; 0 when it cannot
+	Doubt    policy.Duration // how soon its verdict may change, while samples speak against it
 
 	Measured policy.Status
 	Status   policy.Status // effective, drains aside
@@ -34,6 +32,44 @@ type Member struct {
 	Lagging  bool // further behind than its monitor allows
 	Primary  bool // it is the pool's primary, whatever it is seen to be now
 	Unfit    bool // a replica, though its monitor wants the primary
+}
+
+// Remarks are the texts about a member. Most members have the same ones.
+type Remarks struct {
+	Why     string // why Status is what it is, when that is not the verdict
+	Drained string // the control that drains it, or ""
+	Forced  string // the control that says what Status is, or ""
+	Shared  string // the control that says what Share is, or ""
+	Role    string // that a majority sees it in: policy.RolePrimary, RoleReplica or ""
+}
+
+var (
+	recentRemarks [256]atomic.Pointer[Remarks]
+	remarksSeed   = maphash.MakeSeed()
+)
+
+// share returns a copy of r that other members may have too.
+func (r Remarks) share() *Remarks {
+	slot := &recentRemarks[maphash.Comparable(remarksSeed, r)%uint64(len(recentRemarks))]
+	known := slot.Load()
+	if known == nil || *known != r {
+		known = new(r)
+		slot.Store(known)
+	}
+	return known
+}
+
+// Assume gives the member a status that nobody has measured.
+func (m *Member) Assume(status policy.Status) {
+	m.Remarks = new(*m.Remarks)
+	m.Status, m.Why = status, "assumed"
+}
+
+func sameMember(a, b Member) bool {
+	if *a.Remarks == *b.Remarks {
+		a.Remarks = b.Remarks
+	}
+	return a == b
 }
 
 // weight is the effective weight: the ramp scales it, but never to nothing.
@@ -157,6 +193,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 		e := &spec.Endpoints[i]
 		region := e.RegionOr(spec)
 		h := s.Health(spec, e, by.Down)
+		var remarks Remarks
 		m := Member{
 			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].has(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
@@ -172,22 +209,23 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 		}
 		m.Need = sooner(m.Need, m.Doubt)
 		if st := s.Standing(spec, e); st != nil {
-			m.Role, m.Lagging = st.Role, st.Lagging
+			remarks.Role, m.Lagging = st.Role, st.Lagging
 		}
 		m.Primary = e.Name == primary.Endpoint
-		m.Unfit = m.Unfit && !m.Primary && m.Role == policy.RoleReplica
+		m.Unfit = m.Unfit && !m.Primary && remarks.Role == policy.RoleReplica
 		switch {
 		case h.Own:
 			m.Measured = s.Health(spec, e, nil).Status
-			m.Why = "this node has no leader and uses the vantages it can reach"
+			remarks.Why = "this node has no leader and uses the vantages it can reach"
 		case len(h.Checks) == 0:
-			m.Why = "no monitor checks it"
+			remarks.Why = "no monitor checks it"
 		}
-		m.outage(s, spec, e, by.Domains)
+		m.outage(&remarks, s, spec, e, by.Domains)
 		if m.Measured == policy.Down {
 			m.Fell = m.Since
 		}
-		m.force(forces.On(spec, e))
+		m.force(&remarks, forces.On(spec, e))
+		m.Remarks = remarks.share()
 		p.Members = append(p.Members, m)
 		if r := s.Region(region); r != nil {
 			middle.add(r.Place, float64(max(1, m.Weight)))
@@ -202,34 +240,34 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 }
 
 // outage counts a member as down when a failure domain it is in does.
-func (m *Member) outage(s *policy.State, spec *policy.Pool, e *policy.Endpoint, domains map[string]string) {
+func (m *Member) outage(r *Remarks, s *policy.State, spec *policy.Pool, e *policy.Endpoint, domains map[string]string) {
 	if len(domains) == 0 || m.Status == policy.Down {
 		return
 	}
 	for _, id := range s.Domains(spec, e) {
 		if why := domains[id]; why != "" {
-			m.Status, m.Why = policy.Down, why
+			m.Status, r.Why = policy.Down, why
 			return
 		}
 	}
 }
 
 // force is what controls make of a member. What is measured stays beside it.
-func (m *Member) force(f policy.Force) {
-	m.Drained, m.Share, m.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
+func (m *Member) force(r *Remarks, f policy.Force) {
+	r.Drained, m.Share, r.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
 	if f.Up != "" {
-		m.Status, m.Pending, m.Forced, m.Fell = policy.Up, false, f.Up, 0
-		m.Why = "forced up by control " + f.Up + ", measured " + m.Measured.String()
+		m.Status, m.Pending, r.Forced, m.Fell = policy.Up, false, f.Up, 0
+		r.Why = "forced up by control " + f.Up + ", measured " + m.Measured.String()
 	}
 	if f.Down != "" {
-		m.Status, m.Pending, m.Forced, m.Fell = policy.Down, false, f.Down, f.DownSince
-		m.Why = "forced down by control " + f.Down + ", measured " + m.Measured.String()
+		m.Status, m.Pending, r.Forced, m.Fell = policy.Down, false, f.Down, f.DownSince
+		r.Why = "forced down by control " + f.Down + ", measured " + m.Measured.String()
 	}
 }
 
 // Equal says whether two evaluations would see the same pool.
 func (p *Pool) Equal(q *Pool) bool {
-	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place && *p.Pressure == *q.Pressure && slices.Equal(p.Members, q.Members) &&
+	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place && *p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
 
