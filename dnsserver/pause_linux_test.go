@@ -29,6 +29,7 @@ func (s *Server) stand(d time.Duration) { s.epoch = s.epoch.Add(-d) }
 // What has queued up while the process stood still is dropped and counted, by whoever runs first, and what comes then is
 // answered: a rate limit of one a second has not been touched.
 func TestStaleQueries(t *testing.T) {
+	const queued = batch + 36
 	limit := Config{Listen: []string{"127.0.0.1:0"}, RateLimit: RateLimit{ResponsesPerSecond: new(1), Exempt: []netip.Prefix{}}}
 	for name, c := range map[string]struct {
 		stood   time.Duration
@@ -37,15 +38,15 @@ func TestStaleQueries(t *testing.T) {
 		dropped uint64
 	}{
 		"a moment":                  {stood: staleAfter / 2, first: "worker", answers: batch / 2}, // every second one beyond the limit is sent
-		"worker first":              {stood: 2 * staleAfter, first: "worker", dropped: 100},
-		"beat first":                {stood: 2 * staleAfter, first: "beat", dropped: 100},
-		"a worker, and never again": {stood: 2 * staleAfter, first: "workers", dropped: 100},
+		"worker first":              {stood: 2 * staleAfter, first: "worker", dropped: queued},
+		"beat first":                {stood: 2 * staleAfter, first: "beat", dropped: queued},
+		"a worker, and never again": {stood: 2 * staleAfter, first: "workers", dropped: queued},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, client := aloneOn(t, limit)
 			s, pauses := w.server, new(counters)
 			s.beat(pauses)
-			send(t, client, 100)
+			send(t, client, queued)
 			s.stand(c.stood)
 			switch c.first {
 			case "beat":
@@ -66,8 +67,8 @@ func TestStaleQueries(t *testing.T) {
 			if c.dropped == 0 {
 				return
 			}
-			if n := w.counters.queries.Load() + pauses.queries.Load(); n != 100 {
-				t.Errorf("%d queries are counted, want 100", n)
+			if n := w.counters.queries.Load() + pauses.queries.Load(); n != queued {
+				t.Errorf("%d queries are counted, want %d", n, queued)
 			}
 			send(t, client, 1)
 			if !w.turn() || w.toSend != 1 || w.counters.limited.Load()+w.counters.slipped.Load() > 0 {

@@ -17,6 +17,8 @@ import (
 const (
 	// batch is how many packets one system call takes or sends.
 	batch = answer.AheadMost
+	// lead is how many answers ahead signatures are prefetched.
+	lead = 3
 	// maxQuery is the largest UDP query that is read whole. What is cut off
 	// there is malformed.
 	maxQuery = 4096
@@ -118,9 +120,13 @@ func (w *udpWorker) turn() bool {
 	w.looked = 0
 	w.lookAhead()
 	for i := range w.received {
+		if i+lead < w.looked {
+			w.ahead.Soon(i+lead, w.responder.Signatures)
+		}
 		w.answer(i, 0)
 	}
 	w.send()
+	w.ahead.Release(w.received)
 	w.server.views.leave(w.slot)
 	w.counters.take(&w.tally)
 	return true
@@ -134,10 +140,9 @@ func (w *udpWorker) lookAhead() {
 		}
 	}()
 	for ; w.looked < w.received; w.looked++ {
-		w.ahead.Look(w.looked, w.b.query[w.looked][:w.b.in[w.looked].length])
+		w.ahead.Look(w.view, w.looked, w.b.query[w.looked][:w.b.in[w.looked].length])
 	}
-	w.ahead.Reach(w.view, w.received)
-	w.ahead.Warm(w.view, w.received, w.responder.Signatures, func(i int) (netip.Addr, uint64) {
+	w.ahead.Reach(w.view, w.received, w.responder.Signatures, func(i int) (netip.Addr, uint64) {
 		return client(&w.b.from[i]), w.random.Uint64()
 	})
 }

@@ -59,7 +59,8 @@ var may = map[string][]string{
 	"policy":                    {},
 	"policy/wording":            {"policy"},
 	"policy/health":             {"policy", "policy/geo"}, // which vantages are near
-	"policy/geo":                {"policy"},
+	"policy/geo":                {"policy", "policy/prefetch"},
+	"policy/prefetch":           {},
 	"policy/geo/gen":            {"policy/geo"},
 	"policy/steer":              {"policy", "policy/geo"},
 	"policy/safety":             {"policy", "policy/steer"},
@@ -72,10 +73,10 @@ var may = map[string][]string{
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
-	"policy/snapshot":           {"policy", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile", "policy/wording"}, // they stay text in State and become wire here
+	"policy/snapshot":           {"policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile", "policy/wording"}, // they stay text in State and become wire here
 	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
-	"dnsserver/answer":          {"policy", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
-	"dnsserver/sigcache":        {"policy", "policy/dnskey", "dnsserver/sign", "dnsserver/wire"},
+	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
+	"dnsserver/sigcache":        {"policy", "policy/prefetch", "policy/dnskey", "dnsserver/sign", "dnsserver/wire"},
 	"dnsserver/wire":            {"policy"},
 	"dnsserver/xfrout":          {"policy", "policy/edition", "dnsserver", "dnsserver/sign", "dnsserver/tsig"},
 	"dnsserver/cookie":          {},

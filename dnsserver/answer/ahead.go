@@ -1,86 +1,164 @@
 package answer
 
 import (
+	"net/netip"
+
+	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
+	"github.com/meridian-gtm/meridian/dnsserver/wire"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/prefetch"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // AheadMost is how many queries Ahead takes.
-const AheadMost = 64
+const AheadMost = 128
 
-// Ahead looks at what a batch of queries asks for before the first of them is answered. Names are all over memory, and
-// a processor that waits for one can wait for all of them meanwhile.
+// Ahead looks up a batch of queries before the first is answered. A lookup reads a chain of places all over memory. Ahead
+// takes each step for the whole batch and prefetches for the next one, so the processor seldom waits.
 type Ahead struct {
-	Asked   [AheadMost]Asked // for Request.Asked
-	numbers [AheadMost]uint32
-	steered [AheadMost]steeredQuery
-	clients geo.Batch
-	touched uint64 // so that nothing here is for nothing
-	warming
+	Asked [AheadMost]Asked // for Request.Asked, with the same view
+
+	steered  [AheadMost]steeredQuery
+	subjects [AheadMost]sigcache.Subject
+	address  [1][]byte
 }
 
+// Asked is what a packet asks, and what Ahead has found for it.
+type Asked struct {
+	query   wire.Query
+	verdict wire.Verdict
+	sum     uint64            // of name
+	seat    *seat             // of the name or its nearest ancestor; nil: none is known
+	depth   int               // labels of the seat's name
+	steered *steeredQuery     // nil: no service has decided
+	subject *sigcache.Subject // the answer, if it is a static address that needs signatures
+	name    wireName
+}
+
+// steeredQuery is a query for the addresses of a steered name.
 type steeredQuery struct {
-	service *snapshot.Service
-	by      *packed
-	at      int // which query
+	asked    *Asked
+	service  *snapshot.Service
+	by       *packed
+	place    geo.Prefetch
+	client   snapshot.Query
+	decision snapshot.Decision
+	use      *use // of the set decided on; nil: there is none
 }
 
 // Look takes query i of a batch.
-func (a *Ahead) Look(i int, packet []byte) { a.Asked[i].read(packet) }
+func (a *Ahead) Look(v *View, i int, packet []byte) {
+	asked := &a.Asked[i]
+	asked.read(packet)
+	if v.names.table.prefetch(asked.sum); v.names.newer != nil {
+		v.names.newer.prefetch(asked.sum)
+	}
+}
 
-// Reach goes for what is at the names of the first n queries, and then for what that leads to. Each step has its own
-// loop, so that many loads are on their way at once.
-func (a *Ahead) Reach(v *View, n int) {
-	clear(a.numbers[:n])
-	if a.guess(v.names.table, n); v.names.newer != nil {
-		a.guess(v.names.newer, n)
+// Reach looks up the first n queries. who returns a query's Request.Client, and a random number that takes the place of
+// Request.Rand.
+func (a *Ahead) Reach(v *View, n int, cache *sigcache.Cache, who func(i int) (netip.Addr, uint64)) {
+	names, steered := v.names, 0
+	var likely [AheadMost]*seat
+	for i := range n {
+		likely[i] = names.guess(a.Asked[i].sum)
+		prefetch.Line(likely[i])
 	}
-	for _, number := range a.numbers[:n] {
-		if number > 0 {
-			a.touched += uint64(v.names.seat(number - 1).ttl)
-		}
-	}
-	steered := a.steered[:0]
-	for i, number := range a.numbers[:n] {
-		if number == 0 {
+	for i := range n {
+		asked := &a.Asked[i]
+		if asked.verdict != wire.OK || !asked.find(names, likely[i]) {
 			continue
 		}
-		switch s := v.names.seat(number - 1); {
-		case s.service > 0:
-			steered = append(steered, steeredQuery{service: v.snapshot.Services.At(s.service - 1), at: i})
+		switch s, q := asked.seat, &asked.query; {
+		case s.service > 0 && (q.Type == policy.TypeA || q.Type == policy.TypeAAAA):
+			v.snapshot.PrefetchService(s.service - 1)
+			client, rand := who(i)
+			describeClient(&a.steered[steered].client, &q.Subnet, client, rand)
+			a.steered[steered].asked, a.steered[steered].use = asked, nil
+			steered++
 		case s.shape&leads != 0:
-			a.touched += uint64(v.names.seat(s.target()).ttl) + uint64(s.text[0])
+			prefetch.Line(names.seat(s.target()))
+			s.prefetchText()
+		case s.shape&oneAddress == 0 || q.Type != policy.TypeA:
+			s.prefetchText()
+		case q.DO:
+			a.describe(v, cache, asked, &a.subjects[i])
 		}
 	}
-	a.reachServices(steered)
+	decideAll(v, a.steered[:steered])
 }
 
-// guess looks in a table for the names that have no number yet.
-func (a *Ahead) guess(t *table, n int) {
-	for i := range a.Asked[:n] {
-		a.touched += uint64(t.slots[uint32(a.Asked[i].sum>>32)&uint32(len(t.slots)-1)].number)
+// find sets the seat, and reports whether it is the name's own. likely is what names.guess returned.
+func (a *Asked) find(names *names, likely *seat) bool {
+	if likely != nil && (likely.owner == nil || !likely.is(a.name.from(0), names)) {
+		likely = names.find(a.name.from(0), a.sum)
 	}
-	for i, number := range a.numbers[:n] {
-		if number == 0 {
-			a.numbers[i] = t.guess(a.Asked[i].sum)
+	if a.seat, a.depth = likely, a.name.labels; likely == nil {
+		a.seat, a.depth = names.above(&a.name)
+	}
+	return likely != nil
+}
+
+// decideAll has each query's service choose its answer.
+func decideAll(v *View, list []steeredQuery) {
+	for i := range list {
+		s := &list[i]
+		s.service = v.snapshot.Services.At(s.asked.seat.service - 1)
+		prefetch.Lines(s.service, 2)
+	}
+	for i := range list {
+		s := &list[i]
+		s.by = packedOf(s.service)
+		prefetch.Line(s.by)
+		s.place.Start(s.service.Classes(), s.client.Client)
+	}
+	for i := range list {
+		list[i].place.Cell()
+	}
+	for i := range list {
+		list[i].place.Runs()
+	}
+	for i := range list {
+		s, ok := &list[i], false
+		if s.client.Kind, ok = s.by.kind(s.asked.query.Type); !ok {
+			continue
+		}
+		s.decision = s.service.Decide(&s.client)
+		if s.asked.steered = s; s.decision.Set >= 0 {
+			s.use = &s.by.uses[s.decision.Set]
+			prefetch.Line(s.use)
 		}
 	}
 }
 
-func (a *Ahead) reachServices(steered []steeredQuery) {
-	for _, s := range steered {
-		a.touched += uint64(s.service.TTL)
+// describe notes the one address that answers a query, if Meridian signs its zone.
+func (a *Ahead) describe(v *View, cache *sigcache.Cache, asked *Asked, subject *sigcache.Subject) {
+	s := asked.seat
+	if security := v.names.zones[s.zone].security; security != nil && security.keys != nil {
+		a.address[0], asked.subject = s.address[:], subject
+		subject.Set(security.keys, asked.name.from(0), policy.RRset{Type: policy.TypeA, TTL: s.ttl, Data: a.address[:]})
+		cache.PrefetchSlot(subject)
 	}
-	for i, s := range steered {
-		steered[i].by = packedOf(s.service)
-		if subnet := &a.Asked[s.at].query.Subnet; subnet.Present {
-			s.service.Ahead(&a.clients, subnet.Addr)
-		}
+}
+
+// Soon prefetches the signatures for query i. Call it a few answers earlier: all at once would be too many loads.
+func (a *Ahead) Soon(i int, cache *sigcache.Cache) {
+	switch asked := &a.Asked[i]; {
+	case !asked.query.DO:
+	case asked.subject != nil:
+		cache.PrefetchEntry(asked.subject)
+	case asked.steered != nil && asked.steered.use != nil:
+		asked.steered.use.signatures.Prefetch()
 	}
-	for _, s := range steered {
-		if last := s.by.last; len(last) > 0 {
-			a.touched += uint64(last[0].Load()+last[len(last)-1].Load()) + uint64(s.by.sets[0].typ)
-		}
+}
+
+// Release lets go of the view, which the leftovers of a large batch would otherwise keep in memory.
+func (a *Ahead) Release(n int) {
+	for i := range n {
+		a.Asked[i].seat = nil
 	}
-	a.clients.Warm()
+	for i := 0; i < n && a.steered[i].asked != nil; i++ {
+		a.steered[i] = steeredQuery{}
+	}
 }

@@ -11,8 +11,8 @@ import (
 // else the resolver. Of a private subnet each service decides for itself (snapshot.Query).
 func (r *Responder) client() {
 	rand := r.req.Rand
-	if a := r.req.Asked; a != nil && a.rand != 0 {
-		rand = a.rand
+	if a := r.req.Asked; a != nil && a.steered != nil {
+		rand = a.steered.client.Rand // drawing again for what direct leaves would skew the shares
 	}
 	describeClient(&r.asked, &r.q.Subnet, r.req.Client, rand)
 }

@@ -153,7 +153,11 @@ func (l *lab) raw(q *dns.Msg) []byte {
 	var err error
 	l.request.Packet, err = q.Pack()
 	l.must(err)
-	return l.responder.Respond(l.view, nil, &l.request)
+	out := l.responder.Respond(l.view, nil, &l.request)
+	if l.request.Asked == nil && l.request.Budget == nil && l.responder.Outcome.Obstacle == NoObstacle {
+		l.must(sameAhead(l.responder, l.view, l.request, out))
+	}
+	return out
 }
 
 func (l *lab) exchange(q *dns.Msg) *dns.Msg {

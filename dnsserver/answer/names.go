@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/prefetch"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -104,6 +106,22 @@ func (t *table) guess(sum uint64) uint32 {
 	}
 }
 
+func (t *table) prefetch(sum uint64) { prefetch.Line(&t.slots[uint32(sum>>32)&uint32(len(t.slots)-1)]) }
+
+func (s *seat) prefetchText() { prefetch.Line(unsafe.StringData(s.text)) }
+
+// guess is the seat of the first name with a hash, or nil. It does not read the seat.
+func (n *names) guess(sum uint64) *seat {
+	number := n.table.guess(sum)
+	if number == 0 && n.newer != nil {
+		number = n.newer.guess(sum)
+	}
+	if number == 0 {
+		return nil
+	}
+	return n.seat(number - 1)
+}
+
 func (n *names) seat(number uint32) *seat {
 	return &n.chunks[number>>seatBits][number&(1<<seatBits-1)]
 }
@@ -147,6 +165,19 @@ func (n *names) find(name []byte, sum uint64) *seat {
 		return s
 	}
 	return nil // it has gone
+}
+
+// above gives the seat of a name's nearest ancestor that has one, or nil, and how many labels that has.
+func (n *names) above(w *wireName) (*seat, int) {
+	for at, depth := 0, w.labels-1; depth >= 0; depth-- {
+		if at += 1 + int(w.buf[at]); depth > n.deepest {
+			continue
+		}
+		if s := n.find(w.from(at), w.sum(at)); s != nil {
+			return s, depth
+		}
+	}
+	return nil, 0
 }
 
 // findKey is find by a sort key.

@@ -21,4 +21,7 @@ func (p *picks) keep() { p.n = min(p.n+1, maxChain) }
 func (r *Responder) Picks() []Pick { return r.picks.list[:r.picks.n] }
 
 // Decided gives the type and the client that Picks were made for. Without any picks it must not be called.
-func (r *Responder) Decided() (typ uint16, client snapshot.Query) { return r.q.Type, r.asked }
+func (r *Responder) Decided() (typ uint16, client snapshot.Query) {
+	r.client()
+	return r.q.Type, r.asked
+}

@@ -49,8 +49,8 @@ func (v *View) changedServices(done *View, all bool) (hot, cold []int32) {
 // inUse reports whether any answer of a service has been given.
 func inUse(service *snapshot.Service) bool {
 	if p, ok := service.Memo.Load().(*packed); ok {
-		for i := range p.last {
-			if p.last[i].Load() != 0 {
+		for i := range p.uses {
+			if p.uses[i].last.Load() != 0 {
 				return true
 			}
 		}

@@ -44,14 +44,15 @@ func (r *Responder) resolve() {
 	name := wire.Ref{Name: r.q.Name, Off: wire.HeaderLen}
 	r.links[0], r.given, r.leads.data = name.Off, 0, nil
 	for link := 0; ; {
-		sum := uint64(0)
-		if asked := r.req.Asked; link == 0 && asked != nil {
-			r.name, sum = &asked.name, asked.sum
+		var p place
+		if a := r.req.Asked; link == 0 && a != nil && a.seat != nil && r.q.Type != policy.TypeDS {
+			r.name = &a.name
+			p = r.near(r.name, a.seat, a.depth)
 		} else {
 			r.name = &r.own
 			r.name.set(name.Name)
+			p = r.locate(r.name)
 		}
-		p := r.locate(r.name, sum)
 		if link == 0 && p.zone != nil {
 			r.Outcome.Zone = p.zone.sum
 		}
@@ -110,27 +111,22 @@ func (r *Responder) visited(links int, name []byte) bool {
 
 // find is the place of a name: that of the nearest ancestor that has a seat, or of a wildcard below it. sum is the name's hash.
 func (r *Responder) find(w *wireName, sum uint64) place {
-	names := r.view.names
-	for at, depth := 0, w.labels; ; depth-- {
-		if depth <= names.deepest {
-			if at > 0 || sum == 0 {
-				sum = w.sum(at)
-			}
-			if s := names.find(w.from(at), sum); s != nil {
-				return r.near(w, s, depth)
-			}
-		}
-		if w.buf[at] == 0 {
-			return place{}
-		}
-		at += 1 + int(w.buf[at])
+	if sum == 0 {
+		sum = w.sum(0)
 	}
+	if s := r.view.names.find(w.from(0), sum); s != nil {
+		return r.near(w, s, w.labels)
+	}
+	if s, depth := r.view.names.above(w); s != nil {
+		return r.near(w, s, depth)
+	}
+	return place{}
 }
 
 // locate is find for every type. A DS is in the zone above, whose names have no seats.
-func (r *Responder) locate(w *wireName, sum uint64) place {
+func (r *Responder) locate(w *wireName) place {
 	if r.q.Type != policy.TypeDS {
-		return r.find(w, sum)
+		return r.find(w, 0)
 	}
 	return r.walked(w)
 }
@@ -238,25 +234,8 @@ func (r *Responder) data(p *place, name wire.Ref) (target []byte, off int) {
 		r.answer(name, set)
 		return nil, 0
 	}
-	if p.seat != nil && name.Off == wire.HeaderLen {
-		s := p.seat
-		switch {
-		case s.shape&oneAddress != 0 && r.q.Type == policy.TypeA:
-			r.required(r.b.Address(s.ttl, s.address))
-			return nil, 0
-		case s.shape&leads != 0 && r.q.Type == policy.TypeA && !p.wild:
-			if t := r.view.names.seat(s.target()); t.shape&oneAddress != 0 && r.plain(r.view.names.zones[t.zone]) {
-				if cname, _ := s.records(policy.TypeCNAME); r.b.Led(cname, t.ttl, t.address) {
-					return nil, 0
-				}
-			}
-		case r.q.Type == policy.TypeCNAME: // may be a wildcard's, and is not compressed for others
-		default:
-			if records, n := s.records(r.q.Type); n > 0 {
-				r.required(r.b.Ready(records, n))
-				return nil, 0
-			}
-		}
+	if p.seat != nil && name.Off == wire.HeaderLen && r.ready(p.seat, p.wild) {
+		return nil, 0
 	}
 	if set := p.owner.Find(r.q.Type); set != nil {
 		// A chain may lead to the DNAME that it came through.

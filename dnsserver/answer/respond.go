@@ -107,7 +107,6 @@ type Responder struct {
 	secured bool // the response has something of a signed zone
 	prepaid bool // the next signature is paid for
 	proofs  []proof
-	address [1][]byte // for addressSet
 	subject sigcache.Subject
 	next    wireName  // of the NSEC record being made
 	types   []uint16  // likewise
@@ -145,6 +144,9 @@ func (r *Responder) Respond(v *View, dst []byte, req *Request) []byte {
 		}
 	}
 	r.begin(v, dst, req, verdict)
+	if req.Asked != nil && r.direct(req.Asked) {
+		return r.finish()
+	}
 	if rcode := r.refusal(verdict); rcode != wire.NoError {
 		r.rcode = rcode
 	} else if text := r.chaosText(); text != "" {
@@ -180,7 +182,8 @@ func (r *Responder) begin(v *View, dst []byte, req *Request, verdict wire.Verdic
 		if !req.TCP {
 			limit = max(wire.MinUDP, int(min(q.UDPSize, r.UDPSize)))
 		}
-		r.extra = wire.Extra{Size: r.UDPSize, DO: q.DO, EDELimit: wire.MaxTCP}
+		r.extra = wire.Extra{}
+		r.extra.Size, r.extra.DO, r.extra.EDELimit = r.UDPSize, q.DO, wire.MaxTCP
 		r.cookie(verdict)
 		if r.forgeable() {
 			r.extra.EDELimit = len(req.Packet)

@@ -18,13 +18,18 @@ func (r *Responder) enterSigned(p *place) bool {
 	if !r.q.DO && !policy.IsProof(r.q.Type) && r.q.Type != policy.TypeANY {
 		return false
 	}
+	r.secureBy(p.zone)
+	return true
+}
+
+// secureBy notes that the response has something of a signed zone.
+func (r *Responder) secureBy(z *zone) {
 	if !r.secured {
 		r.beginSigned()
 	}
-	if p.zone.security.denial == policy.DenialCompact {
+	if z.security.denial == policy.DenialCompact {
 		r.extra.CO = r.q.CO
 	}
-	return true
 }
 
 // signedStep is step in a signed zone (RFC 4035 section 3.1).
@@ -74,8 +79,8 @@ func (r *Responder) choose(p *place, typ uint16) (set policy.RRset, ttl uint32, 
 			return steered.rrset(r.view.services.At(p.service - 1).service.TTL), ttl, scope
 		}
 	}
-	if set, ok := p.seat.addressSet(typ, &r.address); ok || p.kind == nothing {
-		return set, set.TTL, 0
+	if p.kind == nothing {
+		return set, 0, 0
 	}
 	for _, own := range p.owner.RRsets {
 		if (own.Type == typ || typ == policy.TypeANY) && !policy.IsProof(own.Type) {

@@ -229,7 +229,7 @@ func TestZonesSignedByBIND(t *testing.T) {
 	}
 }
 
-func TestWarmDecidesForTheAnswer(t *testing.T) {
+func TestAheadDecidesForTheAnswer(t *testing.T) {
 	l := signedLab(t, policy.DenialNSEC)
 	l.steer("both.example.test", "four", "us")
 	l.publish()
@@ -237,9 +237,8 @@ func TestWarmDecidesForTheAnswer(t *testing.T) {
 	l.valid(q)
 	for rand, want := range map[uint64]string{1: "203.0.113.4", 1<<64 - 1: "203.0.113.1"} {
 		allocations := testing.AllocsPerRun(3, func() {
-			ahead.Look(0, l.request.Packet)
-			ahead.Reach(l.view, 1)
-			ahead.Warm(l.view, 1, l.responder.Signatures, func(int) (netip.Addr, uint64) { return resolver, rand })
+			ahead.Look(l.view, 0, l.request.Packet)
+			ahead.Reach(l.view, 1, l.responder.Signatures, func(int) (netip.Addr, uint64) { return resolver, rand })
 		})
 		l.request.Asked = &ahead.Asked[0]
 		if got := l.valid(q).Answer[0].(*dns.A).A.String(); got != want || allocations > 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
 	"github.com/meridian-gtm/meridian/dnsserver/wire"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -23,8 +24,14 @@ type View struct {
 type packed struct {
 	service   *snapshot.Service
 	sets      []packedSet          // in common with services that are steered alike
-	last      []atomic.Int64       // by set: about when it was given last, by Request.Mono; 0 never
+	uses      []use                // by set
 	addresses [2]policy.AnswerKind // that decides about A and AAAA; AnswerKinds: none does
+}
+
+// use is what one service knows of giving a set.
+type use struct {
+	last       atomic.Int64 // about when it was given last, by Request.Mono; 0 never
+	signatures sigcache.Bookmark
 }
 
 // kind is [snapshot.Service.Kind], of the types that are asked for most without a look at the service.
@@ -61,7 +68,7 @@ const lastEvery = 1e6
 
 // given notes that a set is given now.
 func (p *packed) given(set int32, now int64) {
-	if last := &p.last[set]; now-last.Load() > lastEvery {
+	if last := &p.uses[set].last; now-last.Load() > lastEvery {
 		last.Store(now)
 	}
 }
@@ -119,7 +126,7 @@ func pack(service *snapshot.Service) *packed {
 		service.Common.CompareAndSwap(nil, packSets(service.Sets))
 	}
 	sets := service.Common.Load().([]packedSet)
-	p := &packed{service: service, sets: sets, last: make([]atomic.Int64, len(sets)), addresses: [2]policy.AnswerKind{policy.AnswerKinds, policy.AnswerKinds}}
+	p := &packed{service: service, sets: sets, uses: make([]use, len(sets)), addresses: [2]policy.AnswerKind{policy.AnswerKinds, policy.AnswerKinds}}
 	for i, typ := range [...]uint16{policy.TypeA, policy.TypeAAAA} {
 		if k, ok := service.Kind(typ); ok {
 			p.addresses[i] = k
@@ -178,7 +185,7 @@ func (v *View) LastGiven(service int32, yield func(endpoint string, at int64)) {
 		return
 	}
 	for i := range p.sets {
-		if at := p.last[i].Load(); at != 0 {
+		if at := p.uses[i].last.Load(); at != 0 {
 			for _, e := range p.service.Sets[i].Endpoints {
 				yield(e, at)
 			}

@@ -11,9 +11,9 @@ import (
 
 // wireName is a name as a packet has it, in lower case, which makes it that of each ancestor too: they are its ends.
 type wireName struct {
-	buf    [policy.MaxName + 9]byte // room for whole words
 	length int
 	labels int
+	buf    [policy.MaxName + 9]byte // room for whole words
 }
 
 // Hashes of names begin with a secret of this process, so that nobody can have many names in one place.
@@ -60,26 +60,14 @@ func sumWord(sum, word uint64) uint64 {
 	return high ^ low
 }
 
-// Asked is what a packet asks, and the name in lower case with its hash.
-type Asked struct {
-	query   wire.Query
-	verdict wire.Verdict
-	name    wireName
-	sum     uint64
-	rand    uint64 // that Warm has decided by, or 0
-}
-
 // read takes in a packet. Where there is no question the name is that of one before.
 func (a *Asked) read(packet []byte) {
-	a.rand = 0
+	a.seat, a.steered, a.subject = nil, nil, nil
 	if a.verdict = a.query.Parse(packet); len(a.query.Name) == 0 {
 		return
 	}
 	w := &a.name
-	w.length, w.labels = len(a.query.Name), 0
-	for i := 0; a.query.Name[i] != 0; i += 1 + int(a.query.Name[i]) {
-		w.labels++
-	}
+	w.length, w.labels = len(a.query.Name), int(a.query.Labels)
 	if packet = packet[wire.HeaderLen:cap(packet)]; w.length+8 > len(packet) { // workers have room behind it
 		w.set(packet[:w.length])
 		a.sum = w.sum(0)

@@ -42,6 +42,7 @@ type Subject struct {
 	// Invented marks an owner that the client chose. There is no end to those, so they only evict each other.
 	Invented bool
 
+	sum     uint32 // of content
 	keys    *Keys
 	content []byte // the owner, then the set as policy.AppendRRset writes it
 	sorted  [][]byte
@@ -49,18 +50,17 @@ type Subject struct {
 
 // Set describes the record set. The owner must be in lower case, and the set's TTL is the original TTL.
 func (s *Subject) Set(keys *Keys, owner []byte, set policy.RRset) {
-	if !slices.IsSortedFunc(set.Data, bytes.Compare) {
+	if len(set.Data) > 1 && !slices.IsSortedFunc(set.Data, bytes.Compare) {
 		s.sorted = append(s.sorted[:0], set.Data...)
 		slices.SortFunc(s.sorted, bytes.Compare)
 		set.Data = s.sorted
 	}
 	s.keys, s.content = keys, policy.AppendRRset(append(s.content[:0], owner...), set)
+	s.sum = uint32(maphash.Bytes(seed, s.content))
 }
 
 // Cost is the estimated CPU time of signing the set.
 func (s *Subject) Cost() time.Duration { return s.keys.cost }
-
-func (s *Subject) sum() uint32 { return uint32(maphash.Bytes(seed, s.content)) }
 
 // Signatures are RRSIG records as wire.AppendPacked writes them. Do not change them.
 type Signatures []byte
@@ -78,10 +78,7 @@ func (c *Cache) Find(s *Subject, now int64) (Signatures, bool) {
 	if e == nil {
 		return nil, false
 	}
-	if !e.used.Load() { // always storing would bounce the cache line between workers
-		e.used.Store(true)
-	}
-	return e.signatures(), true
+	return e.use(), true
 }
 
 // Has reports whether the cache has the signatures to serve at a time.
@@ -105,7 +102,7 @@ func (c *Cache) Sign(s *Subject, at int64) (Signatures, error) {
 	c.signed.Add(uint64(len(records)))
 	window := signer.Window(owner, time.Unix(at, 0))
 	e := newEntry(s.content, wire.AppendPacked(make([]byte, 0, 256), policy.TypeRRSIG, 0, records))
-	e.keys, e.sum, e.start, e.renew = s.keys, s.sum(), window.Start, window.Renew
+	e.keys, e.sum, e.start, e.renew = s.keys, s.sum, window.Start, window.Renew
 	c.tableOf(s).put(e)
 	return e.signatures(), nil
 }
@@ -128,7 +125,7 @@ func (c *Cache) Sweep(now, soon int64, current func(zone policy.Name) *Keys, ren
 				continue
 			}
 			if keys := current(e.keys.signing.Zone); keys != nil {
-				renew(&Subject{keys: keys, content: e.content()})
+				renew(&Subject{sum: e.sum, keys: keys, content: e.content()})
 			}
 		}
 		for _, t := range []*table{&c.data, &c.invented} {

@@ -11,7 +11,8 @@ import (
 
 const (
 	shards        = 256
-	entryOverhead = 96 // bytes for the entry itself and its slots
+	entryOverhead = 112 // bytes for the entry itself and its slots
+	smallLines    = 4   // cache lines of a smallEntry
 )
 
 // entry is the signatures of one set for one period. Only used ever changes.
@@ -27,7 +28,7 @@ type entry struct {
 // smallEntry has room for a typical address and its signature, so a lookup waits for one place in memory instead of two.
 type smallEntry struct {
 	entry
-	room [192]byte // makes four cache lines in all
+	room [192]byte
 }
 
 func newEntry(content []byte, signatures Signatures) *entry {
@@ -42,6 +43,18 @@ func newEntry(content []byte, signatures Signatures) *entry {
 func (e *entry) content() []byte        { return e.data[:e.split:e.split] }
 func (e *entry) signatures() Signatures { return e.data[e.split:] }
 func (e *entry) size() int              { return cap(e.data) + entryOverhead }
+
+func (e *entry) serves(keys *Keys, at int64) bool {
+	return e.start <= at && at < e.renew && e.keys.Same(keys)
+}
+
+// use returns the signatures, and marks them as in use.
+func (e *entry) use() Signatures {
+	if !e.used.Load() { // always storing would bounce the cache line between workers
+		e.used.Store(true)
+	}
+	return e.signatures()
+}
 
 // table is a hash table whose readers take no lock. It is sharded so that growing or evicting is brief.
 type table struct {
@@ -59,22 +72,29 @@ type shard struct {
 }
 
 // slots are a power of two in number, and at most half full.
-type slots []atomic.Pointer[entry]
+type slots []slot
+
+// slot repeats its entry's hash, so that probing reads no other entries. sum is valid once entry is set.
+type slot struct {
+	entry atomic.Pointer[entry]
+	sum   uint32
+}
 
 // at is the slot that a hash probes after so many others.
-func (s slots) at(sum, probe uint32) *atomic.Pointer[entry] {
+func (s slots) at(sum, probe uint32) *slot {
 	return &s[(sum/shards+probe)&uint32(len(s)-1)]
 }
 
 func (t *table) find(s *Subject, at int64) *entry {
-	sum := s.sum()
+	sum := s.sum
 	slots := t.shards[sum%shards].slots.Load()
 	if slots == nil {
 		return nil
 	}
 	for probe := uint32(0); ; probe++ {
-		e := slots.at(sum, probe).Load()
-		if e == nil || e.sum == sum && e.start <= at && at < e.renew && e.keys.Same(s.keys) && bytes.Equal(e.content(), s.content) {
+		slot := slots.at(sum, probe)
+		e := slot.entry.Load()
+		if e == nil || slot.sum == sum && e.serves(s.keys, at) && bytes.Equal(e.content(), s.content) {
 			return e
 		}
 	}
@@ -118,17 +138,19 @@ func (t *table) refill(sh *shard, entries []*entry) {
 
 func (sh *shard) add(to slots, e *entry) {
 	probe := uint32(0)
-	for to.at(e.sum, probe).Load() != nil {
+	for to.at(e.sum, probe).entry.Load() != nil {
 		probe++
 	}
-	to.at(e.sum, probe).Store(e)
+	slot := to.at(e.sum, probe)
+	slot.sum = e.sum
+	slot.entry.Store(e)
 	sh.count, sh.size = sh.count+1, sh.size+e.size()
 }
 
 func (sh *shard) all(yield func(*entry) bool) {
 	if slots := sh.slots.Load(); slots != nil {
 		for i := range *slots {
-			if e := (*slots)[i].Load(); e != nil && !yield(e) {
+			if e := (*slots)[i].entry.Load(); e != nil && !yield(e) {
 				return
 			}
 		}

@@ -27,9 +27,10 @@ type Builder struct {
 	class  uint16
 	limit  int // the message's largest size without what Finish adds
 	counts [3]uint16
-	names  [48]suffix
 	n      int // of names in use
 	target int // what name gave for the last name in RDATA
+	asked  int // length of the question's name, whose suffixes are not among names
+	names  [48]suffix
 }
 
 // suffix is a name, or the end of one, that later names can point to.
@@ -55,17 +56,11 @@ type Ref struct {
 // Start begins a response to q after what dst holds, with the question copied
 // bit by bit; what is not packed ahead is of the question's class. limit is the largest size of the message, reserve how much of it Finish needs.
 func (b *Builder) Start(dst []byte, q *Query, limit, reserve int) {
-	b.buf, b.start, b.limit = dst, len(dst), limit-reserve
+	b.start, b.limit, b.asked = len(dst), limit-reserve, len(q.Name)
 	b.counts, b.n, b.class = [3]uint16{}, 0, q.Class
-	b.buf = append(b.buf, byte(q.ID>>8), byte(q.ID), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)
-	if len(q.Question) == 0 {
-		return
-	}
-	b.buf[b.start+5] = 1
-	b.buf = append(b.buf, q.Question...)
-	for i := 0; q.Name[i] != 0; i += 1 + int(q.Name[i]) {
-		b.remember(HeaderLen+i, len(q.Name)-i)
-	}
+	questions := uint64(min(len(q.Question), 1))
+	dst = binary.BigEndian.AppendUint64(dst, uint64(q.ID)<<48|questions<<16)
+	b.buf = append(append(dst, 0, 0, 0, 0), q.Question...)
 }
 
 // Clear takes all records out of the response to q.
@@ -236,6 +231,15 @@ func (b *Builder) remember(off, length int) {
 
 // find is where a name stands already, or 0.
 func (b *Builder) find(n []byte) int {
+	if want := HeaderLen + b.asked - len(n); want >= HeaderLen {
+		off := HeaderLen
+		for off < want {
+			off += 1 + int(b.buf[b.start+off])
+		}
+		if off == want && b.Same(off, n) {
+			return off
+		}
+	}
 	for i := range b.names[:b.n] {
 		if s := b.names[i]; int(s.len) == len(n) && b.Same(int(s.off), n) {
 			return int(s.off)

@@ -65,12 +65,12 @@ func (b *Builder) opt(rcode uint16, x *Extra) {
 		do |= 0x40
 	}
 	at := len(b.buf)
-	b.buf = append(b.buf, 0, 0, typeOPT, byte(x.Size>>8), byte(x.Size), byte(rcode>>4), 0, do, 0, 0, 0)
+	buf := append(b.buf, 0, 0, typeOPT, byte(x.Size>>8), byte(x.Size), byte(rcode>>4), 0, do, 0, 0, 0)
 	if s := x.Subnet; s != nil {
-		b.option(optionECS, 4+len(s.raw))
-		b.buf = append(b.buf, byte(s.Family>>8), byte(s.Family), s.Source, x.Scope)
-		b.buf = append(b.buf, s.raw...)
+		buf = append(buf, 0, optionECS, 0, byte(4+len(s.raw)), byte(s.Family>>8), byte(s.Family), s.Source, x.Scope)
+		buf = append(buf, s.raw...)
 	}
+	b.buf = buf
 	if x.NSID != nil {
 		b.option(optionNSID, len(x.NSID))
 		b.buf = append(b.buf, x.NSID...)
@@ -162,9 +162,22 @@ func (b *Builder) Repacked(s Section, owner Ref, ttl uint32, records []byte) boo
 	return true
 }
 
+// Retimed writes answers that AppendPacked made, with another TTL. The caller makes sure that there is room.
+func (b *Builder) Retimed(ttl uint32, records []byte) {
+	at := len(b.buf)
+	b.buf = append(b.buf, records...)
+	for i := 0; i < len(records); i += 12 + int(binary.BigEndian.Uint16(records[i+10:])) {
+		binary.BigEndian.PutUint32(b.buf[at+i+6:], ttl)
+		b.counts[Answer]++
+	}
+}
+
+// AddressLen is how many octets Address writes.
+const AddressLen = 16
+
 // Address writes an A record of the question's name, if it fits.
 func (b *Builder) Address(ttl uint32, a [4]byte) bool {
-	if b.Room() < 16 {
+	if b.Room() < AddressLen {
 		return false
 	}
 	b.buf = append(b.buf, 0xc0, HeaderLen, 0, typeA, 0, byte(ClassIN), byte(ttl>>24), byte(ttl>>16), byte(ttl>>8), byte(ttl), 0, 4, a[0], a[1], a[2], a[3])
@@ -175,7 +188,7 @@ func (b *Builder) Address(ttl uint32, a [4]byte) bool {
 // Led writes a CNAME, which Alias made, and the one address that it leads to: both, if they fit.
 func (b *Builder) Led(cname string, ttl uint32, a [4]byte) bool {
 	at := b.Len()
-	if b.Room() < len(cname)+16 {
+	if b.Room() < len(cname)+AddressLen {
 		return false
 	}
 	b.buf = append(b.buf, cname...)

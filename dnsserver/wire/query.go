@@ -35,6 +35,7 @@ type Query struct {
 	Signed bool // there is a TSIG record
 
 	Name     []byte // of the question: wire form, letters as sent, never compressed
+	Labels   uint8  // of Name, without the root
 	Type     uint16
 	Class    uint16
 	Question []byte // name, type and class, bit by bit
@@ -88,11 +89,11 @@ func (q *Query) Parse(msg []byte) Verdict {
 	default:
 		return Malformed
 	}
-	off := questionName(msg)
+	off, labels := questionName(msg)
 	if off < 0 || off+4 > len(msg) {
 		return Malformed
 	}
-	q.Name = msg[HeaderLen:off:off]
+	q.Name, q.Labels = msg[HeaderLen:off:off], labels
 	q.Type = binary.BigEndian.Uint16(msg[off:])
 	q.Class = binary.BigEndian.Uint16(msg[off+2:])
 	q.Question = msg[HeaderLen : off+4 : off+4]
@@ -200,12 +201,18 @@ func (s *Subnet) parse(value []byte) bool {
 	if rest := s.Source % 8; rest != 0 && s.raw[n-1]<<rest != 0 {
 		return false // bits beyond SOURCE must be 0
 	}
-	var a [16]byte
-	copy(a[:], s.raw)
 	switch s.Family {
 	case 1:
-		s.Addr = netip.AddrFrom4([4]byte(a[:4]))
+		var x uint32 // in a register: reading back a partial copy would stall the processor
+		for _, octet := range s.raw {
+			x = x<<8 | uint32(octet)
+		}
+		var a [4]byte
+		binary.BigEndian.PutUint32(a[:], x<<(32-8*n))
+		s.Addr = netip.AddrFrom4(a)
 	case 2:
+		var a [16]byte
+		copy(a[:], s.raw)
 		s.Addr = netip.AddrFrom16(a)
 	}
 	s.Present = true
@@ -214,18 +221,18 @@ func (s *Subnet) parse(value []byte) bool {
 
 // questionName is where the name at the start of the question ends, or -1.
 // It may not be compressed: there is nothing before it to point at.
-func questionName(msg []byte) int {
-	for off := HeaderLen; off < len(msg); {
+func questionName(msg []byte) (end int, labels uint8) {
+	for off := HeaderLen; off < len(msg); labels++ {
 		l := int(msg[off])
 		if l == 0 {
-			return off + 1
+			return off + 1, labels
 		}
 		off += 1 + l
 		if l > 63 || off-HeaderLen >= 255 {
-			return -1
+			break
 		}
 	}
-	return -1
+	return -1, 0
 }
 
 // maxHops is how many compression pointers a name may follow; each must lead

@@ -61,12 +61,15 @@ func newRanges(r *runs4[uint16]) *ranges {
 	return t
 }
 
-// cell is the cell of x, given its entry in nets.
-func (t *ranges) cell(net, x uint32) uint32 { return t.cells[net>>5+x<<16>>(32-net&31)] }
+// cell is the cell of x.
+func (t *ranges) cell(x uint32) *uint32 {
+	net := t.nets[x>>16]
+	return &t.cells[net>>5+x<<16>>(32-net&31)]
+}
 
 // lookup is the class at x and the length of the widest prefix around x that has it.
 func (t *ranges) lookup(x uint32) (class uint16, length int) {
-	cell := t.cell(t.nets[x>>16], x)
+	cell := *t.cell(x)
 	if cell&several == 0 {
 		return uint16(cell >> 8), int(cell & 0xff)
 	}

@@ -1,28 +1,29 @@
 package snapshot
 
 import (
-	"net/netip"
-
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/prefetch"
 )
 
 // Decide picks the answer to a query for a steered name. It is a pure function
 // of the snapshot and the query, takes no lock and allocates nothing.
 func (s *Snapshot) Decide(q Query) Decision { return s.Services.At(q.Service).Decide(&q) }
 
-// Ahead adds to a batch what Decide will look up for a client.
-func (svc *Service) Ahead(batch *geo.Batch, client netip.Addr) {
-	if svc.geo.classes != nil {
-		batch.Add(svc.geo.classes, client)
-	}
+// PrefetchService starts to load what Services.At will read.
+func (s *Snapshot) PrefetchService(i int32) {
+	prefetch.Line(&s.Services.chunks[i>>chunkBits].made[i&inChunk])
 }
+
+// Classes is where Decide looks clients up, or nil.
+func (svc *Service) Classes() *geo.Classes { return svc.geo.classes }
 
 // Decide is [Snapshot.Decide] for a service that is at hand.
 func (svc *Service) Decide(q *Query) Decision {
 	if len(svc.classes[q.Kind]) == 0 {
 		return Decision{Set: -1, TTL: svc.TTL}
 	}
-	who := svc.whom(q)
+	var who whom
+	who.settle(svc, q)
 	class, scope := svc.geo.lookup(who.addr, who.bits)
 	o := &svc.classes[q.Kind][class]
 	var client uint64

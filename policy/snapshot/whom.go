@@ -14,19 +14,25 @@ type whom struct {
 	least   uint8 // no shorter prefix may be told to hold for the answer, of the address that the query names
 }
 
-// whom settles whose address the service goes by. That is the client's, unless the resolver told of a subnet to which
+// settle finds whose address a service goes by. That is the client's, unless the resolver told of a subnet to which
 // no route leads: many networks have the same, so it counts only where cidrs, places or measurements name it, and
 // the resolver's own address does otherwise (RFC 7871 section 7.2.1).
-func (svc *Service) whom(q *Query) whom {
-	w := whom{addr: q.Client, bits: q.Bits}
+func (w *whom) settle(svc *Service, q *Query) {
+	w.addr, w.bits = q.Client, q.Bits
 	if !q.Told || q.Bits == 0 || !geo.Unroutable(q.Client, q.Bits) {
-		return w
+		return
 	}
 	if length, ok := svc.geo.private.Find(q.Client, q.Bits); ok {
 		w.least = uint8(length) // beyond what is named, others are known by other words
-		return w
+		return
 	}
-	return whom{addr: q.Resolver, bits: q.Resolver.BitLen(), instead: true, least: uint8(q.Bits)}
+	*w = whom{addr: q.Resolver, bits: q.Resolver.BitLen(), instead: true, least: uint8(q.Bits)}
+}
+
+// whom is settle for callers that can afford a copy.
+func (svc *Service) whom(q *Query) (w whom) {
+	w.settle(svc, q)
+	return w
 }
 
 // scope is what to say of a scope that was found for the address.

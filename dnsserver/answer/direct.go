@@ -1,0 +1,106 @@
+package answer
+
+import (
+	"github.com/meridian-gtm/meridian/dnsserver/sigcache"
+	"github.com/meridian-gtm/meridian/dnsserver/wire"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// direct writes the commonest responses straight from what Ahead has found: addresses, signed or not, and unsigned
+// NXDOMAIN. They are the same as resolve's, octet for octet. It returns false, with nothing written, for any other.
+func (r *Responder) direct(a *Asked) bool {
+	s, q := a.seat, &a.query
+	if s == nil || s.shape&isCut != 0 || q.Type != policy.TypeA && q.Type != policy.TypeAAAA || q.Class != wire.ClassIN || q.Version != 0 {
+		return false
+	}
+	z, done := r.view.names.zones[s.zone], false
+	switch {
+	case !z.usable() || z.security != nil && z.Presigned:
+	case r.signs(z):
+		done = r.directSigned(a, z)
+	case a.depth == a.name.labels && a.steered == nil:
+		done = r.ready(s, false)
+	case a.depth == a.name.labels:
+		done = r.directAddresses(a, nil)
+	case s.shape&(isDNAME|hasStar) == 0 && z.soa != nil:
+		if done = r.b.Stencil(wire.Authority, z.soa, wire.HeaderLen+len(q.Name)-len(z.name), z.NegativeTTL); done {
+			r.rcode = wire.NXDomain
+		}
+	}
+	if done {
+		r.flags |= wire.FlagAA
+		r.Outcome.Zone = z.sum
+	}
+	return done
+}
+
+func (r *Responder) directSigned(a *Asked, z *zone) bool {
+	signatures, ok := r.cachedSignatures(a, z.security.keys)
+	if !ok {
+		return false
+	}
+	r.secureBy(z)
+	return r.directAddresses(a, signatures)
+}
+
+// cachedSignatures finds the signatures of the answer that Ahead has chosen.
+func (r *Responder) cachedSignatures(a *Asked, keys *sigcache.Keys) (sigcache.Signatures, bool) {
+	s, now := a.steered, r.req.SigningTime
+	if a.subject != nil {
+		return r.Signatures.Find(a.subject, now)
+	}
+	if s == nil || s.use == nil || keys == nil {
+		return nil, false
+	}
+	if found, ok := s.use.signatures.Find(keys, a.name.from(0), now); ok {
+		return found, true
+	}
+	r.subject.Set(keys, a.name.from(0), s.by.sets[s.decision.Set].rrset(s.service.TTL))
+	r.subject.Invented = false
+	return r.Signatures.Mark(&s.use.signatures, &r.subject, now)
+}
+
+// directAddresses writes the addresses at the name, then any signatures.
+func (r *Responder) directAddresses(a *Asked, signatures []byte) bool {
+	s, room := a.seat, r.b.Room()-len(signatures)
+	ttl := s.ttl
+	switch steered := a.steered; {
+	case steered != nil && steered.use != nil:
+		d := &steered.decision
+		set := &steered.by.sets[d.Set]
+		if set.typ != a.query.Type || set.stride == 0 || len(set.records) > room {
+			return false
+		}
+		if ttl, r.scope, r.asked.Kind = d.TTL, d.Scope, steered.client.Kind; set.single {
+			r.b.Address(ttl, set.address)
+		} else {
+			r.b.Packed(wire.Ref{Off: wire.HeaderLen}, ttl, set.records, set.stride)
+		}
+		steered.by.given(d.Set, r.req.Mono)
+		r.picks.list[0], r.picks.n = Pick{steered.service, s.service - 1, d.Set}, 1
+	case s.shape&oneAddress != 0 && a.query.Type == policy.TypeA && room >= wire.AddressLen:
+		r.b.Address(ttl, s.address)
+	default:
+		return false
+	}
+	if signatures != nil {
+		r.b.Retimed(ttl, signatures)
+	}
+	return true
+}
+
+// ready writes the answer to the question if its seat has it packed, and it fits.
+func (r *Responder) ready(s *seat, wild bool) bool {
+	switch typ := r.q.Type; {
+	case s.shape&oneAddress != 0 && typ == policy.TypeA:
+		return r.b.Address(s.ttl, s.address)
+	case s.shape&leads != 0 && typ == policy.TypeA && !wild:
+		t := r.view.names.seat(s.target())
+		cname, _ := s.records(policy.TypeCNAME)
+		return t.shape&oneAddress != 0 && r.plain(r.view.names.zones[t.zone]) && r.b.Led(cname, t.ttl, t.address)
+	case typ == policy.TypeCNAME: // may be a wildcard's, and is not compressed for others
+		return false
+	}
+	records, n := s.records(r.q.Type)
+	return n > 0 && r.b.Ready(records, n)
+}

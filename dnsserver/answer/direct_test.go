@@ -1,0 +1,103 @@
+package answer
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// aheads are reused as a worker's is, with whatever the last batch left in them.
+var aheads = sync.Pool{New: func() any { return new(Ahead) }}
+
+// sameAhead answers r's last request again through Ahead, and reports any difference. Every lab query goes through it.
+func sameAhead(r *Responder, v *View, req Request, want []byte) error {
+	ahead, other := aheads.Get().(*Ahead), Responder{Options: r.Options}
+	defer aheads.Put(ahead)
+	const n = 2 // the second finds the bookmark of the first
+	for i := range n {
+		ahead.Look(v, i, req.Packet)
+	}
+	ahead.Reach(v, n, r.Signatures, func(int) (netip.Addr, uint64) { return req.Client, req.Rand })
+	defer ahead.Release(n)
+	for i := range n {
+		ahead.Soon(i, r.Signatures)
+		req.Asked = &ahead.Asked[i]
+		got := other.Respond(v, nil, &req)
+		if other.Outcome.Cost = r.Outcome.Cost; !bytes.Equal(got, want) || other.Outcome != r.Outcome || !slices.Equal(other.Picks(), r.Picks()) {
+			return fmt.Errorf("query %x\n ahead %x %+v %v\n alone %x %+v %v", req.Packet, got, other.Outcome, other.Picks(), want, r.Outcome, r.Picks())
+		}
+	}
+	return nil
+}
+
+func TestDirectAnswersAsResolveDoes(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	l := newLab(t)
+	l.steer("mixed.example.test", "four", "out", "eu")
+	l.steer("*.mix.example.test", "four", "us")
+	l.put("example.test", "old.example.test", "DNAME wild.example.test.", "A 192.0.2.9")
+	l.put("other.test", "to.other.test", "CNAME ns1.example.test.")
+	for _, denial := range append([]policy.Denial{""}, denials...) {
+		if denial != "" {
+			l.sign("example.test", denial, dns.ECDSAP256SHA256, dns.ED25519)
+		}
+		l.publish()
+		for _, z := range l.view.snapshot.Zones() {
+			for key := range z.Owners.All {
+				for i := range 60 {
+					l.request.TCP, l.request.Rand, l.request.Keys = i%7 == 0, random.Uint64(), keys
+					l.request.MaxUDP = uint16(random.IntN(2) * (60 + random.IntN(300)))
+					l.request.SigningTime += 86400 / 4
+					l.raw(variedQuery(random, policy.NameOfKey(key).FQDN()))
+				}
+			}
+		}
+	}
+}
+
+// variedQuery asks at or below a name, mostly for addresses.
+func variedQuery(random *rand.Rand, name string) *dns.Msg {
+	oneIn := func(n int) bool { return random.IntN(n) == 0 }
+	name = []string{name, name, strings.ToUpper(name), "x.y." + name}[random.IntN(4)]
+	q := new(dns.Msg).SetQuestion(name, []uint16{dns.TypeA, dns.TypeA, dns.TypeA, dns.TypeAAAA, dns.TypeDS, dns.TypeANY}[random.IntN(6)])
+	if oneIn(20) {
+		q.Question[0].Qclass = dns.ClassCHAOS
+	}
+	if oneIn(4) {
+		return q
+	}
+	opt := q.SetEdns0(1232, !oneIn(3)).IsEdns0()
+	if opt.SetCo(oneIn(2)); oneIn(20) {
+		opt.SetVersion(1)
+	}
+	if oneIn(2) {
+		opt.Option = append(opt.Option, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: net.IPv4(byte(random.IntN(224)), 8, 8, 0)})
+	}
+	if oneIn(2) {
+		opt.Option = append(opt.Option, &dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: "0123456789abcdef"})
+	}
+	return q
+}
+
+func TestNamesOfOneServiceKeepTheirOwnSignatures(t *testing.T) {
+	l := signedLab(t, policy.DenialNSEC)
+	s := policy.Service{Name: policy.MustName("one.example.test"), TTL: seconds(30), Steer: policy.Steering{Pool: "four"}}
+	s.Names = []policy.Name{policy.MustName("two.example.test")}
+	with(&l.state.Services, s.ID(), policy.Object[policy.Service]{Rev: 1, Spec: s})
+	l.publish()
+	for _, name := range []string{"one", "two", "one"} {
+		if m := l.valid(secureQuery(name+".example.test", dns.TypeA)); len(m.Answer) != 2 {
+			t.Errorf("want an address and its signature:\n%v", m)
+		}
+	}
+}
