@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -11,8 +12,9 @@ import (
 )
 
 const (
-	keepDepartures = 1000   // that are told of, however old
-	maxDepartures  = 10_000 // that are kept while resolvers may hold them
+	keepDepartures = 1000        // that are told of, however old
+	maxDepartures  = 10_000      // that are kept while resolvers may hold them
+	pruneEvery     = time.Second // unless the list is full
 
 	knowWithin = 250 * time.Millisecond // for whoever asks what left by a change that has just been published
 )
@@ -46,6 +48,7 @@ type tracker struct {
 	knew    chan struct{}      // closed when at is another
 	settled *snapshot.Snapshot // the latest that nobody uses one before of
 	entries int                // how often the list has changed, for the file
+	pruned  time.Time
 	ring    func()
 }
 
@@ -88,7 +91,7 @@ func (t *tracker) see(l leaving) (gone []departed) {
 		return nil
 	}
 	list := l.next.Left(l.old)
-	before, room := t.longest(len(list)), maxDepartures
+	before, room := t.longest(list), maxDepartures
 	for _, d := range list {
 		e := departed{
 			endpoint: d.Endpoint, index: l.next.Position.Index, applied: l.applied, left: left,
@@ -128,19 +131,38 @@ func (t *tracker) see(l leaving) (gone []departed) {
 	return gone
 }
 
-// longest finds, by service and endpoint, the entry of the list that resolvers may hold longest; nothing where nothing leaves now.
-func (t *tracker) longest(leaving int) map[[2]string]int {
-	if leaving == 0 {
+// longest finds, by service and endpoint, the entry of the list that resolvers may hold longest. It skips most entries
+// that the departures have nothing to do with.
+func (t *tracker) longest(leaving []snapshot.Departure) map[[2]string]int {
+	if len(leaving) == 0 {
 		return nil
 	}
-	by := make(map[[2]string]int, len(t.list))
-	for i := range t.list {
+	endpoints, by := map[string]bool{}, map[[2]string]int{}
+	for _, d := range leaving {
+		endpoints[d.Endpoint] = true
+	}
+	for i := range t.about(endpoints) {
 		key := [2]string{t.list[i].service, t.list[i].endpoint}
 		if at, ok := by[key]; !ok || t.list[i].until.After(t.list[at].until) {
 			by[key] = i
 		}
 	}
 	return by
+}
+
+// about goes through the entries of some endpoints. Those of one endpoint mostly come in a row, which takes one lookup.
+func (t *tracker) about(endpoints map[string]bool) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		wanted := false
+		for i := range t.list {
+			if i == 0 || t.list[i].endpoint != t.list[i-1].endpoint {
+				wanted = endpoints[t.list[i].endpoint]
+			}
+			if wanted && !yield(i) {
+				return
+			}
+		}
+	}
 }
 
 // add appends a departure. What resolvers hold from before with a longer TTL counts on.
@@ -154,9 +176,10 @@ func (t *tracker) add(e departed, before map[[2]string]int) {
 
 // prune forgets what no resolver holds and is not among the latest.
 func (t *tracker) prune(now time.Time) {
-	if len(t.list) <= keepDepartures {
+	if len(t.list) <= keepDepartures || len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneEvery {
 		return
 	}
+	t.pruned = now
 	old := len(t.list) - keepDepartures
 	kept := t.list[:0]
 	for i, e := range t.list {
@@ -258,9 +281,9 @@ func (t *tracker) heldBeside(seen *snapshot.Snapshot, endpoints map[string]bool,
 		})
 	}
 	first := map[[2]string]bool{}
-	for i := range t.list {
+	for i := range t.about(endpoints) {
 		e := &t.list[i]
-		if !endpoints[e.endpoint] || !of(e.service) {
+		if !of(e.service) {
 			continue
 		}
 		// Windows that closed before the change are none of its own.
@@ -313,7 +336,7 @@ func of(services []string) func(service string) bool {
 
 // latest is the departures that are told of, oldest first.
 func (t *tracker) latest() []departed {
-	list := slices.Collect(t.newestFirst)
+	list := slices.AppendSeq(make([]departed, 0, keepDepartures), t.newestFirst)
 	slices.Reverse(list)
 	return list
 }

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -200,7 +201,7 @@ func (k *windowKeeper) record() (data []byte, entries int) {
 		r.Dropped, r.DroppedTo = t.dropped.ttl, t.dropped.until.Sub(now)
 	}
 	body, _ := json.Marshal(r) // numbers and texts always encode
-	return fmt.Appendf(nil, "%08x\n%s\n", crc32.ChecksumIEEE(body), body), t.entries
+	return slices.Concat(fmt.Appendf(nil, "%08x\n", crc32.ChecksumIEEE(body)), body, []byte("\n")), t.entries
 }
 
 func readWindows(data []byte) (r windowRecord, err error) {
