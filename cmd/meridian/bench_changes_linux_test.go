@@ -2,8 +2,10 @@ package main
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -12,8 +14,49 @@ import (
 // benchChanging is steered questions while verdicts flip and services change, ten times a second each.
 const benchChanging = "changing"
 
+// flipGroups is how many endpoints take turns to fail and recover. A single one would be held down by its flap penalty.
+const flipGroups = 200
+
+// flipper changes a node's verdicts and services.
+type flipper struct {
+	*cluster
+	flips int
+}
+
+func groupService(i, ttl int) string {
+	steer := strings.Replace(benchSteer, `"us"`, fmt.Sprintf(`"g%d"`, i%flipGroups), 1)
+	return fmt.Sprintf(`{"name": "w%05d.%s", "ttl": %d, "steer": %s}`, i, benchZone, ttl, steer)
+}
+
+// newFlipper gives each group of services its own pool in the first region, with an endpoint that follows a signal.
+func newFlipper(c *cluster) *flipper {
+	var monitors, pools, services []string
+	for g := range flipGroups {
+		monitors = append(monitors, fmt.Sprintf(`{"name": "g%d", "signal": {"name": "g%[1]d", "whenStale": "up"}}`, g))
+		pools = append(pools, fmt.Sprintf(`{"name": "g%d", "region": "us", "endpoints": [{"name": "a", "address": %q}, {"name": "b", "address": %q, "monitor": "g%[1]d"}]}`,
+			g, regionAddress(0), otherAddress(0)))
+	}
+	for i := range benchNames {
+		services = append(services, groupService(i, 30))
+	}
+	c.must(c.do(0, http.MethodPut, "/config?merge=true", "application/json", fmt.Appendf(nil, `{"monitors": [%s], "pools": [%s], "services": [%s]}`,
+		strings.Join(monitors, ","), strings.Join(pools, ","), strings.Join(services, ",")), nil))
+	scaleNode{c}.rest(3 * time.Second)
+	return &flipper{cluster: c}
+}
+
+// report says how many of the failures reached the answers, and fails unless nearly all did.
+func (f *flipper) report(t *testing.T) {
+	moved, err := f.metric(0, `meridian_failovers_total{cause="verdict"}`)
+	f.must(err)
+	want := (f.flips/(2*flipGroups)*flipGroups + min(f.flips%(2*flipGroups), flipGroups)) * benchNames / flipGroups
+	if t.Logf("%d flips made services fail over %.0f times", f.flips, moved); moved < 0.9*float64(want) {
+		t.Errorf("want %d failovers", want)
+	}
+}
+
 // keepChanging makes changes until stop is called.
-func (c *contender) keepChanging(t *testing.T) (stop func()) {
+func (f *flipper) keepChanging(t *testing.T) (stop func()) {
 	end := make(chan struct{})
 	var all sync.WaitGroup
 	each := func(change func(n int) error) {
@@ -27,18 +70,20 @@ func (c *contender) keepChanging(t *testing.T) (stop func()) {
 				case <-tick.C:
 				}
 				if err := change(n); err != nil {
-					t.Errorf("%s: change %d: %v", c.name, n, err)
+					t.Errorf("change %d: %v", n, err)
 					return
 				}
 			}
 		})
 	}
-	each(func(n int) error {
-		return c.changes.do(0, http.MethodPut, "/signals/"+benchSignal, "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, []string{"up", "down"}[n%2]), nil)
+	each(func(int) error {
+		group, status := f.flips%flipGroups, []string{"down", "up"}[f.flips/flipGroups%2]
+		f.flips++
+		return f.do(0, http.MethodPut, fmt.Sprint("/signals/g", group), "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, status), nil)
 	})
-	each(func(n int) error {
-		name := fmt.Sprintf("w%05d.%s", n, benchZone)
-		return c.changes.do(0, http.MethodPut, "/services/"+name, "application/json", fmt.Appendf(nil, `{"name":%q,"ttl":%d,"steer":%s}`, name, 30+time.Now().UnixNano()%30, benchSteer), nil)
+	each(func(int) error {
+		i := rand.IntN(benchNames)
+		return f.do(0, http.MethodPut, fmt.Sprintf("/services/w%05d.%s", i, benchZone), "application/json", []byte(groupService(i, 31+rand.IntN(30))), nil)
 	})
 	return func() { close(end); all.Wait() }
 }

@@ -32,8 +32,6 @@ func TestBenchServers(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
-	rounds := setting(t, "ROUNDS", 9)
-	length := time.Duration(setting(t, "MS", 500)) * time.Millisecond
 	kinds := append(slices.Clone(benchKinds), benchChanging)
 	if s := os.Getenv("MERIDIAN_BENCH_KINDS"); s != "" {
 		kinds = strings.Split(s, ",")
@@ -43,12 +41,12 @@ func TestBenchServers(t *testing.T) {
 	keepTo(t, runtime.NumCPU()-1)
 	found := map[string]map[string]*benchFigures{}
 	for _, kind := range kinds {
-		found[kind] = benchKind(t, w, servers, kind, rounds, length)
+		found[kind] = benchKind(t, w, servers, kind)
 	}
 	t.Log("\n" + benchTable(kinds, servers, found))
 	for _, c := range servers {
 		if c.changes != nil {
-			c.floodAPI(t, w, 10*length)
+			c.floodAPI(t, w, 5*time.Second)
 		}
 	}
 	if file := os.Getenv("MERIDIAN_BENCH_SVG"); file != "" {
@@ -58,30 +56,32 @@ func TestBenchServers(t *testing.T) {
 	}
 }
 
-// benchKind measures one kind of question: every server once in each round, and another one first.
-func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string, rounds int, length time.Duration) map[string]*benchFigures {
-	questions := w.questions[kind]
-	if kind == benchChanging {
-		questions = w.questions["steered"]
+// benchKind measures one kind of question. Servers take turns, and another goes first in each round. Rounds at full
+// load are many and short, so that a machine whose speed drifts treats all servers alike.
+func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) map[string]*benchFigures {
+	servers = slices.DeleteFunc(slices.Clone(servers), func(c contender) bool { return !slices.Contains(c.kinds, kind) })
+	questions, found := w.questions[kind], map[string]*benchFigures{}
+	rounds, full, half := setting(t, "ROUNDS", 101), time.Duration(setting(t, "MS", 50))*time.Millisecond, time.Second
+	flippers := map[string]*flipper{}
+	for _, c := range servers {
+		if found[c.name] = new(benchFigures); kind == benchChanging {
+			questions, rounds, full, half = w.questions["steered"], 9, time.Second, 2*time.Second // each has the periodic chores
+			flippers[c.name] = newFlipper(c.changes)
+			defer flippers[c.name].report(t)
+		}
 	}
-	found := map[string]*benchFigures{}
-	for round := range rounds {
-		for i := range servers {
-			c := servers[(i+round)%len(servers)]
-			if !slices.Contains(c.kinds, kind) {
-				continue
+	inTurns := func(rounds int, measure func(contender)) {
+		for turn := range rounds * len(servers) {
+			c, stop := servers[(turn+turn/len(servers))%len(servers)], func() {}
+			if f := flippers[c.name]; f != nil {
+				stop = f.keepChanging(t)
 			}
-			if found[c.name] == nil {
-				found[c.name] = &benchFigures{}
-			}
-			stop := func() {}
-			if kind == benchChanging {
-				stop = c.keepChanging(t)
-			}
-			found[c.name].measure(t, c, questions, length)
+			measure(c)
 			stop()
 		}
 	}
+	inTurns(rounds, func(c contender) { found[c.name].atFullLoad(t, c, questions, full) })
+	inTurns(9, func(c contender) { found[c.name].atHalfLoad(t, c, questions, half) })
 	return found
 }
 
@@ -95,28 +95,50 @@ func setting(t *testing.T, name string, n int) int {
 	return n
 }
 
-func (f *benchFigures) measure(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
+// load warms a server up and then asks at a rate, or with 0 as fast as it answers. It returns the CPU time used too.
+func (c *contender) load(t *testing.T, questions []benchQuestion, length time.Duration, rate float64) (shot, time.Duration) {
 	t.Helper()
 	b, err := newBarrage(c.addr, questions)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer b.close()
-	b.run(length/10, 0)
+	b.run(20*time.Millisecond, 0)
 	before := cpuTime(t, c.pid)
-	full := b.run(length, 0)
-	used := cpuTime(t, c.pid) - before
-	if full.wrong != nil || full.answered == 0 {
-		t.Fatalf("%s: %d answers, %v", c.name, full.answered, full.wrong)
+	s := b.run(length, rate)
+	if s.wrong != nil || s.answered == 0 {
+		t.Fatalf("%s: %d answers, %v", c.name, s.answered, s.wrong)
 	}
-	f.cpu = append(f.cpu, used.Seconds()*1e6/float64(full.answered))
-	f.rate = append(f.rate, float64(full.answered)/full.took.Seconds())
-	half := b.run(length, f.rate[len(f.rate)-1]/2)
-	if half.wrong != nil || half.answered == 0 {
-		t.Fatalf("%s at half load: %d answers, %v", c.name, half.answered, half.wrong)
+	return s, cpuTime(t, c.pid) - before
+}
+
+func (f *benchFigures) atFullLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
+	s, used := c.load(t, questions, length, 0)
+	f.cpu = append(f.cpu, used.Seconds()*1e6/float64(s.answered))
+	f.rate = append(f.rate, float64(s.answered)/s.took.Seconds())
+}
+
+func (f *benchFigures) atHalfLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
+	s, _ := c.load(t, questions, length, median(f.rate)/2)
+	f.half, f.memory = append(f.half, s), float64(resident(c.pid))/(1<<20)
+}
+
+// over is the median, over the rounds, of f's CPU time divided by other's.
+func (f *benchFigures) over(other *benchFigures) float64 {
+	ratios := make([]float64, len(f.cpu))
+	for i := range ratios {
+		ratios[i] = f.cpu[i] / other.cpu[i]
 	}
-	f.half = append(f.half, half)
-	f.memory = float64(resident(c.pid)) / (1 << 20)
+	return median(ratios)
+}
+
+// lost is the percentage of queries at half load that got no answer. The percentiles leave those out.
+func (f *benchFigures) lost() float64 {
+	lost, all := 0, 0
+	for _, s := range f.half {
+		lost, all = lost+s.lost, all+s.lost+s.answered
+	}
+	return 100 * float64(lost) / float64(all)
 }
 
 // keepTo keeps this process to one processor until the test is over.
@@ -146,13 +168,15 @@ func (f *benchFigures) latency(of float64) time.Duration {
 
 func benchTable(kinds []string, servers []contender, found map[string]map[string]*benchFigures) string {
 	var b strings.Builder
-	b.WriteString("| question | server | CPU for an answer, µs | answers a second | p50, ms | p99, ms | p99.9, ms | memory, MiB |\n|---|---|---|---|---|---|---|---|\n")
+	b.WriteString("| Query | Server | CPU per answer, µs | Meridian's ratio | Answers per second | p50, ms | p99, ms | p99.9, ms | Lost, % | Memory, MiB |\n")
+	b.WriteString(strings.Repeat("|---", 10) + "|\n")
 	ms := func(d time.Duration) float64 { return d.Seconds() * 1e3 }
 	for _, kind := range kinds {
 		for _, c := range servers {
 			if f := found[kind][c.name]; f != nil {
-				fmt.Fprintf(&b, "| %s | %s | %.2f | %.0f | %.2f | %.1f | %.1f | %.0f |\n", kind, c.name, median(f.cpu), median(f.rate),
-					ms(f.latency(0.5)), ms(f.latency(0.99)), ms(f.latency(0.999)), f.memory)
+				fmt.Fprintf(&b, "| %s | %s | %.2f | %.3f | %.0f | %.2f | %.2f | %.2f | %.2f | %.0f |\n", kind, c.name,
+					median(f.cpu), found[kind][servers[0].name].over(f), median(f.rate),
+					ms(f.latency(0.5)), ms(f.latency(0.99)), ms(f.latency(0.999)), f.lost(), f.memory)
 			}
 		}
 	}

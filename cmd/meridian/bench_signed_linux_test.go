@@ -40,8 +40,7 @@ func TestBenchSigned(t *testing.T) {
 			}
 		}
 		scaleNode{ours.changes}.rest(time.Second) // until standbys are signed
-		found[kind] = benchKind(t, w, servers, kind, setting(t, "ROUNDS", 9), time.Duration(setting(t, "MS", 500))*time.Millisecond)
-		t.Logf("%s: %.2f of Knot DNS's CPU time", kind, median(found[kind][ours.name].cpu)/median(found[kind][knot.name].cpu))
+		found[kind] = benchKind(t, w, servers, kind)
 	}
 	t.Log("\n" + benchTable(kinds, servers, found))
 }
