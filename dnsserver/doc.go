@@ -7,7 +7,7 @@
 //
 // UDP has a fixed number of workers, each with a socket of its own
 // (SO_REUSEPORT) and never a goroutine for a packet (S-07). On Linux a worker
-// takes and sends up to 64 packets with one system call, of which Go's scheduler and poller
+// takes and sends up to 128 packets with one system call, of which Go's scheduler and poller
 // know nothing; only a worker that has nothing to do waits where they see it.
 //
 // A connection is one goroutine, with TLS or without (RFC 7766, RFC 7858): what a

@@ -156,8 +156,11 @@ func (a *Ahead) Soon(i int, cache *sigcache.Cache) {
 // Release lets go of the view, which the leftovers of a large batch would otherwise keep in memory.
 func (a *Ahead) Release(n int) {
 	for i := range n {
-		a.Asked[i].seat = nil
+		if a.Asked[i].seat = nil; a.Asked[i].subject != nil {
+			a.subjects[i].Forget()
+		}
 	}
+	a.address[0] = nil
 	for i := 0; i < n && a.steered[i].asked != nil; i++ {
 		a.steered[i] = steeredQuery{}
 	}

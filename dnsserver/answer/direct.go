@@ -97,7 +97,7 @@ func (r *Responder) ready(s *seat, wild bool) bool {
 	case s.shape&leads != 0 && typ == policy.TypeA && !wild:
 		t := r.view.names.seat(s.target())
 		cname, _ := s.records(policy.TypeCNAME)
-		return t.shape&oneAddress != 0 && r.plain(r.view.names.zones[t.zone]) && r.b.Led(cname, t.ttl, t.address)
+		return t.shape&(oneAddress|isCut) == oneAddress && r.plain(r.view.names.zones[t.zone]) && r.b.Led(cname, t.ttl, t.address)
 	case typ == policy.TypeCNAME: // may be a wildcard's, and is not compressed for others
 		return false
 	}

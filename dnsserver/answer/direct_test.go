@@ -101,3 +101,11 @@ func TestNamesOfOneServiceKeepTheirOwnSignatures(t *testing.T) {
 		}
 	}
 }
+
+func TestAliasOfGlueEndsInAReferral(t *testing.T) {
+	l := newLab(t)
+	l.state = stateOf(t, map[string]string{"other.test": otherZone + "to CNAME sub\nsub NS sub\nsub A 192.0.2.1\n"})
+	if m := l.restarted().exchange(new(dns.Msg).SetQuestion("to.other.test.", dns.TypeA)); len(m.Answer) != 1 || len(m.Ns) != 1 {
+		t.Errorf("want the CNAME and the delegation:\n%v", m)
+	}
+}

@@ -20,7 +20,7 @@ func (b *Bookmark) Prefetch() {
 
 // Find is [Cache.Find] for the set that was marked.
 func (b *Bookmark) Find(keys *Keys, owner []byte, now int64) (Signatures, bool) {
-	if e := b.entry.Load(); e != nil && e.serves(keys, now) && bytes.HasPrefix(e.data, owner) {
+	if e := b.entry.Load(); e != nil && !e.evicted.Load() && e.serves(keys, now) && bytes.HasPrefix(e.data, owner) {
 		return e.use(), true
 	}
 	return nil, false

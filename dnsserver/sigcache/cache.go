@@ -59,6 +59,9 @@ func (s *Subject) Set(keys *Keys, owner []byte, set policy.RRset) {
 	s.sum = uint32(maphash.Bytes(seed, s.content))
 }
 
+// Forget lets go of the keys. Call Set before using s again.
+func (s *Subject) Forget() { s.keys = nil }
+
 // Cost is the estimated CPU time of signing the set.
 func (s *Subject) Cost() time.Duration { return s.keys.cost }
 

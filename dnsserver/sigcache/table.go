@@ -15,7 +15,7 @@ const (
 	smallLines    = 4   // cache lines of a smallEntry
 )
 
-// entry is the signatures of one set for one period. Only used ever changes.
+// entry is the signatures of one set for one period. Only used and evicted ever change.
 type entry struct {
 	keys         *Keys
 	data         []byte // the subject's content up to split, then the signatures
@@ -23,6 +23,7 @@ type entry struct {
 	split        int32
 	sum          uint32
 	used         atomic.Bool // found since it was made, or since the last eviction
+	evicted      atomic.Bool // Sweep will not renew it, so bookmarks must let go
 }
 
 // smallEntry has room for a typical address and its signature, so a lookup waits for one place in memory instead of two.
@@ -171,6 +172,9 @@ func (sh *shard) survivors(room int) []*entry {
 	}
 	for i, e := range entries {
 		if room -= e.size(); room < 0 {
+			for _, e := range entries[i:] {
+				e.evicted.Store(true)
+			}
 			return entries[:i]
 		}
 	}
