@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"math"
 	"reflect"
 	"testing"
 )
@@ -78,5 +79,28 @@ func set(t *testing.T, f reflect.Value) {
 		f.Set(reflect.MakeSlice(f.Type(), 1, 1))
 	default:
 		t.Fatalf("a field of type %v, which this test does not know", f.Type())
+	}
+}
+
+// Branches at longitudes 0 and -0 are shared, though their JSON differs. The sum must be that of what is stored.
+func TestSharedBranchesAreHashedAsStored(t *testing.T) {
+	for _, k := range ObjectKinds {
+		if k.Name != "service" {
+			continue
+		}
+		for how, put := range map[string]func(*State, string, any, uint64){
+			"Set":    k.Set,
+			"Create": func(s *State, name string, v any, rev uint64) { k.Create(s, name, v, rev) },
+		} {
+			s, want := NewState(), uint64(0)
+			for name, lon := range map[string]float64{"a.example": 0, "b.example": math.Copysign(0, -1)} {
+				list := []Branch{{Steering: Steering{Pool: "a"}, Place: &Place{Lat: new(51.5), Lon: &lon}}, {Steering: Steering{Pool: "b"}}}
+				put(s, name, &Service{Name: MustName(name), Steer: Steering{Nearest: list}}, 1)
+				want += hashJSON(name, s.Services.Ref(name))
+			}
+			if got := s.Services.Sum(); got != want {
+				t.Errorf("%s: the sum is %x, and that of the content %x", how, got, want)
+			}
+		}
 	}
 }

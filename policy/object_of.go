@@ -132,7 +132,7 @@ func (o objectsOf[T]) Create(s *State, name string, object any, revision uint64)
 	if o.tree(s).Has(name) {
 		return false
 	}
-	v := &Object[T]{Rev: revision, Spec: *object.(*T)}
+	v := o.tree(s).kept(Object[T]{Rev: revision, Spec: *object.(*T)})
 	text, err := json.Marshal(v)
 	if err == nil {
 		o.tree(s).set(name, v, hashBytes(name, text))

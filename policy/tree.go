@@ -77,12 +77,20 @@ func (t *Tree[V]) Ref(key string) *V {
 func (t *Tree[V]) Has(key string) bool { _, ok := t.m.Get(key); return ok }
 
 // Set puts an entry in, or replaces it.
-func (t *Tree[V]) Set(key string, v V) { t.set(key, &v, t.hash(key, v)) }
+func (t *Tree[V]) Set(key string, v V) {
+	kept := t.kept(v)
+	t.set(key, kept, t.hash(key, *kept))
+}
+
+// kept is a value as the tree stores it. Hash this one: equal values may be encoded differently, as 0 and -0 are.
+func (t *Tree[V]) kept(v V) *V {
+	if t.keep != nil {
+		t.keep(&v)
+	}
+	return &v
+}
 
 func (t *Tree[V]) set(key string, v *V, hash uint64) {
-	if t.keep != nil {
-		t.keep(v)
-	}
 	if old, ok := t.m.Set(key, entry{v}); ok {
 		t.sum -= t.hash(key, *old.v.(*V))
 		t.marked.Delete(key)
