@@ -126,6 +126,9 @@ func signingSummary(s *policy.Signing) string {
 		return text
 	}
 	text += fmt.Sprintf(" (%s)", rollover.Step(s))
+	if rollover.InEmergency(s) {
+		text += " in an emergency"
+	}
 	for _, k := range s.Keys {
 		if k.Retiring {
 			text += fmt.Sprintf(", replacing key %d (%s) with %s", dnskey.Tag(k.DNSKEY), k.Role, rollover.Algorithm(s))

@@ -40,6 +40,9 @@ func EmergencyKeys(s *policy.Signing, r Request, d Damage) (Order, error) {
 	return NextKeys(&resting, r)
 }
 
+// InEmergency reports whether a lost KSK is being replaced.
+func InEmergency(s *policy.Signing) bool { return slices.Contains(s.Steps, stepReplaceKSK) }
+
 // uninterruptible says why an emergency cannot begin, and what to do. The result is a format for the zone's name.
 func uninterruptible(s *policy.Signing, d Damage) string {
 	const (
@@ -57,7 +60,7 @@ func uninterruptible(s *policy.Signing, d Damage) string {
 		return "a change of algorithm or key scheme is replacing all keys; finish it" + status + ", or " + anew
 	case len(ToShare(s)) > 0:
 		return "the other signer must publish the new ZSK first; try again after this step" + status
-	case len(s.Keys) >= MaxKeys, slices.Contains(s.Steps, stepReplaceKSK) && !slices.ContainsFunc(s.Keys, d.hits):
+	case len(s.Keys) >= MaxKeys, InEmergency(s) && !slices.ContainsFunc(s.Keys, d.hits):
 		return "an emergency rollover is already running; finish it" + status + ", or " + anew
 	}
 	return ""

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -307,6 +308,12 @@ func printChanges(w io.Writer, changes []api.Edit) {
 		case e.Field != "":
 			line += "  " + e.Old
 		}
-		fmt.Fprintln(w, cut(line))
+		if !movesKeys(e) {
+			line = cut(line)
+		}
+		fmt.Fprintln(w, line)
 	}
 }
+
+// movesKeys reports whether an edit starts DNSSEC steps, such as a rollover.
+func movesKeys(e api.Edit) bool { return e.Field == "dnssec" && strings.HasPrefix(e.Object, "zone/") }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -136,7 +137,7 @@ func draftShow(g *globals) *cobra.Command {
 				}
 				fmt.Fprintln(out)
 				printChanges(out, v.Changes)
-				if v.Effects != nil {
+				if v.Effects != nil && (len(v.Effects)+v.Records > 0 || !slices.ContainsFunc(v.Changes, movesKeys)) {
 					printEffects(out, v.Effects, v.Records)
 				}
 				printBehind(out, v)
@@ -346,14 +347,21 @@ func draftPublish(g *globals) *cobra.Command {
 	c := &cobra.Command{Use: "publish ID", Short: "Publish a draft to all nodes", Example: "  meridian draft publish d17"}
 	reasonFlag(c, g)
 	overrideFlag(c, g)
+	var keys bool
 	return draftAct(g, c, "the objects in the draft (see meridian draft show)",
 		func(cmd *cobra.Command, conn *client, id string) (*http.Response, error) {
+			shown, _, err := decode[api.DraftShown](read(conn.GetDraft(cmd.Context(), id)))
+			keys = err == nil && slices.ContainsFunc(shown.Changes, movesKeys) // publishing reports its own errors
 			return conn.PublishDraft(cmd.Context(), id, nil)
 		},
 		func(cmd *cobra.Command, id string, w api.WriteResult) {
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Published draft %s as revision %d.\n", id, w.Revision)
 			printAfter(out, w.Nodes, w.Unpublished, w.Warnings)
+			if keys {
+				noUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
+				return
+			}
 			undo(out, "rollback", strconv.FormatUint(w.Revision-1, 10))
 		})
 }
