@@ -59,7 +59,7 @@ func (f *flipper) report(t *testing.T) {
 func (f *flipper) keepChanging(t *testing.T) (stop func()) {
 	end := make(chan struct{})
 	var all sync.WaitGroup
-	each := func(change func(n int) error) {
+	each := func(change func() error) {
 		all.Go(func() {
 			tick := time.NewTicker(100 * time.Millisecond)
 			defer tick.Stop()
@@ -69,19 +69,19 @@ func (f *flipper) keepChanging(t *testing.T) (stop func()) {
 					return
 				case <-tick.C:
 				}
-				if err := change(n); err != nil {
+				if err := change(); err != nil {
 					t.Errorf("change %d: %v", n, err)
 					return
 				}
 			}
 		})
 	}
-	each(func(int) error {
+	each(func() error {
 		group, status := f.flips%flipGroups, []string{"down", "up"}[f.flips/flipGroups%2]
 		f.flips++
 		return f.do(0, http.MethodPut, fmt.Sprint("/signals/g", group), "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, status), nil)
 	})
-	each(func(int) error {
+	each(func() error {
 		i := rand.IntN(benchNames)
 		return f.do(0, http.MethodPut, fmt.Sprintf("/services/w%05d.%s", i, benchZone), "application/json", []byte(groupService(i, 31+rand.IntN(30))), nil)
 	})

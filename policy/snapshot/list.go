@@ -132,7 +132,7 @@ func (l List[T]) Longer(n int) List[T] {
 // Shorter is a list without its last place.
 func (l List[T]) Shorter() List[T] {
 	l.length--
-	l = l.With([]int32{int32(l.length)}, func(int32) *T { return nil }) // a chunk of its own, for Finish to end earlier in
+	l = l.With([]int32{int32(l.length)}, func(int32) *T { return nil }) // copy the chunk: Finish must not mark the longer list done
 	l.chunks = l.chunks[:(l.length+inChunk)>>chunkBits]
 	return l
 }

@@ -56,7 +56,7 @@ type Zone struct {
 
 	static    *policy.Zone
 	overlaid  []overlay // the steered names laid over static
-	resteered bool      // it has other steered names than overlaid lists
+	resteered bool      // its steered names differ from overlaid
 	managed   bool      // its apex has a serial or keys that static lacks
 }
 

@@ -183,7 +183,7 @@ func (s *Snapshot) update(prev *Snapshot, n news) error {
 	s.addPools(prev, n.newPools)
 	judged, declared := s.renewPools(prev, n.judged), s.usersOf(s.renewPools(prev, n.pools))
 	if slices.ContainsFunc(judged, func(i int32) bool { return s.users.At(i).len() > s.Services.Len()/2 }) {
-		s.Services = s.Services.AllAnew(s.again) // quicker than to list them
+		s.Services = s.Services.AllAnew(s.again) // faster than listing them
 	} else if len(judged) > 0 {
 		s.Services = s.Services.Anew(s.usersOf(judged), nil, s.again)
 	}
@@ -309,7 +309,7 @@ func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]stri
 	return nil
 }
 
-// forget drops those of the geographies that no service asks for.
+// forget drops the given geographies if no service uses them.
 func (s *Snapshot) forget(geographies []*geography) {
 	unused := map[*geography]bool{}
 	for _, g := range geographies {
