@@ -50,6 +50,9 @@ func TestE2EHandover(t *testing.T) {
 	if out, err := c.run(0, "drain", "region/"+c.regionOf(first), "--reason", "test"); err == nil || !strings.Contains(out, "promote another server first") {
 		t.Errorf("a primary that must not be drained was: %s", out)
 	}
+	if out, err := c.run(0, "drain", "region/"+c.regionOf(first), "--reason", "test", "--dry-run"); err == nil {
+		t.Errorf("the dry run of a refused drain succeeds: %s", out)
+	}
 	v.onDrain("wait")
 	v.waits(first)
 	v.onDrain("switchover")
@@ -128,6 +131,17 @@ func (v *handover) whole() (primary *peertest.Member) {
 	return primary
 }
 
+// allowed waits until a command that only checks has no objection. Probes see a replica's new timeline after Patroni does.
+func (v *handover) allowed(args ...string) {
+	v.t.Helper()
+	eventually(v.t, 60*time.Second, strings.Join(args, " "), func() error {
+		if out, err := v.run(0, args...); err != nil {
+			return fmt.Errorf("%w\n%s", err, out)
+		}
+		return nil
+	})
+}
+
 // waits drains a primary that somebody else has to replace.
 func (v *handover) waits(old *peertest.Member) {
 	v.t.Helper()
@@ -165,12 +179,13 @@ func (v *handover) drains() {
 	v.t.Helper()
 	old := v.whole()
 	region := "region/" + v.regionOf(old)
+	v.allowed("drain", region, "--reason", "test", "--dry-run")
 	out, err := v.run(0, "drain", region, "--reason", "test", "--wait")
 	if err != nil {
 		v.t.Fatalf("%v\n%s", err, out)
 	}
 	v.t.Logf("%s", out)
-	if now := v.p.Primary(); now == nil || now == old {
+	if old.Status("/primary") == http.StatusOK {
 		v.t.Errorf("the drain is over, and the primary is still in its region")
 	}
 	v.undrain(region, v.promoted(old))
@@ -182,6 +197,7 @@ func (v *handover) drills() {
 	old := v.whole()
 	plan := "without-" + v.regionOf(old)
 	v.must(v.do(0, http.MethodPut, "/drill-plans/"+plan, "application/json", fmt.Appendf(nil, `{"name":%q,"evacuate":["region/%s"],"hold":"2s"}`, plan, v.regionOf(old)), nil))
+	v.allowed("drill", "preflight", plan)
 	out, err := v.run(0, "drill", "start", plan, "--reason", "test", "--wait")
 	if err != nil {
 		v.t.Fatalf("%v\n%s", err, out)

@@ -148,9 +148,11 @@ func (m *Member) Lag(t testing.TB, on bool) {
 	}
 }
 
+var patroniClient = &http.Client{Timeout: 2 * time.Second}
+
 // Status is what Patroni answers with for a path of its REST API, 0 when it does not.
 func (m *Member) Status(path string) int {
-	res, err := (&http.Client{Timeout: 2 * time.Second}).Get(m.url(path))
+	res, err := patroniClient.Get(m.url(path))
 	if err != nil {
 		return 0
 	}
@@ -225,9 +227,39 @@ func (p *Patroni) AwaitAll(t testing.TB) (primary *Member, replicas []*Member) {
 		if primary == nil || len(replicas) != len(p.Members)-1 {
 			return fmt.Errorf("the primary is %v, with %d replicas", primary != nil, len(replicas))
 		}
-		return nil
+		return primary.followed()
 	})
 	return primary, replicas
+}
+
+// followed fails unless the primary's Patroni would hand over to any other member. After a switchover, a replica
+// passes its own health check seconds before it is on the new timeline and the primary knows of that.
+func (m *Member) followed() error {
+	res, err := patroniClient.Get(m.url("/cluster"))
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	var cluster struct {
+		Members []struct {
+			State    string
+			Timeline int
+			Lag      any
+		}
+	}
+	if err := json.NewDecoder(res.Body).Decode(&cluster); err != nil {
+		return err
+	}
+	ready := 0
+	for _, other := range cluster.Members {
+		if (other.State == "running" || other.State == "streaming") && other.Lag != "unknown" && other.Timeline == cluster.Members[0].Timeline {
+			ready++
+		}
+	}
+	if ready != len(m.cluster.Members) {
+		return fmt.Errorf("%s sees %+v", m.Name, cluster.Members)
+	}
+	return nil
 }
 
 // AwaitReplica waits until a member streams from the primary.
