@@ -1,6 +1,7 @@
 package safety
 
 import (
+	"cmp"
 	"fmt"
 	"hash/maphash"
 	"slices"
@@ -19,29 +20,32 @@ type index struct {
 
 	// sites has one endpoint for each combination of region, availability zone and labels.
 	// Only a control that names a pool, an endpoint or a service tells the endpoints of a site apart.
-	sites []policy.Endpoint
-	trees []tree
+	sites  []policy.Endpoint
+	trees  [][]string // the services that share each steering tree
+	shapes []shape
+	uses   []use // in order of pools
 }
 
-// tree is a steering tree and the services that share it.
-type tree struct {
-	ids    []string
+// shape is what trees have in common whose pools have the same answers, weights and capacities at the same sites.
+type shape struct {
+	trees  []int32
 	stakes []stake
-	shape  int32 // trees of one shape have the same weights and capacities at the same sites
-	fences bool  // a branch keeps its clients
-}
-
-// uses says whether the tree has one of the pools, by poolSum.
-func (t tree) uses(pools map[uint32]bool) bool {
-	return slices.ContainsFunc(t.stakes, func(k stake) bool { return pools[k.pool] })
+	fences bool // a branch keeps its clients
 }
 
 // stake is the endpoints that a pool has at a site.
 type stake struct {
-	pool  uint32 // poolSum
 	site  int32
 	kinds uint16 // a bit for each policy.AnswerKind
 }
+
+// use says that a tree has a pool.
+type use struct {
+	pool uint32 // poolSum
+	tree int32
+}
+
+func byPool(a, b use) int { return cmp.Compare(a.pool, b.pool) }
 
 var poolSeed = maphash.MakeSeed()
 
@@ -72,28 +76,37 @@ const recentTrees = 1 << 14
 
 func newIndex(s *policy.State) *index {
 	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // s may still be in the making
-	trees, sites, shapes := map[policy.SteeringID]int{}, map[[3]string]int32{}, map[string]int32{}
+	trees, sites, shapes := map[policy.SteeringID]int32{}, map[[3]string]int32{}, map[string]int{}
 	for id, o := range s.Services.Refs {
 		key := o.Spec.SteeringID()
-		at, ok := trees[key]
-		if !ok {
-			if len(trees) == recentTrees {
-				clear(trees)
-			}
-			at, trees[key] = len(x.trees), len(x.trees)
-			stakes, shape := x.stakesOf(s, &o.Spec, sites)
-			if shapes[string(shape)] == 0 {
-				shapes[string(shape)] = int32(len(shapes) + 1)
-			}
-			x.trees = append(x.trees, tree{stakes: stakes, shape: shapes[string(shape)], fences: s.Fences(&o.Spec.Steer)})
+		if at, ok := trees[key]; ok {
+			x.trees[at] = append(x.trees[at], id)
+			continue
 		}
-		x.trees[at].ids = append(x.trees[at].ids, id)
+		if len(trees) == recentTrees {
+			clear(trees)
+		}
+		at := int32(len(x.trees))
+		trees[key], x.trees = at, append(x.trees, []string{id})
+		for pool := range s.PoolsOf(&o.Spec) {
+			x.uses = append(x.uses, use{poolSum(pool), at})
+		}
+		sh, text := x.shapeOf(s, &o.Spec, sites)
+		n, ok := shapes[string(text)]
+		if !ok {
+			n = len(x.shapes)
+			shapes[string(text)], x.shapes = n, append(x.shapes, sh)
+		}
+		x.shapes[n].trees = append(x.shapes[n].trees, at)
 	}
+	slices.SortFunc(x.uses, byPool)
 	return x
 }
 
-// stakesOf lists a service's stakes and spells out its shape. It adds the sites that are new.
-func (x *index) stakesOf(s *policy.State, svc *policy.Service, sites map[[3]string]int32) (list []stake, shape []byte) {
+// shapeOf finds a service's shape and spells it out. It adds the sites that are new.
+func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]string]int32) (sh shape, text []byte) {
+	sh.fences = s.Fences(&svc.Steer)
+	text = fmt.Append(text, sh.fences)
 	for pool, e := range endpointsOf(s, svc) {
 		key := [3]string{e.RegionOr(pool), e.AZ}
 		if len(e.Labels) > 0 {
@@ -105,17 +118,18 @@ func (x *index) stakesOf(s *policy.State, svc *policy.Service, sites map[[3]stri
 			x.sites = append(x.sites, policy.Endpoint{Region: key[0], AZ: e.AZ, Labels: e.Labels})
 		}
 		if e == &pool.Endpoints[0] {
-			shape = append(shape, '|')
+			text = append(text, '|')
 			if pool.Capacity != nil {
-				shape = fmt.Append(shape, pool.Capacity.Limit)
+				text = fmt.Append(text, pool.Capacity.Limit)
 			}
 		}
-		shape = fmt.Appendf(shape, " %d*%d", site, e.WeightOr1())
-		if next := (stake{poolSum(pool.Name), site, kindsOf(s, e)}); len(list) == 0 || list[len(list)-1] != next {
-			list = append(list, next)
+		next := stake{site, kindsOf(s, e)}
+		text = fmt.Appendf(text, " %d:%d*%d", site, next.kinds, e.WeightOr1())
+		if len(sh.stakes) == 0 || sh.stakes[len(sh.stakes)-1] != next {
+			sh.stakes = append(sh.stakes, next)
 		}
 	}
-	return list, shape
+	return sh, text
 }
 
 // endpointsOf goes through the endpoints of a service, each once.
@@ -149,13 +163,12 @@ func kindsOf(s *policy.State, e *policy.Endpoint) (kinds uint16) {
 // losers lists the services that controls leave without an endpoint for some kind of answer, as a whole or in a
 // fenced branch. It may list others too.
 func (x *index) losers(s *policy.State) []string {
-	ids, unsure := x.exceptions(s)
 	isOut := steer.Out(s, "")
 	siteOut := make([]bool, len(x.sites))
 	for i := range x.sites {
 		siteOut[i] = isOut(&policy.Pool{}, &x.sites[i])
 	}
-	for _, t := range x.trees {
+	return x.matching(s, func(id string, sh *shape) bool {
 		var left, out uint16
 		count := func(taken bool, kinds uint16) {
 			if taken {
@@ -164,42 +177,55 @@ func (x *index) losers(s *policy.State) []string {
 				left |= kinds
 			}
 		}
-		if t.uses(unsure) {
-			for pool, e := range endpointsOf(s, &x.services.Ref(t.ids[0]).Spec) {
-				count(isOut(pool, e), kindsOf(s, e))
-			}
-		} else {
-			for _, k := range t.stakes {
+		if sh != nil {
+			for _, k := range sh.stakes {
 				count(siteOut[k.site], k.kinds)
 			}
+			return out&^left != 0 || out != 0 && sh.fences
 		}
-		if out&^left != 0 || t.fences && out != 0 {
-			ids = append(ids, t.ids...)
+		svc := &x.services.Ref(id).Spec
+		for pool, e := range endpointsOf(s, svc) {
+			count(isOut(pool, e), kindsOf(s, e))
 		}
-	}
-	return ids
+		return out&^left != 0 || out != 0 && s.Fences(&svc.Steer)
+	})
 }
 
 // below lists the services that controls leave with less than a floor. It may list others too.
 func (x *index) below(s *policy.State, floor *policy.AtLeast) []string {
-	ids, unsure := x.exceptions(s)
 	isOut := steer.Out(s, "")
-	short := func(t tree) bool {
-		pools := slices.Collect(s.PoolsOf(&x.services.Ref(t.ids[0]).Spec))
+	return x.matching(s, func(id string, _ *shape) bool {
+		pools := slices.Collect(s.PoolsOf(&x.services.Ref(id).Spec))
 		reach := steer.ReachOf(s, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !isOut(p, e) })
 		return slices.ContainsFunc(atLeast(floor, reach, "", nil), func(m measure) bool { return m.short > 0 })
-	}
-	byShape := map[int32]bool{}
-	for _, t := range x.trees {
-		is, known := byShape[t.shape]
-		if t.uses(unsure) {
-			is = short(t)
-		} else if !known {
-			is = short(t)
-			byShape[t.shape] = is
+	})
+}
+
+// matching lists the services that pass a test and those that are exceptions, in any order. One service is tested for
+// each shape. A tree with a pool that is an exception is tested by itself, with a nil shape.
+func (x *index) matching(s *policy.State, test func(id string, sh *shape) bool) []string {
+	ids, unsure := x.exceptions(s)
+	apart := map[int32]bool{}
+	for pool := range unsure {
+		for i, _ := slices.BinarySearchFunc(x.uses, use{pool: pool}, byPool); i < len(x.uses) && x.uses[i].pool == pool; i++ {
+			apart[x.uses[i].tree] = true
 		}
-		if is {
-			ids = append(ids, t.ids...)
+	}
+	for t := range apart {
+		if test(x.trees[t][0], nil) {
+			ids = append(ids, x.trees[t]...)
+		}
+	}
+	for i := range x.shapes {
+		sh := &x.shapes[i]
+		first := slices.IndexFunc(sh.trees, func(t int32) bool { return !apart[t] })
+		if first < 0 || !test(x.trees[sh.trees[first]][0], sh) {
+			continue
+		}
+		for _, t := range sh.trees {
+			if !apart[t] {
+				ids = append(ids, x.trees[t]...)
+			}
 		}
 	}
 	return ids
