@@ -11,7 +11,9 @@ func (s *Snapshot) Decide(q Query) Decision { return s.Services.At(q.Service).De
 
 // PrefetchService starts to load what Services.At will read.
 func (s *Snapshot) PrefetchService(i int32) {
-	prefetch.Line(&s.Services.chunks[i>>chunkBits].made[i&inChunk])
+	if c := s.Services.chunks[i>>chunkBits].Load(); c != nil {
+		prefetch.Line(&c.made[i&inChunk])
+	}
 }
 
 // Classes is where Decide looks clients up, or nil.

@@ -88,7 +88,7 @@ func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 		groups[k] = append(groups[k], Place{old.ID, i})
 	}
 	if prev.index == s.index { // most of its services are in the same places
-		for _, i := range prev.Services.Unshared(&s.Services) {
+		for i := range prev.Services.Unlike(&s.Services) {
 			if old := prev.Services.At(i); int(i) < s.Services.Len() && s.Services.Last(i).ID == old.ID {
 				compare(i, old, s.Services.At(i))
 			} else {

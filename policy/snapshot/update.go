@@ -272,7 +272,7 @@ func (s *Snapshot) poolAgain(_ int32, last *steer.Pool) *steer.Pool {
 func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]string, unused []*geography) error {
 	s.alike = map[likeness]*Service{}
 	defer func() { s.alike = nil }()
-	services, added := make(map[int32]*Service, len(places)), 0
+	services, added := make([]*Service, 0, len(places)), 0
 	var none policy.Service
 	for _, i := range places {
 		var last *Service
@@ -284,23 +284,27 @@ func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]stri
 			added++
 		}
 		id, isEdited := edited[i]
-		old := last
+		var old *Service
+		var spec *policy.Object[policy.Service]
 		if isEdited {
-			old = nil
-			s.employ(i, was, &s.State.Services.Ref(id).Spec)
+			spec = s.State.Services.Ref(id)
+			s.employ(i, was, &spec.Spec)
 		} else {
-			id = last.ID
+			id, old, spec = last.ID, last, last.spec
 		}
-		svc, err := s.service(prev, old, id, s.State.Services.Ref(id))
+		svc, err := s.service(prev, old, id, spec)
 		if err != nil {
 			return fmt.Errorf("service %s: %w", id, err)
 		}
-		services[i] = svc
+		services = append(services, svc)
 		if last != nil && svc.geo != last.geo && !slices.Contains(unused, last.geo) { // a pool's middle has moved, or it asks for other places
 			unused = append(unused, last.geo)
 		}
 	}
-	s.Services = s.Services.Longer(added).Anew(places, func(i int32) *Service { return services[i] }, s.again)
+	s.Services = s.Services.Longer(added).Anew(places, func(i int32) *Service {
+		at, _ := slices.BinarySearch(places, i)
+		return services[at]
+	}, s.again)
 	s.forget(unused)
 	if (len(s.maps) > maxDivided) != s.folds {
 		return errFolds
