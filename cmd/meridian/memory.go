@@ -51,14 +51,19 @@ func paceCollector(ctx context.Context) {
 	runtime.AddCleanup(new(*byte), paceCollector, ctx)
 }
 
-// heapBudget is the heap with which the whole process stays within 1 GiB.
-const heapBudget = 800 << 20
+const (
+	// heapBudget is the heap with which the whole process stays within 1 GiB.
+	heapBudget = 800 << 20
+	// leastRoom keeps collections of a small heap rare, because each delays answers. Such a heap triples at most.
+	leastRoom = 96 << 20
+)
 
 // garbagePercent is how far a heap may grow until the next collection: by half, but less where that keeps it near
 // heapBudget. A heap far beyond the budget gains nothing by the additional collections.
 func garbagePercent(live int64) int {
-	room := max(heapBudget-live, live-heapBudget)
-	return int(min(max(100*room/max(live, 1), 12), 50))
+	fromBudget := max(heapBudget-live, live-heapBudget)
+	room := max(min(fromBudget, live/2), leastRoom)
+	return int(min(100*room/max(live, 1), 200))
 }
 
 // burst follows how many bytes the process has allocated since it started.

@@ -14,7 +14,7 @@ func TestMemoryIsReturnedOnceAfterABurst(t *testing.T) {
 }
 
 func TestGarbageGetsLessRoomNearTheBudget(t *testing.T) {
-	for mib, want := range map[int64]int{0: 50, 500: 50, 640: 25, 800: 12, 1000: 20, 4000: 50} {
+	for mib, want := range map[int64]int{0: 200, 20: 200, 96: 100, 500: 50, 640: 25, 800: 12, 1000: 20, 4000: 50} {
 		if got := garbagePercent(mib << 20); got != want {
 			t.Errorf("%d MiB may grow by %d%%, want %d%%", mib, got, want)
 		}

@@ -136,7 +136,7 @@ func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (du
 		}
 		return false
 	}
-	var list []policy.Departure
+	list := make([]policy.Departure, 0, len(d.Items))
 	for _, gone := range d.Items {
 		if gone.Cause == policy.LeftVerdict && !gone.DecidedAt.IsZero() {
 			list = append(list, gone)
@@ -168,7 +168,11 @@ func failover(s *policy.State, list []policy.Departure, d policy.Departures, not
 	index, back, up := list[0].Index, int64(0), true
 	for _, gone := range list {
 		index = min(index, gone.Index)
-		endpoints[gone.Endpoint], services[gone.Service] = true, true
+		services[gone.Service] = true
+		if endpoints[gone.Endpoint] {
+			continue
+		}
+		endpoints[gone.Endpoint] = true
 		region, since, ok := risen(s, gone.Endpoint)
 		regions[cmp.Or(region, gone.Endpoint)] = true
 		if up = up && ok; ok {

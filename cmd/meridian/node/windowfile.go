@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -81,6 +82,10 @@ type windowKeeper struct {
 	reached policy.Position
 	saved   int // tracker.entries that are in the file, for sure
 	failed  bool
+
+	// Reused by each save, which would otherwise leave megabytes of garbage.
+	departed []windowEntry
+	text     bytes.Buffer
 }
 
 func newWindowKeeper(t *tracker, dir string, clock bootClock, log *slog.Logger) *windowKeeper {
@@ -165,7 +170,8 @@ func (k *windowKeeper) Run(ctx context.Context) error {
 // save writes the file and returns its size. Only new departures wait for the disk: a position that
 // is lost with the machine makes the next start more careful than it need be.
 func (k *windowKeeper) save() int {
-	data, entries := k.record()
+	r, entries := k.record()
+	data := k.encode(r)
 	err := replaceFile(k.path, data, entries != k.saved)
 	if err == nil {
 		k.saved, k.failed = entries, false
@@ -178,12 +184,13 @@ func (k *windowKeeper) save() int {
 	return len(data)
 }
 
-func (k *windowKeeper) record() (data []byte, entries int) {
+func (k *windowKeeper) record() (r windowRecord, entries int) {
 	t := k.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
-	r := windowRecord{Wall: now.Round(0), Epoch: t.at.Epoch, Index: t.at.Index, Departed: make([]windowEntry, len(t.list))}
+	k.departed = slices.Grow(k.departed[:0], len(t.list))[:len(t.list)]
+	r = windowRecord{Wall: now.Round(0), Epoch: t.at.Epoch, Index: t.at.Index, Departed: k.departed}
 	r.Boot, r.Clock = k.clock()
 	age := func(at time.Time) time.Duration {
 		if at.IsZero() {
@@ -200,17 +207,28 @@ func (k *windowKeeper) record() (data []byte, entries int) {
 	if t.dropped.until.After(now) {
 		r.Dropped, r.DroppedTo = t.dropped.ttl, t.dropped.until.Sub(now)
 	}
-	body, _ := json.Marshal(r) // numbers and texts always encode
-	return slices.Concat(fmt.Appendf(nil, "%08x\n", crc32.ChecksumIEEE(body)), body, []byte("\n")), t.entries
+	return r, t.entries
+}
+
+// windowHead is the length of the checksum line.
+const windowHead = 9
+
+// encode returns the file's content, which is valid until the next call.
+func (k *windowKeeper) encode(r windowRecord) []byte {
+	k.text.Reset()
+	k.text.Write(make([]byte, windowHead))
+	_ = json.NewEncoder(&k.text).Encode(r) // numbers and texts always encode
+	data := k.text.Bytes()
+	copy(data, fmt.Sprintf("%08x\n", crc32.ChecksumIEEE(data[windowHead:len(data)-1])))
+	return data
 }
 
 func readWindows(data []byte) (r windowRecord, err error) {
-	const head = 9
-	if len(data) < head+1 {
+	if len(data) < windowHead+1 {
 		return r, errors.New("it is truncated")
 	}
-	sum, err := strconv.ParseUint(string(data[:head-1]), 16, 32)
-	body := data[head : len(data)-1]
+	sum, err := strconv.ParseUint(string(data[:windowHead-1]), 16, 32)
+	body := data[windowHead : len(data)-1]
 	if err != nil || crc32.ChecksumIEEE(body) != uint32(sum) {
 		return r, errors.New("it fails its checksum")
 	}
