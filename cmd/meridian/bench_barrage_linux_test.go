@@ -47,7 +47,7 @@ type barrageSocket struct {
 	next     int
 	flying   int
 	progress time.Time
-	asked    []int64 // by question: when it was due, in ns
+	asked    []int64 // by question: when it was sent, in ns
 	out, in  [volleySize]multiMessage
 	outVec   [volleySize]unix.Iovec
 	inVec    [volleySize]unix.Iovec
@@ -59,7 +59,7 @@ type shot struct {
 	answered, lost int
 	took           time.Duration
 	wrong          error   // the first wrong answer
-	late           []int64 // from when each query was due to its answer, in ns, sorted; empty at full speed
+	late           []int64 // from sending each query to its answer, in ns, sorted; empty at full speed
 }
 
 func newBarrage(addr string, questions []benchQuestion) (*barrage, error) {
@@ -120,7 +120,7 @@ func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 			}
 			if rate == 0 {
 				if s.flying <= underWay-volleySize {
-					b.ask(s, volleySize, nil)
+					b.ask(s, volleySize, 0)
 				} else if now.Sub(s.progress) > 100*time.Millisecond { // they were dropped
 					r.lost += s.flying
 					s.flying = 0
@@ -130,8 +130,7 @@ func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 			now = time.Now()
 			due := int(now.Sub(began).Seconds()*rate) - sent
 			if due = min(due, volleySize); due > 0 {
-				first := sent
-				sent += b.ask(s, due, func(i int) int64 { return int64(float64(first+i) / rate * 1e9) })
+				sent += b.ask(s, due, now.Sub(began))
 			}
 		}
 	}
@@ -148,16 +147,15 @@ func (b *barrage) flying() (n int) {
 	return n
 }
 
-// ask sends the next n questions; due says when each was to go.
-func (b *barrage) ask(s *barrageSocket, n int, due func(i int) int64) int {
+// ask sends the next n questions. At a rate it never waits for the server, so a query that goes late is the client's own
+// fault, and latency counts from now.
+func (b *barrage) ask(s *barrageSocket, n int, now time.Duration) int {
 	for i := range n {
 		at := (s.next + i) % len(b.questions)
 		q := &b.questions[at]
 		s.outVec[i].Base = &q.packet[0]
 		s.outVec[i].SetLen(len(q.packet))
-		if due != nil {
-			s.asked[at] = due(i)
-		}
+		s.asked[at] = int64(now)
 	}
 	done, _, errno := unix.RawSyscall6(unix.SYS_SENDMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.out[0])), uintptr(n), unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {

@@ -41,6 +41,7 @@ func TestBenchServers(t *testing.T) {
 	keepTo(t, runtime.NumCPU()-1)
 	found := map[string]map[string]*benchFigures{}
 	for _, kind := range kinds {
+		t.Log("measuring", kind)
 		found[kind] = benchKind(t, w, servers, kind)
 	}
 	t.Log("\n" + benchTable(kinds, servers, found))
@@ -62,10 +63,13 @@ func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) ma
 	servers = slices.DeleteFunc(slices.Clone(servers), func(c contender) bool { return !slices.Contains(c.kinds, kind) })
 	questions, found := w.questions[kind], map[string]*benchFigures{}
 	rounds, full, half := setting(t, "ROUNDS", 101), time.Duration(setting(t, "MS", 50))*time.Millisecond, time.Second
+	latencyRounds := 9
+	if kind == benchChanging { // each round is long enough to have the periodic chores
+		questions, rounds, full, half, latencyRounds = w.questions["steered"], 9, time.Second, 2*time.Second, 31
+	}
 	flippers := map[string]*flipper{}
 	for _, c := range servers {
-		if found[c.name] = new(benchFigures); kind == benchChanging {
-			questions, rounds, full, half = w.questions["steered"], 9, time.Second, 2*time.Second // each has the periodic chores
+		if found[c.name] = new(benchFigures); kind == benchChanging && c.changes != nil {
 			flippers[c.name] = newFlipper(c.changes)
 			defer flippers[c.name].report(t)
 		}
@@ -81,7 +85,7 @@ func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) ma
 		}
 	}
 	inTurns(rounds, func(c contender) { found[c.name].atFullLoad(t, c, questions, full) })
-	inTurns(9, func(c contender) { found[c.name].atHalfLoad(t, c, questions, half) })
+	inTurns(latencyRounds, func(c contender) { found[c.name].atHalfLoad(t, c, questions, half) })
 	return found
 }
 
@@ -213,15 +217,17 @@ func otherServers(t *testing.T, w *benchWorld, cores int) (list []contender) {
 			kinds = slices.DeleteFunc(kinds, func(k string) bool { return k == "steered" })
 		}
 		c := daemon(t, p.name, addr, fmt.Sprintf("s%05d.%s", benchNames-1, benchZone), pinned(cores, file, p.args(dir)...))
-		c.kinds = kinds
+		if c.kinds = kinds; p.program == "gdnsd" {
+			c.kinds = append(kinds, benchChanging) // for reference: nothing changes for it
+		}
 		list = append(list, c)
 	}
 	return list
 }
 
-// pinned has a program run on the first cores.
+// pinned has a program run on the first cores, with the priority of Meridian's workers where that is permitted.
 func pinned(cores int, program string, args ...string) *exec.Cmd {
-	return exec.Command("taskset", append([]string{"-c", fmt.Sprintf("0-%d", cores-1), program}, args...)...)
+	return exec.Command("taskset", append([]string{"-c", fmt.Sprintf("0-%d", cores-1), "nice", "-n", "-10", program}, args...)...)
 }
 
 // benchMeridian is one node with its defaults, but that loopback is limited as others are, with a limit that is out of reach.

@@ -26,7 +26,7 @@ func benchGdnsd(t *testing.T, w *benchWorld, dir, host, port string, cores int) 
 		coords = append(coords, fmt.Sprintf("%s => [%v, %v]", r.name, r.lat, r.lon))
 		addresses = append(addresses, fmt.Sprintf("%s => %s", r.name, regionAddress(i)))
 	}
-	writeFile(t, dir+"/config", fmt.Sprintf(`options => { listen => "%s:%s", run_dir => %q, state_dir => %q, udp_threads => %d, tcp_threads => 1 }
+	writeFile(t, dir+"/config", fmt.Sprintf(`options => { listen => "%s:%s", run_dir => %q, state_dir => %q, udp_threads => %d, tcp_threads => 1, udp_rcvbuf => 1048576 }
 plugins => { geoip => {
   maps => { world => { geoip2_db => %q, datacenters => [%s], auto_dc_coords => { %s } } },
   resources => { www => { map => world, service_types => up, dcmap => { %s } } }
