@@ -72,8 +72,9 @@ func (s *Server) serveUDP(socket *UDPSocket) {
 	}
 	defer s.views.part(w.slot)
 	runtime.LockOSThread() // for good: the thread ends with the worker
-	beUrgent()
+	priority := raisePriority()
 	for w.turn() {
+		priority.follow(w.received == batch, w.now)
 	}
 }
 
@@ -145,15 +146,6 @@ func (w *udpWorker) lookAhead() {
 	w.ahead.Reach(w.view, w.received, w.responder.Signatures, func(i int) (netip.Addr, uint64) {
 		return client(&w.b.from[i]), w.random.Uint64()
 	})
-}
-
-// beUrgent has the kernel interrupt others for this thread as soon as a query comes in: its own turns are the shortest
-// there are (Linux 6.12 and later). Otherwise an answer waits until a collector, a change or another process has had its own, of some milliseconds.
-func beUrgent() {
-	if a, err := unix.SchedGetAttr(0, 0); err == nil && a.Policy == unix.SCHED_NORMAL {
-		a.Runtime = uint64(100 * time.Microsecond)
-		_ = unix.SchedSetAttr(0, a, 0) // an older kernel has no such thing
-	}
 }
 
 // stale says whether what came in has waited while this process stood still, and then counts it as dropped. It ends with

@@ -8,12 +8,12 @@ import (
 	"net"
 	"os"
 	"os/signal"
-	"runtime"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/dnsserver"
 )
 
 func serveCommand() *cobra.Command {
@@ -83,8 +83,7 @@ binary and configuration file, and takes over once it is serving.`,
 				n, err = node.NewAgent(*cfg, options)
 			} else {
 				n, err = node.New(*cfg, options)
-				// In a flood each worker of DNS keeps a processor of Go's to itself. With one more the API goes on.
-				runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1)
+				dnsserver.TuneProcess()
 			}
 			if err != nil {
 				return err

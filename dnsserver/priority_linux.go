@@ -1,0 +1,84 @@
+package dnsserver
+
+import (
+	"os"
+	"runtime"
+	"strconv"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// niceSteps gives a worker nine times the share of a core that the other threads have.
+	niceSteps = 10
+	// floodAfter is how long a worker's queue must stay full before the worker gives up that share.
+	floodAfter = 200 * time.Millisecond
+	// A slice is how long a thread runs before the kernel picks again. A waking thread interrupts one whose slice is
+	// longer. Kernels before 6.12 ignore both values.
+	workerSlice = 100 * time.Microsecond
+	otherSlice  = 250 * time.Microsecond
+	// spareProcessors are added to Go's processors, of which each busy worker keeps one.
+	spareProcessors = 3
+)
+
+// TuneProcess keeps the rest of the process from delaying UDP workers. Go preempts a worker every 10 ms, and it resumes
+// only when a processor is free and another thread has had its turn to hand that over. So there are spare processors,
+// which also serve the API in a flood, and turns are short. New threads inherit their slice.
+//
+// Call it once, after [Listen] and [New], which count the processors, and before [Server.Run].
+func TuneProcess() {
+	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spareProcessors)
+	threads, _ := os.ReadDir("/proc/self/task") // without it, slices stay as they are
+	for _, thread := range threads {
+		id, _ := strconv.Atoi(thread.Name())
+		if a, err := unix.SchedGetAttr(id, 0); err == nil && a.Policy == unix.SCHED_NORMAL {
+			a.Runtime = uint64(otherSlice)
+			_ = unix.SchedSetAttr(id, a, 0)
+		}
+	}
+}
+
+// priority puts a worker's thread ahead of changes and the collector, so that answers do not wait for them. In a flood
+// that would only starve probes, Raft and the API, so the thread goes back to an equal share until it has caught up.
+type priority struct {
+	usual, raised unix.SchedAttr
+	allowed       bool
+	flooded       bool
+	behindSince   int64 // 0: the last batch emptied the queue
+}
+
+// raisePriority applies to the calling thread, which must be locked. A lower nice value needs RLIMIT_NICE or
+// CAP_SYS_NICE; without them the thread gets only the short slice.
+func raisePriority() *priority {
+	p := new(priority)
+	current, err := unix.SchedGetAttr(0, 0)
+	if err != nil || current.Policy != unix.SCHED_NORMAL {
+		return p
+	}
+	current.Runtime = uint64(workerSlice)
+	p.usual, p.raised = *current, *current
+	p.raised.Nice = max(-20, current.Nice-niceSteps)
+	if p.allowed = unix.SchedSetAttr(0, &p.raised, 0) == nil; !p.allowed {
+		_ = unix.SchedSetAttr(0, &p.usual, 0) // the worker runs without it too
+	}
+	return p
+}
+
+// follow is called after each batch. behind says that the batch was full; now is in nanoseconds.
+func (p *priority) follow(behind bool, now int64) {
+	if !behind {
+		p.behindSince = 0
+	} else if p.behindSince == 0 {
+		p.behindSince = now
+	}
+	flooded := behind && now-p.behindSince >= int64(floodAfter)
+	if flooded == p.flooded || !p.allowed {
+		return
+	}
+	next := &p.raised
+	if p.flooded = flooded; flooded {
+		next = &p.usual
+	}
+	_ = unix.SchedSetAttr(0, next, 0) // it was allowed before
+}
