@@ -102,6 +102,17 @@ func (r *Responder) need(link proof) {
 	r.proofs = append(r.proofs, link)
 }
 
+// mayClash reports whether the response needs another zone's NSEC record at a name where z has its own. That is so at
+// the cut between them, and BIND takes the two for one set, which no signature covers.
+func (r *Responder) mayClash(z *zone) bool {
+	for i := range r.proofs {
+		if have := &r.proofs[i]; have.zone != z && have.zone.security.hashes == nil && z.security.hashes == nil && z.Owners.Has(have.key) {
+			return true
+		}
+	}
+	return false
+}
+
 // linkAt returns the link of a zone's chain that matches or covers a name in lower case.
 func (r *Responder) linkAt(z *zone, name []byte) (link proof, matches bool) {
 	link.zone = z

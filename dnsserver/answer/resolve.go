@@ -63,6 +63,9 @@ func (r *Responder) resolve() {
 			return
 		}
 		p.signed = p.zone.security != nil && r.enterSigned(&p)
+		if p.signed && r.mayClash(p.zone) {
+			return // the resolver asks for the rest of the chain
+		}
 		if p.kind == delegated && !p.zone.Expired {
 			r.referral(&p, name, link == 0)
 			return

@@ -57,6 +57,33 @@ func TestDenialRecords(t *testing.T) {
 	}
 }
 
+func TestChainsEndBeforeASecondNSECAtACut(t *testing.T) {
+	const parent, child = "one.test.", "sub.one.test."
+	for _, c := range []struct {
+		zone, name, target string
+		denial             policy.Denial // of the child
+		ends               bool
+	}{
+		{parent, "z", child, policy.DenialNSEC, true},
+		{parent, "z", child, policy.DenialCompact, true},
+		{parent, "z", "missing." + child, policy.DenialNSEC, true},
+		{child, `\000`, "z." + parent, policy.DenialNSEC, true},
+		{parent, "a", child, policy.DenialNSEC, false},
+		{parent, "z", child, policy.DenialNSEC3, false},
+	} {
+		l := newLab(t, parent, child)
+		l.put(parent, child, "NS ns.test.")
+		l.put(c.zone, "*."+c.zone, "CNAME "+c.target)
+		l.publish()
+		l.sign(parent, policy.DenialNSEC, dns.ECDSAP256SHA256)
+		l.sign(child, c.denial, dns.ECDSAP256SHA256)
+		l.publish()
+		if m := l.valid(secureQuery(c.name+"."+c.zone, dns.TypeTXT)); (only(dns.TypeSOA, m.Ns) == "") != c.ends {
+			t.Errorf("%+v:\n%v", c, m)
+		}
+	}
+}
+
 func TestCompactNameError(t *testing.T) {
 	l := signedLab(t, policy.DenialCompact)
 	longest := strings.Repeat(strings.Repeat("x", 63)+".", 3) + strings.Repeat("y", 48) + ".example.test"
