@@ -108,8 +108,9 @@ func timeOrAgo(flag, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	if ago, err := time.ParseDuration(text); err == nil {
-		return time.Now().Add(-ago).UTC().Truncate(time.Second), nil
+	var ago durationFlag
+	if number, _ := strconv.Atoi(text); number == 0 && ago.Set(text) == nil { // a bare number may be meant as a year
+		return time.Now().Add(-time.Duration(ago)).UTC().Truncate(time.Second), nil
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {

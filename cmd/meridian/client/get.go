@@ -93,7 +93,7 @@ goes down, it reports that once and tries the next address or waits.`,
 	c.Flags().StringVar(&health.Pool, "pool", "", "filter health by pool, such as web-us-east,web-eu")
 	c.Flags().StringVar(&health.Region, "region", "", "filter health by region")
 	c.Flags().IntVar(&limit, "limit", 1000, "maximum number of record sets or latency subjects (0 for all)")
-	c.Flags().DurationVar(&back, "history", 0, "show an endpoint's health over this period, such as 24h (max 2160h)")
+	c.Flags().Var((*durationFlag)(&back), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
 	return c
 }
 

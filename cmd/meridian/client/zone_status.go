@@ -55,7 +55,7 @@ The states are ` + strings.Join(signingStates, ", ") + ".",
 		},
 	}
 	c.Flags().StringVar(&state, "wait", "", "wait until the zone is in this state")
-	c.Flags().DurationVar(&limit, "max-wait", 0, "fail if --wait takes longer than this")
+	c.Flags().Var((*durationFlag)(&limit), "max-wait", "fail if --wait takes longer than this")
 	return c
 }
 
