@@ -14,6 +14,8 @@ const (
 	niceSteps = 10
 	// floodAfter is how long a worker's queue must stay full before the worker gives up that share.
 	floodAfter = 200 * time.Millisecond
+	// calmFactor is how many times as long it takes to make up for that time, so that a flood in pulses counts too.
+	calmFactor = 4
 	// A slice is how long a thread runs before the kernel picks again. A waking thread interrupts one whose slice is
 	// longer. Kernels before 6.12 ignore both values.
 	workerSlice = 100 * time.Microsecond
@@ -22,9 +24,9 @@ const (
 	spareProcessors = 3
 )
 
-// TuneProcess keeps the rest of the process from delaying UDP workers. Go preempts a worker every 10 ms, and it resumes
-// only when a processor is free and another thread has had its turn to hand that over. So there are spare processors,
-// which also serve the API in a flood, and turns are short. New threads inherit their slice.
+// TuneProcess keeps the rest of the process from delaying UDP workers. Go preempts a worker every 10 ms. To resume, it
+// needs a free processor, so TuneProcess adds some. Another thread must hand that processor over, so it also shortens
+// the slices of all threads. New threads and child processes inherit them.
 //
 // Call it once, after [Listen] and [New], which count the processors, and before [Server.Run].
 func TuneProcess() {
@@ -40,12 +42,14 @@ func TuneProcess() {
 }
 
 // priority puts a worker's thread ahead of changes and the collector, so that answers do not wait for them. In a flood
-// that would only starve probes, Raft and the API, so the thread goes back to an equal share until it has caught up.
+// that would only starve probes, Raft and the API, so the thread goes back to an equal share until it is calm again.
 type priority struct {
 	usual, raised unix.SchedAttr
 	allowed       bool
 	flooded       bool
-	behindSince   int64 // 0: the last batch emptied the queue
+	behind        bool  // after the last batch
+	last          int64 // when that was
+	strain        int64 // time spent behind that is not made up for, up to floodAfter
 }
 
 // raisePriority applies to the calling thread, which must be locked. A lower nice value needs RLIMIT_NICE or
@@ -67,12 +71,13 @@ func raisePriority() *priority {
 
 // follow is called after each batch. behind says that the batch was full; now is in nanoseconds.
 func (p *priority) follow(behind bool, now int64) {
-	if !behind {
-		p.behindSince = 0
-	} else if p.behindSince == 0 {
-		p.behindSince = now
+	if passed := now - p.last; p.behind && behind {
+		p.strain = min(p.strain+passed, int64(floodAfter))
+	} else {
+		p.strain = max(p.strain-passed/calmFactor, 0)
 	}
-	flooded := behind && now-p.behindSince >= int64(floodAfter)
+	p.behind, p.last = behind, now
+	flooded := p.strain == int64(floodAfter) || p.flooded && p.strain > 0
 	if flooded == p.flooded || !p.allowed {
 		return
 	}

@@ -34,8 +34,13 @@ func TestAWorkerHasPriorityExceptInAFlood(t *testing.T) {
 		{floodAfter - 1, true, raised},
 		{1, true, usual},
 		{time.Hour, true, usual},
-		{1, false, raised},
-		{time.Hour, true, raised},
+		{floodAfter, false, usual},
+		{(calmFactor - 1) * floodAfter, false, raised},
+		{time.Hour, true, raised}, // in pulses
+		{floodAfter * 3 / 4, true, raised},
+		{floodAfter, false, raised},
+		{0, true, raised},
+		{floodAfter / 2, true, usual},
 	} {
 		now += int64(step.after)
 		if p.follow(step.behind, now); nice() != step.want {

@@ -52,7 +52,8 @@ type Server struct {
 
 	signing signing
 
-	panicLogged atomic.Int64 // nanoseconds since epoch of the last panic that was logged
+	priorityLogged atomic.Bool
+	panicLogged    atomic.Int64 // nanoseconds since epoch of the last panic that was logged
 }
 
 // New makes a server for sockets, which it owns from now on. Metrics whose

@@ -73,6 +73,9 @@ func (s *Server) serveUDP(socket *UDPSocket) {
 	defer s.views.part(w.slot)
 	runtime.LockOSThread() // for good: the thread ends with the worker
 	priority := raisePriority()
+	if !priority.allowed && !s.priorityLogged.Swap(true) {
+		s.log.Info("DNS threads run at normal priority; for steadier latency, raise the nice limit (LimitNICE=-10) and restart")
+	}
 	for w.turn() {
 		priority.follow(w.received == batch, w.now)
 	}

@@ -124,6 +124,9 @@ func (f *benchFigures) atFullLoad(t *testing.T, c contender, questions []benchQu
 
 func (f *benchFigures) atHalfLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
 	s, _ := c.load(t, questions, length, median(f.rate)/2)
+	if sent := float64(s.answered+s.lost) / length.Seconds(); sent < 0.95*median(f.rate)/2 {
+		t.Logf("%s: the client sent only %.0f of %.0f queries a second", c.name, sent, median(f.rate)/2)
+	}
 	f.half, f.memory = append(f.half, s), float64(resident(c.pid))/(1<<20)
 }
 

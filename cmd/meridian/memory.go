@@ -58,8 +58,8 @@ const (
 	leastRoom = 96 << 20
 )
 
-// garbagePercent is how far a heap may grow until the next collection: by half, but less where that keeps it near
-// heapBudget. A heap far beyond the budget gains nothing by the additional collections.
+// garbagePercent is how far a heap may grow until the next collection: by half, or less where that keeps it near
+// heapBudget, but at least by leastRoom. A heap far beyond the budget gains nothing by the additional collections.
 func garbagePercent(live int64) int {
 	fromBudget := max(heapBudget-live, live-heapBudget)
 	room := max(min(fromBudget, live/2), leastRoom)

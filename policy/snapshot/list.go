@@ -172,7 +172,7 @@ func (l List[T]) Anew(places []int32, last func(int32) *T, make func(i int32, la
 
 // AllAnew is Anew at all places. Even the chunks are made only when they are asked for.
 func (l List[T]) AllAnew(again func(i int32, last *T) *T) List[T] {
-	old := l.resized(l.length) // or unfinished lists would form a chain
+	old := l.resized(l.length) // with all its chunks, so that making one does not recurse
 	later := func(n int) *chunk[T] { return old.chunk(n).emptied(again) }
 	l.chunks, l.later = make([]atomic.Pointer[chunk[T]], len(l.chunks)), new(atomic.Pointer[func(int) *chunk[T]])
 	l.later.Store(&later)
@@ -229,6 +229,7 @@ func (c *chunk[T]) copy(make func(i int32, last *T) *T) *chunk[T] {
 }
 
 // Unlike goes through the places of a list at which another does not have the very same element.
+// It makes the elements that it compares.
 func (l *List[T]) Unlike(other *List[T]) iter.Seq[int32] {
 	return func(yield func(int32) bool) {
 		for c := range l.chunks {
