@@ -100,6 +100,9 @@ type Node interface {
 	// GenerateKey makes a DNSSEC key pair.
 	GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error)
 
+	// ServersNeeding lists the delegated servers of a zone that are seen to sign with none but the keys of some tags.
+	ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string
+
 	// SignedZone yields the records of a zone with their signatures at a given time.
 	SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error
 

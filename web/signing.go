@@ -2,7 +2,9 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"net/http"
+	"strings"
 
 	"github.com/gin-gonic/gin"
 
@@ -128,12 +130,28 @@ func (s *server) rollKeys(state *policy.State, zone policy.Name, r rollover.Requ
 
 func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeignKeysParams) {
 	var in api.ForeignKeysEdit
-	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(_ *policy.State, z *policy.Zone) (change.Body, error) {
+	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
 		add, addErr := zonefile.KeyRecords(z.Name, in.Add)
 		remove, err := zonefile.KeyRecords(z.Name, in.Remove)
 		if err = cmp.Or(addErr, err); err == nil && len(add)+len(remove) == 0 {
 			err = policy.Errorf(policy.Invalid, "found no DNSKEY, CDNSKEY, CDS or DS record to add or remove")
 		}
+		if err == nil {
+			err = s.checkUnused(c.Request.Context(), state.SigningOf(z.Name.Key()), remove)
+		}
 		return change.EditForeignKeys{Zone: z.Name, Add: add, Remove: remove}, err
 	})
+}
+
+// checkUnused refuses to remove foreign keys without which a delegated server's answers would not validate.
+func (s *server) checkUnused(ctx context.Context, signing *policy.Signing, remove []policy.ForeignRecord) error {
+	tags := rollover.Withdrawn(signing, remove)
+	if len(tags) == 0 {
+		return nil
+	}
+	if servers := s.cfg.Node.ServersNeeding(ctx, signing, tags); len(servers) > 0 {
+		return policy.Errorf(policy.Unsafe, "zone %s is delegated to servers that still sign with these keys (%s); change the delegation, or finish their rollover, first",
+			signing.Zone, strings.Join(servers, ", "))
+	}
+	return nil
 }

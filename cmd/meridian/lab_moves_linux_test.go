@@ -196,6 +196,16 @@ func (m *move) join() {
 	m.delegate(labProvider, labNodes[0], labNodes[1])
 }
 
+// movedTooEarly claims that a zone has moved while it is still delegated to Meridian, which must keep its keys.
+func (l *lab) movedTooEarly(zone string) {
+	l.sh("meridian zone unsign %s --moved", zone)
+	eventually(l.t, labPatience, "the zone waits for its delegation", func() error {
+		_, err := l.try("meridian zone status " + zone + " | grep 'the parent to stop delegating to'")
+		return err
+	})
+	l.refuses("meridian zone delete "+zone+" --yes", "may still be using these nameservers")
+}
+
 func TestE2ELabMoveWithKeys(t *testing.T) {
 	eachProvider(t, [2]string{"rsasha256", "ecdsap256sha256"}, func(m *move) {
 		m.follow("Copy the zone")
@@ -209,6 +219,7 @@ func TestE2ELabMoveWithKeys(t *testing.T) {
 		m.follow("Export the zone and its keys")
 		m.follow("Load them")
 		m.startProvider()
+		m.movedTooEarly(movedZone)
 		m.delegate(labProvider)
 		m.follow("Delete the zone")
 	})
@@ -217,6 +228,7 @@ func TestE2ELabMoveWithKeys(t *testing.T) {
 func TestE2ELabMoveInWithTwoSigners(t *testing.T) {
 	eachProvider(t, [2]string{"ecdsap256sha256", "rsasha256"}, func(m *move) {
 		m.join()
+		m.refuses("meridian zone key remove-foreign example.com all", "still sign with these keys")
 		m.delegate(labNodes...)
 		m.stopProvider()
 		m.follow("Drop the other provider")

@@ -37,6 +37,7 @@ func TestLab(t *testing.T) {
 		l.awaitAddress(v.host, "mail.nsec.com.", func(addr string) bool { return addr == "" })
 	}
 	l.refuses("meridian zone check --dnssec nsec.com"+labCheckFlags, "matches none of its keys")
+	l.movedTooEarly("nsec.com")
 }
 
 const labValidity = 20 * time.Second

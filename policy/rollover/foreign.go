@@ -155,6 +155,24 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 	return s, nil
 }
 
+// Withdrawn lists the tags of all foreign keys that are on their way out after RemoveForeign. It is empty if that
+// would be refused, or change nothing. was may be nil.
+func Withdrawn(was *policy.Signing, records []policy.ForeignRecord) (tags []uint16) {
+	if was == nil {
+		return nil
+	}
+	s, err := RemoveForeign(was, records, 0, Now{Index: was.Changed + 1})
+	if err != nil || s.Changed == was.Changed {
+		return nil
+	}
+	for _, r := range s.Foreign {
+		if tag, _ := Identify(r); removed(r) {
+			tags = append(tags, tag)
+		}
+	}
+	return tags
+}
+
 // dropForeign forgets the removed records that nobody needs any longer.
 func dropForeign(s *policy.Signing, now Now) {
 	if !known(s) || anyDS(s, ofForeign(s, removed)) || now.Clock < s.Parent.Settles {

@@ -101,6 +101,9 @@ func Leave(was *policy.Signing, moved bool, now Now) *policy.Signing {
 	return setLeaving(was, stepRemoveDS, now)
 }
 
+// HandingOver says whether a zone is leaving because it was said to have moved.
+func HandingOver(s *policy.Signing) bool { return s.Leaving == stepHandOver }
+
 // Stay cancels Leave, and resumes the step that it interrupted.
 func Stay(was *policy.Signing, now Now) *policy.Signing { return setLeaving(was, "", now) }
 

@@ -1,6 +1,7 @@
 package webtest
 
 import (
+	"context"
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/sign"
@@ -20,3 +21,6 @@ func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Ti
 	}
 	return signer.Zone(flat, at, yield)
 }
+
+// ServersNeeding finds none, as if the parent could not be asked.
+func (n *Node) ServersNeeding(context.Context, *policy.Signing, []uint16) []string { return nil }

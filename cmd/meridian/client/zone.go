@@ -242,11 +242,14 @@ func deleteZone(cmd *cobra.Command, g *globals, zone string, yes bool, rehearse 
 	if err != nil {
 		return err
 	}
-	goes := "zone " + zone
+	goes, signed := "zone "+zone, false
 	for _, z := range list.Items {
 		if n, err := policy.ParseName(zone); err == nil && z.Name == n.String() {
-			goes = zoneReach(z, &cfg)
+			goes, signed = zoneReach(z, &cfg), z.Dnssec != "" && z.Dnssec != "unsigned"
 		}
+	}
+	if signed {
+		goes += ", and its DNSSEC keys"
 	}
 	if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
 		return err
@@ -263,6 +266,9 @@ func deleteZone(cmd *cobra.Command, g *globals, zone string, yes bool, rehearse 
 		return err
 	}
 	fmt.Fprintf(out, "Deleted zone %s at revision %d.\n", zone, result.Revision)
+	if signed {
+		fmt.Fprintln(out, "Its DNSSEC keys are destroyed. Importing the zone again does not bring them back.")
+	}
 	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
 	if kept != "" {
 		undo(out, "zone", "import", kept)

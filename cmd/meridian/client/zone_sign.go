@@ -177,7 +177,8 @@ them at your registrar. The zone stays signed until they are gone from every ser
 parent and from caches. Then its keys are destroyed. Until then, meridian zone sign cancels.
 
 Use --moved once the parent delegates the zone to another provider. The DS records stay,
-answers stay signed, and you can delete the zone after its largest TTL.`,
+and answers stay signed. You can delete the zone one largest TTL after the parent has
+stopped delegating to Meridian.`,
 		Example: "  meridian zone unsign example.com\n  meridian zone unsign example.com --moved",
 		Args:    exactly("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {

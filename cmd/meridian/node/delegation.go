@@ -35,6 +35,7 @@ type delegator struct {
 	system []string // the system's resolvers, HOST:PORT
 	port   string   // of nameservers; a seam
 	signed bool     // the zone is served with signatures
+	rrsigs bool     // ask for signatures
 }
 
 // Delegation asks the parent of a zone how it delegates it, and the servers there whether they serve it.
@@ -281,7 +282,7 @@ func (d *delegator) ask(ctx context.Context, servers []string, check, recurse bo
 	}}
 	q := new(dns.Msg).SetQuestion(name, typ)
 	q.RecursionDesired = recurse
-	q.SetEdns0(1232, false)
+	q.SetEdns0(1232, d.rrsigs)
 	for _, server := range servers[:min(len(servers), 3)] {
 		for _, network := range []string{"udp", "tcp"} {
 			limited, cancel := context.WithTimeout(ctx, askWithin)

@@ -24,7 +24,7 @@ const (
 	maxKeyRecordBytes  = 8 << 10
 )
 
-// keyAsker asks other servers for a zone's DS and DNSKEY records.
+// keyAsker asks other servers for the records at a zone's apex or, with rrsigs, for their signatures instead.
 type keyAsker struct {
 	delegator
 	policy policy.SigningPolicy
@@ -49,13 +49,11 @@ func newKeyAsker(cfg Config, p policy.SigningPolicy) *keyAsker {
 
 // parent asks every server of the parent for the zone's DS records.
 func (k *keyAsker) parent(ctx context.Context) *policy.ParentView {
-	view, servers := &policy.ParentView{}, k.policy.ParentOrDefault().Servers
-	if len(servers) == 0 {
-		var err error
-		if view.Zone, servers, err = k.findParent(ctx); err != nil {
-			return &policy.ParentView{Problem: "cannot find the parent's nameservers: " + err.Error()}
-		}
+	zone, servers, err := k.findParent(ctx)
+	if err != nil {
+		return &policy.ParentView{Problem: "cannot find the parent's nameservers: " + err.Error()}
 	}
+	view := &policy.ParentView{Zone: zone}
 	for _, a := range k.askEach(ctx, servers, dns.TypeDS) {
 		view.Servers = append(view.Servers, policy.ParentAnswer{Server: a.server, DS: a.data, TTL: a.ttl, Error: a.failure})
 	}
@@ -78,8 +76,11 @@ func (k *keyAsker) lacking(ctx context.Context, nameservers []string, keys [][]b
 	return list
 }
 
-// findParent finds the closest zone above, and its nameservers.
+// findParent finds the closest zone above, and its nameservers, unless the policy lists those.
 func (k *keyAsker) findParent(ctx context.Context) (parent policy.Name, hosts []string, _ error) {
+	if listed := k.policy.ParentOrDefault().Servers; len(listed) > 0 {
+		return "", listed, nil
+	}
 	for parent = k.policy.Name.Parent(); parent != ""; parent = parent.Parent() {
 		m, err := k.resolve(ctx, parent.FQDN(), dns.TypeNS)
 		if err != nil {
@@ -174,10 +175,15 @@ func (k *keyAsker) askAddress(ctx context.Context, server string, addr netip.Add
 		return failed("no response")
 	case m.Rcode != dns.RcodeSuccess && m.Rcode != dns.RcodeNameError:
 		return failed("it returns " + dns.RcodeToString[m.Rcode])
+	case typ == dns.TypeNS: // a parent gives them in a referral
+		m.Answer = append(m.Answer, m.Ns...)
 	case !m.Authoritative:
 		return failed("its answer is not authoritative")
 	case typ == dns.TypeDS && slices.ContainsFunc(m.Ns, ownSOA):
 		return failed("it serves the zone itself, not its parent")
+	}
+	if k.rrsigs {
+		typ = dns.TypeRRSIG
 	}
 	answer, room := keyAnswer{server: server}, make([]byte, maxKeyRecordBytes)
 	for _, rr := range m.Answer {
