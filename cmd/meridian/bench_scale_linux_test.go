@@ -123,6 +123,9 @@ func (n scaleNode) manyServices(services int, shared bool) {
 	spread := func(list []time.Duration) string { return fmt.Sprintf("%v (%v)", median(list), slices.Max(list)) }
 	n.t.Logf("| load %v | drain %s | change a service %s | add one %s | delete one %s | change a pool %s | add one %s | change a record %s | %s |",
 		load, spread(drain), spread(edit), spread(add), spread(remove), spread(editPool), spread(addPool), spread(record), n.footprint())
+	n.rest(time.Second)
+	longer := strings.ReplaceAll(scaleDocument(services-services/parts, services, shared), `"ttl":30`, `"ttl":60`)
+	n.t.Logf("| plan new TTLs for a quarter %v |", n.timed(http.MethodPut, "/config?merge=true&dryRun=true", longer, nil))
 }
 
 // scalePools are the numbers of a service's pools: three of its own, or the 50 that all share.

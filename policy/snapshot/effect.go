@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // Effect is what a change does to the answers for one name, for clients all over
@@ -45,6 +46,54 @@ type world struct {
 	addresses []netip.Addr
 	countries []string
 	of        map[string]float64 // how many samples a country has
+	counted   map[[2]*geography][]cohort
+}
+
+// cohort is the samples of a country that are in one class before a change and in one after it.
+type cohort struct {
+	country  string
+	was, now uint16
+	samples  float64
+}
+
+// maxCounted bounds the pairs of geographies whose cohorts are remembered.
+const maxCounted = 256
+
+// cohorts divides the sample for a service, either version of which may be nil. They come in a fixed order, because
+// sums of fractions depend on it.
+func (w *world) cohorts(was, is *Service) []cohort {
+	var key [2]*geography
+	for i, svc := range []*Service{was, is} {
+		if svc != nil {
+			key[i] = svc.geo
+		}
+	}
+	list, ok := w.counted[key]
+	if ok {
+		return list
+	}
+	count := map[cohort]float64{}
+	for i, a := range w.addresses {
+		c := cohort{country: w.countries[i]}
+		if was != nil {
+			c.was, _ = was.geo.lookup(a, 32)
+		}
+		if is != nil {
+			c.now, _ = is.geo.lookup(a, 32)
+		}
+		count[c]++
+	}
+	for c, n := range count {
+		c.samples = n
+		list = append(list, c)
+	}
+	slices.SortFunc(list, func(a, b cohort) int {
+		return cmp.Or(strings.Compare(a.country, b.country), cmp.Compare(a.was, b.was), cmp.Compare(a.now, b.now))
+	})
+	if len(w.counted) < maxCounted {
+		w.counted[key] = list
+	}
+	return list
 }
 
 // inWorld goes through the addresses of the sample, each with the number of its place.
@@ -95,7 +144,7 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 }
 
 func (s *Snapshot) sample() *world {
-	w := &world{of: map[string]float64{}}
+	w := &world{of: map[string]float64{}, counted: map[[2]*geography][]cohort{}}
 	places := s.geo.Places()
 	for addr, at := range s.inWorld {
 		w.addresses = append(w.addresses, addr)
@@ -113,6 +162,7 @@ func (s *Snapshot) sample() *world {
 // service. more is how many services differ beyond those that were compared.
 func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
 	var w *world
+	still := map[[2]*steer.Tree]bool{} // changes of steering that move nobody
 	for _, id := range s.Differing(before) {
 		if len(list) == maxEffects {
 			more++
@@ -121,8 +171,15 @@ func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
 		if w == nil {
 			w = s.sample()
 		}
-		if e := effect(id, before.serviceByID(id), s.serviceByID(id), w); e.Moved > 0 {
+		was, is := before.serviceByID(id), s.serviceByID(id)
+		both := was != nil && is != nil
+		if both && still[[2]*steer.Tree{was.tree, is.tree}] {
+			continue
+		}
+		if e := effect(id, was, is, w); e.Moved > 0 {
 			list = append(list, e)
+		} else if both {
+			still[[2]*steer.Tree{was.tree, is.tree}] = true
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })
@@ -177,35 +234,16 @@ func effect(id string, was, is *Service, w *world) Effect {
 
 func effectOn(id string, was, is *Service, k policy.AnswerKind, w *world) Effect {
 	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}}
-	type pair struct {
-		country  string
-		was, now uint16
-	}
-	count := map[pair]float64{}
-	for i, a := range w.addresses {
-		p := pair{country: w.countries[i]}
-		if was != nil {
-			p.was, _ = was.geo.lookup(a, 32)
-		}
-		if is != nil {
-			p.now, _ = is.geo.lookup(a, 32)
-		}
-		count[p]++
-	}
 	flows := map[Move]float64{}
 	type classes struct{ was, now uint16 }
 	known := map[classes]map[[2]string]float64{}
-	order := func(a, b pair) int {
-		return cmp.Or(strings.Compare(a.country, b.country), cmp.Compare(a.was, b.was), cmp.Compare(a.now, b.now))
-	}
-	for _, p := range slices.SortedFunc(maps.Keys(count), order) { // sums of fractions depend on their order
-		n := count[p]
+	for _, p := range w.cohorts(was, is) {
 		c := classes{p.was, p.now}
 		if known[c] == nil {
 			known[c] = flow(was.mixture(k, p.was), is.mixture(k, p.now))
 		}
 		for move, part := range known[c] { // each once
-			flows[Move{Country: p.country, From: move[0], To: move[1]}] += part * n
+			flows[Move{Country: p.country, From: move[0], To: move[1]}] += part * p.samples
 		}
 	}
 	for m, n := range flows {
