@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -50,6 +51,9 @@ func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneK
 				body.Keys = append(body.Keys, key)
 			}
 		}
+		if len(body.Keys) == 0 && len(in.Files) > 0 {
+			return nil, policy.Errorf(policy.Invalid, "none of these keys is in use, according to their dates and the zone's DNSKEY set; import the active keys")
+		}
 		return body, nil
 	})
 }
@@ -78,6 +82,9 @@ func (in *keyImport) read(file api.KeyFile, zone policy.Name, published *policy.
 			return nil, err
 		}
 		pair, err := keyfile.ReadBIND(zone, text, private)
+		if err == nil && published != nil && !hasKey(published, pair) && keyfile.OutOfUse(private, time.Now()) {
+			return nil, nil // BIND leaves the files of former keys in its directory
+		}
 		return []dnskey.Pair{pair}, err
 	}
 	return nil, errors.New("expected a .key or .private file from BIND, a PEM file from Knot DNS, or a key backup")
@@ -91,18 +98,19 @@ func (in *keyImport) content(name string) ([]byte, error) {
 	return []byte(in.Files[i].Content), nil
 }
 
+func hasKey(set *policy.RRset, p dnskey.Pair) bool {
+	return set != nil && slices.ContainsFunc(set.Data, func(key []byte) bool { return bytes.Equal(key, p.DNSKEY) })
+}
+
 // readPEM finds the flags, which a PEM file lacks, in the zone's DNSKEY set or else from the role.
 func (in *keyImport) readPEM(text []byte, role policy.KeyRole, published *policy.RRset) (dnskey.Pair, error) {
-	isPublished := func(p dnskey.Pair) bool {
-		return published != nil && slices.ContainsFunc(published.Data, func(key []byte) bool { return bytes.Equal(key, p.DNSKEY) })
-	}
 	ksk, err := keyfile.ReadPEM(text, dnskey.FlagsKSK)
-	if err != nil || isPublished(ksk) {
+	if err != nil || hasKey(published, ksk) {
 		return ksk, err
 	}
 	zsk, err := dnskey.NewPair(ksk.PKCS8, dnskey.FlagsZSK)
 	switch {
-	case err != nil || isPublished(zsk) || role == policy.KeyZSK:
+	case err != nil || hasKey(published, zsk) || role == policy.KeyZSK:
 		return zsk, err
 	case role == "" && len(in.Files) > 1:
 		return ksk, errors.New("a PEM file does not say whether it is a KSK or a ZSK; give its role (--ksk FILE, --zsk FILE)")

@@ -209,7 +209,12 @@ func (l *lab) movedTooEarly(zone string) {
 func TestE2ELabMoveWithKeys(t *testing.T) {
 	eachProvider(t, [2]string{"rsasha256", "ecdsap256sha256"}, func(m *move) {
 		m.follow("Copy the zone")
+		retired := strings.TrimSpace(m.sh("%s", m.fill("dnssec-keygen -q -K old-keys -a ALG -P -99d -A -99d -I -9d -D -5d example.com")))
+		m.refuses("meridian zone key import example.com old-keys/"+retired+".private", "none of these keys is in use")
 		m.follow("Move in with the keys")
+		if keys := m.signing(movedZone).Keys; len(keys) != 2 {
+			m.t.Errorf("want the active KSK and ZSK, got %+v", keys)
+		}
 		m.delegate(labNodes...)
 		m.stopProvider()
 		m.outlastCaches()

@@ -53,6 +53,14 @@ func ReadBIND(zone policy.Name, keyText, privateText []byte) (dnskey.Pair, error
 	return pair, err
 }
 
+// OutOfUse says whether the dates in a .private file keep its key out of the zone at a time.
+func OutOfUse(privateText []byte, now time.Time) bool {
+	f := readFields(privateText)
+	publish, _ := time.Parse(timeFormat, f["Publish"]) // zero if there is none
+	remove, err := time.Parse(timeFormat, f["Delete"])
+	return now.Before(publish) || err == nil && now.After(remove)
+}
+
 // readRecord reads the DNSKEY record of a .key file.
 func readRecord(zone policy.Name, text []byte) ([]byte, error) {
 	var words []string

@@ -12,12 +12,16 @@ import (
 // bareKey matches the start of a DNSKEY's data alone, as dig +short and providers' consoles show it.
 var bareKey = regexp.MustCompile(`(?m)^[ \t]*25[67][ \t]+3[ \t]`)
 
+// indentedOwner matches a domain name that was pasted with space before it. No other field of a key has a dot.
+var indentedOwner = regexp.MustCompile(`(?m)^[ \t]+([^\s;]+\.)`)
+
 // KeyRecords reads a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them.
 // DS records become CDS records, and signatures are skipped.
 func KeyRecords(zone policy.Name, text string) (list []policy.ForeignRecord, _ error) {
 	if text = string(policy.PlainText([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")
 	}
+	text = indentedOwner.ReplaceAllString(text, "$1")
 	parser := dns.NewZoneParser(strings.NewReader(text), zone.FQDN(), "")
 	parser.SetDefaultTTL(0)
 	if strings.Contains(strings.ToUpper(text), "$GENERATE") {

@@ -43,6 +43,9 @@ func (p *passphrase) read(cmd *cobra.Command) (string, error) {
 			return "", err
 		}
 		secret, from = strings.TrimRight(string(text), "\r\n"), p.file
+		if strings.HasPrefix(secret, "\ufeff") { // it stays, because backups may have been made with it
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s starts with a byte order mark, which counts as part of the passphrase\n", p.file)
+		}
 	case p.ask:
 		var err error
 		if secret, err = readPassword(cmd, "Backup passphrase"); err != nil {

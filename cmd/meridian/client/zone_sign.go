@@ -33,8 +33,8 @@ func policyFields(p *api.SigningPolicy) []policyFlag {
 		{"keys", &p.Keys, "combined (the default), or split for a KSK and a ZSK"},
 		{"denial", &p.Denial, "nsec (the default), compact or nsec3"},
 		{"validity", &p.Validity, "how long signatures are valid (default 14d)"},
-		{"ksk-lifetime", &p.KskLifetime, "roll the KSK or combined key at this age, such as 365d"},
-		{"zsk-lifetime", &p.ZskLifetime, "roll the ZSK at this age, such as 90d"},
+		{"ksk-lifetime", &p.KskLifetime, "roll the KSK or combined key at this age, such as 365d, or unlimited"},
+		{"zsk-lifetime", &p.ZskLifetime, "roll the ZSK at this age, such as 90d, or unlimited"},
 		{"margin", &p.Margin, "extra time in each wait for caches (default 10%, at least 5s)"},
 		{"resolver", &p.Parent.Resolver, "ADDRESS[:PORT] of the resolver that finds the parent"},
 		{"check-every", &p.Parent.CheckEvery, "how often to ask the parent for DS records"},
@@ -60,8 +60,15 @@ func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api
 	p.Name = status.Zone
 	changed, given := cmd.Flags().Changed, policyFields(&f.given)
 	for i, flag := range policyFields(&p) {
-		if changed(flag.name) {
-			*flag.field = plainDuration(strings.ToLower(*given[i].field))
+		text, lifetime := *given[i].field, strings.HasSuffix(flag.name, "-lifetime")
+		switch {
+		case !changed(flag.name):
+		case (lifetime || flag.name == "validity") && strings.HasSuffix(text, "M"):
+			return p, "", fmt.Errorf("--%s %s could mean months or minutes; use days (180d), or m for minutes", flag.name, text)
+		case lifetime && text == "unlimited", flag.name == "margin" && text == "10%":
+			*flag.field = "" // the default
+		default:
+			*flag.field = plainDuration(strings.ToLower(text))
 		}
 	}
 	if changed("key-ttl") {
