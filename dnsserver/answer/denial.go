@@ -102,11 +102,10 @@ func (r *Responder) need(link proof) {
 	r.proofs = append(r.proofs, link)
 }
 
-// mayClash reports whether the response needs another zone's NSEC record at a name where z has its own. That is so at
-// the cut between them, and BIND takes the two for one set, which no signature covers.
-func (r *Responder) mayClash(z *zone) bool {
+// needsNSECBeside reports whether the response needs an NSEC record of another zone than z.
+func (r *Responder) needsNSECBeside(z *zone) bool {
 	for i := range r.proofs {
-		if have := &r.proofs[i]; have.zone != z && have.zone.security.hashes == nil && z.security.hashes == nil && z.Owners.Has(have.key) {
+		if have := &r.proofs[i]; have.zone != z && have.zone.security.hashes == nil {
 			return true
 		}
 	}

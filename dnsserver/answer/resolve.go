@@ -62,10 +62,10 @@ func (r *Responder) resolve() {
 			}
 			return
 		}
-		p.signed = p.zone.security != nil && r.enterSigned(&p)
-		if p.signed && r.mayClash(p.zone) {
+		if r.secured && r.needsNSECBeside(p.zone) {
 			return // the resolver asks for the rest of the chain
 		}
+		p.signed = p.zone.security != nil && r.enterSigned(&p)
 		if p.kind == delegated && !p.zone.Expired {
 			r.referral(&p, name, link == 0)
 			return

@@ -121,11 +121,21 @@ func (l *lab) randomQuestion(t *rapid.T, fresh *lab) {
 	q.IsEdns0().SetDo(false)
 	data := slices.DeleteFunc(slices.Clone(m.Answer), func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeRRSIG })
 	plain := l.exchange(q)
-	if slices.ContainsFunc(randomZones, func(zone string) bool { return l.validator().endsAtCut(m, zone) }) {
+	if end := lastTarget(data); end != "" && endsBefore(m, l.validator().zoneOf(end, q.Question[0].Qtype)) {
 		plain.Answer, plain.Rcode = plain.Answer[:len(data)], m.Rcode
 	}
 	if !policy.IsProof(q.Question[0].Qtype) && !strings.EqualFold(text(plain.Answer), text(data)) ||
 		strings.Contains(text(plain.Ns)+text(plain.Extra), "RRSIG") || q.IsEdns0().Co() && plain.Rcode != m.Rcode {
 		t.Fatalf("without DO the answer is\n%v\nand with it\n%v", plain, m)
 	}
+}
+
+// lastTarget is where an answer leads if it ends with a CNAME, or "".
+func lastTarget(answer []dns.RR) string {
+	if len(answer) > 0 {
+		if alias, ok := answer[len(answer)-1].(*dns.CNAME); ok {
+			return strings.ToLower(alias.Target)
+		}
+	}
+	return ""
 }

@@ -57,7 +57,7 @@ func TestDenialRecords(t *testing.T) {
 	}
 }
 
-func TestChainsEndBeforeASecondNSECAtACut(t *testing.T) {
+func TestChainsWithNSECStayInTheirZone(t *testing.T) {
 	const parent, child = "one.test.", "sub.one.test."
 	for _, c := range []struct {
 		zone, name, target string
@@ -68,8 +68,8 @@ func TestChainsEndBeforeASecondNSECAtACut(t *testing.T) {
 		{parent, "z", child, policy.DenialCompact, true},
 		{parent, "z", "missing." + child, policy.DenialNSEC, true},
 		{child, `\000`, "z." + parent, policy.DenialNSEC, true},
-		{parent, "a", child, policy.DenialNSEC, false},
-		{parent, "z", child, policy.DenialNSEC3, false},
+		{parent, "z", parent, policy.DenialNSEC, false},
+		{child, "z", parent, policy.DenialNSEC3, false},
 	} {
 		l := newLab(t, parent, child)
 		l.put(parent, child, "NS ns.test.")

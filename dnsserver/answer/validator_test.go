@@ -77,7 +77,7 @@ func (v validator) check(m *dns.Msg) error {
 	for seen := map[string]bool{}; !seen[name] && len(seen) < maxChain; {
 		seen[name] = true
 		zone := v.zoneOf(name, typ)
-		if zone == "" || v.endsAtCut(m, zone) && len(seen) > 1 && !answers(m, name) {
+		if zone == "" || endsBefore(m, zone) && len(seen) > 1 && !answers(m, name) {
 			return nil
 		}
 		next, err := v.link(m, zone, name, typ)
@@ -89,16 +89,12 @@ func (v validator) check(m *dns.Msg) error {
 	return nil
 }
 
-// endsAtCut says whether a response is neither a denial nor a referral, and has the other side's NSEC record of a cut
-// above or below a zone. Its chain need not go on into that zone.
-func (v validator) endsAtCut(m *dns.Msg, zone string) bool {
+// endsBefore says whether a response is neither a denial nor a referral, and has an NSEC record of another zone than
+// this one. Its chain need not go on into this zone.
+func endsBefore(m *dns.Msg, zone string) bool {
 	return only(dns.TypeSOA, m.Ns)+only(dns.TypeNS, m.Ns) == "" && slices.ContainsFunc(m.Ns, func(rr dns.RR) bool {
 		sig, ok := rr.(*dns.RRSIG)
-		if !ok || sig.TypeCovered != dns.TypeNSEC || sig.SignerName == zone {
-			return false
-		}
-		cut := strings.ToLower(sig.Hdr.Name)
-		return v.keys[cut] != nil && (zone == cut || zone == v.zoneOf(cut, dns.TypeDS))
+		return ok && sig.TypeCovered == dns.TypeNSEC && sig.SignerName != zone
 	})
 }
 
