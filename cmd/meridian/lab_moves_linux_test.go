@@ -203,7 +203,6 @@ func (l *lab) movedTooEarly(zone string) {
 		_, err := l.try("meridian zone status " + zone + " | grep 'the parent to stop delegating to'")
 		return err
 	})
-	l.refuses("meridian zone delete "+zone+" --yes", "may still be using these nameservers")
 }
 
 func TestE2ELabMoveWithKeys(t *testing.T) {
@@ -225,6 +224,8 @@ func TestE2ELabMoveWithKeys(t *testing.T) {
 		m.follow("Load them")
 		m.startProvider()
 		m.movedTooEarly(movedZone)
+		m.outlastCaches()
+		m.refuses("meridian zone delete example.com --yes", "may still be using these nameservers")
 		m.delegate(labProvider)
 		m.follow("Delete the zone")
 	})

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
-	"github.com/meridian-gtm/meridian/dnsserver"
 )
 
 func serveCommand() *cobra.Command {
@@ -83,7 +82,7 @@ binary and configuration file, and takes over once it is serving.`,
 				n, err = node.NewAgent(*cfg, options)
 			} else {
 				n, err = node.New(*cfg, options)
-				dnsserver.TuneProcess()
+				node.TuneProcess()
 			}
 			if err != nil {
 				return err

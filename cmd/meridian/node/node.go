@@ -45,6 +45,9 @@ type Options struct {
 	Succession Succession               // with no Start the node has no successor
 }
 
+// TuneProcess sets up the scheduling of a process that runs one node. Call it between New and Run.
+func TuneProcess() { dnsserver.TuneProcess() }
+
 // Node is one running node.
 type Node struct {
 	cfg  Config
