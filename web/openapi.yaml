@@ -183,7 +183,7 @@ paths:
       description: |
         Deletes the signing policy and asks the parent to remove the DS records.
         The zone stays signed until they are gone from every server of the parent and from caches.
-      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {name: moved, in: query, description: 'The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone after its largest TTL.', schema: {type: boolean}}]
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}, {name: moved, in: query, description: 'The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone one largest TTL after the parent has stopped delegating to Meridian.', schema: {type: boolean}}]
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}

@@ -8899,7 +8899,7 @@ type GetDelegationParams struct {
 
 // UnsignZoneParams defines parameters for UnsignZone.
 type UnsignZoneParams struct {
-	// Moved The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone after its largest TTL.
+	// Moved The zone has moved to another provider. Leave its DS records alone, keep signing, and allow deleting the zone one largest TTL after the parent has stopped delegating to Meridian.
 	Moved bool `form:"moved,omitempty" json:"moved,omitempty,omitzero"`
 
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.

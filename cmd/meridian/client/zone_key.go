@@ -135,7 +135,8 @@ func zoneKeyRemoveForeign(g *globals) *cobra.Command {
 		Short: "Retire the keys of another provider",
 		Long: `Retire foreign keys once their signer has stopped using them. Name one by its key tag, or
 all of them, or give a file of records. They leave the CDS records now. They stay in the
-DNSKEY set for the zone's largest TTL, and until the parent has dropped their DS records.`,
+DNSKEY set for the zone's largest TTL, and until the parent has dropped their DS records.
+This is refused if a delegated server is seen to depend on them.`,
 		Example: "  meridian zone key remove-foreign example.com 3613\n  meridian zone key remove-foreign example.com all",
 		Args:    zoneAnd("a key TAG, all, or a FILE of records"),
 		RunE: func(cmd *cobra.Command, args []string) error {

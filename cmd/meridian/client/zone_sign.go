@@ -61,10 +61,11 @@ func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api
 	changed, given := cmd.Flags().Changed, policyFields(&f.given)
 	for i, flag := range policyFields(&p) {
 		text, lifetime := *given[i].field, strings.HasSuffix(flag.name, "-lifetime")
+		if (lifetime || flag.name == "validity") && strings.HasSuffix(text, "M") {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: --%s %s means minutes, not months; for months, run this again with days, such as 180d\n", flag.name, text)
+		}
 		switch {
 		case !changed(flag.name):
-		case (lifetime || flag.name == "validity") && strings.HasSuffix(text, "M"):
-			return p, "", fmt.Errorf("--%s %s could mean months or minutes; use days (180d), or m for minutes", flag.name, text)
 		case lifetime && text == "unlimited", flag.name == "margin" && text == "10%":
 			*flag.field = "" // the default
 		default:

@@ -48,8 +48,8 @@ func (i *signingInspector) look(ctx context.Context, state *policy.State, zone p
 		if len(behind) == 0 && rollover.StateOf(s) == rollover.Signing {
 			behind = i.nodesUnable(ctx, state)
 		}
-		if len(behind) == 0 && rollover.HandingOver(s) {
-			behind = i.delegationBehind(ctx, state, s)
+		if rollover.HandingOver(s) {
+			behind = i.holdForDelegation(ctx, state, s, behind)
 		}
 		if f.Served = len(behind) == 0; f.Served {
 			f.LargestTTL = rollover.LargestTTL(z, i.steeredTTLs(state))

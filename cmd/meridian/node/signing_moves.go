@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/miekg/dns"
 
@@ -14,11 +15,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// rrsigTagAt is where the key tag is in the RDATA of an RRSIG record.
-const rrsigTagAt = 16
+const (
+	rrsigTagAt = 16 // where the key tag is in the RDATA of an RRSIG record
+	// roundWithin limits each round of queries, so that a silent server leaves time for the next.
+	roundWithin = 2 * askWithin
+)
 
 // delegatedSignatures asks the servers that the parent delegates to for their signatures of some types at the apex.
-// It leaves out those that fail. Not ok: the parent, or all of those servers, could not be asked.
+// Not ok: the parent could not be asked.
 func (k *keyAsker) delegatedSignatures(ctx context.Context, types ...uint16) (list []keyAnswer, ok bool) {
 	if k.policy.ParentOrDefault().None {
 		return nil, true
@@ -27,22 +31,28 @@ func (k *keyAsker) delegatedSignatures(ctx context.Context, types ...uint16) (li
 	if err != nil {
 		return nil, false
 	}
+	round := func(servers []string, typ uint16) []keyAnswer {
+		ctx, cancel := context.WithTimeout(ctx, roundWithin)
+		defer cancel()
+		asker := *k
+		asker.rrsigs = typ != dns.TypeNS
+		return asker.askEach(ctx, servers, typ)
+	}
 	var hosts []string
-	for _, a := range k.askEach(ctx, parents, dns.TypeNS) {
+	for _, a := range round(parents, dns.TypeNS) {
 		ok = ok || a.failure == ""
 		for _, data := range a.data {
-			if name, err := zonefile.FormatRData(dns.TypeNS, data); err == nil && len(hosts) < maxNameservers && !slices.Contains(hosts, tidy(name)) {
+			if name, err := zonefile.FormatRData(dns.TypeNS, data); err == nil {
 				hosts = append(hosts, tidy(name))
 			}
 		}
 	}
-	signed := *k
-	signed.rrsigs = true
+	slices.Sort(hosts)
+	hosts = slices.Compact(hosts)
 	for _, typ := range types {
-		list = append(list, signed.askEach(ctx, hosts, typ)...)
+		list = append(list, round(hosts[:min(len(hosts), maxNameservers)], typ)...)
 	}
-	list = slices.DeleteFunc(list, func(a keyAnswer) bool { return a.failure != "" })
-	return list, ok && (len(hosts) == 0 || len(list) > 0)
+	return list, ok
 }
 
 // signedOnly lists the servers that gave signatures for a record set, all of which match.
@@ -58,7 +68,7 @@ func signedOnly(answers []keyAnswer, match func(rrsig []byte) bool) (servers []s
 
 // ServersNeeding lists the delegated servers of a zone that are seen to sign with none but the keys of some tags.
 func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
-	ctx, cancel := context.WithTimeout(ctx, delegationWithin)
+	ctx, cancel := context.WithTimeout(ctx, 3*roundWithin)
 	defer cancel()
 	answers, _ := newKeyAsker(n.cfg, s.Policy).delegatedSignatures(ctx, dns.TypeSOA, dns.TypeDNSKEY)
 	return signedOnly(answers, func(rrsig []byte) bool {
@@ -69,37 +79,54 @@ func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uin
 // stillDelegated begins the entry of SigningWait.Behind that holds up a zone which has not moved yet.
 const stillDelegated = "the parent to stop delegating to "
 
-// delegationBehind holds up a hand-over while the parent delegates to this cluster or its secondaries. Their addresses
-// may be translated, so they are known by their signature of the SOA record, which is deterministic.
-// A parent that cannot be asked starts no such wait, and ends none.
-func (i *signingInspector) delegationBehind(ctx context.Context, state *policy.State, s *policy.Signing) []string {
-	own := i.soaSignatures(state, s)
-	answers, ok := newKeyAsker(i.node.cfg, s.Policy).delegatedSignatures(ctx, dns.TypeSOA)
+// holdForDelegation adds to the servers that are behind while the parent delegates to this cluster or its secondaries.
+func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.State, s *policy.Signing, behind []string) []string {
+	var ours []string
+	if len(s.Wait.Behind) > 0 {
+		if names, ok := strings.CutPrefix(s.Wait.Behind[0], stillDelegated); ok {
+			ours = strings.Split(names, ", ")
+		}
+	}
+	if answers, ok := newKeyAsker(i.node.cfg, s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
+		own := append(i.soaSignatures(state, s), i.soaSignatures(i.node.State(), s)...) // the serial may have changed meanwhile
+		ours = ownServers(answers, own, ours)
+	}
+	if len(ours) == 0 {
+		return behind
+	}
+	return []string{stillDelegated + strings.Join(ours, ", "), "and for all nameservers"}
+}
+
+// ownServers picks this cluster's servers from those that the parent delegates to. Their addresses may be translated,
+// so they are known by their signatures, which are deterministic. One that cannot be judged counts as it did before.
+func ownServers(answers []keyAnswer, own [][]byte, before []string) []string {
 	servers := signedOnly(answers, func(rrsig []byte) bool {
 		return slices.ContainsFunc(own, func(mine []byte) bool { return bytes.Equal(mine, rrsig) })
 	})
-	switch held := len(s.Wait.Behind) > 0 && strings.HasPrefix(s.Wait.Behind[0], stillDelegated); {
-	case len(servers) > 0:
-		return []string{stillDelegated + strings.Join(servers, ", "), "and for all nameservers"}
-	case held && !ok:
-		return s.Wait.Behind
-	case !slices.EqualFunc(own, i.soaSignatures(i.node.State(), s), bytes.Equal): // it changed meanwhile
-		return []string{"all nameservers"}
+	for _, a := range answers {
+		if (a.failure != "" || len(own) == 0) && slices.Contains(before, a.server) {
+			servers = append(servers, a.server)
+		}
 	}
-	return nil
+	slices.Sort(servers)
+	return slices.Compact(servers)
 }
 
-// soaSignatures is nil if this node cannot sign the zone.
-func (i *signingInspector) soaSignatures(state *policy.State, s *policy.Signing) (rrsigs [][]byte) {
+// soaSignatures are the current ones, and the previous ones that secondaries may still have. There are none if this
+// node cannot sign the zone.
+func (i *signingInspector) soaSignatures(state *policy.State, s *policy.Signing) [][]byte {
 	z, ok := state.Zones.Get(s.Zone.Key())
 	signer, err := sign.Open(s, i.node.Open)
 	if !ok || err != nil {
 		return nil
 	}
+	now := i.node.dns.SigningTime()
 	for _, set := range state.ServedApex(z) {
 		if set.Type == policy.TypeSOA {
-			rrsigs, _ = signer.Sign(s.Zone, set, i.node.dns.SigningTime())
+			current, _ := signer.Sign(s.Zone, set, now)
+			previous, _ := signer.Sign(s.Zone, set, now.Add(-time.Duration(s.Validity)/2))
+			return append(current, previous...)
 		}
 	}
-	return rrsigs
+	return nil
 }
