@@ -46,15 +46,15 @@ func (e *evaluation) drop(at *int, format string, args ...any) {
 }
 
 // told says what became of each child of a branch.
-func (e *evaluation) told(at *int, n *Node, k policy.AnswerKind, order []int, alive [][]Share, kept map[int]bool) {
+func (e *evaluation) told(at *int, n *Node, k policy.AnswerKind, order []int, children []child) {
 	if at == nil {
 		return
 	}
 	for _, i := range order {
 		switch {
-		case kept[i]:
+		case children[i].kept:
 			e.keep(at, n.Children[i].Path)
-		case len(alive[i]) == 0:
+		case len(children[i].shares) == 0:
 			e.drop(at, "%s: nothing %s", n.Children[i].Path, e.wanted(k))
 		case n.Kind == "weighted":
 			e.drop(at, "%s: weight 0, standby only", n.Children[i].Path)
