@@ -25,21 +25,33 @@ func likenessOf(svc *policy.Service) likeness {
 	return l
 }
 
-// recentOutcomes lets services share equal lists of outcomes. An outcome names answers by number, so services
-// with different pools in the same regions mostly have the same list.
-type recentOutcomes [32]atomic.Pointer[[]outcome]
+// outcomeTable has a service's outcomes by kind and class. A kind that no endpoint has is empty.
+type outcomeTable [policy.AnswerKinds][]outcome
 
-// share returns a list equal to the given one.
-func (r *recentOutcomes) share(list []outcome) []outcome {
+// noOutcomes is the table of a service that has yet to be evaluated.
+var noOutcomes outcomeTable
+
+// recentOutcomes lets services share equal tables. An outcome names answers by number, so services
+// with different pools in the same regions mostly have the same table.
+type recentOutcomes [32]atomic.Pointer[outcomeTable]
+
+// share returns a table equal to the given one, which it does not keep.
+func (r *recentOutcomes) share(table *outcomeTable) *outcomeTable {
 	var sum uint64
-	for i := range list {
-		sum = mix(sum ^ uint64(list[i].only)<<40 ^ uint64(len(list[i].sets))<<32 ^ uint64(list[i].ttl))
+	for k, list := range table {
+		for i := range list {
+			sum = mix(sum ^ uint64(k)<<56 ^ uint64(list[i].only)<<40 ^ uint64(len(list[i].sets))<<32 ^ uint64(list[i].ttl))
+		}
 	}
 	slot := &r[sum%uint64(len(r))]
-	if known := slot.Load(); known != nil && slices.EqualFunc(*known, list, sameOutcome) {
-		return *known
+	sameList := func(a, b []outcome) bool { return slices.EqualFunc(a, b, sameOutcome) }
+	if known := slot.Load(); known != nil && slices.EqualFunc(known[:], table[:], sameList) {
+		return known
 	}
-	own := append(make([]outcome, 0, len(list)), list...)
-	slot.Store(&own)
+	own := new(outcomeTable)
+	for k, list := range table {
+		own[k] = append(own[k], list...)
+	}
+	slot.Store(own)
 	return own
 }

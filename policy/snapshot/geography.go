@@ -69,7 +69,7 @@ func geographyKey(t *steer.Tree, rtt *latencies) string {
 	return b.String()
 }
 
-// maxDivided is how many geographies have the whole address space divided for each, at 1 to 2 MB and some 20 ms of a country table.
+// maxDivided is how many geographies have the whole address space divided for each, at up to 8 MB and some 20 ms of a country table.
 // When a state has more of them, each that goes by place alone is folded (geo.Table.Fold).
 const maxDivided = 64
 

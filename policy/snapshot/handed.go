@@ -18,7 +18,7 @@ func (svc *Service) Handed(yield func(endpoint string, ttl uint32)) {
 }
 
 func (svc *Service) handed() map[string]uint32 {
-	most := make([]uint32, len(svc.Sets)) // TTL+1 of each set that some class gets
+	most := append(make([]uint32, 0, fewSets), make([]uint32, len(svc.Sets))...) // TTL+1 of each set that some class gets
 	for k := range svc.classes {
 		for i := range svc.classes[k] {
 			o := &svc.classes[k][i]

@@ -104,6 +104,15 @@ func (l *List[T]) All() iter.Seq2[int, *T] {
 	}
 }
 
+// places goes through the places, and makes no element.
+func (l *List[T]) places(yield func(int32) bool) {
+	for i := range int32(l.length) {
+		if !yield(i) {
+			return
+		}
+	}
+}
+
 // Finish makes all that is not made yet, and lets go of what that takes. Not ok: more said to stop.
 func (l *List[T]) Finish(more func() bool) (ok bool) {
 	for n := range l.chunks {

@@ -120,8 +120,7 @@ func (b *outcomes) choices(shares []steer.Share, k policy.AnswerKind) []choice {
 
 // set is the index of the answer set of some endpoints.
 func (b *outcomes) set(picks []steer.Pick, k policy.AnswerKind) int32 {
-	var key []byte
-	key = append(key, byte(k))
+	key := append(make([]byte, 0, 128), byte(k)) // on the stack
 	for _, p := range picks {
 		key = append(append(key, p.Pool.Members[p.Member].ID...), 0)
 	}

@@ -59,7 +59,7 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 			return nil, nil, err
 		}
 		other := &Service{details: svc.details}
-		other.tree, other.Sets, other.classes = tree, nil, [policy.AnswerKinds][]outcome{}
+		other.tree = tree
 		s.evaluate(other)
 		svc = other
 	}

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -27,7 +28,7 @@ func (s *Snapshot) service(prev *Snapshot, old *Service, id string, o *policy.Ob
 	}
 	ttl := o.Spec.TTLRange()
 	tree.Keep(s.State, &o.Spec)
-	svc := &Service{details: details{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), geo: s.geography(prev, tree)}}
+	svc := &Service{details: details{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), classes: &noOutcomes, geo: s.geography(prev, tree)}}
 	if o.Spec.Sticky != nil {
 		k := o.Spec.Sticky.WithDefaults()
 		svc.sticky = &k
@@ -79,7 +80,6 @@ func (s *Snapshot) workOut(last *Service, pool func(name string) *steer.Pool) *S
 	}
 	svc := last.called(last.ID, last.spec)
 	svc.Common = new(atomic.Value)
-	svc.Sets, svc.classes = nil, [policy.AnswerKinds][]outcome{}
 	bare := last.tree
 	if pool == nil {
 		svc.tree = s.branches(last)
@@ -127,22 +127,32 @@ func (s *Snapshot) divide() {
 	}
 }
 
+// workbench is the memory that evaluating a service needs only meanwhile.
+type workbench struct {
+	known  map[setKey]int32
+	sets   []AnswerSet
+	crowds []steer.Crowd
+	table  outcomeTable
+}
+
+var workbenches = sync.Pool{New: func() any { return &workbench{known: map[setKey]int32{}} }}
+
 // evaluate works out what each class of a service's clients is answered.
 func (s *Snapshot) evaluate(svc *Service) {
-	b := outcomes{svc: svc, known: map[setKey]int32{}}
-	classes := s.crowds(svc)
+	w := workbenches.Get().(*workbench)
+	clear(w.known)
+	b := outcomes{svc: svc, known: w.known}
+	svc.Sets, w.crowds = w.sets[:0], s.appendCrowds(w.crowds[:0], svc)
 	for k := range policy.AnswerKinds {
-		if !svc.tree.Serves[k] {
-			continue
+		list := w.table[k][:0]
+		for i := 0; i < len(w.crowds) && svc.tree.Serves[k]; i++ {
+			list = append(list, b.outcome(svc.tree.Evaluate(k, w.crowds[i].Class, svc.together(), nil), k))
 		}
-		list := make([]outcome, 0, 16) // on the stack
-		for i := range classes {
-			list = append(list, b.outcome(svc.tree.Evaluate(k, classes[i].Class, svc.together(), nil), k))
-		}
-		svc.classes[k] = svc.geo.outcomes.share(list)
+		w.table[k] = list
 	}
-	svc.Sets = slices.Clone(svc.Sets) // without spare capacity
-	svc.ready = true
+	w.sets, svc.Sets = svc.Sets, append([]AnswerSet(nil), svc.Sets...)
+	svc.classes, svc.ready = svc.geo.outcomes.share(&w.table), true
+	workbenches.Put(w)
 }
 
 // kept says whether a safety rule for automation is about a service: then more decides than its pools.
@@ -156,11 +166,13 @@ func (s *Snapshot) kept(svc *policy.Service) bool {
 }
 
 // crowds are a service's classes, with what pools that are short of capacity shed of each.
-func (s *Snapshot) crowds(svc *Service) []steer.Crowd {
+func (s *Snapshot) crowds(svc *Service) []steer.Crowd { return s.appendCrowds(nil, svc) }
+
+// appendCrowds appends them to an empty list.
+func (s *Snapshot) appendCrowds(list []steer.Crowd, svc *Service) []steer.Crowd {
 	g := svc.geo
-	list := make([]steer.Crowd, len(g.orders))
-	for i := range list {
-		list[i] = steer.Crowd{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extra[i]}
+	for i := range g.orders {
+		list = append(list, steer.Crowd{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extra[i]})
 	}
 	if svc.tree.Bounded() {
 		for k := range policy.AnswerKinds {

@@ -105,8 +105,8 @@ type details struct {
 	TTL     uint32 // the most
 	minTTL  uint32
 	geo     *geography
-	sticky  *policy.Sticky                // with its defaults; nil: a draw for each query
-	classes [policy.AnswerKinds][]outcome // by class; nil: no endpoint has such an answer
+	sticky  *policy.Sticky // with its defaults; nil: a draw for each query
+	classes *outcomeTable  // shared: do not change it
 
 	ID   string
 	Sets []AnswerSet // the variants; Decision.Set is an index into them

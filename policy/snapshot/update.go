@@ -162,8 +162,8 @@ func differ(a, b map[string]policy.Duration) (keys []string) {
 	return keys
 }
 
-// update takes over from prev what is as it was, and has what may not be made again when somebody asks for it. Only what
-// is declared otherwise is compiled at once.
+// update takes over from prev what is as it was, and has what may not be made again when somebody asks for it. Only
+// edited services, and those whose pools have changed shape, are compiled at once.
 func (s *Snapshot) update(prev *Snapshot, n news) error {
 	s.geo, s.census, s.rtt, s.index, s.users, s.maps, s.zones, s.borrowed = prev.geo, prev.census, prev.rtt, prev.index, prev.users, prev.maps, prev.zones, true
 	s.pools, s.Services, s.moved, s.newPools = prev.pools, prev.Services, prev.moved, prev.newPools
@@ -181,7 +181,16 @@ func (s *Snapshot) update(prev *Snapshot, n news) error {
 		steered = append(steered, s.remove(i)...)
 	}
 	s.addPools(prev, n.newPools)
-	judged, declared := s.renewPools(prev, n.judged), s.usersOf(s.renewPools(prev, n.pools))
+	judged := s.renewPools(prev, n.judged)
+	var reshaped []int32
+	for _, i := range s.renewPools(prev, n.pools) {
+		if prev.pools.At(i).SameShape(s.pools.At(i)) { // as with a new address: its services ask the same about clients
+			judged = append(judged, i)
+		} else {
+			reshaped = append(reshaped, i)
+		}
+	}
+	declared := s.usersOf(reshaped)
 	if slices.ContainsFunc(judged, func(i int32) bool { return s.users.At(i).len() > s.Services.Len()/2 }) {
 		s.Services = s.Services.AllAnew(s.again) // faster than listing them
 	} else if len(judged) > 0 {

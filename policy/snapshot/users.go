@@ -111,9 +111,33 @@ func (s *Snapshot) employ(place int32, was, is *policy.Service) {
 func (s *Snapshot) usersOf(pools []int32) (list []int32) {
 	for _, i := range pools {
 		list = s.users.At(i).appendTo(list)
+		if len(list) > s.Services.Len() {
+			return s.manyUsersOf(pools)
+		}
 	}
 	slices.Sort(list)
 	return slices.Compact(list)
+}
+
+// manyUsersOf is usersOf for pools that share their services. Marking those is quicker than sorting the duplicates.
+func (s *Snapshot) manyUsersOf(pools []int32) (list []int32) {
+	var uses []bool
+	for _, i := range pools {
+		list = s.users.At(i).appendTo(list[:0])
+		if n := len(list); n > 0 && int(list[n-1]) >= len(uses) {
+			uses = append(uses, make([]bool, int(list[n-1])+1-len(uses))...)
+		}
+		for _, place := range list {
+			uses[place] = true
+		}
+	}
+	list = list[:0]
+	for place, used := range uses {
+		if used {
+			list = append(list, int32(place))
+		}
+	}
+	return list
 }
 
 // sharers counts the services that use a pool.

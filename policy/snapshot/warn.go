@@ -18,7 +18,7 @@ import (
 // expect: branches that no client can reach with the geographic data at hand, kinds of
 // answer that pull traffic away from regions, and records that lead past steering.
 func (s *Snapshot) Warnings() []string {
-	list := s.warningsOf(s.Services.All())
+	list := s.warningsOf(s.Services.places)
 	for _, o := range s.State.Pools.Refs {
 		list = append(list, s.answerWarnings(&o.Spec)...)
 	}
@@ -32,33 +32,50 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 		return nil
 	}
 	pool, places := &s.State.Pools.Ref(name).Spec, s.users.At(at).appendTo(nil)
-	users := NewList(len(places), func(i int32) *Service { return s.Services.At(places[i]) })
-	list := append(s.warningsOf(users.All()), s.answerWarnings(pool)...)
+	list := append(s.warningsOf(slices.Values(places)), s.answerWarnings(pool)...)
 	if pool.Monitored() {
 		list = append(list, s.monitorWarnings()...)
 	}
 	var hidden []policy.HiddenSet
 	if s.State.Fetched.Len() > 0 {
-		for _, svc := range users.All() {
-			hidden = append(hidden, s.State.HiddenBy(svc.Spec())...)
+		for _, i := range places {
+			hidden = append(hidden, s.State.HiddenBy(s.Services.Last(i).Spec())...)
 		}
 	}
 	return append(list, HiddenWarnings(hidden)...)
 }
 
-func (s *Snapshot) warningsOf(services iter.Seq2[int, *Service]) (list []string) {
-	var bare, tree *steer.Tree // of the service before, which is often steered alike
-	sound := false             // that tree has no warnings
-	for _, svc := range services {
+// recentTrees bounds what warningsOf remembers of services that are steered alike.
+const recentTrees = 64
+
+func (s *Snapshot) warningsOf(places iter.Seq[int32]) (list []string) {
+	warned := map[*steer.Tree]*steer.Tree{} // the whole tree of a bare one; nil: it has no warnings
+	quiet := map[*steer.Tree]bool{}         // the services that last had this tree have none, whatever their names
+	for i := range places {
+		last := s.Services.Last(i)
+		if quiet[last.tree] && !s.own[last.ID] {
+			continue
+		}
+		svc := s.Services.At(i)
 		if svc.unwarned.Load() {
 			continue
 		}
-		if svc.tree != bare {
-			bare, tree = svc.tree, s.branches(svc)
-			sound = len(s.treeWarnings(svc, tree)) == 0
+		tree, known := warned[svc.tree]
+		if !known {
+			if len(warned) == recentTrees {
+				clear(warned)
+				clear(quiet)
+			}
+			if tree = s.branches(svc); len(s.treeWarnings(svc, tree)) == 0 {
+				tree = nil
+			}
+			warned[svc.tree] = tree
+		}
+		if tree == nil && svc.alwaysFits() && !s.own[svc.ID] {
+			quiet[last.tree] = true
 		}
 		found := svc.sizeWarnings()
-		if !sound {
+		if tree != nil {
 			found = append(s.treeWarnings(svc, tree), found...)
 		}
 		svc.unwarned.Store(len(found) == 0 && svc.TTL >= shortTTL && svc.TTL <= longTTL) // other TTLs get a warning once a pool has a monitor

@@ -115,6 +115,13 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	return nil
 }
 
+// alwaysFits says whether sizeWarnings would be empty under any name.
+func (svc *Service) alwaysFits() bool {
+	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
+		return policy.MaxName+zonefile.AnswerSize("", "", policy.RRset{Type: set.Type, Data: set.Data}) > zonefile.SafeAnswer
+	})
+}
+
 // sizeWarnings tells of endpoints with more records than one UDP answer holds.
 func (svc *Service) sizeWarnings() (list []string) {
 	for _, n := range svc.spec.Spec.Owners() {

@@ -271,6 +271,14 @@ func (p *Pool) Equal(q *Pool) bool {
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
 
+// SameShape says whether a tree that has q in place of p gives its branches the same places, regions and kinds of answer.
+func (p *Pool) SameShape(q *Pool) bool {
+	sameSite := func(a, b Member) bool { return a.Region == b.Region && a.Weight == b.Weight && a.Has == b.Has }
+	sameForm := func(a, b Answers) bool { return (a.CNAME == "") == (b.CNAME == "") }
+	return p.Place == q.Place && p.Pressure.Bounded == q.Pressure.Bounded &&
+		slices.EqualFunc(p.Members, q.Members, sameSite) && slices.EqualFunc(p.Answers, q.Answers, sameForm)
+}
+
 // needed is how long a monitor takes at the least to change a verdict: so many
 // more samples, an interval each (gdnsd's rule). A signal may change at any moment.
 func needed(m policy.Monitor, status policy.Status) policy.Duration {

@@ -1,0 +1,93 @@
+package snapshot
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// sharingServices has services of two trees in turns. Both have pool shared0-eu, in a branch whose place follows its pools.
+func sharingServices() *policy.State {
+	state := manyServices(20, nearestOf)
+	pool := func(name string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: name}} }
+	far := policy.Branch{Steering: policy.Steering{Weighted: []policy.Branch{pool("shared0-eu"), pool("shared0-ap")}}}
+	for i := range 20 {
+		o, _ := state.Services.Get(fmt.Sprintf("s%d.example.com", i))
+		o.Spec.Steer = nearestOf(far, pool(fmt.Sprint("own", i%2)))
+		state.Services.Set(o.Spec.ID(), o)
+	}
+	return state
+}
+
+func withPoolEdited(state *policy.State, edit func(*policy.Pool)) *policy.State {
+	state = state.Clone()
+	state.Index++
+	o, _ := state.Pools.Get("shared0-eu")
+	o.Rev, o.Spec.Endpoints = state.Index, slices.Clone(o.Spec.Endpoints)
+	edit(&o.Spec)
+	state.Pools.Set(o.Spec.Name, o)
+	return state
+}
+
+func mustCompile(t *testing.T, prev *Snapshot, state *policy.State) *Snapshot {
+	t.Helper()
+	s, err := Compile(prev, state, Local{Geo: embedded(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// An edit that keeps a pool's shape leaves its services for later. Every edit gives what a whole compilation gives.
+func TestEditedPoolsAreAsCompiledWhole(t *testing.T) {
+	prev := mustCompile(t, nil, sharingServices())
+	prev.Finish(func() bool { return true })
+	for name, c := range map[string]struct {
+		later bool
+		edit  func(*policy.Pool)
+	}{
+		"address":  {true, func(p *policy.Pool) { p.Endpoints[0].Address = netip.MustParseAddr("192.0.2.1") }},
+		"name":     {true, func(p *policy.Pool) { p.Endpoints[0].Name = "c" }},
+		"monitor":  {true, func(p *policy.Pool) { p.Monitor = "" }},
+		"family":   {false, func(p *policy.Pool) { p.Endpoints[0].Address = netip.MustParseAddr("2001:db8::1") }},
+		"region":   {false, func(p *policy.Pool) { p.Region = "us" }},
+		"weight":   {false, func(p *policy.Pool) { p.Endpoints[0].Weight = new(50) }},
+		"endpoint": {false, func(p *policy.Pool) { p.Endpoints = p.Endpoints[:1] }},
+		"capacity": {false, func(p *policy.Pool) { p.Capacity = &policy.Capacity{Limit: 10} }},
+		"alias": {false, func(p *policy.Pool) {
+			p.Endpoints[0] = policy.Endpoint{Name: "a", Hostname: policy.MustName("lb.example.net")}
+		}},
+	} {
+		state := withPoolEdited(prev.State, c.edit)
+		s, whole := mustCompile(t, prev, state), mustCompile(t, nil, state)
+		if later := s.Services.Last(0) == prev.Services.At(0); later != c.later {
+			t.Errorf("%s: left for later is %t", name, later)
+		}
+		if got, want := allAbout(s, prev), allAbout(whole, prev); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", name, got, want)
+		}
+		if got, want := s.Services.At(0).AppendTypes(nil), whole.Services.At(0).AppendTypes(nil); !slices.Equal(got, want) {
+			t.Errorf("%s: types %v, want %v", name, got, want)
+		}
+	}
+}
+
+// Services that are steered alike share their answers, but one with a long name may be alone in needing a warning.
+func TestPoolWarningsMindEachName(t *testing.T) {
+	state := sharingServices()
+	o, _ := state.Services.Get("s0.example.com")
+	o.Spec.Name = policy.MustName(strings.Repeat(strings.Repeat("z", 60)+".", 3) + "example.com")
+	state.Services.Set(o.Spec.ID(), o)
+	s := mustCompile(t, mustCompile(t, nil, state), withPoolEdited(state, func(p *policy.Pool) {
+		for i := range 68 {
+			p.Endpoints[0].Addresses = append(p.Endpoints[0].Addresses, netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}))
+		}
+	}))
+	if got, want := s.PoolWarnings("shared0-eu"), s.ServiceWarnings(o.Spec.ID()); len(got) != 1 || !slices.Equal(got, want) {
+		t.Errorf("%q, want one: %q", got, want)
+	}
+}
