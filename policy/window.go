@@ -117,11 +117,16 @@ func (w Window) Unreachable() (nodes []string) {
 	return nodes
 }
 
+// Removes says whether the control takes what it covers out of answers, now or at the end of its ramp.
+func (c *Control) Removes() bool {
+	return c.Action == ForceDown || (c.Action == Drain || c.Action == Share) && (c.Kept() <= 0 || c.Ramp != nil)
+}
+
 // WindowOf is the query for what a control takes out of answers. index is of the change that put it in force.
 func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	q := WindowQuery{Index: index, DecidedAt: time.Unix(0, max(c.CreatedAt, c.StartsAt)).UTC(), Endpoints: []string{}}
 	t, err := ParseTarget(c.Target)
-	if err != nil || c.Action != ForceDown && (c.Action != Drain && c.Action != Share || c.Kept() > 0 && c.Ramp == nil) { // it leaves what it is about in answers
+	if err != nil || !c.Removes() {
 		return q
 	}
 	q.Index, q.By = max(index, c.Moved), []string{"control/" + c.ID}

@@ -13,6 +13,9 @@ import (
 // copiedZones lists the transferred zones that use what a control takes out of answers: those whose secondaries ignore
 // controls, and those with secondaries that Meridian cannot check.
 func copiedZones(s *policy.State, c policy.Control) (ignoring, unlisted []string) {
+	if s.Flats.Len() == 0 { // spares WindowOf its look at every pool
+		return nil, nil
+	}
 	zones := map[string]*policy.Edition{}
 	for copied := range edition.Copies(s, s.WindowOf(c, 0)) {
 		zones[copied.Edition.Zone.String()] = copied.Edition

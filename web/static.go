@@ -2,7 +2,6 @@ package web
 
 import (
 	"fmt"
-	"net/netip"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -15,12 +14,14 @@ const maxNamed = 20
 // control takes out of answers: they go on being answered as they stand. It looks
 // at every record, so it is no part of bringing the control in.
 func staticWarnings(s *policy.State, c policy.Control) []string {
+	t, err := policy.ParseTarget(c.Target)
+	if err != nil || !c.Removes() {
+		return nil
+	}
 	addresses := map[string]bool{} // as RDATA holds them
-	for _, id := range s.WindowOf(c, 0).Endpoints {
-		for _, name := range s.NamesOf(id) {
-			if a, err := netip.ParseAddr(name); err == nil {
-				addresses[string(a.AsSlice())] = true
-			}
+	for _, e := range s.Covered(t) {
+		for _, a := range e.Addrs() {
+			addresses[string(a.AsSlice())] = true
 		}
 	}
 	if len(addresses) == 0 {
