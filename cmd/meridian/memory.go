@@ -47,13 +47,21 @@ func paceCollector(ctx context.Context) {
 	}
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
-	debug.SetGCPercent(garbagePercent(int64(live[0].Value.Uint64())))
+	size := int64(live[0].Value.Uint64())
+	debug.SetGCPercent(garbagePercent(size))
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(memoryLimit(size))
+	}
 	runtime.AddCleanup(new(*byte), paceCollector, ctx)
 }
 
 const (
 	// heapBudget is the heap with which the whole process stays within 1 GiB.
 	heapBudget = 800 << 20
+	// runtimeBudget is that heap with its gaps and bookkeeping. The program and Raft's mapped log take the rest.
+	runtimeBudget = 950 << 20
+	// fullHeap is the most that fits into runtimeBudget without collections following each other.
+	fullHeap = 760 << 20
 	// leastRoom keeps collections of a small heap rare, because each delays answers. Such a heap triples at most.
 	leastRoom = 96 << 20
 )
@@ -65,6 +73,10 @@ func garbagePercent(live int64) int {
 	room := max(min(fromBudget, live/2), leastRoom)
 	return int(min(100*room/max(live, 1), 200))
 }
+
+// memoryLimit is what Go may take from the system. Unlike the room for garbage, it also covers the gaps in the heap.
+// It gives way quickly to a heap that does not fit.
+func memoryLimit(live int64) int64 { return runtimeBudget + 3*max(0, live-fullHeap) }
 
 // burst follows how many bytes the process has allocated since it started.
 type burst struct{ calm, last uint64 }

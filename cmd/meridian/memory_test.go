@@ -20,3 +20,12 @@ func TestGarbageGetsLessRoomNearTheBudget(t *testing.T) {
 		}
 	}
 }
+
+func TestMemoryLimitLeavesEveryHeapRoom(t *testing.T) {
+	for live := int64(0); live < 64<<30; live += 10 << 20 {
+		limit := memoryLimit(live)
+		if limit < live+live/4 || live <= fullHeap && limit >= 1<<30 {
+			t.Fatalf("a heap of %d MiB has a limit of %d MiB", live>>20, limit>>20)
+		}
+	}
+}
