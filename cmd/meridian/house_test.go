@@ -106,8 +106,9 @@ var may = map[string][]string{
 	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
 	"cmd/meridian/node/journal": {"policy", "policy/change"},
 	"cmd/meridian/node/history": {"policy"},
+	"cmd/meridian/node/cadence": {},
 
-	"cmd/meridian/node/secondary": {"policy", "policy/change", "policy/wording", "policy/zonefile", "dnsserver/tsig"},
+	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/change", "policy/wording", "policy/zonefile", "dnsserver/tsig"},
 }
 
 // bans are imports of others' packages that a room must not have, each with the reason.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -181,15 +182,13 @@ func (n *Node) arrive(ctx context.Context) error {
 			n.log.Debug("could not send this node's details to the cluster; retrying", "error", err)
 		}
 	}
-	tick := time.NewTicker(pulseEvery)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-n.out:
 			return nil
-		case <-tick.C:
+		case <-time.After(cadence.Next(pulseEvery)):
 		}
 		store := n.store.Load()
 		if store == nil { // it joins again

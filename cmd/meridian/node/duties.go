@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -58,9 +59,9 @@ func (d *duties) run(ctx context.Context) {
 			d.attend(ctx)
 		})
 	})
-	slow := time.NewTicker(slowTick)
+	slow := time.NewTimer(cadence.Next(slowTick))
 	defer slow.Stop()
-	end := time.NewTicker(verdictSlot)
+	end := time.NewTimer(cadence.Next(verdictSlot))
 	defer end.Stop()
 	wrote := d.judge(ctx)
 	for {
@@ -74,11 +75,13 @@ func (d *duties) run(ctx context.Context) {
 		case <-fresh: // an edge does not wait for the end of its slot
 			wrote = d.judge(ctx)
 		case <-end.C:
+			end.Reset(cadence.Next(verdictSlot))
 			if !wrote {
 				d.judge(ctx)
 			}
 			wrote = false
 		case <-slow.C:
+			slow.Reset(cadence.Next(slowTick))
 			d.expire(ctx)
 			d.forget(ctx)
 			d.raise(ctx)

@@ -15,14 +15,7 @@ const pulseEvery = 100 * time.Millisecond
 func (n *Node) pulse(ctx context.Context) error {
 	isle := island{grace: time.Duration(n.cfg.Cluster.Grace)}
 	var near countdown
-	tick := time.NewTicker(pulseEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	return every(ctx, pulseEvery, func() {
 		n.watchLeader()
 		n.glass.step(ctx)
 		s := n.State()
@@ -34,7 +27,7 @@ func (n *Node) pulse(ctx context.Context) error {
 		}
 		down, changed := isle.step(s, list, n.hearing.all(s, list), n.leaderless(), n.references.Abstaining(), time.Now())
 		if !changed {
-			continue
+			return
 		}
 		n.publisher.setDown(down)
 		names := make([]string, 0, len(down))
@@ -47,5 +40,5 @@ func (n *Node) pulse(ctx context.Context) error {
 		}
 		n.log.Warn(text)
 		n.events.tell(policy.Event{Type: "island", Index: s.Index, Text: text, Data: names})
-	}
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -53,7 +54,7 @@ func (r *reporter) Run(ctx context.Context) error {
 	r.sending = map[string]bool{}
 	defer r.running.Wait()
 	period := minReportPeriod
-	end := time.NewTicker(period)
+	end := time.NewTimer(cadence.Next(period))
 	defer end.Stop()
 	sent := false
 	for {
@@ -65,6 +66,7 @@ func (r *reporter) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-end.C:
+			end.Reset(cadence.Next(period))
 			if sent {
 				sent = false
 				continue
@@ -78,7 +80,7 @@ func (r *reporter) Run(ctx context.Context) error {
 		}
 		if p := reportPeriod(octets); p != period {
 			period = p
-			end.Reset(period)
+			end.Reset(period) // a whole one, or a table whose size varies would be sent too often
 		}
 	}
 }

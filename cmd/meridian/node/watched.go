@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 )
 
 // filePoll is how often watched files are looked at for a change.
@@ -43,9 +45,9 @@ func (w *watched) Run(ctx context.Context) error {
 	return every(ctx, filePoll, w.look)
 }
 
-// every does something at an interval, the first time after one, until ctx ends.
+// every does something at an interval, the first time within one, until ctx ends.
 func every(ctx context.Context, interval time.Duration, do func()) error {
-	tick := time.NewTicker(interval)
+	tick := time.NewTimer(cadence.Next(interval))
 	defer tick.Stop()
 	for {
 		select {
@@ -53,6 +55,7 @@ func every(ctx context.Context, interval time.Duration, do func()) error {
 			return nil
 		case <-tick.C:
 		}
+		tick.Reset(cadence.Next(interval))
 		do()
 	}
 }

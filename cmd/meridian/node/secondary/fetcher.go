@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -69,13 +70,11 @@ func (f *Fetcher) Run(ctx context.Context) {
 	f.zones, f.lanes, f.writer = map[string]*schedule{}, map[string]*lane{}, writer{f.Propose, make(chan queued)}
 	defer f.running.Wait()
 	f.running.Go(func() { f.writer.run(ctx) })
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(cadence.Next(lookEvery)):
 		}
 		for lapsed := range slices.Chunk(f.look(ctx), entryBytes/stepBytes) {
 			if f.Propose(ctx, change.RecordFetches{Fetches: lapsed}) != nil {

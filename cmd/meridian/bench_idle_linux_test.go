@@ -1,0 +1,67 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestBenchIdle measures what nodes cost while they probe 10 healthy endpoints and nothing else happens. `make bench` runs it.
+func TestBenchIdle(t *testing.T) {
+	if os.Getenv("MERIDIAN_BENCH") == "" {
+		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
+	}
+	for _, nodes := range []int{1, 3} {
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			c := newCluster(t)
+			c.nodes = c.nodes[:nodes]
+			for i := range c.nodes {
+				c.start(i)
+			}
+			eventually(t, time.Minute, "the voters", func() error { return c.voters(nodes) })
+			c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+			c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.tenEndpoints()), nil))
+			<-time.After(20 * time.Second) // for the first verdicts, and the memory that goes back after the start
+			c.reportIdle(time.Minute)
+		})
+	}
+}
+
+// tenEndpoints is the usual document, with seven more pools of one endpoint that have monitors of their own.
+func (c *cluster) tenEndpoints() string {
+	monitors, pools := "monitors:\n", "pools:\n"
+	for i := range 7 {
+		r := c.regions[i%len(c.regions)]
+		monitors += fmt.Sprintf("  - {name: m%d, http: {port: %s, path: /healthz}}\n", i, strings.TrimPrefix(r.addr, r.host()+":"))
+		pools += fmt.Sprintf("  - {name: p%d, region: %s, monitor: m%[1]d, endpoints: [{name: a, address: %[3]s}]}\n", i, r.name, r.host())
+	}
+	return strings.NewReplacer("monitors:\n", monitors, "pools:\n", pools).Replace(c.document("", 30))
+}
+
+func (c *cluster) reportIdle(length time.Duration) {
+	cpu, written := make([]time.Duration, len(c.nodes)), make([]int64, len(c.nodes))
+	for i, p := range c.nodes {
+		cpu[i], written[i] = cpuTime(c.t, p.cmd.Process.Pid), bytesWritten(c.t, p.cmd.Process.Pid)
+	}
+	<-time.After(length)
+	for i, p := range c.nodes {
+		used, wrote := cpuTime(c.t, p.cmd.Process.Pid)-cpu[i], bytesWritten(c.t, p.cmd.Process.Pid)-written[i]
+		c.t.Logf("| node %d of %d | %.2f%% of a core | %.2f GB a day |", i+1, len(c.nodes), 100*used.Seconds()/length.Seconds(), float64(wrote)*24/length.Hours()/1e9)
+	}
+}
+
+// bytesWritten is what a process has sent to its disks.
+func bytesWritten(t *testing.T, pid int) (n int64) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	if err == nil {
+		_, value, _ := strings.Cut(string(text), "\nwrite_bytes:")
+		_, err = fmt.Sscan(value, &n)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
