@@ -30,6 +30,14 @@ func (s *server) zoneToSign(c *gin.Context, state *policy.State) *policy.Zone {
 
 // writeSigning reads the request body into in, unless that is nil, and proposes the change that build makes.
 func (s *server) writeSigning(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, error)) {
+	s.writeSigningWarned(c, ifMatch, key, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+		body, err := build(state, z)
+		return body, nil, err
+	})
+}
+
+// writeSigningWarned is writeSigning for a build that also has warnings, which are shown if the change is made.
+func (s *server) writeSigningWarned(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, []string, error)) {
 	state := s.cfg.Node.State()
 	z := s.zoneToSign(c, state)
 	if z == nil {
@@ -37,6 +45,7 @@ func (s *server) writeSigning(c *gin.Context, ifMatch, key string, in any, build
 	}
 	var data []byte
 	var ch change.Change
+	var warnings []string
 	var err error
 	if in != nil {
 		data, err = readJSON(c, maxSmall, in)
@@ -48,13 +57,17 @@ func (s *server) writeSigning(c *gin.Context, ifMatch, key string, in any, build
 		ch, err = s.envelope(c, ifMatch, key, sum(data))
 	}
 	if err == nil {
-		ch.Body, err = build(state, z)
+		ch.Body, warnings, err = build(state, z)
 	}
 	if err != nil {
 		s.refuse(c, err)
 		return
 	}
-	s.put(c, http.StatusOK, ch, 0)
+	if out, ok := s.propose(c, ch, 0); ok {
+		r := s.settle(c, out)
+		r.Warnings = append(r.Warnings, warnings...)
+		s.render(c, http.StatusOK, r)
+	}
 }
 
 // signingPolicy is the policy that a request gives, or else the zone's own, or else the default.
@@ -81,14 +94,14 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 	if c.Request.ContentLength != 0 {
 		in = new(policy.SigningPolicy)
 	}
-	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
+	s.writeSigningWarned(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
 		given, _ := in.(*policy.SigningPolicy)
 		p, err := signingPolicy(state, z.Name, given)
 		if err != nil || state.SigningOf(z.Name.Key()) != nil {
-			return change.SignZone{Policy: p}, err
+			return change.SignZone{Policy: p}, nil, err
 		}
 		keys, err := s.makeKeys(rollover.FirstKeys(z, p))
-		return change.SignZone{Policy: p, Keys: keys}, err
+		return change.SignZone{Policy: p, Keys: keys}, denialWarnings(z, p), err
 	})
 }
 

@@ -165,7 +165,10 @@ func Warnings(state *policy.State, z *policy.Zone) (list []string) {
 	if Step(s) == stepSign && !s.Imported && len(s.Foreign) == 0 && anyHas(s, anchors) {
 		warn("the DS record was published too early: resolvers that hold unsigned answers may fail until those expire")
 	}
-	if foreignDSUnknown(s) {
+	if foreignDSUnknown(s) && s.Imported {
+		warn("no CDS records are served while there is a foreign ZSK, such as one whose file was not imported; once nobody signs with it, "+
+			"run meridian zone key remove-foreign %s all, or if its signer has a KSK of its own, add that with meridian zone key add-foreign", z.Name)
+	} else if foreignDSUnknown(s) {
 		warn("no CDS records are served, because they would remove the other signer's DS record; add its KSK or CDS with meridian zone key add-foreign")
 	}
 	if _, err := NextKeys(s, Request{}); err != nil && Step(s) == "" {

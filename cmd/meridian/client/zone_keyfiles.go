@@ -33,6 +33,7 @@ func zoneKeyImport(g *globals) *cobra.Command {
 		Long: `Sign an unsigned zone with the keys it already has, so that its DS record stays valid.
 Import all keys in use together: BIND's .key and .private files, Knot DNS's PEM files, or a
 backup from meridian zone key export. Stop rollovers at the old signer first.
+If the zone has DNSKEY records, the key files must be among them.
 
 For a zone that Meridian already signs, this only restores keys that are still in use.`,
 		Example: `  meridian zone key import example.com Kexample.com.+013+*.key

@@ -1,0 +1,295 @@
+package web
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/keyfile"
+	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// keyImport is api.KeyImport, with the policy as the document has it.
+type keyImport struct {
+	Files      []api.KeyFile         `json:"files"`
+	Passphrase string                `json:"passphrase,omitempty"`
+	Policy     *policy.SigningPolicy `json:"policy,omitempty"`
+}
+
+func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneKeysParams) {
+	var in keyImport
+	s.writeSigningWarned(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+		p, err := signingPolicy(state, z.Name, in.Policy)
+		if err != nil {
+			return nil, nil, err
+		}
+		im := newImporter(&in, z, state.SigningOf(z.Name.Key()))
+		if err := im.choose(p); err != nil {
+			return nil, nil, err
+		}
+		body := change.SignZone{Policy: p, Imported: true}
+		for _, k := range im.keys {
+			key, err := rollover.Seal(k.Pair, s.cfg.Node)
+			if err != nil {
+				return nil, nil, err
+			}
+			body.Keys = append(body.Keys, key)
+		}
+		return body, im.warnings, nil
+	})
+}
+
+// keySet is DNSKEY records.
+type keySet [][]byte
+
+func (set keySet) has(record []byte) bool {
+	return slices.ContainsFunc(set, func(r []byte) bool { return bytes.Equal(r, record) })
+}
+
+// otherRole is a DNSKEY record as a ZSK if it is a KSK, and the reverse.
+func otherRole(record []byte) []byte {
+	record = slices.Clone(record)
+	record[1] ^= dnskey.FlagsKSK ^ dnskey.FlagsZSK
+	return record
+}
+
+func hasFlags(record []byte, flags uint16) bool {
+	return bytes.HasPrefix(record, []byte{byte(flags >> 8), byte(flags)})
+}
+
+// givenKey is a key with the file that it came from.
+type givenKey struct {
+	dnskey.Pair
+	file api.KeyFile
+}
+
+func (k givenKey) String() string {
+	return fmt.Sprintf("%s: key %d", k.file.Name, dnskey.Tag(k.DNSKEY))
+}
+
+// importer chooses the keys of an import, by what the zone says about them.
+type importer struct {
+	*keyImport
+	zone    *policy.Zone
+	signing *policy.Signing // nil if the zone is unsigned
+	copied  keySet          // in the zone's data
+	others  keySet          // those, and the foreign keys
+	own     keySet
+
+	keys     []givenKey
+	isBackup bool
+	warnings []string
+}
+
+func newImporter(in *keyImport, z *policy.Zone, signing *policy.Signing) *importer {
+	im := &importer{keyImport: in, zone: z, signing: signing, copied: apexData(z, policy.TypeDNSKEY)}
+	im.others = slices.Clone(im.copied)
+	if signing != nil {
+		for _, r := range signing.Foreign {
+			if r.Type == policy.TypeDNSKEY {
+				im.others = append(im.others, r.Data)
+			}
+		}
+		for _, k := range signing.Keys {
+			im.own = append(im.own, k.DNSKEY)
+		}
+	}
+	return im
+}
+
+func (im *importer) warn(format string, args ...any) {
+	im.warnings = append(im.warnings, fmt.Sprintf(format, args...))
+}
+
+func (im *importer) records() (set keySet) {
+	for _, k := range im.keys {
+		set = append(set, k.DNSKEY)
+	}
+	return set
+}
+
+// choose reads the files and leaves the keys to propose in im.keys.
+func (im *importer) choose(p policy.SigningPolicy) error {
+	for _, file := range im.Files {
+		pairs, err := im.read(file)
+		if err != nil {
+			return policy.Errorf(policy.Invalid, "%s: %v", file.Name, err)
+		}
+		for _, pair := range pairs {
+			im.keys = append(im.keys, givenKey{pair, file})
+		}
+	}
+	if len(im.keys) == 0 && len(im.Files) > 0 {
+		return policy.Errorf(policy.Invalid, "none of these keys is in use, according to their dates and the zone's DNSKEY set; import the active keys")
+	}
+	var keys []policy.ZoneKey
+	given := im.records()
+	for _, k := range im.keys {
+		if k.file.Role != "" && given.has(otherRole(k.DNSKEY)) && !im.others.has(k.DNSKEY) {
+			return policy.Errorf(policy.Invalid, "%s is given as both the KSK and the ZSK; give each its own file, or use --ksk alone for a combined key", k.file.Name)
+		}
+		keys = append(keys, policy.ZoneKey{DNSKEY: k.DNSKEY})
+	}
+	if im.signing != nil && !rollover.Supersedes(im.signing, keys) {
+		return im.checkRepair()
+	}
+	if err := im.dropStrangers(); err != nil {
+		return err
+	}
+	im.warnOfMissingZSK()
+	im.warnings = append(im.warnings, denialWarnings(im.zone, p)...)
+	return nil
+}
+
+// checkRepair looks at keys for a zone that keeps those it has.
+func (im *importer) checkRepair() error {
+	for _, k := range im.keys {
+		switch {
+		case im.own.has(k.DNSKEY):
+		case im.own.has(otherRole(k.DNSKEY)):
+			return policy.Errorf(policy.Conflict, "%[1]s: zone %[2]s already uses this key in the other role, as key %[3]d. To correct that, import again once "+
+				"meridian zone status %[2]s shows the right KSK's DS record at the parent. If there is none, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
+				k.file.Name, im.zone.Name, dnskey.Tag(otherRole(k.DNSKEY)))
+		default:
+			im.warn("%s was skipped, because an import into a signed zone only repairs the keys that it signs with; see meridian zone key list %s", k, im.zone.Name)
+		}
+	}
+	return nil
+}
+
+// dropStrangers leaves out keys that the copied DNSKEY records lack: resolvers that hold the old provider's set would
+// reject their signatures. It refuses if such a key was asked for by role, or may stand in for one that is missing.
+func (im *importer) dropStrangers() error {
+	if len(im.copied) == 0 {
+		return nil
+	}
+	const stranger = "%s is not among the DNSKEY records that zone %s was copied with"
+	given, complete := im.records(), slices.ContainsFunc(im.records(), im.others.has)
+	for _, flags := range []uint16{dnskey.FlagsKSK, dnskey.FlagsZSK} {
+		ofKind := func(record []byte) bool { return hasFlags(record, flags) && im.others.has(record) }
+		complete = complete && (slices.ContainsFunc(given, ofKind) || !slices.ContainsFunc(im.copied, ofKind))
+	}
+	var kept []givenKey
+	for _, k := range im.keys {
+		switch {
+		case im.others.has(k.DNSKEY):
+		case im.isBackup: // after a rollover in Meridian, it is the records that are out of date
+			im.warn(stranger+"; if another provider still serves the zone, run meridian zone check --dnssec with --server for both before you delegate it", k, im.zone.Name)
+		case complete && k.file.Role == "":
+			im.warn(stranger+", so it was skipped", k, im.zone.Name)
+			continue
+		default:
+			return policy.Errorf(policy.Invalid, stranger+", so resolvers could reject its signatures; import the keys that sign the zone now, "+
+				"or if those records are out of date, copy the zone again or delete them", k, im.zone.Name)
+		}
+		kept = append(kept, k)
+	}
+	im.keys = kept
+	return nil
+}
+
+func (im *importer) warnOfMissingZSK() {
+	isZSK := func(record []byte) bool { return hasFlags(record, dnskey.FlagsZSK) }
+	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !slices.ContainsFunc(im.records(), isZSK) {
+		im.warn("no file was given for ZSK %d, so the KSK signs the whole zone as a combined key, and the ZSK stays published as a foreign key; "+
+			"answers still validate. To split the keys again after the move, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
+	}
+}
+
+// read gives the keys in one file.
+func (im *importer) read(file api.KeyFile) ([]dnskey.Pair, error) {
+	text := bytes.TrimSpace(policy.PlainText([]byte(file.Content)))
+	extension := path.Ext(file.Name)
+	switch {
+	case file.Role != "" && file.Role != string(policy.KeyKSK) && file.Role != string(policy.KeyZSK):
+		return nil, fmt.Errorf("the role must be ksk or zsk, not %q", file.Role)
+	case bytes.HasPrefix(text, []byte("{")):
+		if len(im.Files) > 1 {
+			return nil, errors.New("import a key backup by itself")
+		}
+		im.isBackup = true
+		return backup.UnlockZoneKeys(im.zone.Name, text, im.Passphrase)
+	case bytes.Contains(text, []byte("-----BEGIN")):
+		pair, err := im.readPEM(text, file)
+		return []dnskey.Pair{pair}, err
+	case extension == ".private": // it is read with its .key file
+		_, err := im.content(strings.TrimSuffix(file.Name, extension) + ".key")
+		return nil, err
+	case extension == ".key":
+		private, err := im.content(strings.TrimSuffix(file.Name, extension) + ".private")
+		if err != nil {
+			return nil, err
+		}
+		pair, err := keyfile.ReadBIND(im.zone.Name, text, private)
+		if known := slices.Concat(im.others, im.own); err == nil && len(known) > 0 && !known.has(pair.DNSKEY) && keyfile.OutOfUse(private, time.Now()) {
+			return nil, nil // BIND leaves the files of former keys in its directory
+		}
+		return []dnskey.Pair{pair}, err
+	}
+	return nil, errors.New("expected a .key or .private file from BIND, a PEM file from Knot DNS, or a key backup")
+}
+
+func (in *keyImport) content(name string) ([]byte, error) {
+	i := slices.IndexFunc(in.Files, func(f api.KeyFile) bool { return f.Name == name })
+	if i < 0 {
+		return nil, fmt.Errorf("its other half, %s, is missing", name)
+	}
+	return []byte(in.Files[i].Content), nil
+}
+
+// readPEM finds the flags, which a PEM file lacks: in the other provider's records, else from the role, else in
+// Meridian's own keys. Those come last because they may stem from an import with the wrong roles.
+func (im *importer) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, error) {
+	flags := uint16(dnskey.FlagsKSK)
+	if file.Role == string(policy.KeyZSK) {
+		flags = dnskey.FlagsZSK
+	}
+	pair, err := keyfile.ReadPEM(text, flags)
+	if err != nil || im.others.has(pair.DNSKEY) {
+		return pair, err
+	}
+	other := dnskey.Pair{DNSKEY: otherRole(pair.DNSKEY), PKCS8: pair.PKCS8}
+	switch {
+	case im.others.has(other.DNSKEY):
+		if file.Role != "" {
+			im.warn("%s is not a %s; its role is taken from the zone's DNSKEY records", givenKey{other, file}, strings.ToUpper(file.Role))
+		}
+		return other, nil
+	case file.Role != "" || im.own.has(pair.DNSKEY):
+	case im.own.has(other.DNSKEY):
+		return other, nil
+	case len(im.Files) > 1 && len(im.copied) == 0:
+		return pair, errors.New("a PEM file does not say whether it is a KSK or a ZSK; give its role (--ksk FILE, --zsk FILE)")
+	}
+	return pair, nil
+}
+
+// apexData is the records of one type at the apex of a zone's own data.
+func apexData(z *policy.Zone, typ uint16) [][]byte {
+	if apex := z.Owner(z.Name); apex != nil {
+		if set := apex.Find(typ); set != nil {
+			return set.Data
+		}
+	}
+	return nil
+}
+
+// denialWarnings is for a zone that came with NSEC3, and would leave it by default.
+func denialWarnings(z *policy.Zone, p policy.SigningPolicy) []string {
+	if p.Denial != "" || apexData(z, policy.TypeNSEC3PARAM) == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("zone %[1]s came with NSEC3, but Meridian signs it with NSEC, which lets anyone list its names; "+
+		"to keep NSEC3, run meridian zone sign %[1]s --denial nsec3", z.Name)}
+}
