@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -150,10 +151,26 @@ func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeig
 			err = policy.Errorf(policy.Invalid, "found no DNSKEY, CDNSKEY, CDS or DS record to add or remove")
 		}
 		if err == nil {
+			err = checkPublicKeys(add)
+		}
+		if err == nil {
 			err = s.checkUnused(c.Request.Context(), state.SigningOf(z.Name.Key()), remove)
 		}
 		return change.EditForeignKeys{Zone: z.Name, Add: add, Remove: remove}, err
 	})
+}
+
+// checkPublicKeys refuses damaged keys, for which the parent would get a DS record that leads nowhere.
+func checkPublicKeys(records []policy.ForeignRecord) error {
+	for _, r := range records {
+		if r.Type == policy.TypeCDS {
+			continue
+		}
+		if err := dnskey.CheckPublic(r.Data); err != nil {
+			return policy.Errorf(policy.Invalid, "%v", err)
+		}
+	}
+	return nil
 }
 
 // checkUnused refuses to remove foreign keys without which a delegated server's answers would not validate.

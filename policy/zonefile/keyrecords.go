@@ -2,6 +2,7 @@ package zonefile
 
 import (
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/miekg/dns"
@@ -13,7 +14,21 @@ import (
 var bareKey = regexp.MustCompile(`(?m)^[ \t]*25[67][ \t]+3[ \t]`)
 
 // indentedOwner matches a domain name that was pasted with space before it. No other field of a key has a dot.
-var indentedOwner = regexp.MustCompile(`(?m)^[ \t]+([^\s;]+\.)`)
+var indentedOwner = regexp.MustCompile(`(?m)^[ \t]+([^\s;]*\.)`)
+
+// namedAlgorithm matches a key's flags and protocol, and an algorithm given by its name (RFC 4034 section 2.2).
+var namedAlgorithm = regexp.MustCompile(`(\b\d+\s+3\s+)([A-Za-z][\w-]*)`)
+
+// TidyKeys rewrites pasted key records in the one spelling that miekg/dns reads.
+func TidyKeys(text string) string {
+	return namedAlgorithm.ReplaceAllStringFunc(indentedOwner.ReplaceAllString(text, "$1"), func(fields string) string {
+		m := namedAlgorithm.FindStringSubmatch(fields)
+		if number, ok := dns.StringToAlgorithm[strings.ToUpper(m[2])]; ok {
+			return m[1] + strconv.Itoa(int(number))
+		}
+		return fields
+	})
+}
 
 // KeyRecords reads a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them.
 // DS records become CDS records, and signatures are skipped.
@@ -21,7 +36,7 @@ func KeyRecords(zone policy.Name, text string) (list []policy.ForeignRecord, _ e
 	if text = string(policy.PlainText([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")
 	}
-	text = indentedOwner.ReplaceAllString(text, "$1")
+	text = TidyKeys(text)
 	parser := dns.NewZoneParser(strings.NewReader(text), zone.FQDN(), "")
 	parser.SetDefaultTTL(0)
 	if strings.Contains(strings.ToUpper(text), "$GENERATE") {
