@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // RootAnchors are IANA's root keys KSK-2017 and KSK-2024.
@@ -39,17 +42,38 @@ func bindRecords(text string) string {
 	return records.String()
 }
 
+// digestSizes are the lengths of DS digests, in hex digits.
+var digestSizes = map[uint8]int{dns.SHA1: 40, dns.SHA256: 64, dns.SHA384: 96}
+
+// checkWhole refuses an anchor that was cut short or mistyped, which would make a sound zone look bogus.
+func checkWhole(rr dns.RR) error {
+	wire := make([]byte, dns.Len(rr)+1)
+	end, err := dns.PackRR(rr, wire, 0, nil, false)
+	if err != nil {
+		return fmt.Errorf("%w; check that it was copied whole", err)
+	}
+	switch rr := rr.(type) {
+	case *dns.DNSKEY:
+		return dnskey.CheckPublic(wire[end-int(rr.Hdr.Rdlength) : end])
+	case *dns.DS:
+		if size, known := digestSizes[rr.DigestType]; known && len(rr.Digest) != size {
+			return fmt.Errorf("the digest of DS %d has %d digits instead of %d; check that it was copied whole", rr.KeyTag, len(rr.Digest), size)
+		}
+	}
+	return nil
+}
+
 // ParseAnchors reads DS and DNSKEY records in master-file form, or BIND's trust-anchors clause.
 func ParseAnchors(text string) (Anchors, error) {
 	if bindClause.MatchString(text) {
 		text = bindRecords(text)
 	}
 	anchors := Anchors{}
-	parser := dns.NewZoneParser(strings.NewReader(text), ".", "")
+	parser := dns.NewZoneParser(strings.NewReader(zonefile.TidyKeys(text)), ".", "")
 	parser.SetDefaultTTL(0)
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
-		if _, err := dns.PackRR(rr, make([]byte, dns.Len(rr)+1), 0, nil, false); err != nil {
-			return nil, fmt.Errorf("a record of %s is damaged; check that it was copied whole: %w", rr.Header().Name, err)
+		if err := checkWhole(rr); err != nil {
+			return nil, fmt.Errorf("a record of %s is damaged: %w", rr.Header().Name, err)
 		}
 		if key, ok := rr.(*dns.DNSKEY); ok {
 			rr = key.ToDS(dns.SHA256)
