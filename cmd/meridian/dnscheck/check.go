@@ -132,7 +132,7 @@ func (c *checker) endChain(zone policy.Name, response *dns.Msg) {
 	}
 	if c.report.Result == Secure {
 		c.report.Result = Insecure
-		c.reject(fmt.Errorf("%s has no DS record at its parent", zone))
+		c.reject(fmt.Errorf("%s has no DS record at its parent; if you have just added one, %s may have cached its absence, so try again later", zone, c.Resolver))
 	}
 }
 
@@ -155,7 +155,8 @@ func (c *checker) enter(ctx context.Context, zone policy.Name, parent []*dns.DS)
 		link.DS = append(link.DS, ds.KeyTag)
 		used := slices.ContainsFunc(c.keys, func(key *dns.DNSKEY) bool { return matches(ds, key) })
 		if !used && err == nil && zone == c.report.Zone {
-			c.report.Warnings = append(c.report.Warnings, fmt.Sprintf("DS %d matches no key; remove it unless a rollover is in progress", ds.KeyTag))
+			c.report.Warnings = append(c.report.Warnings, fmt.Sprintf("DS %d matches no key; keep it during a rollover or a move, because resolvers "+
+				"may have cached its key; meridian zone status says when a rollover is done with it", ds.KeyTag))
 		}
 	}
 	slices.Sort(link.DS)

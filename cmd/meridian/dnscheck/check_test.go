@@ -52,7 +52,8 @@ func TestCheck(t *testing.T) {
 		{name: "hashed.deep", denial: policy.DenialNSEC3, result: Secure},
 		{name: "wild", records: "* CNAME elsewhere.invalid.", result: Secure},
 		{name: "renamed", records: "@ DNAME elsewhere.invalid.", result: Secure},
-		{name: "island", find: `.* DS .*`, result: Insecure, says: "no DS record"},
+		{name: "island", find: `.* DS .*`, result: Insecure, says: "may have cached"},
+		{name: "rolling", find: `(.* DS )\d+(.*)`, put: "$0\n${1}0$2", result: Secure, says: "DS 0 matches no key; keep it"},
 		{name: "plain", find: `.*\s(DS|RRSIG|NSEC|DNSKEY)\s.*`, result: Insecure, says: "no DS record"},
 		{name: "stripped", find: `.*\s(RRSIG|NSEC|DNSKEY)\s.*`, result: Bogus, says: "no DNSKEY"},
 		{name: "mistyped", find: `( DS \d+ 13 2 ).{8}`, put: "${1}00000000", result: Bogus, says: "matches none"},
@@ -77,7 +78,7 @@ func TestCheck(t *testing.T) {
 	expect := func(zone, result, says string) {
 		t.Helper()
 		r, err := Check(t.Context(), policy.MustName(zone), options)
-		if err != nil || r.Result != result || len(r.Chain) != 2 || !strings.Contains(fmt.Sprint(r.Problems), says) {
+		if err != nil || r.Result != result || len(r.Chain) != 2 || !strings.Contains(fmt.Sprint(r.Problems, r.Warnings), says) {
 			t.Errorf("%s: want %s and %q, got %+v, %v", zone, result, says, r, err)
 		}
 	}
