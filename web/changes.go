@@ -89,7 +89,8 @@ func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges
 	var in changesRequest
 	data, err := readJSON(c, document.MaxSize, &in)
 	var p policy.Problems
-	r := &changesReader{problems: &p, objects: s.cfg.Node.State().IDs.Len()}
+	state := s.cfg.Node.State()
+	r := &changesReader{problems: &p, objects: state.IDs.Len(), state: state}
 	var batch change.Batch
 	if err == nil {
 		batch = r.read(in)
@@ -144,7 +145,8 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 // changesReader makes changes of what was sent, and notes every mistake that needs no state to be found.
 type changesReader struct {
 	problems *policy.Problems
-	objects  int // in the configuration that there is, endpoints among them
+	objects  int           // in the configuration that there is, endpoints among them
+	state    *policy.State // for warnings only
 	warnings []string
 }
 
@@ -327,7 +329,7 @@ func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
 	} else {
 		z, warnings = buildZone(at, apex, in.Rrsets, p)
 	}
-	for _, w := range warnings {
+	for _, w := range putWarnings(r.state, z, warnings) {
 		r.warnings = append(r.warnings, fmt.Sprintf("%s: %s", apex, w))
 	}
 	return change.PutZone{Zone: z}

@@ -255,7 +255,7 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 	if seen[z.Name] {
 		list = append(list, s.ringWarnings(z.Name)...)
 	}
-	return list
+	return signedEditWarnings(state, edit, list)
 }
 
 // ringWarnings says when a zone's name servers lead in a circle through zones served here (I-22).

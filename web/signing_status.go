@@ -45,10 +45,15 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	}
 	if signing != nil {
 		out.add(signing)
+		out.Warnings = append(out.Warnings, ttlWarnings(signing, "its largest", rollover.LargestTTL(z, rollover.SteeredTTLs(state)))...)
 		if len(rollover.FindDamage(signing, s.cfg.Node.Open)) > 0 {
 			out.Warnings = append(out.Warnings, "a KSK cannot be decrypted, so validating resolvers get no answers; "+
 				"repair it with meridian zone key import, or without a backup run meridian zone key roll --emergency")
 		}
+	}
+	if signing == nil && state.Presigned(z) {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("zone %[1]s is served with its primary's signatures, and unsigned means only that Meridian does not sign it; "+
+			"validate it with meridian zone check --dnssec %[1]s", z.Name))
 	}
 	if warning := change.SlowDenial(state, z.Name); warning != "" {
 		out.Warnings = append(out.Warnings, warning)

@@ -149,8 +149,8 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		s.refuse(c, err)
 		return
 	}
-	status := http.StatusOK
-	if !s.cfg.Node.State().Zones.Has(apex.Key()) {
+	status, before := http.StatusOK, s.cfg.Node.State()
+	if !before.Zones.Has(apex.Key()) {
 		status = http.StatusCreated
 	}
 	ch.Body = change.PutZone{Zone: z}
@@ -159,9 +159,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		return
 	}
 	r := s.settle(c, out)
-	for _, w := range warnings {
-		r.Warnings = append(r.Warnings, w.String())
-	}
+	r.Warnings = append(r.Warnings, putWarnings(before, z, warnings)...)
 	r.Warnings = append(r.Warnings, foreignServers(s.cfg.Node.State(), z)...)
 	r.Warnings = append(r.Warnings, snapshot.HintWarnings(s.cfg.Node.State(), z)...)
 	r.Warnings = append(r.Warnings, s.ringWarnings(apex)...)

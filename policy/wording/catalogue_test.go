@@ -11,6 +11,8 @@ import (
 	"testing"
 )
 
+const foreignKeysStay = "its existing DNSKEY records stay published as foreign keys; when their signer has stopped, run meridian zone key remove-foreign"
+
 // pieces are the source strings behind each entry of composed.txt.
 var pieces = map[string][]string{
 	"%s; it %s": {"; it "},
@@ -19,6 +21,8 @@ var pieces = map[string][]string{
 	"%s: lift %s first, or wait until %s, when one of them ends": {", or wait until %s, when one of them ends"},
 	"the window closes in %s":                                    {"the window %s", "closes in %s"},
 	"the window closes in %s; not known of %s":                   {"; not known of %s"},
+
+	"zone %s: " + foreignKeysStay: {"zone %s: %s", foreignKeysStay},
 }
 
 // format is a string expression as the catalogue writes it.

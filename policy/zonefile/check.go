@@ -235,6 +235,11 @@ func (c *checker) apex(o *policy.Owner) {
 	}
 }
 
+// IsSignatureWarning recognizes the warning that a zone's signatures are not served. It is wrong where Meridian signs.
+func IsSignatureWarning(text string) bool {
+	return strings.Contains(text, " is signed (DNSSEC), and its signatures are not served: ")
+}
+
 // owner holds the rules of one name, in canonical order of names.
 func (c *checker) owner(name policy.Name, o *policy.Owner) {
 	c.alone(name, o)
