@@ -131,6 +131,8 @@ func printSigningState(w io.Writer, s api.Dnssec) {
 	fmt.Fprintf(w, "Zone %s is %s.\n", both(s.Zone), stateText(s.State))
 	if len(s.NextSteps) > 0 {
 		fmt.Fprintf(w, "Step: %s (then %s).\n", s.Step, strings.Join(s.NextSteps, ", "))
+	} else if s.State == "rolling" {
+		fmt.Fprintf(w, "Step: %s (the last).\n", s.Step)
 	}
 	if s.Waiting != "" {
 		fmt.Fprintf(w, "Waiting for %s.\n", signingWait(s))
