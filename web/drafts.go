@@ -112,7 +112,7 @@ func (in *draftRequest) body(data []byte, state *policy.State) ([]byte, error) {
 	if in.Force {
 		p.Add("/force", "force applies only to rollback and undo; for changes, set force on each change")
 	}
-	r := &changesReader{problems: &p, objects: state.IDs.Len()}
+	r := &changesReader{problems: &p, objects: state.IDs.Len(), state: state}
 	batch := r.read(changesRequest{Changes: in.Changes})
 	if err := document.Locate(data, "", p.Err("the changes are not valid")); err != nil {
 		return nil, err

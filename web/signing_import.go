@@ -159,7 +159,7 @@ func (im *importer) checkRepair() error {
 		case im.own.has(k.DNSKEY):
 		case im.own.has(otherRole(k.DNSKEY)):
 			return policy.Errorf(policy.Conflict, "%[1]s: zone %[2]s already uses this key in the other role, as key %[3]d. To correct that, import again once "+
-				"meridian zone status %[2]s shows the right KSK's DS record at the parent. If there is none, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
+				"meridian zone status %[2]s shows the right KSK's DS record at the parent. Only if the parent has no DS record, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
 				k.file.Name, im.zone.Name, dnskey.Tag(otherRole(k.DNSKEY)))
 		default:
 			im.warn("%s was skipped, because an import into a signed zone only repairs the keys that it signs with; see meridian zone key list %s", k, im.zone.Name)

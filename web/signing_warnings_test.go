@@ -16,6 +16,7 @@ func TestSignedZoneRaisesNoAlarmOfImportedSignatures(t *testing.T) {
 	r.copyZone(ksk).omits(alarm).omits("add-foreign")
 	batch := fmt.Sprintf(`{"changes":[{"putZone":{"zone":"example.com","text":%q}}]}`, zoneWith(ksk))
 	r.send("POST", "/changes", batch).is(200).omits(alarm)
+	r.send("POST", "/drafts", `{"title":"again",`+batch[1:]).is(201).omits(alarm)
 	r.copyZone(ksk, next).omits(alarm).says("add-foreign")
 	r.send("PUT", apex+"DNSKEY", fmt.Sprintf(`{"ttl":5,"records":[%q]}`, next.data())).is(200).omits(alarm).says("add-foreign")
 	r.send("PUT", apex+"CDS", `{"ttl":5,"records":["`+rfc8080DS+`"]}`).is(201).says("add-foreign")
