@@ -28,10 +28,11 @@ func putWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (
 		return list
 	}
 	list = slices.DeleteFunc(list, zonefile.IsSignatureWarning)
-	old, _ := before.Zones.Get(z.Name.Key())
 	var known keySet
-	for _, set := range slices.Concat(old.Owner(z.Name).RRsets, before.ServedApex(old)) {
-		known = append(known, set.Data...)
+	if old, ok := before.Zones.Get(z.Name.Key()); ok && old.Owner(z.Name) != nil {
+		for _, set := range slices.Concat(old.Owner(z.Name).RRsets, before.ServedApex(old)) {
+			known = append(known, set.Data...)
+		}
 	}
 	for _, typ := range keyTypes {
 		if slices.ContainsFunc(apexData(z, typ), func(record []byte) bool { return !known.has(record) }) {
