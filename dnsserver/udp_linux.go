@@ -102,16 +102,21 @@ func (s *Server) newUDPWorker(socket *UDPSocket) (*udpWorker, error) {
 		b.out[i].header.Iov = &b.outVec[i]
 		b.out[i].header.SetIovlen(1)
 	}
+	w.makeRoom(batch)
 	return w, nil
+}
+
+// makeRoom sets the lengths of the first n messages, which the kernel writes over when it fills them.
+func (w *udpWorker) makeRoom(n int) {
+	for i := range n {
+		w.b.in[i].header.Namelen = unix.SizeofSockaddrInet6
+		w.b.in[i].header.SetControllen(w.control)
+	}
 }
 
 // turn takes in a batch, answers it and sends the answers. It is false when reading has ended.
 func (w *udpWorker) turn() bool {
-	b := w.b
-	for i := range batch { // the kernel has written over these
-		b.in[i].header.Namelen = unix.SizeofSockaddrInet6
-		b.in[i].header.SetControllen(w.control)
-	}
+	w.makeRoom(w.received)
 	if !w.receive() {
 		return false
 	}
