@@ -187,11 +187,14 @@ func (t *tracker) prune(now time.Time) {
 			kept = append(kept, e)
 		}
 	}
-	for len(kept) > maxDepartures {
+	most := maxDepartures
+	if len(kept) > most {
+		most -= keepDepartures // so that the next changes need not prune again
+	}
+	for ; len(kept) > most; kept = kept[1:] {
 		if kept[0].until.After(t.dropped.until) {
 			t.dropped = kept[0]
 		}
-		kept = kept[1:]
 	}
 	t.list = t.list[:copy(t.list, kept)]
 	if cap(t.list) > 4*len(t.list) {
