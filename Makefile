@@ -54,7 +54,8 @@ check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticche
 
 bench: build ## what an answer costs, beside gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/snapshot ./policy/geo ./dnsserver/...
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 60m -p 1 ./cmd/meridian ./cmd/meridian/node
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/meridian ./cmd/meridian/node
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/meridian
 
 e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI
 	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m ./cmd/meridian

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	be "encoding/binary"
 	"fmt"
 	"net/netip"
@@ -47,11 +48,18 @@ type barrageSocket struct {
 	next     int
 	flying   int
 	progress time.Time
-	asked    []int64 // by question: when it was sent, in ns
+	asked    []int64 // by question: when it was sent, in Unix nanoseconds
 	out, in  [volleySize]multiMessage
 	outVec   [volleySize]unix.Iovec
 	inVec    [volleySize]unix.Iovec
 	answers  [volleySize][1500]byte
+	arrived  [volleySize]arrivalStamp
+}
+
+// arrivalStamp is the control message in which the kernel says when a packet came in.
+type arrivalStamp struct {
+	_  unix.Cmsghdr
+	at unix.Timespec
 }
 
 // shot is what came of a barrage.
@@ -107,20 +115,22 @@ func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 	began := time.Now()
 	end, sent, settled := began.Add(length), 0, false
 	for _, s := range b.sockets {
-		s.flying, s.progress = 0, began
+		if s.flying, s.progress = 0, began; rate > 0 {
+			r.wrong = cmp.Or(r.wrong, unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1))
+		}
 	}
 	for now := began; ; now = time.Now() {
 		if settled = now.After(end); settled && (b.flying() == 0 || now.After(end.Add(100*time.Millisecond))) {
 			break
 		}
 		for _, s := range b.sockets {
-			b.take(s, now, began, rate, &r)
+			b.take(s, now, rate > 0, &r)
 			if settled {
 				continue
 			}
 			if rate == 0 {
 				if s.flying <= underWay-volleySize {
-					b.ask(s, volleySize, 0)
+					b.ask(s, volleySize, now)
 				} else if now.Sub(s.progress) > 100*time.Millisecond { // they were dropped
 					r.lost += s.flying
 					s.flying = 0
@@ -128,9 +138,10 @@ func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 				continue
 			}
 			now = time.Now()
-			due := int(now.Sub(began).Seconds()*rate) - sent
-			if due = min(due, volleySize); due > 0 {
-				sent += b.ask(s, due, now.Sub(began))
+			scheduled := int(now.Sub(began).Seconds() * rate)
+			sent = max(sent, scheduled-volleySize) // making up for the client's own pause would be a flood
+			if scheduled > sent {
+				sent += b.ask(s, scheduled-sent, now)
 			}
 		}
 	}
@@ -149,13 +160,13 @@ func (b *barrage) flying() (n int) {
 
 // ask sends the next n questions. At a rate it never waits for the server, so a query that goes late is the client's own
 // fault, and latency counts from now.
-func (b *barrage) ask(s *barrageSocket, n int, now time.Duration) int {
+func (b *barrage) ask(s *barrageSocket, n int, now time.Time) int {
 	for i := range n {
 		at := (s.next + i) % len(b.questions)
 		q := &b.questions[at]
 		s.outVec[i].Base = &q.packet[0]
 		s.outVec[i].SetLen(len(q.packet))
-		s.asked[at] = int64(now)
+		s.asked[at] = now.UnixNano()
 	}
 	done, _, errno := unix.RawSyscall6(unix.SYS_SENDMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.out[0])), uintptr(n), unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {
@@ -166,16 +177,17 @@ func (b *barrage) ask(s *barrageSocket, n int, now time.Duration) int {
 	return int(done)
 }
 
-// take takes in answers and looks at each.
-func (b *barrage) take(s *barrageSocket, now, began time.Time, rate float64, r *shot) {
+// take takes in answers and looks at each. Timed answers count from their arrival, however late the client reads them.
+func (b *barrage) take(s *barrageSocket, now time.Time, timed bool, r *shot) {
+	for i := 0; timed && i < volleySize; i++ {
+		s.in[i].header.Control = (*byte)(unsafe.Pointer(&s.arrived[i]))
+		s.in[i].header.SetControllen(int(unsafe.Sizeof(s.arrived[i])))
+	}
 	done, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.in[0])), volleySize, unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 || done == 0 {
 		return
 	}
 	s.progress = now
-	if rate > 0 {
-		now = time.Now()
-	}
 	for i := range int(done) {
 		answer := s.answers[i][:s.in[i].length]
 		at := int(be.BigEndian.Uint16(answer))
@@ -186,8 +198,8 @@ func (b *barrage) take(s *barrageSocket, now, began time.Time, rate float64, r *
 		if err := b.questions[at].check(answer); err != nil && r.wrong == nil {
 			r.wrong = err
 		}
-		if rate > 0 {
-			r.late = append(r.late, int64(now.Sub(began))-s.asked[at])
+		if timed {
+			r.late = append(r.late, s.arrived[i].at.Nano()-s.asked[at])
 		}
 	}
 	s.flying = max(0, s.flying-int(done))

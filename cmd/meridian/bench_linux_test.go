@@ -25,7 +25,7 @@ type benchFigures struct {
 }
 
 // TestBenchServers loads Meridian, and other name servers where they are installed, which all have the same names and the same City database.
-// It loads them in turns, each on one core (MERIDIAN_BENCH_CORES has others), while the client has the last one, and looks at every answer.
+// It loads them in turns, each on one core (MERIDIAN_BENCH_CORES has others), while the client has or shares the last one, and looks at every answer.
 // It reports processor time for an answer, answers a second, latency at half of that, and memory. `make bench` runs it.
 // MERIDIAN_BENCH_BEFORE names other binaries of Meridian to compare with.
 func TestBenchServers(t *testing.T) {
@@ -67,6 +67,7 @@ func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) ma
 	if kind == benchChanging { // each round is long enough to have the periodic chores
 		questions, rounds, full, half, latencyRounds = w.questions["steered"], 9, time.Second, 2*time.Second, 31
 	}
+	latencyRounds = setting(t, "LATENCY_ROUNDS", latencyRounds)
 	flippers := map[string]*flipper{}
 	for _, c := range servers {
 		if found[c.name] = new(benchFigures); kind == benchChanging && c.changes != nil {
@@ -123,9 +124,11 @@ func (f *benchFigures) atFullLoad(t *testing.T, c contender, questions []benchQu
 }
 
 func (f *benchFigures) atHalfLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
-	s, _ := c.load(t, questions, length, median(f.rate)/2)
-	if sent := float64(s.answered+s.lost) / length.Seconds(); sent < 0.95*median(f.rate)/2 {
-		t.Logf("%s: the client sent only %.0f of %.0f queries a second", c.name, sent, median(f.rate)/2)
+	top, _ := c.load(t, questions, 50*time.Millisecond, 0) // of the moment, because the machine's speed drifts
+	rate := float64(top.answered) / top.took.Seconds() / 2
+	s, _ := c.load(t, questions, length, rate)
+	if sent := float64(s.answered+s.lost) / length.Seconds(); sent < 0.95*rate {
+		t.Logf("%s: the client sent only %.0f of %.0f queries a second", c.name, sent, rate)
 	}
 	f.half, f.memory = append(f.half, s), float64(resident(c.pid))/(1<<20)
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/miekg/dns"
 )
 
 const scaleZone = "$ORIGIN example.com.\n$TTL 300\n@ SOA ns1 hostmaster 1 3600 600 86400 60\n@ NS ns1\nns1 A 192.0.2.1\n"
@@ -101,6 +103,7 @@ func (n scaleNode) manyServices(services int, shared bool) {
 	for i := range parts {
 		load += n.timed(http.MethodPut, "/config?merge=true", scaleDocument(i*services/parts, (i+1)*services/parts, shared), nil)
 	}
+	n.askServices(services)
 	var drain, edit, add, remove, editPool, addPool, record []time.Duration
 	for i := range setting(n.t, "ROUNDS", 9) {
 		n.rest(300 * time.Millisecond)
@@ -126,6 +129,20 @@ func (n scaleNode) manyServices(services int, shared bool) {
 	n.rest(time.Second)
 	longer := strings.ReplaceAll(scaleDocument(services-services/parts, services, shared), `"ttl":30`, `"ttl":60`)
 	n.t.Logf("| plan new TTLs for a quarter %v |", n.timed(http.MethodPut, "/config?merge=true&dryRun=true", longer, nil))
+}
+
+// askServices queries each service once, which packs its answers.
+func (n scaleNode) askServices(services int) {
+	conn, err := dns.Dial("udp", n.nodes[0].dns)
+	n.must(err)
+	defer conn.Close()
+	client := dns.Client{Timeout: 10 * time.Second}
+	for i := range services {
+		m, _, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion(fmt.Sprintf("s%d.example.com.", i), dns.TypeA), conn)
+		if n.must(err); len(m.Answer) != 1 {
+			n.t.Fatalf("service %d answers %v", i, m)
+		}
+	}
 }
 
 // scalePools are the numbers of a service's pools: three of its own, or the 50 that all share.
