@@ -43,18 +43,19 @@ type Config struct {
 
 // server answers the routes of routes.ServerInterface, and those of objects.
 type server struct {
-	cfg        Config
-	writes     *limiter // by token
-	failures   *limiter // of authentication, by peer
-	refusals   *refusalLog
-	logins     *logins
-	uses       *inUse   // of sessions
-	glassReads *limiter // lines of the record about reading with the break-glass token
-	streams    atomic.Int64
-	waiting    atomic.Int64 // calls that wait for news
-	reaches    reaches
-	revoked    revokedTokens
-	plans      chan struct{} // a place for each plan that may be worked out at once: each takes memory by its document
+	cfg         Config
+	writes      *limiter // by token
+	failures    *limiter // of authentication, by peer
+	refusals    *refusalLog
+	logins      *logins
+	uses        *inUse   // of sessions
+	glassReads  *limiter // lines of the record about reading with the break-glass token
+	streams     atomic.Int64
+	waiting     atomic.Int64 // calls that wait for news
+	reaches     reaches
+	revoked     revokedTokens
+	largestTTLs largestTTLs
+	plans       chan struct{} // a place for each plan that may be worked out at once: each takes memory by its document
 }
 
 var _ routes.ServerInterface = (*server)(nil)

@@ -35,6 +35,7 @@ func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneK
 			return nil, nil, err
 		}
 		im := newImporter(&in, z, state.SigningOf(z.Name.Key()))
+		im.isSecondary = state.Fetched.Has(z.Name.Key())
 		if err := im.choose(p); err != nil {
 			return nil, nil, err
 		}
@@ -86,6 +87,8 @@ type importer struct {
 	copied  keySet          // in the zone's data
 	others  keySet          // those, and the foreign keys
 	own     keySet
+
+	isSecondary bool // its keys wait until the primary publishes them, so they may be new
 
 	keys     []givenKey
 	isBackup bool
@@ -171,15 +174,11 @@ func (im *importer) checkRepair() error {
 // dropStrangers leaves out keys that the copied DNSKEY records lack: resolvers that hold the old provider's set would
 // reject their signatures. It refuses if such a key was asked for by role, or may stand in for one that is missing.
 func (im *importer) dropStrangers() error {
-	if len(im.copied) == 0 {
+	if len(im.copied) == 0 || im.isSecondary {
 		return nil
 	}
 	const stranger = "%s is not among the DNSKEY records that zone %s was copied with"
-	given, complete := im.records(), slices.ContainsFunc(im.records(), im.others.has)
-	for _, flags := range []uint16{dnskey.FlagsKSK, dnskey.FlagsZSK} {
-		ofKind := func(record []byte) bool { return hasFlags(record, flags) && im.others.has(record) }
-		complete = complete && (slices.ContainsFunc(given, ofKind) || !slices.ContainsFunc(im.copied, ofKind))
-	}
+	complete := im.hasProperKeys()
 	var kept []givenKey
 	for _, k := range im.keys {
 		switch {
@@ -199,9 +198,21 @@ func (im *importer) dropStrangers() error {
 	return nil
 }
 
+// hasProperKeys says whether the files have one of the old provider's keys for each role in its DNSKEY records.
+func (im *importer) hasProperKeys() bool {
+	given := im.records()
+	for _, flags := range []uint16{dnskey.FlagsKSK, dnskey.FlagsZSK} {
+		inRole := func(record []byte) bool { return hasFlags(record, flags) && im.others.has(record) }
+		if slices.ContainsFunc(im.copied, inRole) && !slices.ContainsFunc(given, inRole) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(given, im.others.has)
+}
+
 func (im *importer) warnOfMissingZSK() {
 	isZSK := func(record []byte) bool { return hasFlags(record, dnskey.FlagsZSK) }
-	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !slices.ContainsFunc(im.records(), isZSK) {
+	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !im.isSecondary && !slices.ContainsFunc(im.records(), isZSK) {
 		im.warn("no file was given for ZSK %d, so the KSK signs the whole zone as a combined key, and the ZSK stays published as a foreign key; "+
 			"answers still validate. To split the keys again after the move, run meridian zone sign %s --keys split", dnskey.Tag(im.copied[i]), im.zone.Name)
 	}

@@ -185,3 +185,15 @@ func TestMovingInWarnsOfNSEC3(t *testing.T) {
 	hashed().call("PUT", dnssecPath, "").is(200).says("--denial nsec3")
 	hashed().send("PUT", dnssecPath, `{"name":"example.com","denial":"nsec"}`).is(200).omits("--denial nsec3")
 }
+
+func TestASecondSignerImportsKeysThatThePrimaryLacks(t *testing.T) {
+	r, own := loaded(t), newOldKey(t, 257)
+	r.copyZone(newOldKey(t, 257), newOldKey(t, 256))
+	state := r.node.State().Clone()
+	state.Fetched.Set(exampleCom.Key(), policy.Fetched{Zone: exampleCom})
+	r.node.Return(state)
+	r.importKeys(own.bind()).is(200).omits("no file was given")
+	if signing := r.node.State().SigningOf(exampleCom.Key()); signing == nil || !signing.Standby {
+		t.Errorf("the keys do not wait for the primary: %+v", signing)
+	}
+}

@@ -3,10 +3,12 @@ package web
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -69,4 +71,25 @@ func ttlWarnings(signing *policy.Signing, which string, seconds uint32) []string
 		return nil
 	}
 	return []string{fmt.Sprintf("zone %s: %s TTL (%v) is over half the signature validity, so signatures can expire in caches; lower it, or raise validity", signing.Zone, which, ttl)}
+}
+
+// largestTTLs remembers each zone's largest TTL until records or services change. Finding it reads them all, and
+// clients poll the status.
+type largestTTLs struct {
+	mu      sync.Mutex
+	sums    [2]uint64
+	steered map[policy.Name]uint32
+	zones   map[policy.Name]uint32
+}
+
+func (l *largestTTLs) of(state *policy.State, z *policy.Zone) uint32 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if sums := [2]uint64{state.Services.Sum(), state.Zones.Sum()}; sums != l.sums || l.zones == nil {
+		l.sums, l.steered, l.zones = sums, rollover.SteeredTTLs(state), map[policy.Name]uint32{}
+	}
+	if _, known := l.zones[z.Name]; !known {
+		l.zones[z.Name] = rollover.LargestTTL(z, l.steered)
+	}
+	return l.zones[z.Name]
 }

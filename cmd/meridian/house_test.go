@@ -96,7 +96,7 @@ var may = map[string][]string{
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
 	"cmd/meridian/client":       {"cmd/meridian/migrate", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/wording", "policy/keyfile"},
-	"cmd/meridian/dnscheck":     {"policy"},
+	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo", "policy/wording"},
 	"cmd/meridian/node":         nil, // the wiring knows everybody
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "policy/wording", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},

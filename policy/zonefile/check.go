@@ -236,6 +236,7 @@ func (c *checker) apex(o *policy.Owner) {
 }
 
 // IsSignatureWarning recognizes the warning that a zone's signatures are not served. It is wrong where Meridian signs.
+// Stored text never changes, so the words identify it.
 func IsSignatureWarning(text string) bool {
 	return strings.Contains(text, " is signed (DNSSEC), and its signatures are not served: ")
 }
