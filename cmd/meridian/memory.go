@@ -45,14 +45,27 @@ func paceCollector(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(live)
-	size := int64(live[0].Value.Uint64())
-	debug.SetGCPercent(garbagePercent(size))
+	live := gauge("/gc/heap/live")
+	debug.SetGCPercent(garbagePercent(live))
 	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(memoryLimit(size))
+		const classes = "/memory/classes/"
+		debug.SetMemoryLimit(memoryLimit(live, gauge(classes+"total", classes+"heap/released", classes+"heap/free", classes+"heap/objects")))
 	}
 	runtime.AddCleanup(new(*byte), paceCollector, ctx)
+}
+
+// gauge reads one of the runtime's sizes in bytes, less some others.
+func gauge(name string, less ...string) int64 {
+	samples := []metrics.Sample{{Name: name + ":bytes"}}
+	for _, part := range less {
+		samples = append(samples, metrics.Sample{Name: part + ":bytes"})
+	}
+	metrics.Read(samples)
+	size := int64(samples[0].Value.Uint64())
+	for _, part := range samples[1:] {
+		size -= int64(part.Value.Uint64())
+	}
+	return size
 }
 
 const (
@@ -74,9 +87,11 @@ func garbagePercent(live int64) int {
 	return int(min(100*room/max(live, 1), 200))
 }
 
-// memoryLimit is what Go may take from the system. Unlike the room for garbage, it also covers the gaps in the heap.
-// It gives way quickly to a heap that does not fit.
-func memoryLimit(live int64) int64 { return runtimeBudget + 3*max(0, live-fullHeap) }
+// memoryLimit is what Go may take from the system. Unlike the room for garbage, it also covers the overhead: gaps in the
+// heap, stacks and bookkeeping. It gives way quickly to a heap that does not fit, and always leaves room for garbage.
+func memoryLimit(live, overhead int64) int64 {
+	return max(runtimeBudget+3*max(0, live-fullHeap), live+overhead+leastRoom/2)
+}
 
 // burst follows how many bytes the process has allocated since it started.
 type burst struct{ calm, last uint64 }

@@ -23,9 +23,12 @@ func TestGarbageGetsLessRoomNearTheBudget(t *testing.T) {
 
 func TestMemoryLimitLeavesEveryHeapRoom(t *testing.T) {
 	for live := int64(0); live < 64<<30; live += 10 << 20 {
-		limit := memoryLimit(live)
+		limit := memoryLimit(live, 100<<20)
 		if limit < live+live/4 || live <= fullHeap && limit >= 1<<30 {
 			t.Fatalf("a heap of %d MiB has a limit of %d MiB", live>>20, limit>>20)
+		}
+		if stacks := int64(1 << 30); memoryLimit(live, stacks) <= live+stacks {
+			t.Fatalf("a heap of %d MiB has no room beside many stacks", live>>20)
 		}
 	}
 }
