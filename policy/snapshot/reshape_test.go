@@ -58,9 +58,7 @@ func TestEditedPoolsAreAsCompiledWhole(t *testing.T) {
 		"weight":   {false, func(p *policy.Pool) { p.Endpoints[0].Weight = new(50) }},
 		"endpoint": {false, func(p *policy.Pool) { p.Endpoints = p.Endpoints[:1] }},
 		"capacity": {false, func(p *policy.Pool) { p.Capacity = &policy.Capacity{Limit: 10} }},
-		"alias": {false, func(p *policy.Pool) {
-			p.Endpoints[0] = policy.Endpoint{Name: "a", Hostname: policy.MustName("lb.example.net")}
-		}},
+		"alias":    {false, toAlias},
 	} {
 		state := withPoolEdited(prev.State, c.edit)
 		s, whole := mustCompile(t, prev, state), mustCompile(t, nil, state)
@@ -74,6 +72,19 @@ func TestEditedPoolsAreAsCompiledWhole(t *testing.T) {
 			t.Errorf("%s: types %v, want %v", name, got, want)
 		}
 	}
+}
+
+// An alias stands in for both families, so only its form tells it from an endpoint that has them.
+func TestADualStackEndpointThatBecomesAnAlias(t *testing.T) {
+	state := withPoolEdited(sharingServices(), func(p *policy.Pool) { p.Endpoints[0].Addresses = []netip.Addr{netip.MustParseAddr("2001:db8::1")} })
+	s := mustCompile(t, mustCompile(t, nil, state), withPoolEdited(state, toAlias))
+	if types := s.Services.At(0).AppendTypes(nil); !slices.Contains(types, policy.TypeCNAME) {
+		t.Errorf("the service has the types %v", types)
+	}
+}
+
+func toAlias(p *policy.Pool) {
+	p.Endpoints[0] = policy.Endpoint{Name: "a", Hostname: policy.MustName("lb.example.net")}
 }
 
 // Services that are steered alike share their answers, but one with a long name may be alone in needing a warning.

@@ -49,8 +49,8 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 const recentTrees = 64
 
 func (s *Snapshot) warningsOf(places iter.Seq[int32]) (list []string) {
-	warned := map[*steer.Tree]*steer.Tree{} // the whole tree of a bare one; nil: it has no warnings
-	quiet := map[*steer.Tree]bool{}         // the services that last had this tree have none, whatever their names
+	whole := map[*steer.Tree]*steer.Tree{} // by the bare tree; nil if it has no warnings
+	quiet := map[*steer.Tree]bool{}        // last trees without warnings: services that shared one are compiled alike again
 	for i := range places {
 		last := s.Services.Last(i)
 		if quiet[last.tree] && !s.own[last.ID] {
@@ -60,16 +60,16 @@ func (s *Snapshot) warningsOf(places iter.Seq[int32]) (list []string) {
 		if svc.unwarned.Load() {
 			continue
 		}
-		tree, known := warned[svc.tree]
+		tree, known := whole[svc.tree]
 		if !known {
-			if len(warned) == recentTrees {
-				clear(warned)
+			if len(whole) == recentTrees {
+				clear(whole)
 				clear(quiet)
 			}
 			if tree = s.branches(svc); len(s.treeWarnings(svc, tree)) == 0 {
 				tree = nil
 			}
-			warned[svc.tree] = tree
+			whole[svc.tree] = tree
 		}
 		if tree == nil && svc.alwaysFits() && !s.own[svc.ID] {
 			quiet[last.tree] = true

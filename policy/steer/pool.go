@@ -272,6 +272,7 @@ func (p *Pool) Equal(q *Pool) bool {
 }
 
 // SameShape says whether a tree that has q in place of p gives its branches the same places, regions and kinds of answer.
+// Whatever a compiled service keeps of its pools across verdicts, such as its geography, must be compared here.
 func (p *Pool) SameShape(q *Pool) bool {
 	sameSite := func(a, b Member) bool { return a.Region == b.Region && a.Weight == b.Weight && a.Has == b.Has }
 	sameForm := func(a, b Answers) bool { return (a.CNAME == "") == (b.CNAME == "") }

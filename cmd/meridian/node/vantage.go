@@ -23,6 +23,14 @@ func reportPeriod(octets int) time.Duration {
 	return min(maxReportPeriod, max(minReportPeriod, time.Duration(octets)*time.Second/reportRate))
 }
 
+// untilReport is the wait for a period's end. A longer period follows the table's size, and is never cut short.
+func untilReport(period time.Duration) time.Duration {
+	if period == minReportPeriod {
+		return cadence.Next(period)
+	}
+	return period
+}
+
 // reportOctets counts what a vantage sends, which is the same when all is well and when all fails.
 func reportOctets(registry *prometheus.Registry) prometheus.Counter {
 	c := prometheus.NewCounter(prometheus.CounterOpts{
@@ -54,7 +62,7 @@ func (r *reporter) Run(ctx context.Context) error {
 	r.sending = map[string]bool{}
 	defer r.running.Wait()
 	period := minReportPeriod
-	end := time.NewTimer(cadence.Next(period))
+	end := time.NewTimer(untilReport(period))
 	defer end.Stop()
 	sent := false
 	for {
@@ -66,7 +74,7 @@ func (r *reporter) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-end.C:
-			end.Reset(cadence.Next(period))
+			end.Reset(untilReport(period))
 			if sent {
 				sent = false
 				continue
@@ -80,7 +88,7 @@ func (r *reporter) Run(ctx context.Context) error {
 		}
 		if p := reportPeriod(octets); p != period {
 			period = p
-			end.Reset(period) // a whole one, or a table whose size varies would be sent too often
+			end.Reset(period)
 		}
 	}
 }
