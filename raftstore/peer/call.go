@@ -122,6 +122,9 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	if res.StatusCode == http.StatusOK {
 		return answer, nil
 	}
+	if ctx.Err() != nil { // the other end may only be reporting that the caller gave up
+		return nil, &CallError{Addr: addr, Name: name, Err: ctx.Err()}
+	}
 	var refusal policy.Error
 	if json.Unmarshal(answer, &refusal) == nil && refusal.Kind != "" {
 		return nil, &refusal
