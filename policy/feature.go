@@ -15,10 +15,15 @@ const (
 	FeatureRoles    = 9  // roles of databases, and host names that are resolved outside
 	FeatureZones    = 10 // DNSSEC, zone transfers, dynamic updates and shared certificates
 	FeatureGuards   = 11 // DNSSEC heeds canaries and delegations; rollovers can be drafted or interrupted
+
+	// Level 12 has a name for each of its subjects.
+	FeatureCodes    = 12 // the state hash covers decisions and reason codes, not their wording
+	FeatureGrants   = 12 // using a secret or hiding a service needs permission
+	FeatureFailover = 12 // new settings for monitors, pools and drains
 )
 
 // FeatureLevel is the highest that this version can apply. Level 1 is what a cluster starts with.
-const FeatureLevel = FeatureGuards
+const FeatureLevel = FeatureCodes
 
 // Able is the highest feature level that every member can apply, as far as this version knows levels, and who keeps it from being higher.
 func (s *State) Able() (level int, behind []string) {
