@@ -5,7 +5,6 @@ go 1.26.0
 ignore ./web/ui/node_modules
 
 require (
-	filippo.io/bigmod v0.1.0
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/coreos/go-oidc/v3 v3.21.0
 	github.com/dchest/siphash v1.2.3

@@ -5,7 +5,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
-	"crypto/fips140"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
@@ -46,7 +45,6 @@ func Generate(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 // key is an unsealed private key.
 type key struct {
 	private   crypto.Signer
-	scalar    []byte // for signP256; nil for other algorithms, and in FIPS 140 mode
 	record    string // DNSKEY RDATA
 	tag       uint16
 	algorithm uint8
@@ -62,11 +60,7 @@ func openKey(k *policy.ZoneKey, unseal Unseal) (key, error) {
 	if err != nil {
 		return key{}, err
 	}
-	open := key{private: private, record: string(k.DNSKEY), tag: dnskey.Tag(k.DNSKEY), algorithm: pair.Algorithm()}
-	if p, ok := private.(*ecdsa.PrivateKey); ok && !fips140.Enabled() {
-		open.scalar, err = p.Bytes()
-	}
-	return open, err
+	return key{private: private, record: string(k.DNSKEY), tag: dnskey.Tag(k.DNSKEY), algorithm: pair.Algorithm()}, nil
 }
 
 // sign makes the signature field of an RRSIG record. Without a source of randomness, ECDSA follows RFC 6979.
@@ -75,11 +69,6 @@ func (k key) sign(data []byte) ([]byte, error) {
 		return k.private.Sign(nil, data, crypto.Hash(0))
 	}
 	digest := sha256.Sum256(data)
-	if k.scalar != nil {
-		if signature := signP256(k.scalar, digest); signature != nil {
-			return signature, nil
-		}
-	}
 	signature, err := k.private.Sign(nil, digest[:], crypto.SHA256)
 	if err != nil || k.algorithm == dnskey.RSASHA256 {
 		return signature, err
