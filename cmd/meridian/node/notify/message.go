@@ -110,8 +110,9 @@ func slack(r *policy.Receiver, url string, list []policy.Notice) ([]message, err
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	m, err := newMessage(idOf(r.Name, list), url, map[string]any{
-		"text":   slackText(summary(list), 300),
-		"blocks": []any{map[string]any{"type": "section", "text": map[string]any{"type": "mrkdwn", "text": strings.Join(lines, "\n")}}},
+		"text": slackText(summary(list), 300),
+		// Without verbatim, Slack turns a plain @channel or @name in a block into a mention.
+		"blocks": []any{map[string]any{"type": "section", "text": map[string]any{"type": "mrkdwn", "verbatim": true, "text": strings.Join(lines, "\n")}}},
 	}, list)
 	return []message{m}, err
 }

@@ -291,7 +291,7 @@ func TestSlackKeepsItsURLToItself(t *testing.T) {
 	w.secrets["url"] = live.URL + "/T000/hidden"
 	w.mu.Unlock()
 	d, err := n.Test(t.Context(), "chat")
-	if err != nil || d.Status != policy.Delivered || !strings.Contains(joined(live), "mrkdwn") || !strings.Contains(joined(live), "this is a test") {
+	if err != nil || d.Status != policy.Delivered || !strings.Contains(joined(live), `"type":"mrkdwn","verbatim":true`) || !strings.Contains(joined(live), "this is a test") {
 		t.Errorf("%+v %v %s", d, err, joined(live))
 	}
 	if _, err := n.Test(t.Context(), "nobody"); policy.KindOf(err) != policy.NotFound {
