@@ -57,7 +57,7 @@ type Server struct {
 }
 
 // New makes a server for sockets, which it owns from now on. Metrics whose
-// names begin with meridian_dns_ are registered at reg; nil leaves that out.
+// names begin with meridian_dns_ are registered at reg; nil leaves that out. A nil log discards messages.
 // A wrong Config is an error of kind policy.Invalid, and leaves the sockets to the caller.
 func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Registerer) (*Server, error) {
 	if err := config.Validate(); err != nil {
@@ -65,6 +65,9 @@ func New(config Config, sockets *Sockets, log *slog.Logger, reg prometheus.Regis
 	}
 	if len(sockets.TLS) > 0 && config.TLS.Certificate == nil {
 		return nil, errors.New("DNS over TLS was given sockets and no certificate")
+	}
+	if log == nil {
+		log = slog.New(slog.DiscardHandler)
 	}
 	s := &Server{config: config.WithDefaults(), sockets: sockets, log: log, epoch: time.Now()}
 	if n := *s.config.RateLimit.ResponsesPerSecond; n > 0 {
