@@ -8,18 +8,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // programs is where the program under test is built.
@@ -94,33 +94,10 @@ var loopbacks struct {
 	next int
 }
 
-// givenPorts are those that tests of this process have or had: what has not begun to listen yet must not lose its port to another.
-var givenPorts sync.Map
-
-// freePort looks below the ports that the kernel gives to those who dial, so
-// that what stops and starts again finds its port free.
+// freePort returns an address on host that stays reserved for the test, also while its server restarts.
 func freePort(t *testing.T, host string) string {
 	t.Helper()
-	for range 1000 {
-		port := 10000 + rand.IntN(22000)
-		if _, given := givenPorts.LoadOrStore(port, true); given {
-			continue
-		}
-		addr := net.JoinHostPort(host, strconv.Itoa(port))
-		l, err := net.Listen("tcp", addr)
-		if err != nil {
-			continue
-		}
-		l.Close()
-		u, err := net.ListenPacket("udp", addr)
-		if err != nil {
-			continue
-		}
-		u.Close()
-		return addr
-	}
-	t.Fatalf("no port of %s is free for TCP and UDP", host)
-	return ""
+	return peertest.Addr(t, host)
 }
 
 // newCluster makes the regions and the nodes' configurations, and starts nothing.

@@ -2,8 +2,6 @@ package peertest
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -69,18 +67,8 @@ func NewNameserver(t testing.TB, program string) *Nameserver {
 	return &Nameserver{Program: program, path: Program(t, program), Dir: Dir(t, ""), Addr: dnsAddr(t), TLSAddr: dnsAddr(t), t: t}
 }
 
-// dnsAddr is a free address below the ephemeral ports. BIND listens only on addresses of interfaces, so not on Host.
-func dnsAddr(t testing.TB) string {
-	for range 100 {
-		addr := fmt.Sprintf("127.0.0.1:%d", 10_000+rand.N(10_000))
-		if l, err := net.Listen("tcp", addr); err == nil {
-			l.Close()
-			return addr
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
-}
+// dnsAddr returns a free address. BIND listens only on addresses of interfaces, so not on Host.
+func dnsAddr(t testing.TB) string { return Addr(t, "127.0.0.1") }
 
 // Start adds zones, starts the server and waits for its primary zones. After Stop, it starts again with its files.
 func (n *Nameserver) Start(zones ...Zone) {

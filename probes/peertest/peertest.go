@@ -18,42 +18,6 @@ import (
 // Host is where servers listen.
 const Host = "127.69.7.1"
 
-// Port is a port of Host that nothing listens on.
-func Port(t testing.TB) int {
-	t.Helper()
-	l, err := net.Listen("tcp", Host+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
-}
-
-// CommonPort is a port that nothing listens on at any of some addresses.
-func CommonPort(t testing.TB, hosts []string) int {
-	t.Helper()
-	for range 100 {
-		var list []net.Listener
-		port := "0"
-		for _, host := range hosts {
-			l, err := net.Listen("tcp", net.JoinHostPort(host, port))
-			if err != nil {
-				break
-			}
-			list = append(list, l)
-			_, port, _ = net.SplitHostPort(l.Addr().String())
-		}
-		for _, l := range list {
-			l.Close()
-		}
-		if len(list) == len(hosts) {
-			return list[0].Addr().(*net.TCPAddr).Port
-		}
-	}
-	t.Fatalf("no port is free at all of %v", hosts)
-	return 0
-}
-
 // Program finds a program, also where daemons are. Without it the test is skipped.
 func Program(t testing.TB, name string, more ...string) string {
 	t.Helper()

@@ -12,17 +12,14 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// free is an address on loopback that was free a moment ago, and that nobody dials from.
+// free returns a loopback address that stays reserved for the test, also while its node restarts.
 func free(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.68.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
+	return peertest.Addr(t, "127.68.0.1")
 }
 
 // What a node's file says of DNS over TLS is what it does; a new certificate needs no restart.

@@ -2,7 +2,6 @@ package notify
 
 import (
 	"encoding/json"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
 // startAlertmanager runs one that tells nobody. fires gives the objects of the alerts that are active there, and nil while it does not answer.
@@ -20,12 +20,7 @@ func startAlertmanager(t *testing.T) (url string, fires func() []string) {
 	if err != nil {
 		t.Skip("prometheus-alertmanager is not installed (Debian: prometheus-alertmanager)")
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	l.Close()
+	addr := peertest.Addr(t, "127.0.0.1")
 	file := filepath.Join(t.TempDir(), "am.yml")
 	if err := os.WriteFile(file, []byte("route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"), 0o600); err != nil {
 		t.Fatal(err)
