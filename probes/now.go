@@ -54,6 +54,9 @@ func (a *asked) end() {
 // counts for no opinion and is not remembered. It fails with TooMany when the
 // endpoint was probed so within the last second, or ten such probes are running.
 func (p *Prober) Now(ctx context.Context, check policy.Check) (policy.ProbeResult, error) {
+	if err := p.cfg.Paused(); err != nil {
+		return policy.ProbeResult{}, policy.Errorf(policy.Conflict, "this vantage %v", err)
+	}
 	if err := p.asked.begin(check.Endpoint, time.Now()); err != nil {
 		return policy.ProbeResult{}, err
 	}

@@ -31,6 +31,8 @@ type Config struct {
 	Secret func(name string) (string, error)
 	// Abstaining says whether reports should say so: References.Abstaining. Nil: never.
 	Abstaining func() bool
+	// Paused returns why the owner is delaying Run, or nil. Meanwhile reports abstain and Now fails. Nil: never.
+	Paused func() error
 	// OnSample is told of every sample that counted, in order for each check, with
 	// the opinion before and after it. Sample.Started counts from Prober.Base. It holds
 	// up only the target it is about. Nil: nobody is told.
@@ -131,6 +133,9 @@ func New(cfg Config) (*Prober, error) {
 	if cfg.Abstaining == nil {
 		cfg.Abstaining = func() bool { return false }
 	}
+	if cfg.Paused == nil {
+		cfg.Paused = func() error { return nil }
+	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
@@ -174,7 +179,7 @@ func (p *Prober) Report() policy.Report {
 	r := p.table()
 	// Asked last, so that the samples behind the opinions are known to whoever
 	// answers, and without the lock, because References asks Answers.
-	r.Abstaining = p.cfg.Abstaining()
+	r.Abstaining = p.cfg.Abstaining() || p.cfg.Paused() != nil
 	return r
 }
 

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -185,8 +186,16 @@ func (c *cluster) start(i int) {
 	go func(cmd *exec.Cmd, done chan struct{}) { _ = cmd.Wait(); close(done) }(p.cmd, p.exited)
 }
 
-// kill is kill -9.
+// kill is like crash, but does not count towards a crash loop, so that a test can kill a node as often as it needs.
 func (p *process) kill() {
+	p.crash()
+	if p.dataDir != "" {
+		_ = os.Remove(filepath.Join(p.dataDir, crashloop.File)) // there may be none
+	}
+}
+
+// crash is kill -9.
+func (p *process) crash() {
 	if p.cmd != nil && p.cmd.Process != nil {
 		_ = p.cmd.Process.Signal(syscall.SIGKILL)
 		<-p.exited

@@ -108,6 +108,7 @@ var may = map[string][]string{
 	"cmd/meridian/node/history": {"policy"},
 	"cmd/meridian/node/cadence": {},
 
+	"cmd/meridian/node/crashloop": {},
 	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/change", "policy/wording", "policy/zonefile", "dnsserver/tsig"},
 }
 

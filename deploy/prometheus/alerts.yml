@@ -224,6 +224,13 @@ groups:
           summary: "{{ $labels.instance }} cannot obtain its certificate by ACME"
           description: "Read the CA's error in the log, and check the zone's delegation and CAA records."
 
+      - alert: MeridianCrashLoop
+        expr: max_over_time(meridian_node_crash_loop[5m]) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} keeps crashing and has paused its probes"
+          description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
+
       - alert: MeridianVantageAbstaining
         expr: meridian_probe_abstaining == 1
         for: 5m

@@ -447,6 +447,22 @@ tests:
               description: "Read the CA's error in the log, and check the zone's delegation and CAA records."
       - {alertname: MeridianCertificateRenewalFailing, eval_time: 130m}
 
+  - name: MeridianCrashLoop
+    interval: 1m
+    input_series:
+      - series: meridian_node_crash_loop{job="meridian", instance="ns1"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianCrashLoop, eval_time: 45m}
+      - alertname: MeridianCrashLoop
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian, instance: ns1}
+            exp_annotations:
+              summary: "ns1 keeps crashing and has paused its probes"
+              description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
+      - {alertname: MeridianCrashLoop, eval_time: 130m}
+
   - name: MeridianVantageAbstaining
     interval: 1m
     input_series:

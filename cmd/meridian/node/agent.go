@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/probes"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -44,6 +45,7 @@ type Agent struct {
 	prober     *probes.Prober
 	references *probes.References
 	lookups    *lookups
+	crashes    *crashloop.Guard
 	before     *predecessor
 	successor  io.ReadWriteCloser // the line to the process that takes this one's place
 
@@ -92,7 +94,8 @@ func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
 	if a.port, err = peer.New(peer.Config{Listener: a.cluster, Logger: a.log}); err != nil {
 		return nil, err
 	}
-	if a.prober, a.references, err = openVantage(cfg, a.secret, nil, a.log, a.registry); err != nil {
+	a.crashes = crashloop.New(cfg.DataDir, a.log)
+	if a.prober, a.references, err = openVantage(cfg, a.crashes, a.secret, nil, a.log, a.registry); err != nil {
 		return nil, err
 	}
 	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) { return askedEvidence(a.prober, body) })
@@ -103,6 +106,7 @@ func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
 	a.port.Handle("status", func(context.Context, string, []byte) ([]byte, error) {
 		now := time.Now()
 		st := policy.MemberStatus{Member: a.self(), Reachable: true, Version: a.opts.Version, Certificate: certificateOf(a.port.Identity(), now)}
+		crashAlarm(&st.Amiss, a.crashes)
 		blindness(&st.Amiss, a.references.Abstaining())
 		return json.Marshal(toldStatus{MemberStatus: st, At: now, Able: policy.FeatureLevel})
 	})
@@ -138,7 +142,8 @@ func (a *Agent) Run(outer context.Context) error {
 			}
 			return err
 		}
-		work.Go(func() error { return a.prober.Run(ctx) })
+		work.Go(func() error { a.crashes.Run(ctx); return nil })
+		work.Go(func() error { return a.crashes.Do(ctx, a.prober.Run) })
 		work.Go(func() error { return a.references.Run(ctx) })
 		work.Go(func() error { return a.lookups.Run(ctx) })
 		work.Go(func() error { return a.report(ctx) })

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -32,6 +33,7 @@ func (n *Node) ailments(now time.Time) (a policy.Amiss) {
 	} else if st.Unsaved {
 		a.Warn("cannot save a raft snapshot, so the log keeps growing; check the disk of %s", n.cfg.DataDir)
 	}
+	crashAlarm(&a, n.crashes)
 	if _, _, err := n.journal.Durable(); err != nil {
 		a.Alarm("the journal cannot be written, so a restart without peers would serve older data: %v", err)
 	}
@@ -82,6 +84,13 @@ func forbidden(a *policy.Amiss, s *policy.State, list *checkList, opinions []pol
 			a.Warn("cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
 			return // one example is enough
 		}
+	}
+}
+
+// crashAlarm raises an alarm while work is paused because of a crash loop.
+func crashAlarm(a *policy.Amiss, crashes *crashloop.Guard) {
+	if err := crashes.Err(); err != nil {
+		a.Alarm("%v", err)
 	}
 }
 

@@ -64,7 +64,7 @@ func (f *fetching) lead(ctx context.Context, d *duties) {
 			return err
 		},
 	}
-	fetcher.Run(ctx)
+	_ = n.crashes.Do(ctx, func(ctx context.Context) error { fetcher.Run(ctx); return nil })
 }
 
 // notify answers a NOTIFY (RFC 1996). It is only a hint: the leader asks the configured primaries.

@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/journal"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
@@ -104,6 +105,7 @@ type Node struct {
 	prober        *probes.Prober
 	references    *probes.References
 	lookups       *lookups
+	crashes       *crashloop.Guard
 
 	joining   atomic.Bool   // it asks to be taken in, for its token
 	leaving   chan string   // why it is to have another id
@@ -210,7 +212,8 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	n.answerHistory()
 	n.fetching.open(n)
 	n.answerQueries()
-	if n.prober, n.references, err = openVantage(cfg, n.secret, n.probed, n.log, n.registry); err != nil {
+	n.crashes = crashloop.New(cfg.DataDir, n.log)
+	if n.prober, n.references, err = openVantage(cfg, n.crashes, n.secret, n.probed, n.log, n.registry); err != nil {
 		return nil, err
 	}
 	n.notifier = n.newNotifier()
@@ -247,7 +250,15 @@ func (n *Node) openDNS() error {
 }
 
 // openVantage makes what a node and an agent probe with; who is told of samples may be nobody.
-func openVantage(cfg Config, secret func(name string) (string, error), told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
+func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
+	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",
+	}, func() float64 {
+		if crashes.Paused() {
+			return 1
+		}
+		return 0
+	}))
 	references, err = probes.NewReferences(probes.ReferencesConfig{
 		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.Answers() },
 	})
@@ -255,7 +266,7 @@ func openVantage(cfg Config, secret func(name string) (string, error), told func
 		return nil, nil, err
 	}
 	prober, err = probes.New(probes.Config{
-		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, OnSample: told,
+		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, OnSample: told, Paused: crashes.Err,
 		Abstaining: references.Abstaining, Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
 	})
 	return prober, references, err
@@ -350,7 +361,8 @@ func (n *Node) Run(ctx context.Context) error {
 	for _, w := range n.watched {
 		work.Go(func() error { return w.Run(workCtx) })
 	}
-	work.Go(func() error { return n.prober.Run(workCtx) })
+	work.Go(func() error { n.crashes.Run(workCtx); return nil })
+	work.Go(func() error { return n.crashes.Do(workCtx, n.prober.Run) })
 	work.Go(func() error { return n.references.Run(workCtx) })
 	work.Go(func() error { return n.lookups.Run(workCtx) })
 	work.Go(func() error { return n.fetching.relay(workCtx) })

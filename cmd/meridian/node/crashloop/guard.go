@@ -1,0 +1,120 @@
+// Package crashloop detects that a process keeps crashing soon after it starts, and then holds back the work that
+// reads replies from other servers. Those replies are the likeliest cause, and without them the process can go on
+// serving DNS and its API while an operator removes it.
+//
+// A process cannot record its own out-of-memory kill. Each start therefore records itself as a crash in advance, and
+// withdraws that record when it stops cleanly or has run for long enough.
+package crashloop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// File is the name of the crash counter in the data directory.
+const File = "crashes"
+
+const (
+	threshold   = 3               // early crashes in a row that make a loop
+	stableAfter = 5 * time.Minute // of unpaused work, after which a crash is not early
+	firstPause  = 30 * time.Second
+	maxPause    = 15 * time.Minute
+)
+
+// A Guard counts the early crashes of one data directory and pauses work after too many.
+type Guard struct {
+	path    string
+	log     *slog.Logger
+	crashes int // before this start
+
+	pausedUntil atomic.Pointer[time.Time] // nil unless work is paused
+	released    chan struct{}             // closed when work may start
+}
+
+// New reads the crash counter in dir. A missing or damaged counter counts as zero.
+func New(dir string, log *slog.Logger) *Guard {
+	g := &Guard{path: filepath.Join(dir, File), log: log, released: make(chan struct{})}
+	text, _ := os.ReadFile(g.path)
+	if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 30); err == nil {
+		g.crashes = int(n)
+	}
+	if g.crashes >= threshold {
+		g.pausedUntil.Store(new(time.Now().Add(pause(g.crashes))))
+	}
+	return g
+}
+
+// pause returns how long work waits after the given number of crashes. It doubles with each one.
+func pause(crashes int) time.Duration {
+	d := firstPause
+	for n := threshold; n < crashes && d < maxPause; n++ {
+		d *= 2
+	}
+	return min(d, maxPause)
+}
+
+// Run records this start and releases the work, after a pause if there is a crash loop. It clears the counter and
+// returns when the work has run for long enough, or when ctx ends, which must mean a clean stop.
+func (g *Guard) Run(ctx context.Context) {
+	// No fsync: the page cache outlives a crashed process, and a power cut need not count.
+	if err := os.WriteFile(g.path, fmt.Appendln(nil, g.crashes+1), 0o600); err != nil {
+		g.log.Warn("cannot record this start, so a crash loop would go unnoticed", "error", err)
+	}
+	if until := g.pausedUntil.Load(); until != nil {
+		g.log.Error(g.Err().Error())
+		if sleep(ctx, time.Until(*until)) {
+			g.pausedUntil.Store(nil)
+			g.log.Warn("resuming probes and incoming transfers after a crash loop")
+		}
+	}
+	if ctx.Err() == nil {
+		close(g.released)
+		sleep(ctx, stableAfter)
+	}
+	if err := os.Remove(g.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		g.log.Warn("cannot clear the crash counter", "error", err)
+	}
+}
+
+// Do calls work once it is released, and returns its result. It returns nil if ctx ends first.
+func (g *Guard) Do(ctx context.Context, work func(context.Context) error) error {
+	select {
+	case <-g.released:
+		return work(ctx)
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// Paused reports whether work is held back because of a crash loop.
+func (g *Guard) Paused() bool { return g.pausedUntil.Load() != nil }
+
+// Err describes the crash loop for an operator. It returns nil unless work is paused.
+func (g *Guard) Err() error {
+	until := g.pausedUntil.Load()
+	if until == nil {
+		return nil
+	}
+	return fmt.Errorf("crashed %d times in a row soon after starting, so probes, health votes and incoming transfers are paused until %s; "+
+		"look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it",
+		g.crashes, until.UTC().Format("15:04:05Z"))
+}
+
+// sleep reports whether d passed before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
