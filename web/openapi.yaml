@@ -3504,10 +3504,21 @@ components:
         unpublished: {type: array, description: The nodes that have not published the change yet. Absent for a dry run., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}
         dryRun: {type: boolean, description: 'This was a dry run, and nothing changed.'}
-        changes: {type: array, description: 'Dry run only: the differences.', items: {$ref: '#/components/schemas/Edit'}}
+        changes: {type: array, description: 'Dry run only: up to 1,000 differences. If there are more, deletions come first.', items: {$ref: '#/components/schemas/Edit'}}
+        more: {type: integer, description: 'Dry run only: the number of differences not listed in `changes`.'}
+        deletes: {$ref: '#/components/schemas/Deletions'}
         effects: {type: array, description: 'Dry run only: the effect on answers for up to 100 services, largest first.', items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: 'Dry run only: the number of static records that would change. These affect all clients.'}
       examples: [{"dryRun": true, "revision": 17, "index": 42, "warnings": [], "changes": [{"op": "change", "object": "pool/web-eu", "field": "endpoints[a].weight", "old": "1", "new": "2"}]}]
+    Deletions:
+      type: object
+      description: What a dry run would delete, whether or not `changes` lists it.
+      x-go-type-skip-optional-pointer: false
+      required: [objects, recordSets]
+      properties:
+        objects: {type: integer, description: The number of configuration objects and zones.}
+        recordSets: {type: integer, description: The number of record sets in zones that remain.}
+      examples: [{"objects": 1, "recordSets": 0}]
     Effect:
       type: object
       description: |-
@@ -4849,7 +4860,8 @@ components:
         draft: {$ref: '#/components/schemas/Draft'}
         fits: {type: boolean, description: Whether the draft can be published now.}
         problem: {type: string, description: Why the draft cannot be published.}
-        changes: {type: array, description: 'Up to 1,000 differences.', items: {$ref: '#/components/schemas/Edit'}}
+        changes: {type: array, description: 'Up to 1,000 differences. If there are more, deletions come first.', items: {$ref: '#/components/schemas/Edit'}}
+        more: {type: integer, description: The number of differences not listed in `changes`.}
         effects: {type: array, description: The effect on clients' answers., items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: The number of static records that would change. These affect all clients.}
         health: {type: array, description: 'Endpoint health for up to 100 affected services, now and with the draft.', items: {$ref: '#/components/schemas/DraftHealth'}}
@@ -5395,7 +5407,7 @@ components:
         from: {type: integer, format: uint64, description: The earlier revision., examples: [16]}
         to: {type: integer, format: uint64, description: The later revision., examples: [17]}
         revision: {$ref: '#/components/schemas/Revision'}
-        changes: {type: array, description: 'Up to 1,000 differences: the configuration first, then zones. For zones, `field` is a name and type, and `old` and `new` are a TTL and records.', items: {$ref: '#/components/schemas/Edit'}}
+        changes: {type: array, description: 'Up to 1,000 differences: the configuration first, then zones. If there are more, deletions come first. For zones, `field` is a name and type, and `old` and `new` are a TTL and records.', items: {$ref: '#/components/schemas/Edit'}}
         more: {type: integer, description: The number of entries not listed.}
     AuditEntry:
       type: object

@@ -1397,8 +1397,13 @@ type ConfigPut struct {
 //
 // Examples: {"changes":[{"field":"endpoints[a].weight","new":"2","object":"pool/web-eu","old":"1","op":"change"}],"dryRun":true,"index":42,"revision":17,"warnings":[]}
 type ConfigResult struct {
-	// Changes Dry run only: the differences.
+	// Changes Dry run only: up to 1,000 differences. If there are more, deletions come first.
 	Changes []Edit `json:"changes,omitempty,omitzero"`
+
+	// Deletes What a dry run would delete, whether or not `changes` lists it.
+	//
+	// Examples: {"objects":1,"recordSets":0}
+	Deletes *Deletions `json:"deletes,omitempty"`
 
 	// DryRun This was a dry run, and nothing changed.
 	DryRun bool `json:"dryRun,omitempty,omitzero"`
@@ -1408,6 +1413,9 @@ type ConfigResult struct {
 
 	// Index The Raft index of the write. For a dry run, the index that the plan is based on.
 	Index uint64 `json:"index,omitempty,omitzero"`
+
+	// More Dry run only: the number of differences not listed in `changes`.
+	More int `json:"more,omitempty,omitzero"`
 
 	// Nodes The progress of each node. Absent for a dry run.
 	Nodes []Publication `json:"nodes,omitempty,omitzero"`
@@ -1957,6 +1965,17 @@ type Delegation struct {
 // DelegationState ok: no action needed. warnings: see `warnings`. unknown: no server was reachable.
 type DelegationState string
 
+// Deletions What a dry run would delete, whether or not `changes` lists it.
+//
+// Examples: {"objects":1,"recordSets":0}
+type Deletions struct {
+	// Objects The number of configuration objects and zones.
+	Objects int `json:"objects"`
+
+	// RecordSets The number of record sets in zones that remain.
+	RecordSets int `json:"recordSets"`
+}
+
 // Delivery One message to a receiver.
 //
 // Examples: {"at":"2026-01-02T03:04:05Z","attempts":1,"code":200,"id":"9f2c","notices":2,"receiver":"oncall","status":"delivered","text":"pool web-eu is down: 1 of its 1 endpoints are down, and 1 more"}
@@ -2285,7 +2304,7 @@ type DraftRoll struct {
 //
 // Examples: {"changes":[],"draft":{"author":"user/anna","base":16,"createdAt":"2026-11-26T10:00:00Z","id":"d17","reviews":[{"actor":"user/bert","approve":true,"at":"2026-11-26T10:05:00Z"}],"state":"open","title":"more weight for Frankfurt","version":88},"effects":[],"fits":true,"warnings":[]}
 type DraftShown struct {
-	// Changes Up to 1,000 differences.
+	// Changes Up to 1,000 differences. If there are more, deletions come first.
 	Changes []Edit `json:"changes"`
 
 	// Conditions The status of the canary's abort conditions, if there is a canary.
@@ -2304,6 +2323,9 @@ type DraftShown struct {
 
 	// Health Endpoint health for up to 100 affected services, now and with the draft.
 	Health []DraftHealth `json:"health,omitempty,omitzero"`
+
+	// More The number of differences not listed in `changes`.
+	More int `json:"more,omitempty,omitzero"`
 
 	// Problem Why the draft cannot be published.
 	Problem string `json:"problem,omitempty,omitzero"`
@@ -5788,7 +5810,7 @@ type Revision struct {
 //
 // Examples: {"changes":[{"field":"ttl","new":"20","object":"service/www.example.com","old":"30","op":"change"}],"from":16,"to":17}
 type RevisionDiff struct {
-	// Changes Up to 1,000 differences: the configuration first, then zones. For zones, `field` is a name and type, and `old` and `new` are a TTL and records.
+	// Changes Up to 1,000 differences: the configuration first, then zones. If there are more, deletions come first. For zones, `field` is a name and type, and `old` and `new` are a TTL and records.
 	Changes []Edit `json:"changes"`
 
 	// From The earlier revision.
