@@ -15,7 +15,8 @@ import (
 // has lied to one of them. Then it answers wrongly, and whoever is built from it does,
 // too. So each node compares the hash of its state with what the others had at the
 // same place. One that is alone with its state against more than half of all voters,
-// time and again, joins anew and takes theirs. Versions of different levels may differ, which is no proof.
+// time and again, joins anew and takes theirs. Only voters that run the same build count: between builds, the
+// cause may be the program, and rejoining would not help.
 const (
 	accordEvery = 2 * time.Second
 	accordTimes = 3         // in a row that a node finds itself to be wrong until it acts
@@ -32,6 +33,7 @@ type holding struct {
 	At     policy.Position `json:"at"`
 	Hash   string          `json:"hash"`
 	Level  int             `json:"level"`            // that it can apply
+	Build  string          `json:"build,omitempty"`  // see buildID; empty if unknown
 	Leader string          `json:"leader,omitempty"` // the id of the one that it hears now
 }
 
@@ -45,15 +47,15 @@ func (n *Node) holds(at policy.Position) *holding {
 	if !ok {
 		return nil
 	}
-	return &holding{At: at, Hash: fmt.Sprintf("%016x", sum), Level: policy.FeatureLevel, Leader: store.Status().Leader}
+	return &holding{At: at, Hash: fmt.Sprintf("%016x", sum), Level: policy.FeatureLevel, Build: buildID(), Leader: store.Status().Leader}
 }
 
-// outvoted finds voters that agree on another state than this node's. If they are more than half of all voters, it gives
+// outvoted finds voters of this node's build that agree on another state than this node's. If they are more than half of all voters, it gives
 // their number, and the leader if they and this node all hear the same one.
 func outvoted(mine holding, voters []string, said map[string]holding) (by int, leader string) {
 	against := map[string][]holding{}
 	for _, id := range voters {
-		if h, ok := said[id]; ok && h.At == mine.At && h.Level == mine.Level && h.Hash != mine.Hash {
+		if h, ok := said[id]; ok && h.At == mine.At && h.Build == mine.Build && h.Build != "" && h.Hash != mine.Hash {
 			against[h.Hash] = append(against[h.Hash], h)
 		}
 	}
@@ -108,6 +110,7 @@ func (a *accord) step(by int, leader, self string, now time.Time) int {
 // agree compares this node's state with the others' until ctx ends.
 func (n *Node) agree(ctx context.Context) error {
 	var a accord
+	buildID() // reads the whole executable, which is too slow for the first status request
 	return every(ctx, accordEvery, func() {
 		store := n.store.Load()
 		if store == nil || store.Held() || n.expelled() {
@@ -179,15 +182,15 @@ type standpoint struct {
 	voter bool
 	index uint64
 	hash  string // "": it does not say
-	level int
+	build string
 }
 
 // standpointOf is what a member has said of its state. One of an earlier version says it of its newest state alone.
 func standpointOf(m policy.Member, said toldStatus) standpoint {
 	if h := said.Sum; h != nil {
-		return standpoint{m.Node, m.Voter, h.At.Index, h.Hash, h.Level}
+		return standpoint{m.Node, m.Voter, h.At.Index, h.Hash, h.Build}
 	}
-	return standpoint{m.Node, m.Voter, said.Applied, said.Hash, m.Feature}
+	return standpoint{m.Node, m.Voter, said.Applied, said.Hash, ""}
 }
 
 // disagreements says which nodes hold other states than others at the same index, and who of them is wrong. all are
@@ -213,13 +216,13 @@ func disagreements(all []standpoint, a *policy.Amiss) {
 			continue
 		}
 		var groups, wrong []string
-		right, levels := false, map[int]bool{}
+		right, builds := false, map[string]bool{}
 		for _, group := range of {
 			var nodes []string
 			votes := 0
 			for _, s := range group {
 				nodes = append(nodes, s.node)
-				levels[s.level] = true
+				builds[s.build] = true
 				if s.voter {
 					votes++
 				}
@@ -235,8 +238,8 @@ func disagreements(all []standpoint, a *policy.Amiss) {
 		slices.Sort(wrong)
 		text := fmt.Sprintf("nodes hold different states at index %d: %s; ", index, strings.Join(groups, " versus "))
 		switch {
-		case len(levels) > 1:
-			a.Warn("%s", text+"their feature levels differ, which may be the cause: upgrade all nodes and check again")
+		case len(builds) > 1:
+			a.Warn("%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
 		case right:
 			a.Alarm("%s", text+"wrong: "+strings.Join(wrong, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
 		default:

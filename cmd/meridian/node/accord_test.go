@@ -22,8 +22,8 @@ import (
 // A node is outvoted by more than half of all voters that held one other state at the very same place, and by nobody else.
 func TestWhoIsOutvoted(t *testing.T) {
 	at := policy.Position{Epoch: 1, Index: 42}
-	mine := holding{At: at, Hash: "a", Level: 8, Leader: "m2"}
-	other := holding{At: at, Hash: "b", Level: 8, Leader: "m2"}
+	mine := holding{At: at, Hash: "a", Level: 8, Build: "x", Leader: "m2"}
+	other := holding{At: at, Hash: "b", Level: 8, Build: "x", Leader: "m2"}
 	with := func(edit func(*holding)) holding { h := other; edit(&h); return h }
 	same := with(func(h *holding) { h.Hash = "a" })
 	behind := with(func(h *holding) { h.At.Index = 41 })
@@ -40,7 +40,9 @@ func TestWhoIsOutvoted(t *testing.T) {
 		"each has another state":       {3, map[string]holding{"m2": other, "m3": with(func(h *holding) { h.Hash = "c" })}, 0, ""},
 		"one is behind":                {3, map[string]holding{"m2": other, "m3": behind}, 0, ""},
 		"another epoch":                {3, map[string]holding{"m2": other, "m3": with(func(h *holding) { h.At.Epoch = 2 })}, 0, ""},
-		"another level":                {3, map[string]holding{"m2": other, "m3": with(func(h *holding) { h.Level = 7 })}, 0, ""},
+		"one runs another build":       {3, map[string]holding{"m2": other, "m3": with(func(h *holding) { h.Build = "y" })}, 0, ""},
+		"both run another build":       {3, map[string]holding{"m2": with(func(h *holding) { h.Build = "y" }), "m3": with(func(h *holding) { h.Build = "y" })}, 0, ""},
+		"they do not name their build": {3, map[string]holding{"m2": with(func(h *holding) { h.Build = "" }), "m3": with(func(h *holding) { h.Build = "" })}, 0, ""},
 		"one of them has no vote":      {3, map[string]holding{"m2": other, "m9": other}, 0, ""},
 		"half of four":                 {4, map[string]holding{"m2": other, "m3": other}, 0, ""},
 		"three of five":                {5, map[string]holding{"m2": other, "m3": other, "m4": other}, 3, "m2"},
@@ -96,9 +98,9 @@ func TestWhatAWrongNodeDoes(t *testing.T) {
 
 // Whoever looks at the cluster is told who is wrong, and never to take out those who are right.
 func TestDisagreements(t *testing.T) {
-	view := func(node, hash string, index uint64) standpoint { return standpoint{node, true, index, hash, 8} }
+	view := func(node, hash string, index uint64) standpoint { return standpoint{node, true, index, hash, "x"} }
 	gone, agent, older := view("ns9", "", 0), standpoint{node: "a1"}, view("ns3", "b", 42)
-	older.level = 7
+	older.build = "y"
 	for name, c := range map[string]struct {
 		all      []standpoint
 		want     string
@@ -108,7 +110,7 @@ func TestDisagreements(t *testing.T) {
 		"one against one":      {[]standpoint{view("ns1", "a", 42), view("ns2", "b", 42)}, "no state has a majority", true},
 		"one is away":          {[]standpoint{view("ns1", "a", 42), view("ns2", "b", 42), gone}, "no state has a majority", true},
 		"two of five":          {[]standpoint{view("ns1", "a", 42), view("ns2", "a", 42), view("ns3", "b", 42), gone, gone}, "no state has a majority", true},
-		"two levels":           {[]standpoint{view("ns1", "a", 42), view("ns2", "a", 42), older}, "upgrade all nodes", false},
+		"two builds":           {[]standpoint{view("ns1", "a", 42), view("ns2", "a", 42), older}, "upgrade all nodes", false},
 		"one is behind":        {[]standpoint{view("ns1", "a", 42), view("ns2", "b", 41)}, "", false},
 		"all the same":         {[]standpoint{view("ns1", "a", 42), view("ns2", "a", 42)}, "", false},
 		"nobody says anything": {[]standpoint{gone, gone, agent}, "", false},
