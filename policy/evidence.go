@@ -40,6 +40,7 @@ type EndpointHealth struct {
 	Lagging  bool      `json:"lagging,omitempty"`  // a replica that is further behind than its monitor allows
 	Lag      *Duration `json:"lag,omitempty"`      // how far a replica is behind, by the median of the vantages; nil: not known
 	Resolved *Resolved `json:"resolved,omitempty"` // where the vantages find out its addresses
+	Warning  string    `json:"warning,omitempty"`  // why this node's probes may say nothing about the endpoint
 }
 
 // Judge sets the state: what answers go by, or degraded where that is up with a part of the weight, or with a check that is down.

@@ -149,7 +149,7 @@ func (m *Monitor) feature() int {
 			level = max(level, spec.feature())
 		}
 	}
-	return level
+	return max(level, m.tlsFeature())
 }
 
 // WithDefaults fills in what the document left out. A signal has no use for what says how to probe.

@@ -35,7 +35,10 @@ type DatabaseCheck struct {
 	SNI      string     `json:"sni,omitempty"`    // as for TLSCheck
 	Role     string     `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve; by default nobody asks
 	MaxLag   Duration   `json:"maxLag,omitempty"` // of a replica; default any
+	// Pin holds certificates or public keys in PEM. A server with one of their keys is verified, whatever its name or issuer.
+	Pin *SecretRef `json:"pin,omitempty"`
 	TLSTrust
+	TLSCompat
 }
 
 func (c *DatabaseCheck) withDefaults(port int, database string) *DatabaseCheck {
@@ -58,7 +61,7 @@ func (c *DatabaseCheck) withDefaults(port int, database string) *DatabaseCheck {
 func (c *DatabaseCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.Role) }
 func (c *DatabaseCheck) feature() int { return c.level(roleFeature(c.Role)) }
 func (c *DatabaseCheck) secrets() []keyedSecret {
-	return append(c.TLSTrust.secrets(), keyedSecret{"password", c.Password})
+	return append(c.TLSTrust.secrets(), keyedSecret{"password", c.Password}, keyedSecret{"pin", c.Pin})
 }
 
 // RedisCheck is a Redis server that must answer a PING, and be in the role that is wanted, if any is.
@@ -71,6 +74,7 @@ type RedisCheck struct {
 	Role     string     `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve; by default nobody asks
 	MaxLag   Duration   `json:"maxLag,omitempty"` // since a replica last heard of its primary, which sends something every 10 s; default any
 	TLSTrust
+	TLSCompat
 	Sentinels *Sentinels `json:"sentinels,omitempty"` // who decide which server is the primary; with a role
 }
 

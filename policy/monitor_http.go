@@ -30,6 +30,7 @@ type HTTPCheck struct {
 	FollowRedirects int               `json:"followRedirects,omitempty"` // how many, 0 (default) to MaxRedirects
 	Roles           *HTTPRoles        `json:"roles,omitempty"`           // paths that tell a database server's role, in the place of Path
 	TLSTrust
+	TLSCompat
 }
 
 // HTTPRoles are the paths at which a database's agent, such as Patroni, says what the server beside it is: each

@@ -18,6 +18,7 @@ type TLSCheck struct {
 	MinDaysLeft int      `json:"minDaysLeft,omitempty"` // fail when the certificate expires sooner; 0 to 3650, default 0
 	ALPN        []string `json:"alpn,omitempty"`        // protocols offered, of which the server must choose one
 	TLSTrust
+	TLSCompat
 }
 
 func (c *TLSCheck) withDefaults() *TLSCheck {
@@ -83,10 +84,12 @@ func (c *DNSCheck) text() string {
 type GRPCCheck struct {
 	Port     int    `json:"port"`
 	Service  string `json:"service,omitempty"` // default "", the server as a whole
+	Host     string `json:"host,omitempty"`    // :authority; default SNI, or the address
 	TLS      bool   `json:"tls,omitempty"`
-	SNI      string `json:"sni,omitempty"` // with tls: as for TLSCheck
+	SNI      string `json:"sni,omitempty"` // with tls: as for TLSCheck; default Host
 	Insecure bool   `json:"insecure,omitempty"`
 	TLSTrust
+	TLSCompat
 }
 
 func (c *GRPCCheck) feature() int { return c.level(1) }

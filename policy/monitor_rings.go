@@ -12,6 +12,7 @@ type CassandraCheck struct {
 	TLS      string     `json:"tls,omitempty"` // TLSVerify (default), TLSRequire or TLSDisable
 	SNI      string     `json:"sni,omitempty"` // as for TLSCheck
 	TLSTrust
+	TLSCompat
 	Query       string `json:"query,omitempty"`       // a SELECT; default one of what the node knows of itself
 	Consistency string `json:"consistency,omitempty"` // of Query: how many replicas must answer, of Consistencies; default LOCAL_QUORUM
 }
@@ -57,6 +58,7 @@ type MongoDBCheck struct {
 	Role   string   `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve (default)
 	MaxLag Duration `json:"maxLag,omitempty"` // of a replica; default any
 	TLSTrust
+	TLSCompat
 }
 
 func (c *MongoDBCheck) withDefaults() *MongoDBCheck {

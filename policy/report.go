@@ -64,6 +64,8 @@ const (
 
 	flagDecided = 1
 	flagLagging = 2
+	flagHidden  = 4
+	flagRouter  = 8
 )
 
 var roleNumbers = []string{"", RolePrimary, RoleReplica}
@@ -118,6 +120,12 @@ func appendStanding(b []byte, o *Opinion) []byte {
 	if o.Standing.Lagging {
 		flags |= flagLagging
 	}
+	if o.Standing.Hidden {
+		flags |= flagHidden
+	}
+	if o.Standing.Router {
+		flags |= flagRouter
+	}
 	lag := uint32(math.MaxUint32)
 	if o.Lag >= 0 {
 		lag = uint32(min(o.Lag/1e6, math.MaxUint32-1))
@@ -136,6 +144,7 @@ func readStanding(b []byte, o *Opinion) error {
 	o.Roles, o.Lag = true, LagUnknown
 	o.Standing = Standing{
 		Role: roleNumbers[b[0]], Decided: b[1]&flagDecided != 0, Lagging: b[1]&flagLagging != 0, Term: order.Uint64(b[6:]), Cluster: order.Uint64(b[14:]),
+		Hidden: b[1]&flagHidden != 0, Router: b[1]&flagRouter != 0,
 	}
 	if lag := order.Uint32(b[2:]); lag != math.MaxUint32 {
 		o.Lag = Duration(lag) * 1e6

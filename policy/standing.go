@@ -16,6 +16,25 @@ type Standing struct {
 	Lagging bool   `json:"lagging,omitempty"`
 	Term    uint64 `json:"term,omitempty"`    // grows with each promotion: a timeline, an epoch; 0: not told
 	Cluster uint64 `json:"cluster,omitempty"` // hash of what all members of one database cluster share; terms compare within it alone; 0: not told
+
+	// The fields below are stored from FeatureFailover on.
+
+	Hidden bool `json:"hidden,omitempty"` // a replica that its manager keeps readers from (Patroni's noloadbalance)
+	Router bool `json:"router,omitempty"` // a server without a role that forwards to the right one (mongos)
+}
+
+// HasRouters reports whether a pool consists of routers, and so needs no primary.
+func (s *State) HasRouters(pool *Pool) bool {
+	found := false
+	for i := range pool.Endpoints {
+		if st := s.Standing(pool, &pool.Endpoints[i]); st != nil {
+			if st.Role != "" {
+				return false
+			}
+			found = found || st.Router
+		}
+	}
+	return found
 }
 
 // LagUnknown stands for a lag that nobody can tell.

@@ -24,6 +24,7 @@ func (m *Monitor) validateKind(at string, p *Problems) {
 	if len(set) != 1 {
 		p.Add(at, "a monitor is exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec and signal; this one is %d of them", len(set))
 	}
+	m.validateTLS(at, p)
 	d := m.WithDefaults()
 	for _, k := range set {
 		if c, ok := k.spec.(*HTTPCheck); ok && c.MaxLatency > d.Timeout {

@@ -3731,6 +3731,7 @@ components:
         followRedirects: {type: integer, minimum: 0, maximum: 5, default: 0, description: The number of redirects to follow. Each target is subject to the same rules as the first.}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
         roles:
           description: Paths that reveal a database server's role, used instead of path. The server is up in either role.
           type: object
@@ -3773,6 +3774,7 @@ components:
         alpn: {type: array, maxItems: 8, items: {type: string, minLength: 1, maxLength: 32}, description: The ALPN protocols to offer. The server must select one.}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
       examples: [{"port": 443, "sni": "{service}", "minDaysLeft": 7}]
     ICMPCheck:
       type: object
@@ -3799,6 +3801,7 @@ components:
       additionalProperties: false
       required: [port]
       properties:
+        host: {type: string, maxLength: 255, description: 'The authority to request, by which an ingress routes. Defaults to sni, or the address. {service} expands to the service name.'}
         port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe.}
         service: {type: string, maxLength: 255, description: The gRPC service to check. Defaults to the whole server.}
         tls: {type: boolean, default: false, description: 'Connect with TLS.'}
@@ -3806,6 +3809,7 @@ components:
         insecure: {type: boolean, description: 'With tls: do not verify the certificate.'}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
       examples: [{"port": 50051, "service": "shop.v1.Cart"}]
     UDPCheck:
       type: object
@@ -3836,6 +3840,8 @@ components:
         maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum replica lag, 100ms to 24h. With role observe, a replica beyond it is reported as lagging but stays up.'}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        pin: {$ref: '#/components/schemas/SecretRef', description: 'The servers'' own certificates or public keys in PEM, used instead of ca. A server with one of these keys is verified.'}
+        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
       examples: [{"user": "probe", "password": {"secret": "db"}, "role": "primary"}]
     RedisCheck:
       type: object
@@ -3851,6 +3857,7 @@ components:
         maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum time since a replica last heard from its primary, 100ms to 24h.'}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
         sentinels: {$ref: '#/components/schemas/Sentinels'}
       examples: [{"role": "replica", "maxLag": "10s"}]
     Sentinels:
@@ -3879,6 +3886,7 @@ components:
         sni: {type: string, maxLength: 255, description: The server name to send and verify.}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
         query: {type: string, maxLength: 4096, description: A SELECT statement. The default query reads only the node's own status.}
         consistency: {type: string, enum: [ONE, TWO, THREE, QUORUM, ALL, LOCAL_QUORUM, EACH_QUORUM, LOCAL_ONE], default: LOCAL_QUORUM, description: 'With query: how many replicas must answer.'}
       examples: [{"user": "probe", "password": {"secret": "ring"}, "query": "SELECT id FROM shop.alive WHERE id = 1"}]
@@ -3894,6 +3902,7 @@ components:
         maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum replica lag, 15s to 24h.'}
         ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
         clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
       examples: [{"tls": "disable", "maxLag": "30s"}]
     ExecCheck:
       type: object
@@ -5894,6 +5903,7 @@ components:
         checks: {type: array, description: One check per monitor. Empty if the endpoint has no monitor., items: {$ref: '#/components/schemas/CheckHealth'}}
         role: {$ref: '#/components/schemas/DatabaseRole', description: The database role seen by most vantages.}
         writers: {type: boolean, description: 'The endpoint is the pool''s primary and receives writers, whatever role it reports now.'}
+        warning: {type: string, description: 'Why this node''s probes may say nothing about the endpoint, such as a redirect to a name that is steered elsewhere.'}
         lagging: {type: boolean, description: The replica lags more than its monitor allows.}
         lag: {$ref: '#/components/schemas/Duration', description: 'The median replica lag across vantages, if known.'}
         resolved: {$ref: '#/components/schemas/ResolvedName'}
@@ -5909,6 +5919,8 @@ components:
         role: {$ref: '#/components/schemas/DatabaseRole', description: The role. Absent if none is observed.}
         decided: {type: boolean, description: 'The cluster manager (Patroni, or a majority of Sentinels) confirms the role.'}
         lagging: {type: boolean, description: The replica's lag is unknown or more than its monitor allows.}
+        hidden: {type: boolean, description: The replica has Patroni's noloadbalance tag and gets no readers.}
+        router: {type: boolean, description: 'The server is a router, such as mongos, and has no role.'}
         term: {type: integer, format: uint64, description: 'The timeline or epoch, which increases with each promotion. Absent if not reported.'}
         cluster: {type: integer, format: uint64, description: Identifies the database cluster. Absent if not reported.}
       examples: [{"role": "replica"}]

@@ -41,7 +41,10 @@ func (d *making) settlePrimaries(pools []string) {
 	}
 	for _, name := range pools {
 		if o, ok := d.Pools.Get(name); ok {
-			if p, changed := d.SettlePrimary(&o.Spec, d.Clock); changed {
+			if d.HasRouters(&o.Spec) {
+				d.Primaries.Delete(name)
+				d.Handovers.Delete(name)
+			} else if p, changed := d.SettlePrimary(&o.Spec, d.Clock); changed {
 				d.Primaries.Set(name, p)
 			}
 		}

@@ -46,7 +46,8 @@ type Rule struct {
 	// Roles says that the roles of database servers are judged too, which takes policy.FeatureRoles.
 	Roles bool
 
-	fewer bool // some of Assigned are absent; ballotBox finds out
+	legacyRoles bool // the cluster is below policy.FeatureFailover
+	fewer       bool // some of Assigned are absent; ballotBox finds out
 }
 
 // DefaultFreshFor is how long a report counts: five of the usual one-second periods.
@@ -92,6 +93,9 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	v.Standing = nil
 	if rule.Roles && check.Monitor.SeesRoles() {
 		v.Standing = stand(prev.Standing, v.Status, ballots)
+		if rule.legacyRoles {
+			v.Standing = legacyStanding(v.Standing)
+		}
 	}
 	if rule.OnlyRemove && (v.Status != policy.Down || prev.Status == policy.Down) {
 		return prev, false

@@ -30,6 +30,7 @@ type Heard struct {
 // last sets them in a Clone of the state and steps that next time.
 func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now int64) []policy.Edge {
 	rule.Roles = s.Feature >= policy.FeatureRoles
+	rule.legacyRoles = s.Feature < policy.FeatureFailover
 	box := newBallotBox(rule, heard)
 	var edges []policy.Edge
 	var claims []claim

@@ -30,6 +30,7 @@ type Member struct {
 	Pending  bool // a monitor checks it, and there has been no verdict yet
 	Near     bool // a control is about to take more of it, or is on its way
 	Lagging  bool // further behind than its monitor allows
+	Hidden   bool // a replica that its manager keeps readers from
 	Primary  bool // it is the pool's primary, whatever it is seen to be now
 	Unfit    bool // a replica, though its monitor wants the primary
 }
@@ -209,7 +210,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 		}
 		m.Need = sooner(m.Need, m.Doubt)
 		if st := s.Standing(spec, e); st != nil {
-			remarks.Role, m.Lagging = st.Role, st.Lagging
+			remarks.Role, m.Lagging, m.Hidden = st.Role, st.Lagging, st.Hidden
 		}
 		m.Primary = e.Name == primary.Endpoint
 		m.Unfit = m.Unfit && !m.Primary && remarks.Role == policy.RoleReplica

@@ -20,6 +20,7 @@ const (
 	rightRole = iota // replicas that keep up, for readers
 	lagging          // replicas that do not
 	otherRole        // the primary, for readers: all of them at once may be more than it bears
+	hidden           // replicas that their manager keeps readers from
 	noRole           // down, or a primary whose place another one has taken: what it holds may be wrong
 )
 
@@ -38,6 +39,8 @@ func (n *Node) rank(m *Member) int {
 		return noRole
 	case m.Role != policy.RoleReplica:
 		return otherRole
+	case m.Hidden:
+		return hidden
 	case m.Lagging:
 		return lagging
 	}
@@ -121,6 +124,8 @@ func (n *Node) whyNotInRole(m *Member) string {
 		return "also claims to be the primary, but another server takes precedence"
 	case m.Role == policy.RolePrimary:
 		return "is the primary, and a replica is available"
+	case m.Hidden:
+		return "has the tag noloadbalance"
 	case m.Lagging:
 		return "is lagging, and another replica is not"
 	}

@@ -1018,6 +1018,9 @@ type CassandraCheck struct {
 	// Consistency With query: how many replicas must answer.
 	Consistency CassandraCheckConsistency `json:"consistency,omitempty,omitzero"`
 
+	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
+
 	// Password A reference to a secret, which you set with PUT /secrets/{name}.
 	//
 	// Examples: {"secret":"db"}
@@ -1872,6 +1875,9 @@ type DatabaseCheck struct {
 	// Database The database to open.
 	Database string `json:"database,omitempty,omitzero"`
 
+	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
+
 	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
 	// Examples: 30s
@@ -1881,6 +1887,11 @@ type DatabaseCheck struct {
 	//
 	// Examples: {"secret":"db"}
 	Password SecretRef `json:"password,omitempty,omitzero"`
+
+	// Pin A reference to a secret, which you set with PUT /secrets/{name}.
+	//
+	// Examples: {"secret":"db"}
+	Pin SecretRef `json:"pin,omitempty,omitzero"`
 
 	// Port The port to probe.
 	Port int `json:"port,omitempty,omitzero"`
@@ -2992,6 +3003,9 @@ type EndpointHealth struct {
 	// State A more detailed form of `effective`. degraded means up with reduced weight or with a failing monitor. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state"`
 
+	// Warning Why this node's probes may say nothing about the endpoint, such as a redirect to a name that is steered elsewhere.
+	Warning string `json:"warning,omitempty,omitzero"`
+
 	// Why Why the effective status does not follow from the verdicts alone: a failure domain, a control, the panic threshold, no leader or no monitor.
 	Why string `json:"why,omitempty,omitzero"`
 
@@ -3265,8 +3279,14 @@ type GRPCCheck struct {
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
+	// Host The authority to request, by which an ingress routes. Defaults to sni, or the address. {service} expands to the service name.
+	Host string `json:"host,omitempty,omitzero"`
+
 	// Insecure With tls: do not verify the certificate.
 	Insecure bool `json:"insecure,omitempty,omitzero"`
+
+	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
 	// Port The port to probe.
 	Port int `json:"port"`
@@ -3349,6 +3369,9 @@ type HTTPCheck struct {
 
 	// Insecure For https: skip certificate verification.
 	Insecure bool `json:"insecure,omitempty,omitzero"`
+
+	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
 	// MaxLatency A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
@@ -3907,6 +3930,9 @@ type MongoDBCheck struct {
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
+
+	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
 	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
@@ -5271,6 +5297,9 @@ type RedisCheck struct {
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
+
+	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
 	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
 	//
@@ -6663,11 +6692,17 @@ type Standing struct {
 	// Decided The cluster manager (Patroni, or a majority of Sentinels) confirms the role.
 	Decided bool `json:"decided,omitempty,omitzero"`
 
+	// Hidden The replica has Patroni's noloadbalance tag and gets no readers.
+	Hidden bool `json:"hidden,omitempty,omitzero"`
+
 	// Lagging The replica's lag is unknown or more than its monitor allows.
 	Lagging bool `json:"lagging,omitempty,omitzero"`
 
 	// Role The role of a database server. The primary accepts writes.
 	Role DatabaseRole `json:"role,omitempty,omitzero"`
+
+	// Router The server is a router, such as mongos, and has no role.
+	Router bool `json:"router,omitempty,omitzero"`
 
 	// Term The timeline or epoch, which increases with each promotion. Absent if not reported.
 	Term uint64 `json:"term,omitempty,omitzero"`
@@ -6854,6 +6889,9 @@ type TLSCheck struct {
 
 	// Insecure Do not verify the certificate's name and chain.
 	Insecure bool `json:"insecure,omitempty,omitzero"`
+
+	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
 	// MinDaysLeft Fail if the certificate expires in fewer days than this.
 	MinDaysLeft int `json:"minDaysLeft,omitempty,omitzero"`

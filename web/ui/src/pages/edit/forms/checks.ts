@@ -6,7 +6,8 @@ export interface Check { label: string; about: string; main: FieldSpec[]; more?:
 const port = (standard?: number): FieldSpec => ({ key: 'port', label: 'Port', type: 'number', hint: standard?.toString(), required: !standard })
 const serviceHelp = '{service} is the service’s hostname'
 const sni: FieldSpec = { key: 'sni', label: 'Server name (SNI)', help: 'The name to request and verify' }
-const trust = [secret('ca', 'CA certificates'), secret('clientCertificate', 'Client certificate and key')]
+const legacyTLS: FieldSpec = { key: 'legacyTLS', label: 'Allow old TLS servers', type: 'flag', help: 'TLS 1.0, RSA key exchange, renegotiation and common names' }
+const trust = [secret('ca', 'CA certificates'), secret('clientCertificate', 'Client certificate and key'), legacyTLS]
 const insecure: FieldSpec = { key: 'insecure', label: 'Skip certificate verification', type: 'flag' }
 const tlsModes = { require: 'On, without verification', disable: 'Off' }
 const tlsMode: FieldSpec = { key: 'tls', label: 'TLS', type: 'choice', hint: 'On, verified', options: tlsModes }
@@ -49,7 +50,7 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
 })
 
 const sql = (label: string, standard: number, database: string): Check => ({
-  label, about: 'Logs in and runs a query.', more: certificates,
+  label, about: 'Logs in and runs a query.', more: { Certificates: [sni, secret('pin', 'Pinned certificates or keys'), ...trust] },
   main: [{ ...user, required: true }, password, { key: 'database', label: 'Database', hint: database }, port(standard), tlsMode, role, maxLag],
 })
 
@@ -81,7 +82,12 @@ export const checks: Record<string, Check> = {
   },
   grpc: {
     label: 'gRPC', about: 'Calls the standard health service.',
-    main: [port(), { key: 'service', label: 'gRPC service', hint: 'The whole server' }, { key: 'tls', label: 'Use TLS', type: 'flag' }],
+    main: [
+      port(),
+      { key: 'service', label: 'gRPC service', hint: 'The whole server' },
+      { key: 'host', label: 'Host (authority)', hint: 'The server name or address', help: serviceHelp },
+      { key: 'tls', label: 'Use TLS', type: 'flag' },
+    ],
     more: { Certificates: [sni, ...trust, insecure] },
   },
   udp: {
