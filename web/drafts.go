@@ -170,11 +170,8 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 
 // look works out what differs between the state and what a draft makes of it.
 func (s *server) look(shown *draftShown, state, next *policy.State) error {
-	var more int
-	if shown.Changes, more, shown.Records = differences(state, next); more > 0 {
-		shown.Warnings = append(shown.Warnings, "some differences are not listed")
-	}
-	shown.Changes = append(shown.Changes, signingEdits(state, next)...)
+	d := differences(state, next)
+	shown.Changes, shown.More, shown.Records = append(d.edits, signingEdits(state, next)...), d.more, d.records
 	draft, err := s.cfg.Node.Draft(next)
 	if err != nil {
 		return err
@@ -183,7 +180,8 @@ func (s *server) look(shown *draftShown, state, next *policy.State) error {
 	if err != nil {
 		return err
 	}
-	effects, _ := draft.EffectsFrom(now)
+	effects, more := draft.EffectsFrom(now)
+	shown.Warnings = append(shown.Warnings, omissions(d.more, more)...)
 	shown.Effects = append(shown.Effects, effects...)
 	shown.Health = besides(now, draft)
 	return nil

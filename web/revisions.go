@@ -1,10 +1,8 @@
 package web
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -21,9 +19,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// maxEdits is how many differences one answer lists.
-const maxEdits = 1000
 
 // ListRevisions lists what was changed, the newest first.
 func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
@@ -98,7 +93,8 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 		s.refuse(c, err)
 		return
 	}
-	diff.Changes, diff.More, _ = differences(from, to)
+	d := differences(from, to)
+	diff.Changes, diff.More = d.edits, d.more
 	read(c, state, state.Revision)
 	s.render(c, http.StatusOK, diff)
 }
@@ -183,73 +179,10 @@ func (s *server) foresee(state, next *policy.State, out policy.Outcome, rev uint
 	}
 	effects, more := draft.EffectsFrom(now)
 	r.Effects = append(r.Effects, effects...)
-	if more > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%d more services change; their effect on answers was not computed", more))
-	}
-	r.Warnings = append(r.Warnings, usersOf(state, next)...)
-	if r.Changes, more, r.Records = differences(state, next); more > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%d more differences are not listed", more))
-	}
+	d := differences(state, next)
+	r.Changes, r.More, r.Records, r.Deletes = d.edits, d.more, d.records, &d.deletes
+	r.Warnings = append(r.Warnings, slices.Concat(usersOf(state, next), omissions(d.more, more))...)
 	return r, nil
-}
-
-// differences is what differs between the documents and the zones of two states, how much more than is listed, and
-// how many records of the zones that is.
-func differences(from, to *policy.State) (list []api.Edit, more, records int) {
-	list = renderEdits(document.Diff(from.Config(), to.Config()))
-	for _, name := range zonesOf(from, to) {
-		was, _ := from.Zones.Get(name.Key())
-		is, _ := to.Zones.Get(name.Key())
-		if was != nil && is != nil && was.Owners.Sum() == is.Owners.Sum() {
-			continue
-		}
-		zone := "zone/" + name.String()
-		switch {
-		case was == nil:
-			list = append(list, api.Edit{Op: document.Add, Object: zone})
-		case is == nil:
-			list = append(list, api.Edit{Op: document.Remove, Object: zone})
-		}
-		change.ZoneDiff(was, is, func(owner policy.Name, old, now *policy.RRset) {
-			records += changed(old, now)
-			if len(list) >= maxEdits {
-				more++
-				return
-			}
-			list = append(list, recordEdit(zone, owner, old, now))
-		})
-	}
-	if n := len(list) - maxEdits; n > 0 {
-		list, more = list[:maxEdits], more+n
-	}
-	return list, more, records
-}
-
-// changed is how many records of a set change. The serial of a SOA follows from other changes.
-func changed(old, now *policy.RRset) int {
-	switch {
-	case old == nil:
-		return len(now.Data)
-	case now == nil:
-		return len(old.Data)
-	case old.TTL != now.TTL:
-		return max(len(old.Data), len(now.Data))
-	case now.Type == policy.TypeSOA && bytes.Equal(butSerial(old.Data[0]), butSerial(now.Data[0])):
-		return 0
-	}
-	same := 0
-	for _, data := range now.Data {
-		if slices.ContainsFunc(old.Data, func(was []byte) bool { return bytes.Equal(was, data) }) {
-			same++
-		}
-	}
-	return max(len(old.Data), len(now.Data)) - same
-}
-
-// butSerial is a SOA without its serial, which is the first of the five numbers at its end.
-func butSerial(soa []byte) []byte {
-	serial := max(len(soa)-20, 0)
-	return slices.Delete(slices.Clone(soa), serial, min(serial+4, len(soa)))
 }
 
 func zonesOf(states ...*policy.State) (names []policy.Name) {

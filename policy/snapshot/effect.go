@@ -3,6 +3,7 @@ package snapshot
 import (
 	"cmp"
 	"maps"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -161,10 +162,21 @@ func (s *Snapshot) sample() *world {
 // EffectsFrom says whose answers differ from those of another snapshot, service by
 // service. more is how many services differ beyond those that were compared.
 func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
+	return s.effectsFrom(before, maxEffects)
+}
+
+// AllEffectsFrom is like EffectsFrom, but compares every service. Checks must use it, because a limit on what is
+// listed must not limit what is checked.
+func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
+	list, _ := s.effectsFrom(before, math.MaxInt)
+	return list
+}
+
+func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more int) {
 	var w *world
-	still := map[[2]*steer.Tree]bool{} // changes of steering that move nobody
+	known := map[[2]*steer.Tree]Effect{} // services that are steered alike have the same effect
 	for _, id := range s.Differing(before) {
-		if len(list) == maxEffects {
+		if len(list) == limit {
 			more++
 			continue
 		}
@@ -172,14 +184,18 @@ func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
 			w = s.sample()
 		}
 		was, is := before.serviceByID(id), s.serviceByID(id)
-		both := was != nil && is != nil
-		if both && still[[2]*steer.Tree{was.tree, is.tree}] {
-			continue
+		var e Effect
+		if was == nil || is == nil {
+			e = effect(id, was, is, w)
+		} else {
+			trees, ok := [2]*steer.Tree{was.tree, is.tree}, false
+			if e, ok = known[trees]; !ok {
+				e = effect(id, was, is, w)
+				known[trees] = e
+			}
 		}
-		if e := effect(id, was, is, w); e.Moved > 0 {
+		if e.Service = id; e.Moved > 0 {
 			list = append(list, e)
-		} else if both {
-			still[[2]*steer.Tree{was.tree, is.tree}] = true
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })

@@ -208,7 +208,7 @@ func (a *write) bring(cmd *cobra.Command, g *globals, conn *client, text []byte,
 		return nil
 	}
 	printChanges(out, plan.Changes)
-	fmt.Fprintf(out, "Applied %s as revision %d.\n", count(len(plan.Changes), "change"), result.Revision)
+	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCount(plan), result.Revision)
 	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before.revision() == planned.revision() {
 		if kept := keep("config-r"+unquoted(before.revision())+".yaml", before.body); kept != "" {
@@ -216,6 +216,17 @@ func (a *write) bring(cmd *cobra.Command, g *globals, conn *client, text []byte,
 		}
 	}
 	return nil
+}
+
+// mayBeCut reports whether a plan comes from a node that gives no totals, and is as long as such a node lets it be.
+func mayBeCut(plan api.ConfigResult) bool { return plan.Deletes == nil && len(plan.Changes) >= 1000 }
+
+// changeCount returns the number of a plan's changes, listed or not, with its noun.
+func changeCount(plan api.ConfigResult) string {
+	if mayBeCut(plan) {
+		return "at least " + count(len(plan.Changes), "change")
+	}
+	return count(len(plan.Changes)+plan.More, "change")
 }
 
 // removals says which objects a plan deletes, and whose answers change by all of it.
@@ -226,10 +237,17 @@ func removals(plan api.ConfigResult) string {
 			gone = append(gone, e.Object)
 		}
 	}
-	if len(gone) == 0 {
+	total := len(gone)
+	switch {
+	case plan.Deletes != nil:
+		total = plan.Deletes.Objects
+	case mayBeCut(plan):
+		return "an unknown number of objects: the node runs an older version, which lists only the first 1,000 differences"
+	}
+	if total == 0 {
 		return ""
 	}
-	text := count(len(gone), "object") + ": " + some(gone)
+	text := count(total, "object") + ": " + someOf(gone, total)
 	var moved []string
 	for _, e := range plan.Effects {
 		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, percent(e.Moved)))
@@ -246,7 +264,7 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 	} else {
 		printChanges(w, plan.Changes)
 		printEffects(w, plan.Effects, plan.Records)
-		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", count(len(plan.Changes), "change"), plan.Revision)
+		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCount(plan), plan.Revision)
 	}
 	printWarnings(w, plan.Warnings)
 }

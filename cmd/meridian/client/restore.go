@@ -179,8 +179,8 @@ func (r *restoring) restore(cmd *cobra.Command, g *globals, conn *client, plan a
 	}
 	const most = 20
 	printChanges(out, plan.Changes[:min(len(plan.Changes), most)])
-	if more := len(plan.Changes) - most; more > 0 {
-		fmt.Fprintf(out, "and %s (--dry-run lists them)\n", count(more, "more change"))
+	if more := len(plan.Changes) + plan.More - most; more > 0 {
+		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", count(more, "more change"))
 	}
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
 	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
@@ -214,6 +214,9 @@ func (r *restoring) goes(plan api.ConfigResult) string {
 
 // recordsGone counts the record sets that are gone from zones which stay.
 func recordsGone(plan api.ConfigResult) (n int) {
+	if plan.Deletes != nil {
+		return plan.Deletes.RecordSets
+	}
 	whole := map[string]bool{}
 	for _, e := range plan.Changes {
 		switch {

@@ -133,6 +133,9 @@ func (v *revert) run(cmd *cobra.Command, g *globals, arg string) error {
 		return nil
 	}
 	printChanges(out, plan.Changes)
+	if plan.More > 0 {
+		fmt.Fprintf(out, "and %s\n", count(plan.More, "more change"))
+	}
 	fmt.Fprintf(out, v.done, rev, result.Revision)
 	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
 	for _, w := range result.Warnings {

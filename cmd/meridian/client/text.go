@@ -26,10 +26,13 @@ func count(n int, what string) string {
 }
 
 // some is a list for a sentence: the first few, and how many more there are.
-func some(list []string) string {
+func some(list []string) string { return someOf(list, len(list)) }
+
+// someOf is like some for the start of a longer list of total items.
+func someOf(list []string, total int) string {
 	const most = 8
-	if len(list) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(list[:most], ", "), len(list)-most)
+	if list = list[:min(len(list), most)]; total > len(list) {
+		return fmt.Sprintf("%s and %d more", strings.Join(list, ", "), total-len(list))
 	}
 	return strings.Join(list, ", ")
 }

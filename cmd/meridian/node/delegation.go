@@ -24,7 +24,7 @@ const (
 	delegationWithin = 5 * time.Second
 	askWithin        = 1500 * time.Millisecond
 	maxParents       = 4  // servers of the parent that are asked
-	maxNameservers   = 13 // of the zone that are asked
+	maxNameservers   = 32 // of the zone that are asked
 	maxDelegations   = 4  // looks at once
 )
 
@@ -191,6 +191,9 @@ func (d *delegator) askServers(ctx context.Context, out *policy.Delegation, zone
 	slices.Sort(names)
 	names = slices.Compact(names)
 	out.Servers = make([]policy.DelegatedServer, min(len(names), maxNameservers))
+	if len(names) > maxNameservers {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("the parent lists %d nameservers, and only the first %d were checked", len(names), maxNameservers))
+	}
 	var all sync.WaitGroup
 	for i := range out.Servers {
 		all.Go(func() {

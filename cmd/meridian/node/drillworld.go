@@ -26,8 +26,7 @@ func (n *Node) preflight(ctx context.Context, s *policy.State, plan *policy.Dril
 	if err == nil {
 		var after *snapshot.Snapshot
 		if after, err = n.Draft(drill.Evacuated(s, plan)); err == nil {
-			effects, _ := after.EffectsFrom(before)
-			return append(list, room(s, plan, effects, n.State().Clock))
+			return append(list, room(s, plan, after.AllEffectsFrom(before), n.State().Clock))
 		}
 	}
 	return append(list, policy.DrillCheck{Name: drill.CheckCapacity, Result: policy.CheckFail, Text: "cannot calculate where clients would move: " + err.Error()})

@@ -141,8 +141,11 @@ func (k *keyAsker) askEach(ctx context.Context, servers []string, typ uint16) []
 func (k *keyAsker) askHost(ctx context.Context, host string, typ uint16) (list []keyAnswer) {
 	found := addresses(func(name string, typ uint16) (*dns.Msg, error) { return k.resolve(ctx, name, typ) }, dns.Fqdn(host))
 	slices.Sort(found)
+	if len(found) > maxServerAddresses {
+		return []keyAnswer{{server: host, failure: fmt.Sprintf("it has %d addresses, and at most %d can be checked", len(found), maxServerAddresses)}}
+	}
 	families := map[bool][]keyAnswer{} // by whether it is IPv4
-	for _, text := range found[:min(len(found), maxServerAddresses)] {
+	for _, text := range found {
 		if addr, err := netip.ParseAddrPort(net.JoinHostPort(text, k.port)); err == nil {
 			families[addr.Addr().Is4()] = append(families[addr.Addr().Is4()], k.askAddress(ctx, host, addr, typ))
 		}

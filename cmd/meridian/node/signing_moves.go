@@ -22,7 +22,7 @@ const (
 )
 
 // delegatedSignatures asks the servers that the parent delegates to for their signatures of some types at the apex.
-// Not ok: the parent could not be asked.
+// ok is false if the parent could not be asked, or lists too many servers to ask them all.
 func (k *keyAsker) delegatedSignatures(ctx context.Context, types ...uint16) (list []keyAnswer, ok bool) {
 	if k.policy.ParentOrDefault().None {
 		return nil, true
@@ -49,6 +49,7 @@ func (k *keyAsker) delegatedSignatures(ctx context.Context, types ...uint16) (li
 	}
 	slices.Sort(hosts)
 	hosts = slices.Compact(hosts)
+	ok = ok && len(hosts) <= maxNameservers
 	for _, typ := range types {
 		list = append(list, round(hosts[:min(len(hosts), maxNameservers)], typ)...)
 	}

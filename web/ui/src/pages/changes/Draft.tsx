@@ -40,7 +40,7 @@ export default function DraftPage() {
 }
 
 function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
-  const { draft, fits, problem, changes, effects, records = 0, health, conditions, warnings } = got.body
+  const { draft, fits, problem, changes, more = 0, effects, records = 0, health, conditions, warnings } = got.body
   const open = draft.state === 'open'
   const previewed = fits || changes.length > 0 // a draft that only lacks approval does not "fit", but has a preview
   const moved = effects.reduce((m, e) => Math.max(m, e.moved), 0)
@@ -58,13 +58,13 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
       {draft.canary && <CanaryNow draft={draft} conditions={conditions ?? []} />}
       <dl className="facts">
         <div><dt>Based on revision</dt><dd className="num"><Go to="/changes/history/$revision" params={{ revision: String(draft.base) }}>{draft.base}</Go></dd></div>
-        {open && previewed && <div><dt>Changes</dt><dd className="num">{count(changes.length)} in {count(objects)} object{objects === 1 ? '' : 's'}</dd></div>}
+        {open && previewed && <div><dt>Changes</dt><dd className="num">{count(changes.length + more)} in {more > 0 && 'at least '}{count(objects)} object{objects === 1 ? '' : 's'}</dd></div>}
         {open && previewed && <div><dt>Clients affected</dt><dd className="num">{moved === 0 ? (records > 0 ? 'all that query a changed record' : 'none') : `up to ${percent(moved)} of a service`}</dd></div>}
         <div><dt>Approvals</dt><dd className="num">{verdicts(draft).filter((r) => r.approve).length}</dd></div>
       </dl>
       <div className={css.two}>
         <div>
-          {open && <Panel title="Changes"><Diff edits={changes} none={fits ? 'This draft matches the current configuration.' : 'No preview is available for an out-of-date draft.'} /></Panel>}
+          {open && <Panel title="Changes"><Diff edits={changes} more={more} none={fits ? 'This draft matches the current configuration.' : 'No preview is available for an out-of-date draft.'} /></Panel>}
           {!open && draft.state === 'published' && draft.revision ? <Published revision={draft.revision} /> : null}
           {!open && draft.state === 'withdrawn' && <Text size="sm" c="dimmed">This draft was withdrawn <Time at={draft.closedAt} />. Nothing changed.</Text>}
         </div>

@@ -57,7 +57,7 @@ function Preview({ of }: { of: Revert }) {
   return (
     <>
       <Effects list={effects} records={records} edits={changes} />
-      <div style={{ maxHeight: 'min(320px, 30vh)', overflowY: 'auto' }}><Diff edits={changes} /></div>
+      <div style={{ maxHeight: 'min(320px, 30vh)', overflowY: 'auto' }}><Diff edits={changes} more={of.preview.more} /></div>
       {warnings.length > 0 && (
         <details className="reasons" open={needsForce}>
           <summary>{warnings.length} warning{warnings.length === 1 ? '' : 's'} about the resulting configuration</summary>

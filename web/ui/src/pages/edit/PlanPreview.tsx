@@ -56,7 +56,7 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
           </ul>
         </div>
       )}
-      {edits.length > 0 && <Diff edits={edits} />}
+      {edits.length > 0 && <Diff edits={edits} more={result.more} />}
     </Stack>
   )
 }

@@ -1,0 +1,116 @@
+package web
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// maxEdits is how many differences one response lists.
+const maxEdits = 1000
+
+// A stateDiff is what differs between the documents and zones of two states. Its counts include unlisted differences.
+type stateDiff struct {
+	edits   []api.Edit // at most maxEdits
+	more    int        // differences that edits leaves out
+	records int        // static records that change
+	deletes api.Deletions
+}
+
+// differences compares two states. If it cannot list every difference, it lists the deletions first.
+func differences(from, to *policy.State) stateDiff {
+	var d stateDiff
+	var all, objectsGone, setsGone, others []api.Edit // each at most maxEdits long
+	total := 0
+	add := func(group *[]api.Edit, render func() api.Edit) {
+		if total++; len(*group) == maxEdits {
+			return
+		}
+		e := render()
+		if *group = append(*group, e); total <= maxEdits {
+			all = append(all, e)
+		}
+	}
+	addEdit := func(e api.Edit) {
+		group := &others
+		if e.Op == document.Remove && e.Field == "" {
+			group = &objectsGone
+			d.deletes.Objects++
+		}
+		add(group, func() api.Edit { return e })
+	}
+	for _, e := range renderEdits(document.Diff(from.Config(), to.Config())) {
+		addEdit(e)
+	}
+	for _, name := range zonesOf(from, to) {
+		was, _ := from.Zones.Get(name.Key())
+		is, _ := to.Zones.Get(name.Key())
+		if was != nil && is != nil && was.Owners.Sum() == is.Owners.Sum() {
+			continue
+		}
+		zone := "zone/" + name.String()
+		switch {
+		case was == nil:
+			addEdit(api.Edit{Op: document.Add, Object: zone})
+		case is == nil:
+			addEdit(api.Edit{Op: document.Remove, Object: zone})
+		}
+		change.ZoneDiff(was, is, func(owner policy.Name, old, now *policy.RRset) {
+			d.records += changed(old, now)
+			group := &others
+			if is != nil && now == nil {
+				group = &setsGone
+				d.deletes.RecordSets++
+			}
+			add(group, func() api.Edit { return recordEdit(zone, owner, old, now) })
+		})
+	}
+	d.edits = append([]api.Edit{}, all...)
+	if total > maxEdits {
+		d.edits, d.more = slices.Concat(objectsGone, setsGone, others)[:maxEdits], total-maxEdits
+	}
+	return d
+}
+
+// omissions returns warnings about the differences and the services that a preview leaves out.
+func omissions(edits, services int) (warnings []string) {
+	if services > 0 {
+		warnings = append(warnings, fmt.Sprintf("%d more services change; their effect on answers was not computed", services))
+	}
+	if edits > 0 {
+		warnings = append(warnings, fmt.Sprintf("%d more differences are not listed", edits))
+	}
+	return warnings
+}
+
+// changed is how many records of a set change. The serial of a SOA follows from other changes.
+func changed(old, now *policy.RRset) int {
+	switch {
+	case old == nil:
+		return len(now.Data)
+	case now == nil:
+		return len(old.Data)
+	case old.TTL != now.TTL:
+		return max(len(old.Data), len(now.Data))
+	case now.Type == policy.TypeSOA && bytes.Equal(butSerial(old.Data[0]), butSerial(now.Data[0])):
+		return 0
+	}
+	same := 0
+	for _, data := range now.Data {
+		if slices.ContainsFunc(old.Data, func(was []byte) bool { return bytes.Equal(was, data) }) {
+			same++
+		}
+	}
+	return max(len(old.Data), len(now.Data)) - same
+}
+
+// butSerial is a SOA without its serial, which is the first of the five numbers at its end.
+func butSerial(soa []byte) []byte {
+	serial := max(len(soa)-20, 0)
+	return slices.Delete(slices.Clone(soa), serial, min(serial+4, len(soa)))
+}
