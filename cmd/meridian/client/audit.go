@@ -175,7 +175,7 @@ you detect later that entries were removed from the end of the log.`,
 				return err
 			}
 			if len(args) == 0 || args[0] == "-" {
-				_, err = cmd.OutOrStdout().Write(text)
+				_, err = verbatim(cmd.OutOrStdout()).Write(text)
 				return err
 			}
 			v, err := verifyAudit(text, "")

@@ -94,7 +94,7 @@ FILE appears only once the backup is complete. Use - for standard output.`,
 				if onTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
-				return conn.backup(cmd.Context(), cmd.ErrOrStderr(), params, cmd.OutOrStdout())
+				return conn.backup(cmd.Context(), cmd.ErrOrStderr(), params, verbatim(cmd.OutOrStdout()))
 			}
 			h, octets, err := conn.backupTo(cmd, params, args[0])
 			if err != nil {

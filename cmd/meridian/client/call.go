@@ -72,7 +72,7 @@ func (g *globals) connect() (*client, error) {
 	if strings.ContainsFunc(g.reason, unicode.IsControl) {
 		return nil, errors.New("--reason must be a single line")
 	}
-	r := &rotation{token: s.token, reason: g.reason, override: strings.Join(g.override, ","), patience: 10 * time.Second}
+	r := &rotation{token: s.token, reason: g.reason, override: strings.Join(g.override, ","), patience: 10 * time.Second, forPeople: g.output == "table"}
 	if r.token == "" {
 		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.unused +
 			"\nThe first admin token is in admin.token in the first node's data directory. meridian demo prints its token at startup")
@@ -139,6 +139,8 @@ type rotation struct {
 	roots    *x509.CertPool
 	patience time.Duration // until an answer begins, at each address
 
+	forPeople bool // responses are formatted as text, not printed as JSON or YAML
+
 	once sync.Once
 	http []*http.Client // by address
 	last atomic.Int32   // which address served the last request
@@ -204,7 +206,7 @@ func (r *rotation) Do(req *http.Request) (*http.Response, error) {
 	for i := range r.bases {
 		at := (begin + i) % len(r.bases)
 		base := r.bases[at]
-		attempt := req.Clone(req.Context())
+		attempt := req.Clone(context.WithValue(req.Context(), forPeopleKey{}, r.forPeople))
 		attempt.URL.Scheme, attempt.URL.Host, attempt.Host = base.Scheme, base.Host, ""
 		if base.Scheme == "unix" {
 			attempt.URL.Scheme, attempt.URL.Host = "http", "localhost"
@@ -259,8 +261,20 @@ func unreachable(base *url.URL, err error) error {
 
 // reply is an answer that is no refusal.
 type reply struct {
-	header http.Header
-	body   []byte
+	header    http.Header
+	body      []byte
+	forPeople bool
+}
+
+// forPeopleKey is the context key that carries rotation.forPeople from a request to its reply.
+type forPeopleKey struct{}
+
+// shown returns the JSON body to decode for printing. If that is for people, its strings have no control characters.
+func (r *reply) shown() []byte {
+	if r.forPeople {
+		return escapeJSON(r.body)
+	}
+	return r.body
 }
 
 // revision is what the answer's ETag says, as If-Match wants it.
@@ -287,9 +301,9 @@ func (r *refusal) Error() string {
 			}
 			b.WriteByte(' ')
 		} else if p.Pointer != "" {
-			b.WriteString(p.Pointer + ": ")
+			b.WriteString(escape(p.Pointer) + ": ")
 		}
-		b.WriteString(p.Message)
+		b.WriteString(escape(p.Message))
 	}
 	if r.Kind == "unsafe" {
 		b.WriteString(overrideHint(r.Problems))
@@ -323,7 +337,7 @@ func read(res *http.Response, err error) (*reply, error) {
 		return nil, fmt.Errorf("the response was cut short: %w", err)
 	}
 	if res.StatusCode < 300 {
-		return &reply{res.Header, body}, nil
+		return &reply{res.Header, body, res.Request.Context().Value(forPeopleKey{}) == true}, nil
 	}
 	r := &refusal{}
 	if json.Unmarshal(body, &r.Problem) != nil || r.Kind == "" {
@@ -338,12 +352,12 @@ func read(res *http.Response, err error) (*reply, error) {
 	return nil, r
 }
 
-// decode reads an answer's JSON.
+// decode parses a reply for printing, as by shown. Free text that is saved or sent back must come from the body itself.
 func decode[T any](r *reply, err error) (v T, _ *reply, _ error) {
 	if err != nil {
 		return v, nil, err
 	}
-	if err := json.Unmarshal(r.body, &v); err != nil {
+	if err := json.Unmarshal(r.shown(), &v); err != nil {
 		return v, nil, fmt.Errorf("cannot parse the response (the node may run a different version): %w", err)
 	}
 	return v, r, nil

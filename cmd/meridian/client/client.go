@@ -21,6 +21,9 @@ const (
 	exitFound = 2 // the plan has changes, or the check found something
 )
 
+// groupRun is the help group of the commands that run servers.
+const groupRun = "run"
+
 // errFound ends a command with exitFound. What was found has been printed.
 var errFound error = exit{code: exitFound}
 
@@ -36,6 +39,9 @@ func (e exit) Error() string { return fmt.Sprintf("exit code %d: %v", e.code, e.
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
 	root.SetArgs(joinWatch(args))
 	root.SetIn(in)
+	if cmd, _, err := root.Find(args); err != nil || cmd.GroupID != groupRun { // servers write logs, which quote values
+		out, errs = textWriter{out}, textWriter{errs}
+	}
 	root.SetOut(out)
 	root.SetErr(errs)
 	err := root.ExecuteContext(ctx)
@@ -104,7 +110,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 			root.AddCommand(c)
 		}
 	}
-	add("run", "Run:", append(own, externalDNSCommand(g))...)
+	add(groupRun, "Run:", append(own, externalDNSCommand(g))...)
 	add("see", "Inspect:", getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), clusterCommand(g))
 	add("change", "Change:", planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))
 	add("rehearse", "Review and rehearse:", draftCommand(g), drillCommand(g))

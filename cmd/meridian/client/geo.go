@@ -47,7 +47,7 @@ func lookupPlaces(cmd *cobra.Command, g *globals, addresses []string) error {
 			return err
 		}
 		var w api.Where
-		if err := json.Unmarshal(r.body, &w); err != nil {
+		if err := json.Unmarshal(r.shown(), &w); err != nil {
 			return err
 		}
 		items, places = append(items, r.body), append(places, w)

@@ -145,7 +145,7 @@ func getConfig(cmd *cobra.Command, g *globals, conn *client) error {
 	if err != nil {
 		return err
 	}
-	_, err = cmd.OutOrStdout().Write(r.body)
+	_, err = verbatim(cmd.OutOrStdout()).Write(r.body)
 	return err
 }
 
@@ -168,10 +168,10 @@ func (k kind) get(cmd *cobra.Command, g *globals, conn *client, names []string) 
 	if done, err := g.structured(out, r.body); done || err != nil {
 		return err
 	}
-	items := []json.RawMessage{r.body}
+	items := []json.RawMessage{r.shown()}
 	if len(names) == 0 {
 		var list struct{ Items []json.RawMessage }
-		if err := json.Unmarshal(r.body, &list); err != nil {
+		if err := json.Unmarshal(r.shown(), &list); err != nil {
 			return err
 		}
 		items = list.Items
@@ -193,7 +193,7 @@ func (k kind) get(cmd *cobra.Command, g *globals, conn *client, names []string) 
 	table(out, k.heading, rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:
-		return k.detail(out, r.body)
+		return k.detail(out, r.shown())
 	case len(names) == 0 && k.below != nil:
 		return k.below(out, items)
 	}

@@ -178,7 +178,7 @@ func (i *importing) write(cmd *cobra.Command, r *migrate.Result, err error) erro
 		}
 	}
 	if i.output == "" {
-		_, err = cmd.OutOrStdout().Write(text)
+		_, err = verbatim(cmd.OutOrStdout()).Write(text)
 	} else if err = os.WriteFile(i.output, text, 0o644); err == nil {
 		fmt.Fprintf(errs, "Wrote %s: %s, %s, %s.\n", i.output, count(len(r.Config.Services), "service"), count(len(r.Config.Pools), "pool"), count(len(r.Config.Monitors), "monitor"))
 	}

@@ -138,7 +138,7 @@ func oidcDelete(g *globals) *cobra.Command {
 
 // undoOIDC tells how to come back to what there is now.
 func undoOIDC(ctx context.Context, conn *client) (func(io.Writer), error) {
-	v, _, err := decode[json.RawMessage](read(conn.GetOIDC(ctx)))
+	r, err := read(conn.GetOIDC(ctx))
 	if isKind(err, "not-found") {
 		return func(out io.Writer) { undo(out, "oidc", "delete") }, nil
 	}
@@ -146,6 +146,6 @@ func undoOIDC(ctx context.Context, conn *client) (func(io.Writer), error) {
 		return nil, err
 	}
 	return func(out io.Writer) {
-		noUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+yamlOf(v))
+		noUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+yamlOf(json.RawMessage(r.body)))
 	}, nil
 }

@@ -33,7 +33,7 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 	width := make([]int, len(heading))
 	for _, row := range all {
 		for i, cell := range row {
-			width[i] = max(width[i], utf8.RuneCountInString(cell))
+			width[i] = max(width[i], utf8.RuneCountInString(escape(cell)))
 		}
 	}
 	for uncut := true; ; {
@@ -58,6 +58,7 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 	for n, row := range all {
 		line, gap := "", 0 // a gap is filled when something follows
 		for i, cell := range row {
+			cell = escape(cell)
 			if n := utf8.RuneCountInString(cell); n > width[i] {
 				cell = string([]rune(cell)[:width[i]-1]) + "…"
 			}
@@ -78,11 +79,11 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 func (g *globals) structured(w io.Writer, body []byte) (ok bool, err error) {
 	switch g.output {
 	case "json":
-		_, err = w.Write(body)
+		_, err = verbatim(w).Write(body)
 	case "yaml":
 		var text []byte
 		if text, err = document.EncodeValue(json.RawMessage(body), document.YAML); err == nil {
-			_, err = w.Write(text)
+			_, err = verbatim(w).Write(text)
 		}
 	default:
 		return false, nil
@@ -164,13 +165,16 @@ func printWarnings(w io.Writer, warnings []string) {
 
 // onTerminal says whether a stream of the command is a terminal.
 func onTerminal(stream any) bool {
+	if w, ok := stream.(io.Writer); ok {
+		stream = verbatim(w)
+	}
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 // colourful says whether status words are coloured on it: on a terminal that can, unless NO_COLOR asks for none.
 func colourful(w io.Writer) bool {
-	switch v := w.(type) {
+	switch v := verbatim(w).(type) {
 	case *page:
 		return v.colour
 	case *os.File:

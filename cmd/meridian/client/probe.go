@@ -40,7 +40,7 @@ Exits with 2 if the probe fails.`,
 				return err
 			}
 			var p api.ProbeResult
-			if err := json.Unmarshal(r.body, &p); err != nil {
+			if err := json.Unmarshal(r.shown(), &p); err != nil {
 				return err
 			}
 			done, err := g.structured(cmd.OutOrStdout(), r.body)

@@ -28,10 +28,10 @@ func follow(out io.Writer, text func(octets int64, seconds int) string) (p *prog
 		for {
 			select {
 			case <-p.ended:
-				fmt.Fprint(out, "\r\x1b[K")
+				fmt.Fprint(verbatim(out), "\r\x1b[K")
 				return
 			case <-tick.C:
-				fmt.Fprint(out, "\r\x1b[K"+text(p.done.Load(), int(time.Since(began).Seconds())))
+				fmt.Fprint(verbatim(out), "\r\x1b[K"+text(p.done.Load(), int(time.Since(began).Seconds())))
 			}
 		}
 	}()

@@ -69,12 +69,12 @@ func (w *watch) run(cmd *cobra.Command, g *globals, draw func() error) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	cmd.SetContext(ctx)
-	s := &screen{out: cmd.OutOrStdout(), errs: cmd.ErrOrStderr(), format: g.output, title: strings.Join(append([]string{cmd.CommandPath()}, cmd.Flags().Args()...), " ")}
-	defer cmd.SetOut(s.out)
+	s := &screen{out: verbatim(cmd.OutOrStdout()), errs: cmd.ErrOrStderr(), format: g.output, title: strings.Join(append([]string{cmd.CommandPath()}, cmd.Flags().Args()...), " ")}
+	defer cmd.SetOut(cmd.OutOrStdout())
 	woken := conn.wake(ctx, time.Duration(every))
 	for {
 		p := &page{colour: colourful(s.out)}
-		cmd.SetOut(p)
+		cmd.SetOut(textWriter{p})
 		err := draw()
 		switch {
 		case ctx.Err() != nil:
@@ -176,7 +176,7 @@ func (s *screen) show(text string) {
 // failed keeps the last page and says what is wrong now, once on a pipe.
 func (s *screen) failed(err error) {
 	if onTerminal(s.out) {
-		s.draw(s.seen, "Out of date: "+err.Error())
+		s.draw(s.seen, "Out of date: "+escapeExcept(err.Error(), "\n"))
 	} else if s.trouble != err.Error() {
 		fmt.Fprintf(s.errs, "Retrying: %v\n", err)
 	}
@@ -185,7 +185,7 @@ func (s *screen) failed(err error) {
 
 // draw paints the screen over, as much of the page as it holds.
 func (s *screen) draw(text, trouble string) {
-	lines := []string{s.title + "   " + time.Now().UTC().Format("15:04:05Z") + "   Ctrl-C to quit"}
+	lines := []string{escape(s.title) + "   " + time.Now().UTC().Format("15:04:05Z") + "   Ctrl-C to quit"}
 	if trouble != "" {
 		lines = append(lines, strings.Split(trouble, "\n")...)
 	}

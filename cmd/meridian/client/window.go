@@ -54,7 +54,7 @@ func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
 		over, late := handedOver(v, time.Now())
 		text = cmp.Or(over, text)
 		if live {
-			fmt.Fprint(out, "\r\x1b[K"+text)
+			fmt.Fprint(verbatim(out), "\r\x1b[K"+escape(text))
 		} else if text != seen {
 			fmt.Fprintln(out, text)
 		}

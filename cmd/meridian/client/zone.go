@@ -160,7 +160,7 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 			}
 			done, err := g.structured(cmd.OutOrStdout(), r.body)
 			if !done && err == nil {
-				_, err = cmd.OutOrStdout().Write(r.body)
+				_, err = verbatim(cmd.OutOrStdout()).Write(r.body)
 			}
 			return err
 		},
@@ -181,7 +181,7 @@ func exportSigned(cmd *cobra.Command, g *globals, conn *client, zone string) err
 		return err
 	}
 	defer res.Body.Close()
-	if _, err := io.Copy(cmd.OutOrStdout(), res.Body); err != nil {
+	if _, err := io.Copy(verbatim(cmd.OutOrStdout()), res.Body); err != nil {
 		return fmt.Errorf("the export is incomplete: %w", err)
 	}
 	return nil

@@ -205,7 +205,7 @@ func (c *client) bindKeys(ctx context.Context, zone, dir string) (map[string][]b
 func writeKeyFiles(cmd *cobra.Command, g *globals, files map[string][]byte) error {
 	out := cmd.OutOrStdout()
 	if text, ok := files["-"]; ok {
-		_, err := out.Write(text)
+		_, err := verbatim(out).Write(text)
 		return err
 	}
 	names := slices.Sorted(maps.Keys(files))

@@ -1,0 +1,79 @@
+package client
+
+import (
+	"encoding/json"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Output for people contains text from other users and from probed servers, which must not control the terminal or
+// forge a line. Two layers see to that. A textWriter escapes the control characters in everything a command prints,
+// but cannot tell whose line breaks it sees. So escapeJSON escapes those in API responses before they are formatted.
+
+// A textWriter escapes control characters, except for line breaks, tabs and the colours that painted adds.
+type textWriter struct{ w io.Writer }
+
+var paintedWord = regexp.MustCompile(`\x1b\[(\d+)m([a-z-]+)\x1b\[0m`)
+
+func (t textWriter) Write(p []byte) (int, error) {
+	var b strings.Builder
+	text, done := string(p), 0
+	if colourful(t.w) {
+		for _, m := range paintedWord.FindAllStringSubmatchIndex(text, -1) {
+			if statusColours[text[m[4]:m[5]]] == text[m[2]:m[3]] {
+				b.WriteString(escapeExcept(text[done:m[0]], "\n\t") + text[m[0]:m[1]])
+				done = m[1]
+			}
+		}
+	}
+	b.WriteString(escapeExcept(text[done:], "\n\t"))
+	if _, err := io.WriteString(t.w, b.String()); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// verbatim returns w without its escaping. It is for JSON, YAML, exports and backups, and for moving the cursor.
+func verbatim(w io.Writer) io.Writer {
+	if t, ok := w.(textWriter); ok {
+		return t.w
+	}
+	return w
+}
+
+// escape returns s with control characters and invalid UTF-8 written as in a Go string: \n, \x1b, \u202e.
+func escape(s string) string { return escapeExcept(s, "") }
+
+// escapeExcept is like escape, but leaves the characters in keep alone.
+func escapeExcept(s, keep string) string {
+	var b strings.Builder
+	for s != "" {
+		r, size := utf8.DecodeRuneInString(s)
+		invalid := r == utf8.RuneError && size == 1
+		if invalid || unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) && !strings.ContainsRune(keep, r) {
+			b.WriteString(strings.Trim(strconv.Quote(s[:size]), `"`))
+		} else {
+			b.WriteString(s[:size])
+		}
+		s = s[size:]
+	}
+	return b.String()
+}
+
+// jsonEscape matches the escape sequences of JSON, which are the only way for a line break to be in one of its strings.
+var jsonEscape = regexp.MustCompile(`\\(u00[01][0-9a-fA-F]|.)`)
+
+// escapeJSON returns a document like body in whose strings the ASCII control characters are escaped as by escape.
+func escapeJSON(body []byte) []byte {
+	return jsonEscape.ReplaceAllFunc(body, func(sequence []byte) []byte {
+		var s string
+		if json.Unmarshal([]byte(`"`+string(sequence)+`"`), &s) != nil || s[0] >= ' ' {
+			return sequence
+		}
+		return []byte(`\` + escape(s))
+	})
+}
