@@ -37,6 +37,8 @@ type Config struct {
 	// the opinion before and after it. Sample.Started counts from Prober.Base. It holds
 	// up only the target it is about. Nil: nobody is told.
 	OnSample func(check string, s policy.Sample, before, after policy.Opinion)
+	// Steered returns the names that the cluster steers. It is called only when a redirect leads to another host. Nil: none.
+	Steered func() *policy.SteeredNames
 	// Concurrency is how many probes run at once at most; the others wait their turn. Default DefaultConcurrency.
 	Concurrency int
 	Log         *slog.Logger          // nil: no log
@@ -98,6 +100,7 @@ type work struct {
 	settles float64   // above 0: the next turn is an early one, and this share of the interval comes after it
 	running bool
 	recent  recent
+	notes   notes
 }
 
 // workKey is what checks must agree in to share their probes. The revision is of all that is probed.
@@ -233,7 +236,7 @@ func (p *Prober) sample(ctx context.Context, check policy.Check, trace *Trace) p
 	}
 	limited, cancel := context.WithTimeout(ctx, time.Duration(check.Monitor.Timeout))
 	defer cancel()
-	s := run(limited, Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Exec: p.cfg.Exec, Trace: trace, PEMs: &p.pems})
+	s := run(limited, Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Exec: p.cfg.Exec, Trace: trace, PEMs: &p.pems, prober: p})
 	if check.Monitor.Invert && !s.Refused {
 		s.OK = !s.OK
 		if s.Cause, s.Detail, s.Error = policy.CauseNone, 0, ""; !s.OK {

@@ -33,6 +33,7 @@ type Target struct {
 	// PEMs remembers certificates from one probe to the next. Nil: they are read again.
 	PEMs *PEMs
 
+	prober      *Prober          // remembers other probes; may be nil
 	authorities string           // the secret that Roots are from, if they are
 	identity    *tls.Certificate // that it shows to servers; nil: none
 	unsure      func() error     // what is wrong with the certificate of the last handshake

@@ -1,0 +1,97 @@
+package probes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// notes is what a Prober remembers of a target between probes. It is guarded by the Prober's lock.
+type notes struct {
+	mysql     mysqlLinks
+	elsewhere string // the steered name that the last probe was redirected to, if the target does not serve it
+}
+
+// mysqlLinks is a MySQL server's place in replication. Servers are identified by server_id.
+type mysqlLinks struct {
+	id       string
+	readOnly bool
+	running  []string // the sources that it replicates from now
+}
+
+// activeOfPair records a server's links, and reports whether all of its sources are read-only members of its pool that
+// replicate from it. A member that no longer responds counts as it was last seen, so that the loss of the passive
+// server does not demote the active one. p may be nil.
+func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []string) bool {
+	if p == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t := p.find(check)
+	if t == nil {
+		return false
+	}
+	t.work.notes.mysql = own
+	if own.readOnly || own.id == "" || len(sources) == 0 {
+		return false
+	}
+	passive := map[string]bool{}
+	for _, shared := range t.work.tasks {
+		pool, _, _ := strings.Cut(shared.check.ID, "/")
+		for _, member := range p.poolTasks(pool) {
+			if m := member.work.notes.mysql; m.readOnly && slices.Contains(m.running, own.id) {
+				passive[m.id] = true
+			}
+		}
+	}
+	return !slices.ContainsFunc(sources, func(id string) bool { return !passive[id] })
+}
+
+// poolTasks returns the tasks of a pool's checks. The lock must be held.
+func (p *Prober) poolTasks(pool string) []*task {
+	index := func(id string) int {
+		i, _ := slices.BinarySearchFunc(p.order, id, func(t *task, id string) int { return strings.Compare(t.check.ID, id) })
+		return i
+	}
+	return p.order[index(pool+"/"):index(pool+"0")] // "0" follows "/"
+}
+
+// steeredNames returns the names that the cluster steers, or nil. p may be nil.
+func (p *Prober) steeredNames() *policy.SteeredNames {
+	if p == nil || p.cfg.Steered == nil {
+		return nil
+	}
+	return p.cfg.Steered()
+}
+
+// noteRedirect records the steered name for which a probe left its endpoint, or "" if it did not. p may be nil.
+func (p *Prober) noteRedirect(check, name string) {
+	if p == nil {
+		return
+	}
+	first := false
+	p.mu.Lock()
+	if t := p.find(check); t != nil {
+		first = name != "" && t.work.notes.elsewhere == ""
+		t.work.notes.elsewhere = name
+	}
+	p.mu.Unlock()
+	if first {
+		p.cfg.Log.Warn("a probe is redirected to a steered name that its endpoint does not serve, so it checks another server", "check", check, "name", name)
+	}
+}
+
+// Warning says why the probes of a check may say nothing about its endpoint. It is usually empty.
+func (p *Prober) Warning(check string) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t := p.find(check)
+	if t == nil || t.work.notes.elsewhere == "" {
+		return ""
+	}
+	return fmt.Sprintf("monitor %s follows a redirect to %s, which is steered to other endpoints, so it checks those; "+
+		"probe a path that does not redirect, or accept the redirect's status", t.check.Monitor.Name, t.work.notes.elsewhere)
+}
