@@ -99,7 +99,7 @@ type Problems []Problem
 
 // Add notes a mistake at a JSON pointer.
 func (p *Problems) Add(pointer, format string, args ...any) {
-	*p = append(*p, Problem{Pointer: pointer, Message: fmt.Sprintf(format, args...)})
+	p.Append(Problem{Pointer: pointer, Message: fmt.Sprintf(format, args...)})
 }
 
 // Err is nil without problems, and an Invalid error listing all of them otherwise.

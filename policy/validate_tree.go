@@ -15,6 +15,7 @@ type trees struct {
 	templates map[string]int
 	measured  map[string]extent // templates by name
 	path      []string          // of templates, on the way to the one that is measured
+	onPath    map[string]int    // the index of each in path
 	aliases   bool              // some pool has an endpoint that is answered as a CNAME
 	sound     map[soundList]bool
 }
@@ -38,7 +39,7 @@ func anyAlias(pools []Pool) bool {
 type extent struct{ depth, branches int }
 
 func newTrees(c *Config, pools, monitors map[string]int, p *Problems) *trees {
-	t := &trees{c: c, p: p, pools: pools, monitors: monitors, measured: map[string]extent{}, aliases: anyAlias(c.Pools), sound: map[soundList]bool{}}
+	t := &trees{c: c, p: p, pools: pools, monitors: monitors, measured: map[string]extent{}, onPath: map[string]int{}, aliases: anyAlias(c.Pools), sound: map[soundList]bool{}}
 	t.templates = index(p, "/templates", c.Templates, func(o Template) string { return o.Name }, CheckLabel)
 	for i := range c.Templates {
 		at := fmt.Sprintf("/templates/%d", i)
@@ -53,20 +54,20 @@ func (t *trees) template(at, name string) extent {
 	if e, ok := t.measured[name]; ok {
 		return e
 	}
-	for i, n := range t.path {
-		if n == name {
-			t.p.Add(at, "templates lead in a circle: %s", strings.Join(append(t.path[i:len(t.path):len(t.path)], name), " -> "))
-			t.measured[name] = extent{1, 1}
-			return extent{1, 1}
-		}
+	if i, ok := t.onPath[name]; ok {
+		t.p.Add(at, "templates lead in a circle: %s", strings.Join(append(t.path[i:len(t.path):len(t.path)], name), " -> "))
+		t.measured[name] = extent{1, 1}
+		return extent{1, 1}
 	}
 	i, ok := t.templates[name]
 	if !ok {
 		return extent{1, 1} // said where it is named
 	}
+	t.onPath[name] = len(t.path)
 	t.path = append(t.path, name)
 	e := t.extent(at, &t.c.Templates[i].Steer)
 	t.path = t.path[:len(t.path)-1]
+	delete(t.onPath, name)
 	t.measured[name] = e
 	return e
 }

@@ -25,12 +25,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// Bounds on a document. Parsing takes up to about a hundred bytes of memory
-// for each byte of text, for the worst of texts.
+// Bounds on a document.
 const (
-	MaxSize     = 32 << 20 // bytes of a document: some 400,000 endpoints
-	MaxDepth    = 64       // mappings and lists within each other
-	MaxProblems = 100      // mistakes that are reported one by one
+	MaxSize     = 32 << 20  // bytes of a document: some 400,000 endpoints
+	MaxDepth    = 64        // mappings and lists within each other
+	MaxProblems = 100       // mistakes that are reported one by one
+	MaxItems    = 1_000_000 // of one list or mapping
+
+	maxCounted = 1000 // further mistakes, after which reading stops
+	maxAZs     = 256  // of a region; each endpoint is looked up in them
 )
 
 // Decode reads a configuration document, YAML or JSON. The file's name only
@@ -42,8 +45,13 @@ const (
 // as policy.Branch says. Empty lists stay as written. Services may share their branches.
 //
 // The error is a *policy.Error of kind Invalid with a Problem for each mistake.
-func Decode(data []byte, file string) (*policy.Config, error) {
+func Decode(data []byte, file string) (*policy.Config, error) { return DecodeWithin(data, file, nil) }
+
+// DecodeWithin is like Decode, but first gives charge, if set, an estimate of the memory that each part will take.
+// An error from charge ends the reading, and becomes the last mistake.
+func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*policy.Config, error) {
 	r := newReader(file)
+	r.json.charge = charge
 	c := new(policy.Config)
 	root, ok := r.parse(data)
 	switch {
@@ -68,14 +76,28 @@ func Decode(data []byte, file string) (*policy.Config, error) {
 // not get into the log. Decode does it by itself; who reads a configuration, or an
 // object of one, with DecodeInto has to ask for it.
 func CheckObjects(c *policy.Config) error {
-	var p policy.Problems
+	return policy.Collect(func(p *policy.Problems) { checkObjects(c, p) }).Err("the document cannot be read")
+}
+
+func checkObjects(c *policy.Config, p *policy.Problems) {
+	for i, region := range c.Regions {
+		if len(region.AZs) > maxAZs {
+			p.Add(fmt.Sprintf("/regions/%d/azs", i), "there are %d availability zones; the limit is %d", len(region.AZs), maxAZs)
+		}
+	}
 	for i := range c.Pools {
 		for j := range c.Pools[i].Endpoints {
 			e := &c.Pools[i].Endpoints[j]
-			for typ, texts := range e.Records {
-				zonefile.PlainValues(typ, texts)
+			if len(e.Records) == 0 {
+				continue
 			}
-			_, problems := zonefile.Records(e)
+			few := *e
+			few.Records = make(map[string][]string, len(e.Records))
+			for typ, texts := range e.Records {
+				few.Records[typ] = texts[:min(len(texts), policy.MaxRecords+1)] // Validate refuses more
+				zonefile.PlainValues(typ, few.Records[typ])
+			}
+			_, problems := zonefile.Records(&few)
 			for _, found := range problems {
 				p.Add(fmt.Sprintf("/pools/%d/endpoints/%d%s", i, j, found.Pointer), "%s", found.Message)
 			}
@@ -95,7 +117,6 @@ func CheckObjects(c *policy.Config) error {
 			p.Add(fmt.Sprintf("/notifications/%d%s", i, where), "%v", err)
 		}
 	}
-	return p.Err("the document cannot be read")
 }
 
 // DecodeInto reads a document into what into points to, as strictly as Decode.
@@ -105,11 +126,17 @@ func CheckObjects(c *policy.Config) error {
 // reads bools, numbers, strings, []byte (base64), structs, slices, maps with
 // string keys, and pointers to these. After an error, into may be half written.
 func DecodeInto(data []byte, file string, into any) error {
+	return DecodeIntoWithin(data, file, into, nil)
+}
+
+// DecodeIntoWithin is like DecodeInto, but charges for memory as DecodeWithin does.
+func DecodeIntoWithin(data []byte, file string, into any, charge func(bytes int64) error) error {
 	v := reflect.ValueOf(into)
 	if v.Kind() != reflect.Pointer || v.IsNil() {
 		return fmt.Errorf("document: DecodeInto needs a pointer to read into, not %T", into)
 	}
 	r := newReader(file)
+	r.json.charge = charge
 	root, ok := r.parse(data)
 	switch {
 	case !ok:

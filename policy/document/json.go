@@ -12,6 +12,7 @@ import (
 // jsonTree reads JSON that is known to be valid into the tree that YAML is read into. It finds the tokens itself:
 // json.Decoder.Token is several times slower.
 type jsonTree struct {
+	meter        // once it has an error, the tree is incomplete
 	data         []byte
 	at           int // where line and column stand
 	line, column int
@@ -44,7 +45,11 @@ func (t *jsonTree) open(n *yaml.Node, at span) {
 
 func (t *jsonTree) fill(n *yaml.Node, depth int) {
 	t.take(1)
-	for child := t.next(depth + 1); child != nil; child = t.next(depth + 1) {
+	perItem := 1
+	if n.Kind == yaml.MappingNode {
+		perItem = 2
+	}
+	for child := t.next(depth + 1); child != nil && t.count(len(n.Content)/perItem+1); child = t.next(depth + 1) {
 		n.Content = append(n.Content, child)
 	}
 }
@@ -81,8 +86,11 @@ func (t *jsonTree) skip() {
 	}
 }
 
-// next is the next value, or nil at a closing bracket.
+// next is the next value, or nil at a closing bracket and after an error.
 func (t *jsonTree) next(depth int) *yaml.Node {
+	if t.err != nil {
+		return nil
+	}
 	for strings.IndexByte(" \t\r\n,:", t.data[t.at]) >= 0 {
 		t.take(1)
 	}
@@ -128,6 +136,7 @@ func (t *jsonTree) node() *yaml.Node {
 	}
 	if len(t.spare) == 0 {
 		t.spare = make([]yaml.Node, min(256, 1+len(t.data)/8))
+		t.reserve(int64(len(t.spare)) * nodeCost)
 	}
 	n := &t.spare[0]
 	t.spare = t.spare[1:]

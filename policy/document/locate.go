@@ -25,46 +25,67 @@ func Locate(data []byte, file string, err error) error {
 	if !errors.As(err, &e) {
 		return err
 	}
-	root, _ := parseText(data)
 	found := *e
 	found.Problems = slices.Clone(e.Problems)
+	var wanted []lookup
 	for i := range found.Problems {
 		p := &found.Problems[i]
 		if p.File == "" {
 			p.File = file
 		}
-		if p.Line == 0 && p.Pointer != "" && root != nil {
-			if n := find(root, p.Pointer); n != nil {
-				p.Line, p.Column = n.Line, n.Column
-			}
+		if p.Line == 0 && p.Pointer != "" {
+			wanted = append(wanted, lookup{p, strings.Split(strings.TrimPrefix(p.Pointer, "/"), "/")})
+		}
+	}
+	if len(wanted) > 0 {
+		tree := &jsonTree{closed: map[*yaml.Node]span{}}
+		if root, _ := parseWith(data, tree); root != nil {
+			tree.locate(root, wanted)
 		}
 	}
 	return &found
 }
 
-// find is the node where a mistake at a pointer is shown: the value itself if
-// it is a scalar or an element of a list, otherwise its key, which stands
-// before a block. It is nil if nothing on the way is there.
-func find(root *yaml.Node, pointer string) *yaml.Node {
-	unescape := strings.NewReplacer("~1", "/", "~0", "~")
-	var shown *yaml.Node
-	n := root
-	for token := range strings.SplitSeq(strings.TrimPrefix(pointer, "/"), "/") {
-		key, value := child(n, unescape.Replace(token))
-		if value == nil {
-			break
+// lookup is a mistake, with the tokens of its pointer that have not been followed yet.
+type lookup struct {
+	problem *policy.Problem
+	tokens  []string
+}
+
+var unescape = strings.NewReplacer("~1", "/", "~0", "~")
+
+// locate follows pointers from n as far as the text has them. A mistake is shown at its value if that is a scalar or
+// an element of a list, and otherwise at its key, which stands before a block. Of JSON, only one path is parsed at a time.
+func (t *jsonTree) locate(n *yaml.Node, wanted []lookup) {
+	byToken := map[string][]lookup{}
+	for _, w := range wanted {
+		if len(w.tokens) > 0 {
+			byToken[w.tokens[0]] = append(byToken[w.tokens[0]], lookup{w.problem, w.tokens[1:]})
 		}
-		n, shown = value, value
+	}
+	if where, closed := t.closed[n]; closed && len(byToken) > 0 && len(n.Content) == 0 {
+		t.open(n, where)
+		defer t.release(n)
+	}
+	for token, below := range byToken {
+		key, value := t.child(n, unescape.Replace(token))
+		if value == nil {
+			continue
+		}
+		shown := value
 		if key != nil && (value.Kind != yaml.ScalarNode || isNull(value)) {
 			shown = key
 		}
+		for _, w := range below {
+			w.problem.Line, w.problem.Column = shown.Line, shown.Column
+		}
+		t.locate(value, below)
 	}
-	return shown
 }
 
 // child is the member of a mapping, or the element of a list, that a token of
 // a pointer means. What a branch has under "to" counts as its own.
-func child(n *yaml.Node, token string) (key, value *yaml.Node) {
+func (t *jsonTree) child(n *yaml.Node, token string) (key, value *yaml.Node) {
 	switch n.Kind {
 	case yaml.SequenceNode:
 		if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(n.Content) {
@@ -81,7 +102,10 @@ func child(n *yaml.Node, token string) (key, value *yaml.Node) {
 			}
 		}
 		if to != nil && to.Kind == yaml.MappingNode {
-			return child(to, token)
+			if where, closed := t.closed[to]; closed && len(to.Content) == 0 {
+				t.open(to, where) // it is released with its parent
+			}
+			return t.child(to, token)
 		}
 	}
 	return nil, nil

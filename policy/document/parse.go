@@ -27,12 +27,15 @@ func parseWith(data []byte, tree *jsonTree) (*yaml.Node, *policy.Problem) {
 	}
 	data = policy.PlainText(data)
 	if json.Valid(data) && utf8.Valid(data) {
-		return tree.parse(data), nil
-	}
-	if p := checkText(data); p != nil {
+		if root := tree.parse(data); tree.err == nil {
+			return root, nil
+		}
+	} else if p := checkText(data); p != nil {
 		return nil, p
+	} else if tree.yaml(data) {
+		return parseYAML(data)
 	}
-	return parseYAML(data)
+	return nil, &policy.Problem{Message: tree.err.Error()}
 }
 
 // checkText finds what YAML does not allow in a text (YAML 1.2 section 5.1). The YAML scanner would refuse it too, without saying where.
@@ -77,7 +80,9 @@ func parseYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreak)) {
 		return root, p
 	}
-	for i, line := range bytes.Split(data, []byte("\n")) {
+	i := -1
+	for line := range bytes.Lines(data) {
+		i++
 		if at := bytes.Index(line, []byte(noBreak)); at >= 0 && i+2 >= p.Line {
 			return nil, &policy.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(line[:at]), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
 		}

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 const noAnchors = "anchors (&), aliases (*) and merge keys (<<) are not supported; write the value out"
@@ -20,6 +21,7 @@ var (
 	textType   = reflect.TypeFor[encoding.TextUnmarshaler]()
 	keyedType  = reflect.TypeFor[Keyed]()
 	branchType = reflect.TypeFor[policy.Branch]()
+	nameType   = reflect.TypeFor[policy.Name]()
 	secretType = reflect.TypeFor[policy.SecretRef]()
 )
 
@@ -31,6 +33,7 @@ type reader struct {
 	types    map[reflect.Type][]field
 	manners  map[reflect.Type]manner
 	json     jsonTree
+	names    zonefile.Cost
 	trees    map[string]policy.Steering // the long ones that were read without a mistake, by their text
 }
 
@@ -58,13 +61,16 @@ func (r *reader) parse(data []byte) (root *yaml.Node, ok bool) {
 	root, p := parseWith(data, &r.json)
 	if p != nil {
 		p.File = r.file
-		r.problems = append(r.problems, *p)
+		r.problems, r.json.err = append(r.problems, *p), nil
 	}
 	return root, p == nil
 }
 
 func (r *reader) err() error {
-	if r.more > 0 {
+	switch {
+	case r.json.err != nil:
+		r.problems = append(r.problems, policy.Problem{File: r.file, Message: r.json.err.Error()})
+	case r.more > 0:
 		r.problems = append(r.problems, policy.Problem{File: r.file, Message: fmt.Sprintf("and %d more errors", r.more)})
 	}
 	return r.problems.Err("the document cannot be read")
@@ -73,10 +79,12 @@ func (r *reader) err() error {
 // add notes a mistake at a node, or about the whole document.
 func (r *reader) add(n *yaml.Node, at, format string, args ...any) {
 	if len(r.problems) >= MaxProblems {
-		r.more++
+		if r.more++; r.more > maxCounted && r.json.err == nil {
+			r.json.err = fmt.Errorf("and over %d more errors", maxCounted)
+		}
 		return
 	}
-	p := policy.Problem{Pointer: at, File: r.file, Message: fmt.Sprintf(format, args...)}
+	p := policy.Problem{Pointer: at, File: r.file, Message: fmt.Sprintf("%.4096s", fmt.Sprintf(format, args...))}
 	if n != nil {
 		p.Line, p.Column = n.Line, n.Column
 	}
@@ -85,7 +93,7 @@ func (r *reader) add(n *yaml.Node, at, format string, args ...any) {
 
 // value reads n into v. The key is the node of its key in a mapping, if it has one.
 func (r *reader) value(n, key *yaml.Node, at string, v reflect.Value, depth int) {
-	if !r.plain(n, at, depth) {
+	if r.json.err != nil || !r.plain(n, at, depth) {
 		return
 	}
 	if n.Kind != yaml.ScalarNode {
@@ -102,6 +110,9 @@ func (r *reader) value(n, key *yaml.Node, at string, v reflect.Value, depth int)
 	switch {
 	case manner.text && (n.Kind != yaml.MappingNode || !r.long(v.Type())):
 		r.text(n, at, v)
+		if v.Type() == nameType {
+			r.json.reserve(r.names.Of(policy.Name(v.String()), 0))
+		}
 		return
 	case v.Type() == reflect.TypeFor[[]byte]():
 		r.bytes(n, at, v)
@@ -113,6 +124,7 @@ func (r *reader) value(n, key *yaml.Node, at string, v reflect.Value, depth int)
 	switch v.Kind() {
 	case reflect.Pointer:
 		if v.IsNil() {
+			r.json.reserve(valueCopies * int64(v.Type().Elem().Size()))
 			v.Set(reflect.New(v.Type().Elem()))
 		}
 		r.value(n, key, at, v.Elem(), depth)
@@ -256,9 +268,14 @@ func (r *reader) list(n *yaml.Node, at string, v reflect.Value, depth int) {
 		r.add(n, at, "expected a list, not %s%s", describe(n), hint)
 		return
 	}
+	if !r.json.items(len(n.Content), v.Type().Elem()) {
+		return
+	}
 	list := reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content))
 	for i, item := range n.Content {
-		r.value(item, nil, at+"/"+strconv.Itoa(i), list.Index(i), depth+1)
+		if r.value(item, nil, at+"/"+strconv.Itoa(i), list.Index(i), depth+1); r.json.err != nil {
+			return
+		}
 	}
 	v.Set(list)
 }
@@ -273,6 +290,9 @@ func (r *reader) mapping(n *yaml.Node, at string, v reflect.Value, depth int) {
 		r.add(n, at, "expected a mapping (key: value), not %s", describe(n))
 		return
 	}
+	if !r.json.items(len(n.Content)/2+mapSlots, t.Elem()) {
+		return
+	}
 	m := reflect.MakeMapWithSize(t, len(n.Content)/2)
 	r.members(n, at, func(key, value *yaml.Node) {
 		e := reflect.New(t.Elem()).Elem()
@@ -285,7 +305,7 @@ func (r *reader) mapping(n *yaml.Node, at string, v reflect.Value, depth int) {
 // members goes through the pairs of a mapping whose keys are text and stand there once.
 func (r *reader) members(n *yaml.Node, at string, each func(key, value *yaml.Node)) {
 	seen := make(map[string]int, len(n.Content)/2)
-	for i := 0; i+1 < len(n.Content); i += 2 {
+	for i := 0; i+1 < len(n.Content) && r.json.err == nil; i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		switch {
 		case key.Tag == "!!merge":
@@ -318,7 +338,12 @@ func (r *reader) bytes(n *yaml.Node, at string, v reflect.Value) {
 	v.SetBytes(b)
 }
 
-// escape is a JSON pointer's reference token (RFC 6901 section 3).
+// escape is a JSON pointer's reference token (RFC 6901 section 3). It cuts a very long key, which would otherwise be
+// copied for every value below it.
 func escape(key string) string {
+	const longest = 256
+	if len(key) > longest {
+		key = strings.ToValidUTF8(key[:longest], "")
+	}
 	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
 }

@@ -19,15 +19,20 @@ func (p *parser) generate(name token, args []token) {
 		return
 	}
 	rng, f := parseRange(args[0])
-	if f == nil && rng.count() > int64(p.limits.Generate-p.generated) {
+	tally := p.limits.Tally
+	if f == nil && rng.count() > int64(p.limits.Generate-tally.generated) {
 		f = args[0].faultf("$GENERATE %s makes %d records; the limit is %d in all of the file, and %d are made before it",
-			shorten(args[0].text), rng.count(), p.limits.Generate, p.generated)
+			shorten(args[0].text), rng.count(), p.limits.Generate, tally.generated)
+		if p.before > 0 {
+			f.msg += ", counting earlier zones of this request; send the zones in separate requests"
+		}
+		tally.full = true
 	}
 	if f != nil {
 		p.fail(f)
 		return
 	}
-	p.generated += int(rng.count())
+	tally.generated += int(rng.count())
 	templates := make([]template, len(args)-1)
 	for i, t := range args[1:] {
 		if templates[i], f = parseTemplate(t); f != nil {
@@ -54,8 +59,9 @@ func (p *parser) generateOne(name token, templates []template, i int64) *fault {
 		}
 		size += len(tokens[k].text) + 1
 	}
-	if p.textLeft -= int64(size); p.textLeft < 0 {
-		p.stop = true
+	tally := p.limits.Tally
+	if tally.text += int64(size); tally.text > p.limits.Bytes {
+		p.stop, tally.full = true, true
 		return name.faultf("$GENERATE makes more text than the limit of %d bytes", p.limits.Bytes)
 	}
 	owner, f := p.parseOwner(tokens[0])

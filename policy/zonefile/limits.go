@@ -23,6 +23,9 @@ type Limits struct {
 	Records   int   // records, duplicates included; default 2,000,000
 	LineBytes int   // of one line without its end; default 64 KiB
 	Generate  int   // records made by all $GENERATE of the file together; default 65,536
+
+	// Tally, if set, counts records and generated text across all the files that are parsed with it.
+	Tally *Tally
 }
 
 func (l Limits) withDefaults() Limits {
@@ -37,6 +40,9 @@ func (l Limits) withDefaults() Limits {
 	}
 	if l.Generate <= 0 {
 		l.Generate = DefaultGenerate
+	}
+	if l.Tally == nil {
+		l.Tally = new(Tally)
 	}
 	return l
 }

@@ -37,6 +37,7 @@ func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Z
 		limits: limits,
 		lex:    newLexer(policy.ReadText(r), limits),
 		apex:   apex,
+		before: limits.Tally.generated,
 		origin: []byte(apex),
 		sets:   records{index: map[setKey]int{}},
 	}
@@ -69,9 +70,7 @@ type parser struct {
 	ttl      *uint32 // of $TTL
 	lastTTL  *uint32 // the last explicit one
 	stop     bool
-
-	generated int   // records made by $GENERATE
-	textLeft  int64 // octets that $GENERATE may still write
+	before   int // records made by $GENERATE in earlier files of the same Tally
 
 	sets           records
 	errs, warnings findings
@@ -88,7 +87,6 @@ func (p *parser) fail(f *fault) {
 func (p *parser) warn(f *fault) { p.warnings.add(f.problem(p.file)) }
 
 func (p *parser) read() {
-	p.textLeft = p.limits.Bytes
 	for !p.stop && !p.errs.full() {
 		e, f := p.lex.next()
 		switch {
@@ -202,9 +200,14 @@ func (p *parser) record(owner policy.Name, tokens []token) *fault {
 	if f != nil {
 		return f
 	}
-	if p.sets.count == p.limits.Records {
-		p.stop = true
+	tally := p.limits.Tally
+	if tally.records++; tally.records > p.limits.Records {
+		p.stop, tally.full = true, true
 		return faultf(tokens[0].line, 0, "the file has more than the limit of %d records; raise the limit or split the zone", p.limits.Records)
+	}
+	if err := tally.Add(owner, len(rdata)); err != nil {
+		p.stop = true
+		return faultf(tokens[0].line, 0, "%v", err)
 	}
 	if f := p.sets.add(owner, h.typ, ttl, rdata, tokens[0].line); f != nil {
 		p.warn(f)
@@ -327,7 +330,6 @@ type records struct {
 	index map[setKey]int
 	list  []*recordSet
 	free  []firstRecord // room for the next ones
-	count int
 }
 
 // firstRecord is an RRset with room for what most have: one record.
@@ -351,7 +353,6 @@ func (r *records) new(name policy.Name, typ uint16, ttl uint32) *recordSet {
 // add files a record; the fault is a warning. The first TTL of an RRset holds
 // for all of it, as in BIND.
 func (r *records) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, line int) *fault {
-	r.count++
 	k, ok := r.index[setKey{name, typ}]
 	if !ok {
 		k = len(r.list)
