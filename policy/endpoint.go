@@ -16,8 +16,16 @@ type Pool struct {
 	// OnDrain says what a drain of the pool's primary does: DrainWait (default), DrainSwitchover or DrainRefuse.
 	OnDrain    string      `json:"onDrain,omitempty"`
 	Switchover *Switchover `json:"switchover,omitempty"` // how another one is made the primary
-	Endpoints  []Endpoint  `json:"endpoints"`
+	// Unconfirmed says what writers get from a node that has no leader and sees no manager name a primary.
+	Unconfirmed string     `json:"unconfirmed,omitempty"`
+	Endpoints   []Endpoint `json:"endpoints"`
 }
+
+// The values of Pool.Unconfirmed.
+const (
+	UnconfirmedKeep   = "keep"   // the last primary, at the smallest TTL; the default
+	UnconfirmedRefuse = "refuse" // SERVFAIL, so that resolvers ask another node
+)
 
 // Monitored says whether any endpoint of the pool has a monitor.
 func (p *Pool) Monitored() bool {

@@ -65,6 +65,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.Notifications, Receiver.routesDNSSEC) {
 		level = max(level, FeatureZones)
 	}
+	if slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.Unconfirmed != "" }) {
+		level = max(level, FeatureFailover)
+	}
 	if c.roles() {
 		level = max(level, FeatureRoles)
 	}

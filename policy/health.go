@@ -83,6 +83,7 @@ type Ballot struct {
 const (
 	WaitsForOperator = "operator" // the monitor's resume is manual
 	WaitsForRival    = "rival"    // another endpoint of the pool is up by an exclusive monitor
+	WaitsForPenalty  = "penalty"  // only the flap penalty is left
 )
 
 // Verdict is the cluster's opinion of one check.

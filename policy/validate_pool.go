@@ -48,6 +48,12 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	}
 	o.Capacity.validate(at+"/capacity", p)
 	o.validateOnDrain(at, monitors, all, p)
+	if o.Unconfirmed != "" {
+		oneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
+		if !o.seen(monitors, all, (*Monitor).SeesRoles) {
+			p.Add(at+"/unconfirmed", "unconfirmed applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; add role: observe to the monitor (roles for http and https), or remove unconfirmed", o.Name)
+		}
+	}
 	names := map[string]bool{}
 	addrs := map[netip.Addr]string{}
 	for i := range o.Endpoints {

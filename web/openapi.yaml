@@ -3979,6 +3979,13 @@ components:
             switchover: Meridian requests a promotion.
             refuse: reject the drain.
         switchover: {$ref: '#/components/schemas/Switchover', x-go-type: '*Switchover'}
+        unconfirmed:
+          type: string
+          enum: [keep, refuse]
+          description: |-
+            What writers get from a node that has no leader and sees no manager name a primary.
+            keep (default): the last primary, at the smallest TTL.
+            refuse: SERVFAIL, so that resolvers ask another node. If no node has a leader, writers may get no answer at all.
         endpoints: {type: array, items: {$ref: '#/components/schemas/Endpoint'}, description: 'The pool''s endpoints, 1 to 256.'}
       examples: [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}]
     Capacity:
@@ -5776,7 +5783,7 @@ components:
       description: A client's DNS answer and the reasons for it.
       required: [distribution, ttl, scope, reasons, index]
       properties:
-        result: {type: string, enum: [answer, nodata, static, nxdomain, refused], description: 'answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node.'}
+        result: {type: string, enum: [answer, nodata, static, nxdomain, refused, servfail], description: 'answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node. servfail: writers are declined (`unconfirmed: refuse`).'}
         distribution:
           description: The possible answers and their probabilities.
           type: array
@@ -6149,9 +6156,9 @@ components:
         ramp: {type: integer, minimum: 0, maximum: 100, description: The percentage of its weight that the endpoint has regained.}
         waits:
           type: string
-          enum: [operator, rival]
+          enum: [operator, rival, penalty]
           description: |
-            Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, or an exclusive monitor has another endpoint up.
+            Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
         resumed: {type: boolean, description: An operator has resumed the endpoint. Absent once it is up.}
         standing: {$ref: '#/components/schemas/Standing'}
         rivals: {type: array, description: Other endpoints in the pool that also pass the exclusive monitor., items: {type: string}}

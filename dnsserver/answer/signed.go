@@ -53,7 +53,10 @@ func (r *Responder) signedStep(p *place, name wire.Ref) (target []byte, off int)
 	}
 	set, ttl, scope := r.choose(p, r.q.Type)
 	if p.service > 0 {
-		r.picks.keep()
+		declined := r.decline(name)
+		if r.picks.keep(); declined {
+			return nil, 0
+		}
 	}
 	if set.Data == nil {
 		r.deny(p, name)

@@ -39,6 +39,14 @@ func only(c *policy.Config) (kind policy.ObjectKind, name string, err error) {
 	return kind, name, nil
 }
 
+// level is FeatureReview for all keys older than FeatureFailover, as it is in the logs of running clusters.
+func (b PutObject) level() int {
+	if level := b.Config.Feature(); level >= policy.FeatureFailover {
+		return level
+	}
+	return policy.FeatureReview
+}
+
 func (b PutObject) apply(d *making) error {
 	kind, name, err := only(&b.Config)
 	if err != nil {

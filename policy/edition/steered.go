@@ -51,6 +51,7 @@ func (e *evaluator) sets(svc *policy.Service, follows bool) (sets []policy.RRset
 	if err != nil {
 		return nil // validation keeps such services out of the state
 	}
+	tree.PerFamily = e.state.Feature < policy.FeatureFailover
 	tree.Keep(e.state, svc)
 	class, ttl := unlocated(tree), uint32(svc.TTLRange().Max)
 	var alias policy.Name
@@ -97,6 +98,9 @@ func (e *evaluator) pool(use poolUse) *steer.Pool {
 			*m = healthy(m)
 		}
 		m.Share, m.Ramp = 100, 100
+		if e.state.Feature < policy.FeatureFailover {
+			m.Fallback = steer.NoFallback
+		}
 	}
 	p.Settle()
 	e.pools[use] = p
@@ -106,7 +110,7 @@ func (e *evaluator) pool(use poolUse) *steer.Pool {
 // healthy is a member that is up and not drained. A database primary stays one, because writes sent elsewhere are lost.
 func healthy(m *steer.Member) steer.Member {
 	up := steer.Member{
-		ID: m.ID, Region: m.Region, Weight: m.Weight, Has: m.Has,
+		ID: m.ID, Region: m.Region, Weight: m.Weight, Has: m.Has, Alias: m.Alias,
 		Measured: policy.Up, Status: policy.Up, Primary: m.Primary, Remarks: &steer.Remarks{Role: policy.RoleReplica},
 	}
 	if m.Primary {

@@ -64,6 +64,9 @@ func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64
 		if !c.claims && v.Waits == policy.WaitsForRival {
 			v.Waits = ""
 		}
+		if v.Waits == policy.WaitsForPenalty && i != holder && (holder >= 0 || claiming > 1) {
+			v.Waits = "" // it would not be up without the penalty either
+		}
 		v.Rivals = nil
 		for j, other := range group {
 			if j != i && c.claims && other.claims {

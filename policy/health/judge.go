@@ -196,6 +196,9 @@ func spread(ballots []policy.Ballot, q policy.Quorum) bool {
 // open (up with part of the weight while the ramp lasts). Only a signal that is stale
 // says unknown, which what is down comes to as it does to up: it may then be served.
 func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64) policy.Verdict {
+	if v.Waits == policy.WaitsForPenalty {
+		v.Waits = "" // unless it still does, below
+	}
 	switch {
 	case v.Status == policy.Unknown && majority == policy.Unknown:
 	case v.Status == policy.Unknown:
@@ -214,6 +217,9 @@ func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64)
 	case v.Status == policy.Down && majority != policy.Down:
 		switch {
 		case elapsed(v.Since, now) < max(m.HoldDown, v.Penalty):
+			if majority == policy.Up && !Held(v, m, now) {
+				v.Waits = policy.WaitsForPenalty
+			}
 		case m.Resume == policy.Manual && !v.Resumed:
 			v.Waits = policy.WaitsForOperator
 		default:
@@ -224,6 +230,11 @@ func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64)
 		v.Ramp = max(v.Ramp, ramp(m.Ramp, elapsed(v.Since, now)))
 	}
 	return v
+}
+
+// Held reports whether the monitor's holdDown or manual resume keeps a verdict down, whatever the probes say.
+func Held(v policy.Verdict, m policy.Monitor, now int64) bool {
+	return v.Status == policy.Down && (elapsed(v.Since, now) < m.HoldDown || m.Resume == policy.Manual && !v.Resumed)
 }
 
 // flap is the penalty of an endpoint that goes from up to down now. The first

@@ -16,6 +16,8 @@ import (
 type Local struct {
 	Geo        *geo.Table                 // nil: no client has a place
 	Down       map[string]bool            // checks that this node holds to be down while it has no leader
+	Passing    map[string]steer.Fallback  // how this node ranks checks that are down, in island mode
+	Writers    map[string]steer.Writers   // what this node knows of primaries beyond the state, by pool
 	Near       map[string]policy.Duration // how soon checks may change, of those that samples speak against (health.Near)
 	Controls   []policy.Control           // in force on this node alone, beside those of the state
 	Expired    []string                   // secondary zones, by key, that expired while this node had no leader
@@ -89,7 +91,7 @@ func compileAs(prev *Snapshot, state *policy.State, local Local, folds bool) (*S
 }
 
 func (s *Snapshot) beside() steer.Beside {
-	return steer.Beside{Down: s.local.Down, Near: s.local.Near, Domains: s.domains}
+	return steer.Beside{Down: s.local.Down, Passing: s.local.Passing, Writers: s.local.Writers, Near: s.local.Near, Domains: s.domains}
 }
 
 // index finds pools and services by name. It stands until the next whole compilation.

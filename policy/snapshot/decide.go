@@ -1,6 +1,9 @@
 package snapshot
 
 import (
+	"cmp"
+
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/prefetch"
 )
@@ -18,6 +21,29 @@ func (s *Snapshot) PrefetchService(i int32) {
 
 // Classes is where Decide looks clients up, or nil.
 func (svc *Service) Classes() *geo.Classes { return svc.geo.classes }
+
+// Declined is the Decision.Set of a writer whom this node refuses.
+const Declined = -2
+
+// oneClient is the network that counts as one client of a service that is not sticky.
+var oneClient = policy.Sticky{}.WithDefaults()
+
+// decideSplit decides between aliases and addresses by the client's network alone. A resolver uses a cached CNAME for
+// every type, so a draw for each query would move far more clients to the aliases than their weight says.
+func (svc *Service) decideSplit(q *Query, who *whom, o *outcome, scope uint8) Decision {
+	client, length := stickyHash(cmp.Or(svc.sticky, &oneClient), who.addr, who.bits)
+	d := Decision{Set: -1, TTL: o.ttl, Scope: max(scope, who.scope(length))}
+	form := rendezvous(o.draw[:o.first], client)
+	if form.n == 0 {
+		return d
+	}
+	if svc.sticky == nil {
+		client = q.Rand
+	}
+	d.Set = o.descend(o.draw[form.from:form.from+form.n], client)
+	d.TTL = min(d.TTL, svc.Sets[d.Set].TTL)
+	return d
+}
 
 // Decide is [Snapshot.Decide] for a service that is at hand.
 func (svc *Service) Decide(q *Query) Decision {
@@ -39,10 +65,13 @@ func (svc *Service) Decide(q *Query) Decision {
 		return Decision{Set: o.only - 1, TTL: o.most, Scope: scope}
 	}
 	if len(o.sets) == 0 {
-		return Decision{Set: -1, TTL: o.ttl, Scope: scope}
+		return Decision{Set: o.only - 1, TTL: o.ttl, Scope: scope}
 	}
 	var set int32
 	if o.draw != nil {
+		if o.split {
+			return svc.decideSplit(q, &who, o, scope)
+		}
 		set = o.stick(client)
 	} else {
 		i := 0

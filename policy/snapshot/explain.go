@@ -46,7 +46,7 @@ type Explanation struct {
 	Type   string      `json:"type"`
 	Client string      `json:"client"`
 	// Result is "answer", "nodata", "static" (records of the zone, not steered),
-	// "nxdomain" or "refused" (no zone here holds the name).
+	// "servfail" (unconfirmed: refuse), "nxdomain" or "refused" (no zone here holds the name).
 	Result       string          `json:"result"`
 	Zone         policy.Name     `json:"zone,omitempty"`
 	Owner        policy.Name     `json:"-"` // Name, or the wildcard, delegation or DNAME that answers for it
@@ -224,9 +224,12 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		class = crowds[at].Class
 	}
 	r := tree.Evaluate(k, class, svc.together(), &x.Branches)
-	x.Result, x.Tier = "answer", r.Tier.String()
+	x.Result, x.Tier = "answer", r.Text()
 	if r.Tier >= steer.Nothing {
 		x.Result = "nodata"
+	}
+	if r.Declined {
+		x.Result = "servfail"
 	}
 	tmp := &Service{details: details{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
 	b := outcomes{svc: tmp, known: map[setKey]int32{}}
@@ -258,10 +261,12 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		}
 	}
 	x.reasons(svc, r, o.ttl, who.place)
-	if q.Somebody.Country == "" && q.Somebody.ASN == 0 {
+	if r.Split {
+		x.explainSplit(svc, tmp, &o, q)
+	} else if q.Somebody.Country == "" && q.Somebody.ASN == 0 {
 		x.scopeReason(svc)
 	}
-	if svc.sticky != nil && len(r.Picks) > 1 {
+	if svc.sticky != nil && len(r.Picks) > 1 && !r.Split {
 		x.explainSticky(svc, tmp, &b, r, k, q)
 	}
 	s.explainFlattened(x, tree)

@@ -17,7 +17,7 @@ const MaxVariants = 256
 
 // outcome is a finished distribution: which sets, and up to which value of Query.Rand each of them reaches.
 type outcome struct {
-	only int32  // one more than the set that everybody gets; 0: there are several, or none
+	only int32  // one more than the set that everybody gets; 0: there are several, or none; Declined+1: nobody gets any
 	most uint32 // its TTL here
 
 	sets  []int32
@@ -26,11 +26,12 @@ type outcome struct {
 	draw  []choice // of a sticky service: instead of until; the first level begins at 0
 	first int      // how many choices the first level has
 	ttl   uint32
+	split bool // as in steer.Result: the first level of draw goes by the client, sticky or not
 	tier  steer.Tier
 }
 
 func sameOutcome(a, b outcome) bool {
-	return a.only == b.only && a.most == b.most && a.first == b.first && a.ttl == b.ttl && a.tier == b.tier &&
+	return a.only == b.only && a.most == b.most && a.first == b.first && a.ttl == b.ttl && a.tier == b.tier && a.split == b.split &&
 		slices.Equal(a.sets, b.sets) && slices.Equal(a.until, b.until) && slices.Equal(a.probs, b.probs) && slices.Equal(a.draw, b.draw)
 }
 
@@ -64,7 +65,10 @@ func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	if least := b.svc.minTTL; r.Need > 0 && least < ttl {
 		ttl = min(ttl, max(least, uint32(min(int64(r.Need/policy.Duration(1e9)), math.MaxUint32))))
 	}
-	o := outcome{tier: r.Tier, ttl: ttl}
+	o := outcome{tier: r.Tier, ttl: ttl, split: r.Split}
+	if r.Declined {
+		o.only = Declined + 1
+	}
 	var variants []variant
 	if n := b.svc.spec.Spec.Answers; n > 1 {
 		variants = several(picks, n)
@@ -74,6 +78,9 @@ func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	reached, total := 0.0, 0.0
 	for _, v := range variants {
 		total += v.probability
+	}
+	if r.Split {
+		total = 1 // the rest gets no data
 	}
 	for i, v := range variants {
 		reached += v.probability / total
@@ -85,10 +92,10 @@ func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
 		o.until = append(o.until, until)
 		o.probs = append(o.probs, v.probability/total)
 	}
-	if len(o.sets) == 1 {
+	if len(o.sets) == 1 && !r.Split {
 		o.only, o.most = o.sets[0]+1, min(ttl, b.svc.Sets[o.sets[0]].TTL)
 	}
-	if b.svc.sticky != nil && len(picks) > 1 {
+	if b.svc.sticky != nil && len(picks) > 1 || r.Split {
 		o.draw, o.first = b.choices(r.Shares, k), len(r.Shares)
 	}
 	return o
@@ -247,23 +254,31 @@ func inclusion(picks []steer.Pick, n int) []float64 {
 // stick picks for a client by weighted rendezvous hashing, level by level: each
 // choice draws the client by a hash of both, and a change of one choice's weight
 // moves clients to or from that one alone. It does not allocate.
-func (o *outcome) stick(client uint64) int32 {
-	level := o.draw[:o.first]
+func (o *outcome) stick(client uint64) int32 { return o.descend(o.draw[:o.first], client) }
+
+// descend is like stick, but starts at the given level.
+func (o *outcome) descend(level []choice, client uint64) int32 {
 	for {
-		best, most := &level[0], unit(client, level[0].seed)
-		for i := 1; i < len(level); i++ {
-			c := &level[i]
-			u := unit(client, c.seed)
-			// The least -ln(u)/weight wins; mostly it takes no logarithm to see which.
-			if u > most && c.weight >= best.weight || (u > most || c.weight > best.weight) && math.Log(u)*best.weight > math.Log(most)*c.weight {
-				best, most = c, u
-			}
-		}
-		if best.set >= 0 {
+		best := rendezvous(level, client)
+		if best.n == 0 {
 			return best.set
 		}
 		level = o.draw[best.from : best.from+best.n]
 	}
+}
+
+// rendezvous returns the choice of one level that draws a client.
+func rendezvous(level []choice, client uint64) *choice {
+	best, most := &level[0], unit(client, level[0].seed)
+	for i := 1; i < len(level); i++ {
+		c := &level[i]
+		u := unit(client, c.seed)
+		// The least -ln(u)/weight wins; mostly it takes no logarithm to see which.
+		if u > most && c.weight >= best.weight || (u > most || c.weight > best.weight) && math.Log(u)*best.weight > math.Log(most)*c.weight {
+			best, most = c, u
+		}
+	}
+	return best
 }
 
 // unit hashes a client and a choice to a number between 0 and 1.

@@ -66,6 +66,21 @@ func drawNear(t *rapid.T, s *policy.State) map[string]policy.Duration {
 	return near
 }
 
+// hasAddress says whether an endpoint of a service that is no alias has a family.
+func hasAddress(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
+	return s.AnyEndpoint(svc, func(e *policy.Endpoint) bool { return !e.Alias() && s.Has(e, k) })
+}
+
+// mixed says whether a service has both aliases and addresses.
+func mixed(s *policy.State, svc *policy.Service) bool {
+	return s.AnyEndpoint(svc, (*policy.Endpoint).Alias) && (hasAddress(s, svc, policy.IPv4) || hasAddress(s, svc, policy.IPv6))
+}
+
+// splits says whether clients are divided between aliases and addresses, which goes by their networks.
+func splits(x *snapshot.Explanation) bool {
+	return slices.ContainsFunc(x.Reasons, func(r string) bool { return strings.Contains(r, "either a hostname or addresses") })
+}
+
 // I-01 on the wire: whatever the weights, drains, verdicts and the node's own
 // opinion, a service that has an endpoint of a family answers it with
 // addresses, and with such as explain states.
@@ -87,6 +102,7 @@ func TestAnswersAreNeverEmpty(t *testing.T) {
 					case !exists && (len(got) > 0 || x.Result != "nodata"):
 						t.Fatalf("%s %s: %v out of nothing (explain: %s)", svc.ID, f, got, x.Result)
 					case exists && len(got) == 0 && !always(state, svc.Spec()):
+					case len(got) == 0 && mixed(state, svc.Spec()) && len(asked(t, view, svc.Spec().Name, 1-f, client, random)) > 0 && !hasAddress(state, svc.Spec(), f):
 					case exists && len(got) == 0:
 						t.Fatalf("%s %s: an empty answer\n%s", svc.ID, f, x.Text())
 					case exists && !slices.ContainsFunc(x.Distribution, func(d snapshot.Share) bool { return sameSet(d.Answers, got) }):
@@ -144,6 +160,9 @@ func TestDecideFitsExplain(t *testing.T) {
 		for i, svc := range s.Services.All() {
 			for _, f := range both {
 				x := explain(t, s, svc, f, client)
+				if splits(x) {
+					continue // see TestSplitHoldsOverClients
+				}
 				sum := 0.0
 				left := map[string]float64{}
 				for _, d := range x.Distribution {
@@ -246,7 +265,7 @@ func TestHealthMovesNoClass(t *testing.T) {
 					t.Fatalf("%s was in class %d and is in %d", client, a, b)
 				}
 				q := snapshot.Query{Service: int32(i), Client: client, Bits: client.BitLen()}
-				if a, b := before.Decide(q), after.Decide(q); a.Scope != b.Scope {
+				if a, b := before.Decide(q), after.Decide(q); a.Scope != b.Scope && !mixed(state, before.Services.At(int32(i)).Spec()) {
 					t.Fatalf("%s had scope %d and has %d", client, a.Scope, b.Scope)
 				}
 			}

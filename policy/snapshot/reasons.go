@@ -76,5 +76,5 @@ func answeredFrom(r steer.Result) string {
 	if r.Resort != "" && r.Resort != policy.ResortAll {
 		return "answered from: last resort: nothing is available, and lastResort is " + r.Resort
 	}
-	return "answered from: " + r.Tier.String()
+	return "answered from: " + r.Text()
 }

@@ -97,7 +97,8 @@ func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 		n.pools = slices.Compact(n.pools)
 	}
 	n.zones = append(n.zones, restyled(was, is)...)
-	n.everybody = was.Controls.Sum() != is.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains)
+	n.everybody = was.Controls.Sum() != is.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains) ||
+		!maps.Equal(prev.local.Passing, s.local.Passing) || !maps.Equal(prev.local.Writers, s.local.Writers)
 	if !n.everybody {
 		checks, ok := is.Verdicts.Since(was.Verdicts)
 		for _, check := range slices.Concat(checks, differ(prev.local.Near, s.local.Near), is.Primaries.Touched(was.Primaries)) {

@@ -117,7 +117,7 @@ func (s *Snapshot) ServiceWarnings(id string) []string {
 
 // treeWarnings are those that services of one tree have in common, but for their names.
 func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
-	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(), s.ttlWarnings(svc))
+	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.aliasWarnings(tree), s.ttlWarnings(svc))
 }
 
 // deserted is why no client is ever in some prefixes of IPv6.
@@ -195,13 +195,19 @@ func (s *Snapshot) advice() string {
 }
 
 // familyWarnings tells of regions that some clients are sent past because they lack a kind of answer.
-func (svc *Service) familyWarnings() []string {
-	serves := svc.tree.Serves
+func (svc *Service) familyWarnings(tree *steer.Tree) []string {
+	serves := tree.Serves
+	if tree.Mixed() { // aliases have no part in keeping the families together
+		serves[policy.IPv4], serves[policy.IPv6] = tree.HasAddresses(policy.IPv4), tree.HasAddresses(policy.IPv6)
+	}
 	has := map[string][policy.AnswerKinds]bool{}
 	var order []string
 	for _, p := range svc.tree.Pools {
 		for i := range p.Members {
 			m := &p.Members[i]
+			if m.Alias && tree.Mixed() {
+				continue
+			}
 			h, seen := has[m.Region]
 			if !seen {
 				order = append(order, m.Region)

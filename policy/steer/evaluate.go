@@ -73,6 +73,24 @@ type Result struct {
 	Resort string
 	// Need is how long it takes, at the least, until a verdict can change that this rests on; 0 if none can.
 	Need policy.Duration
+	// Fallback says which members that are down were admitted, because nothing else was left at the tier.
+	Fallback Fallback
+	// Split says that some clients get aliases and others addresses. Shares then has these two lists, and each client must
+	// keep to one of them for every type. If the addresses lack the kind, their list is empty and Picks add up to less than 1.
+	Split bool
+	// Declined says that the clients are writers whom this node refuses. There are no Picks.
+	Declined bool
+}
+
+// Text says in words what the result was drawn from.
+func (r *Result) Text() string {
+	switch {
+	case r.Declined:
+		return "nothing: this node has no leader, no cluster manager confirms a primary, and the pool has unconfirmed: refuse"
+	case r.Fallback != NoFallback && r.Tier == BelowMin:
+		return "endpoints that are still marked down but pass their probes, because no others are available"
+	}
+	return r.Tier.String()
 }
 
 // Class is what an evaluation knows of the clients it is for.
@@ -91,8 +109,22 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 	if !t.Serves[k] {
 		return Result{Tier: Nothing}
 	}
-	for tier := Available; tier < Nothing; tier++ {
-		e := evaluation{tree: t, tier: tier, class: class, whole: t.whole(k)}
+	var r Result
+	if t.Mixed() && k.Family() && !t.PerFamily {
+		r = t.evaluateMixed(k, class, together, trace)
+	} else {
+		r = t.evaluate(k, anyForm, class, together, trace)
+	}
+	if slices.ContainsFunc(r.Picks, func(p Pick) bool { return t.declines(p.Pool) }) {
+		return Result{Tier: Withheld, Need: 1, Declined: true}
+	}
+	return r
+}
+
+// evaluate returns the result of the first pass that has one, among the members of a form.
+func (t *Tree) evaluate(k policy.AnswerKind, f form, class Class, together bool, trace *[]Step) Result {
+	for _, p := range t.passes() {
+		e := evaluation{tree: t, pass: p, form: f, class: class, whole: t.whole(k)}
 		if together && t.Serves[policy.IPv4] && t.Serves[policy.IPv6] {
 			e.only = t.both(&e)
 			if len(e.only) > 0 && e.alive(policy.IPv4) && e.alive(policy.IPv6) && e.alive(k) {
@@ -114,7 +146,7 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 			return r
 		}
 	}
-	e := evaluation{tree: t, tier: DrainedDown, class: class}
+	e := evaluation{tree: t, pass: pass{tier: DrainedDown}, form: f, class: class}
 	r := e.result(k, trace)
 	r.Tier = Nothing
 	return r
@@ -144,8 +176,9 @@ func (t *Tree) both(e *evaluation) map[string]bool {
 
 // evaluation is one pass over the tree at one tier.
 type evaluation struct {
-	tree     *Tree
-	tier     Tier
+	tree *Tree
+	pass
+	form     form
 	only     map[string]bool // regions to keep to; nil for all
 	class    Class
 	good     int64 // at LastResort: what is down counts only if it has been since then, or later
@@ -166,7 +199,7 @@ func (e *evaluation) alive(k policy.AnswerKind) bool {
 
 func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	e.trace = trace
-	r := Result{Tier: e.tier, Together: e.only != nil}
+	r := Result{Tier: e.tier, Fallback: e.admits, Together: e.only != nil}
 	r.Shares, r.Need = e.branch(e.tree.Root, k)
 	if r.Shares = scaled(r.Shares); e.class.Shed != nil {
 		r.Shares = scaled(pruned(r.Shares, 1))

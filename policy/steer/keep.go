@@ -98,7 +98,7 @@ func (n *Node) resorted(k policy.AnswerKind, good int64, in map[string]bool) {
 		case r.Mode == policy.ResortNoData:
 			return
 		case r.Mode == policy.ResortLastGood:
-			newest := n.newest(k)
+			newest := n.newest(func(m *Member) bool { return m.Has[k] })
 			good = newest - min(newest, lastGoodSpan)
 		default:
 			good = 0

@@ -11,7 +11,7 @@ import (
 // for unknown endpoints and reserves. A nil filter takes every region; what it
 // takes out still counts as a sibling, so that it makes no reserve serve.
 func (e *evaluation) members(n *Node, k policy.AnswerKind, only map[string]bool) []int {
-	list := e.choose(n, func(m *Member) bool { return m.Has[k] })
+	list := e.choose(n, func(m *Member) bool { return e.gives(m, k) })
 	if only != nil {
 		list = slices.DeleteFunc(list, func(i int) bool { return !only[n.Pool.Members[i].Region] })
 	}
@@ -28,7 +28,7 @@ func (e *evaluation) choose(n *Node, want func(*Member) bool) []int {
 	panics := p.panics(want)
 	for i := range p.Members {
 		m := &p.Members[i]
-		down := m.Status == policy.Down && !(panics && m.counts())
+		down := e.down(m) && !(panics && p.keeps(m))
 		if !want(m) || !e.tier.drained() && m.Drained != "" || !e.tier.asIfHealthy() && down || e.tier == Available && m.Pending || m.stale(e.good) {
 			continue
 		}
@@ -65,7 +65,7 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need po
 		shares = append(shares, Share{Name: p.Members[i].ID, Part: parts[j] * (1 - shed) * kept, Pool: p, Member: i})
 	}
 	for i := range p.Members {
-		if m := &p.Members[i]; m.Has[k] && (m.Drained == "" || e.tier.drained()) {
+		if m := &p.Members[i]; e.gives(m, k) && (m.Drained == "" || e.tier.drained()) {
 			need = sooner(need, m.need())
 		}
 	}
@@ -85,6 +85,8 @@ func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *in
 		m := &n.Pool.Members[i]
 		shares = append(shares, Share{Name: m.ID, Part: 1, Pool: n.Pool, Member: i})
 		switch {
+		case n.Pool.Unconfirmed:
+			e.note(at, "%s was the primary, but this node has no leader, and no cluster manager confirms it", m.ID)
 		case m.Drained != "":
 			e.note(at, "%s is drained by control %s, but receives writes until another server is promoted", m.ID, m.Drained)
 		case m.Role != policy.RolePrimary:
@@ -138,14 +140,17 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 	e.drop(at, "%s: nothing is available in the whole tree: lastResort is %s", n.Path, n.Resort.text())
 	switch {
 	case n.Resort.Branch != nil:
-		tier := e.tier
-		defer func() { e.tier = tier }()
-		for e.tier = Available; e.tier <= tier; e.tier++ {
+		current := e.pass
+		defer func() { e.pass = current }()
+		for _, e.pass = range e.tree.passes() {
+			if e.tier > current.tier {
+				break
+			}
 			if shares, need = e.branch(n.Resort.Branch, k); len(shares) > 0 {
 				return shares, need
 			}
 		}
-		e.tier = tier // the branch has nothing that is not drained
+		e.pass = current // the branch has nothing that is not drained
 		return e.inner(n, k)
 	case n.Resort.Mode == policy.ResortNoData:
 		trace := e.trace
@@ -155,23 +160,23 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 		e.withheld = e.withheld || len(shares) > 0
 		return nil, need
 	case n.Resort.Mode == policy.ResortLastGood:
-		newest := n.newest(k)
+		newest := n.newest(func(m *Member) bool { return e.gives(m, k) })
 		e.good = newest - min(newest, lastGoodSpan)
 	}
 	return e.inner(n, k)
 }
 
 // newest is when the last of a branch's endpoints went down.
-func (n *Node) newest(k policy.AnswerKind) (since int64) {
+func (n *Node) newest(want func(*Member) bool) (since int64) {
 	if n.Pool != nil {
 		for i := range n.Pool.Members {
-			if m := &n.Pool.Members[i]; m.Has[k] && m.Drained == "" && m.fallen() {
+			if m := &n.Pool.Members[i]; want(m) && m.Drained == "" && m.fallen() {
 				since = max(since, m.Fell)
 			}
 		}
 	}
 	for _, c := range n.Children {
-		since = max(since, c.newest(k))
+		since = max(since, c.newest(want))
 	}
 	return since
 }

@@ -798,6 +798,7 @@ func TestAgainstOracle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, svc := drawWorld(t)
 		tree := w.treeOf(t, svc)
+		tree.PerFamily = true // as the oracle has it; TestOneFormForAllFamilies covers the other way
 		orders, at := drawOrders(t, w.s, svc)
 		if len(orders) != len(tree.Ordered) {
 			t.Fatalf("%d branches have an order, not %d", len(tree.Ordered), len(orders))

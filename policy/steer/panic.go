@@ -13,17 +13,20 @@ import (
 // It only looks at members with a weight that are judged or forced, and not drained. What
 // awaits its first verdict was never in, so nothing removes it; a reserve stays one.
 func (p *Pool) Settle() {
-	up, counted := 0, 0
+	up, passing, counted := 0, 0, 0
 	for i := range p.Members {
 		if m := &p.Members[i]; m.counts() {
 			if counted++; m.Status == policy.Up {
 				up++
+			} else if m.Fallback == Passing {
+				passing++
 			}
 		}
 	}
-	p.Panic = ""
+	p.Panic, p.recovers = "", false
 	if p.Threshold != 0 && up > 0 && !p.Threshold.Reached(up, counted) {
 		p.Panic = fmt.Sprintf("panic: %d of %d endpoints are down, too many to remove (panicThreshold %v)", counted-up, counted, p.Threshold)
+		p.recovers = p.Threshold.Reached(up+passing, counted)
 	}
 }
 
@@ -40,8 +43,11 @@ func (p *Pool) Panics(k policy.AnswerKind) bool {
 
 // Spares says whether a member is down and its pool's panic has it serve all the same.
 func (p *Pool) Spares(m *Member, k policy.AnswerKind) bool {
-	return m.Status == policy.Down && m.counts() && p.Panics(k)
+	return m.Status == policy.Down && p.keeps(m) && p.Panics(k)
 }
+
+// keeps reports whether a panic of the pool would serve a member that is down.
+func (p *Pool) keeps(m *Member) bool { return m.counts() && (!p.recovers || m.Fallback == Passing) }
 
 func (p *Pool) panics(want func(*Member) bool) bool {
 	return p.Panic != "" && slices.ContainsFunc(p.Members, func(m Member) bool { return want(&m) && m.counts() && m.Status == policy.Up })

@@ -2,6 +2,7 @@ package steer
 
 import (
 	"bytes"
+	"cmp"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -27,12 +28,14 @@ type Member struct {
 	Measured policy.Status
 	Status   policy.Status // effective, drains aside
 	Has      [policy.AnswerKinds]bool
-	Pending  bool // a monitor checks it, and there has been no verdict yet
-	Near     bool // a control is about to take more of it, or is on its way
-	Lagging  bool // further behind than its monitor allows
-	Hidden   bool // a replica that its manager keeps readers from
-	Primary  bool // it is the pool's primary, whatever it is seen to be now
-	Unfit    bool // a replica, though its monitor wants the primary
+	Fallback Fallback // of a member that is down
+	Alias    bool     // it is answered as a CNAME
+	Pending  bool     // a monitor checks it, and there has been no verdict yet
+	Near     bool     // a control is about to take more of it, or is on its way
+	Lagging  bool     // further behind than its monitor allows
+	Hidden   bool     // a replica that its manager keeps readers from
+	Primary  bool     // it is the pool's primary, whatever it is seen to be now
+	Unfit    bool     // a replica, though its monitor wants the primary
 }
 
 // Remarks are the texts about a member. Most members have the same ones.
@@ -63,7 +66,7 @@ func (r Remarks) share() *Remarks {
 // Assume gives the member a status that nobody has measured.
 func (m *Member) Assume(status policy.Status) {
 	m.Remarks = new(*m.Remarks)
-	m.Status, m.Why = status, "assumed"
+	m.Status, m.Why, m.Fallback = status, "assumed", NoFallback
 }
 
 func sameMember(a, b Member) bool {
@@ -111,9 +114,13 @@ type Pool struct {
 	// remove any, 0: off. Panic says that fewer are, and how many.
 	Threshold policy.Percent
 	Panic     string
-	Members   []Member
-	Answers   []Answers     // the members', in the same order
-	Place     geo.Candidate // weighted middle of its members' regions
+	// Unconfirmed says that this node has no leader and sees no manager name the primary. Refuses says that it then declines writers.
+	Unconfirmed, Refuses bool
+	onlyPrimary          bool // its monitor wants the primary, so all its clients are writers
+	recovers             bool // it panics, but members that wait for a penalty make up the threshold
+	Members              []Member
+	Answers              []Answers     // the members', in the same order
+	Place                geo.Candidate // weighted middle of its members' regions
 
 	Pressure *Pressure // shared: do not change it
 }
@@ -151,6 +158,8 @@ func (a Answers) equal(b Answers) bool {
 type Beside struct {
 	Service string                     // whose use of the pool it is; "": that of every service without controls of its own
 	Down    map[string]bool            // checks that this node alone holds to be down (island mode)
+	Passing map[string]Fallback        // how this node ranks checks that are down, in place of what their verdicts say
+	Writers map[string]Writers         // what this node knows of primaries beyond the state, by pool
 	Near    map[string]policy.Duration // how soon checks may change, where that is sooner than without samples against them
 	Domains map[string]string          // failure domains that count as down, with why
 }
@@ -190,6 +199,9 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 	var middle middle
 	forces := s.Forces(by.Service)
 	primary, _ := s.Primaries.Get(spec.Name)
+	writers := by.Writers[spec.Name]
+	primary.Endpoint = cmp.Or(writers.Primary, primary.Endpoint)
+	p.Unconfirmed, p.Refuses = writers.Unconfirmed, writers.Unconfirmed && spec.Unconfirmed == policy.UnconfirmedRefuse
 	for i := range spec.Endpoints {
 		e := &spec.Endpoints[i]
 		region := e.RegionOr(spec)
@@ -198,9 +210,12 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 		m := Member{
 			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].has(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
-			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown,
+			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "",
 		}
-		names, _ := spec.SetOf(e).Names()
+		names, need := spec.SetOf(e).Names()
+		if h.Status == policy.Down {
+			m.Fallback = fallback(s, &h, need, by)
+		}
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
 				m.Need = sooner(m.Need, needed(o.Spec.WithDefaults(), h.Status))
@@ -213,11 +228,17 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 			remarks.Role, m.Lagging, m.Hidden = st.Role, st.Lagging, st.Hidden
 		}
 		m.Primary = e.Name == primary.Endpoint
+		if e.Name == writers.Primary {
+			remarks.Role, m.Lagging = policy.RolePrimary, false
+		}
+		p.onlyPrimary = p.onlyPrimary || m.Unfit
 		m.Unfit = m.Unfit && !m.Primary && remarks.Role == policy.RoleReplica
 		switch {
 		case h.Own:
 			m.Measured = s.Health(spec, e, nil).Status
 			remarks.Why = "this node has no leader and uses the vantages it can reach"
+		case m.Fallback != NoFallback:
+			remarks.Why = "it passes its probes, and is served if nothing is available"
 		case len(h.Checks) == 0:
 			remarks.Why = "no monitor checks it"
 		}
@@ -258,17 +279,21 @@ func (m *Member) force(r *Remarks, f policy.Force) {
 	r.Drained, m.Share, r.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
 	if f.Up != "" {
 		m.Status, m.Pending, r.Forced, m.Fell = policy.Up, false, f.Up, 0
+		m.Fallback = NoFallback
 		r.Why = "forced up by control " + f.Up + ", measured " + m.Measured.String()
 	}
 	if f.Down != "" {
 		m.Status, m.Pending, r.Forced, m.Fell = policy.Down, false, f.Down, f.DownSince
+		m.Fallback = NoFallback
 		r.Why = "forced down by control " + f.Down + ", measured " + m.Measured.String()
 	}
 }
 
 // Equal says whether two evaluations would see the same pool.
 func (p *Pool) Equal(q *Pool) bool {
-	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place && *p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
+	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place &&
+		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
+		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
 

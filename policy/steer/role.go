@@ -25,9 +25,9 @@ const (
 )
 
 // rank is how well a member serves a branch that is for a role.
-func (n *Node) rank(m *Member) int {
+func (e *evaluation) rank(n *Node, m *Member) int {
 	switch {
-	case m.Status == policy.Down:
+	case e.down(m):
 		return noRole
 	case m.Role == "" && m.Pending:
 		return rightRole // nobody knows yet
@@ -63,10 +63,10 @@ func (e *evaluation) inRole(n *Node, want func(*Member) bool) []int {
 	var list []int
 	for i := range p.Members {
 		m := &p.Members[i]
-		if !want(m) || !e.tier.drained() && m.Drained != "" || !e.tier.asIfHealthy() && m.Status == policy.Down || e.tier == Available && m.Pending || m.stale(e.good) {
+		if !want(m) || !e.tier.drained() && m.Drained != "" || !e.tier.asIfHealthy() && e.down(m) || e.tier == Available && m.Pending || m.stale(e.good) {
 			continue
 		}
-		if r := n.rank(m); r < worst {
+		if r := e.rank(n, m); r < worst {
 			worst, list = r, nil
 		} else if r > worst {
 			continue
@@ -105,7 +105,7 @@ func (e *evaluation) fit(p *Pool, list []int) []int {
 // that answers are as long-lived as ever; they are short-lived while there is no primary, or something is about to happen to it.
 func (p *Pool) soon() policy.Duration {
 	m := &p.Members[p.primary()]
-	if m.Near || m.Drained != "" || m.Role != policy.RolePrimary {
+	if p.Unconfirmed || m.Near || m.Drained != "" || m.Role != policy.RolePrimary {
 		return 1
 	}
 	return m.Doubt

@@ -122,11 +122,15 @@ func (e *evaluation) wanted(k policy.AnswerKind) string {
 func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	p := n.Pool
 	up := func(o Member) bool {
-		return o.Has[k] && o.Status == policy.Up && (e.tier.drained() || o.Drained == "")
+		return e.gives(&o, k) && o.Status == policy.Up && (e.tier.drained() || o.Drained == "")
 	}
-	down := m.Status == policy.Down && !p.Spares(m, k)
+	down := e.down(m) && !p.Spares(m, k)
 	switch {
-	case !m.Has[k]:
+	case m.Alias && e.form == onlyAddresses:
+		return "is a hostname, and this client gets addresses"
+	case !m.Alias && e.form == onlyAliases:
+		return "has addresses, and this client gets a hostname"
+	case !e.gives(m, k):
 		return lacks(k)
 	case n.follows():
 		return n.whyNotInRole(m)
@@ -144,7 +148,7 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return "health unknown, and another endpoint is up"
 	case e.tier == Available && m.Pending:
 		return "awaits its first verdict"
-	case n.Role != "" && n.rank(m) > rightRole:
+	case n.Role != "" && e.rank(n, m) > rightRole:
 		return n.whyNotInRole(m)
 	case e.tier.asIfHealthy() && m.Unfit:
 		return "is a replica, but its monitor requires the primary"

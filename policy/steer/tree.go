@@ -52,6 +52,11 @@ type Tree struct {
 	leaves  []*Node                      // every pool once for each role that it is used in
 	Serves  [policy.AnswerKinds]bool     // is there any endpoint that has it
 	Kept    map[policy.AnswerKind][]Kept // the safety rules for automation, as Keep has settled them
+	// PerFamily chooses between aliases and addresses for each family by itself, as stored results do below policy.FeatureFailover.
+	PerFamily bool
+
+	aliases, fallbacks bool    // some member is an alias; some has a Fallback
+	addresses          [2]bool // some member that is no alias has the family
 }
 
 // Bare is the tree without its branches, which take most of its memory. It cannot be evaluated.
@@ -79,9 +84,14 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 	}
 	for _, p := range t.Pools {
 		for i := range p.Members {
-			for k, has := range p.Members[i].Has {
+			m := &p.Members[i]
+			for k, has := range m.Has {
 				t.Serves[k] = t.Serves[k] || has
 			}
+			for k := range t.addresses {
+				t.addresses[k] = t.addresses[k] || m.Has[k] && !m.Alias
+			}
+			t.aliases, t.fallbacks = t.aliases || m.Alias, t.fallbacks || m.Fallback != NoFallback
 		}
 	}
 	return t, nil

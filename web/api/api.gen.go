@@ -256,6 +256,7 @@ const (
 	ExplanationResultNodata   ExplanationResult = "nodata"
 	ExplanationResultNxdomain ExplanationResult = "nxdomain"
 	ExplanationResultRefused  ExplanationResult = "refused"
+	ExplanationResultServfail ExplanationResult = "servfail"
 	ExplanationResultStatic   ExplanationResult = "static"
 )
 
@@ -340,6 +341,12 @@ const (
 	PoolOnDrainRefuse     PoolOnDrain = "refuse"
 	PoolOnDrainSwitchover PoolOnDrain = "switchover"
 	PoolOnDrainWait       PoolOnDrain = "wait"
+)
+
+// Defines values for PoolUnconfirmed.
+const (
+	PoolUnconfirmedKeep   PoolUnconfirmed = "keep"
+	PoolUnconfirmedRefuse PoolUnconfirmed = "refuse"
 )
 
 // Defines values for PrerequisiteRequire.
@@ -545,12 +552,14 @@ const (
 // Defines values for VerdictWaits.
 const (
 	VerdictWaitsOperator VerdictWaits = "operator"
+	VerdictWaitsPenalty  VerdictWaits = "penalty"
 	VerdictWaitsRival    VerdictWaits = "rival"
 )
 
 // Defines values for VerdictEdgeWaits.
 const (
 	VerdictEdgeWaitsOperator VerdictEdgeWaits = "operator"
+	VerdictEdgeWaitsPenalty  VerdictEdgeWaits = "penalty"
 	VerdictEdgeWaitsRival    VerdictEdgeWaits = "rival"
 )
 
@@ -3197,7 +3206,7 @@ type Explanation struct {
 	// Reasons A readable, step-by-step explanation.
 	Reasons []string `json:"reasons"`
 
-	// Result answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node.
+	// Result answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node. servfail: writers are declined (`unconfirmed: refuse`).
 	Result ExplanationResult `json:"result,omitempty,omitzero"`
 
 	// Scope SCOPE PREFIX-LENGTH of the answer (RFC 7871), in bits.
@@ -3210,7 +3219,7 @@ type Explanation struct {
 	Ttl uint32 `json:"ttl"`
 }
 
-// ExplanationResult answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node.
+// ExplanationResult answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node. servfail: writers are declined (`unconfirmed: refuse`).
 type ExplanationResult string
 
 // FeatureStatus The active feature level and any pending upgrade. Changes that need a higher level are rejected.
@@ -4742,6 +4751,11 @@ type Pool struct {
 	//
 	// Examples: {"patroni":{},"timeout":"60s"}
 	Switchover *Switchover `json:"switchover,omitempty,omitzero"`
+
+	// Unconfirmed What writers get from a node that has no leader and sees no manager name a primary.
+	// keep (default): the last primary, at the smallest TTL.
+	// refuse: SERVFAIL, so that resolvers ask another node. If no node has a leader, writers may get no answer at all.
+	Unconfirmed PoolUnconfirmed `json:"unconfirmed,omitempty,omitzero"`
 }
 
 // PoolOnDrain How to drain the pool's primary, as identified by its monitor.
@@ -4750,6 +4764,11 @@ type Pool struct {
 // switchover: Meridian requests a promotion.
 // refuse: reject the drain.
 type PoolOnDrain string
+
+// PoolUnconfirmed What writers get from a node that has no leader and sees no manager name a primary.
+// keep (default): the last primary, at the smallest TTL.
+// refuse: SERVFAIL, so that resolvers ask another node. If no node has a leader, writers may get no answer at all.
+type PoolUnconfirmed string
 
 // PoolHealth The health of a pool's endpoints in one region.
 //
@@ -7519,11 +7538,11 @@ type Verdict struct {
 	// Status The status of a check or endpoint. unknown means that it cannot be determined or has not been probed yet.
 	Status Status `json:"status"`
 
-	// Waits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, or an exclusive monitor has another endpoint up.
+	// Waits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
 	Waits VerdictWaits `json:"waits,omitempty,omitzero"`
 }
 
-// VerdictWaits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, or an exclusive monitor has another endpoint up.
+// VerdictWaits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
 type VerdictWaits string
 
 // VerdictEdge A change of a verdict.
@@ -7587,14 +7606,14 @@ type VerdictEdge struct {
 	// Status The status of a check or endpoint. unknown means that it cannot be determined or has not been probed yet.
 	Status Status `json:"status"`
 
-	// Waits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, or an exclusive monitor has another endpoint up.
+	// Waits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
 	Waits VerdictEdgeWaits `json:"waits,omitempty,omitzero"`
 
 	// Was The status of a check or endpoint. unknown means that it cannot be determined or has not been probed yet.
 	Was Status `json:"was"`
 }
 
-// VerdictEdgeWaits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, or an exclusive monitor has another endpoint up.
+// VerdictEdgeWaits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
 type VerdictEdgeWaits string
 
 // Where The location of an IP address and the source of that data.

@@ -108,6 +108,8 @@ func printWaits(w io.Writer, endpoint string, v api.Verdict) {
 		fmt.Fprintln(w, "resumed: returns to service once the vantages agree it is up")
 	case v.Waits == policy.WaitsForOperator:
 		fmt.Fprintf(w, "waiting for an operator: meridian resume %s --reason TEXT\n", strings.TrimPrefix(endpoint, "endpoint/"))
+	case v.Waits == policy.WaitsForPenalty:
+		fmt.Fprintln(w, "waiting for its flap penalty to end: until then it is served only if nothing else is available")
 	case v.Waits == policy.WaitsForRival:
 		fmt.Fprintln(w, "waiting for a rival to go down: this monitor allows only one endpoint per pool to be up")
 	}

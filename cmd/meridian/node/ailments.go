@@ -61,6 +61,8 @@ func (n *Node) ailments(now time.Time) (a policy.Amiss) {
 			a.Warn("the certificate of %s expires on %s: replace it", c.of, leaf.NotAfter.UTC().Format(time.DateOnly))
 		}
 	}
+	_, local := n.publisher.given()
+	writersAmiss(&a, n.State(), local.Writers)
 	blindness(&a, n.references.Abstaining())
 	forbidden(&a, n.State(), n.checks.of(n.State()), n.prober.Report().Opinions)
 	if s := n.State(); len(nodesOf(s, n.id())) > 0 && !loopback(n.cfg.Cluster.Advertise) && outside(n.cfg.Probing.Reference, s) < references {

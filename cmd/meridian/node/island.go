@@ -1,31 +1,35 @@
 package node
 
 import (
+	"maps"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// island judges for a node that has had no leader for a grace time, over the
-// vantages it still hears. It only removes, is never persisted, and freezes
-// when nothing the node could reach answers (docs/design.md, "Island mode").
+// island decides health for a node that has had no leader for a grace time, from its own probes and the vantages it
+// still hears. It removes endpoints, and brings one back only where nothing else is available. It is never persisted,
+// and freezes while the node abstains (docs/design.md, "Island mode").
 type island struct {
-	grace time.Duration
-	state *policy.State // State with the island's own verdicts set, to step again
-	base  uint64        // index that state was cloned from
-	down  map[string]bool
-	until time.Time // after a leader is back: when to trust its verdicts alone
+	grace   time.Duration
+	self    string        // this node's member ID
+	state   *policy.State // with the island's own verdicts, to step again
+	base    uint64        // index that state was cloned from
+	down    map[string]bool
+	passing map[string]steer.Fallback // as in snapshot.Local; replaced, never changed
+	until   time.Time                 // after a leader is back: when to trust its verdicts alone
 }
 
 // afterLeader is how long the island's verdicts outlast the return of a
 // leader, so that it has judged by fresh reports before they go.
 const afterLeader = time.Duration(health.DefaultFreshFor) + 2*time.Second
 
-// step takes a look and gives the checks that this node holds to be down, and whether that changed.
+// step updates the island. It returns the checks that this node alone holds to be down, and whether they changed.
 func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, leaderless time.Duration, blind bool, now time.Time) (down map[string]bool, changed bool) {
 	if leaderless < i.grace {
-		return i.leave(s, now)
+		return i.leave(s, list, voices, now)
 	}
 	i.until = time.Time{}
 	if blind {
@@ -45,51 +49,89 @@ func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, l
 		}
 		i.state = next
 	}
-	return i.set(differ(s, i.state))
+	down, i.passing = map[string]bool{}, map[string]steer.Fallback{}
+	for at := range list.checks {
+		c := &list.checks[at]
+		agreed, _ := s.Verdicts.Get(c.ID)
+		local, _ := i.state.Verdicts.Get(c.ID)
+		own, others := i.opinions(voices, at)
+		if agreed.Status != policy.Down && (local.Status == policy.Down || own == policy.Down) {
+			down[c.ID] = true
+		}
+		if agreed.Status == policy.Down || down[c.ID] {
+			i.rank(c, local, own, others, clock)
+		}
+	}
+	return i.set(down)
 }
 
-// leave ends island mode once a leader has been back for long enough; until
-// then checks that the leader has found down too are let go one by one.
-func (i *island) leave(s *policy.State, now time.Time) (map[string]bool, bool) {
-	if len(i.down) == 0 {
-		i.state = nil
-		return nil, false
-	}
+// leave ends island mode once a leader has been back for long enough. Until then, a removal ends as soon as the
+// leader agrees with it or this node's own probes pass.
+func (i *island) leave(s *policy.State, list *checkList, voices []health.Heard, now time.Time) (map[string]bool, bool) {
 	if i.until.IsZero() {
 		i.until = now.Add(afterLeader)
 	}
-	if now.After(i.until) {
-		i.state = nil
+	if len(i.down)+len(i.passing) == 0 || now.After(i.until) {
+		i.state, i.passing = nil, nil
 		return i.set(nil)
 	}
 	left := map[string]bool{}
-	for check := range i.down {
-		if v, _ := s.Verdicts.Get(check); v.Status != policy.Down {
-			left[check] = true
+	i.passing = map[string]steer.Fallback{}
+	for at := range list.checks {
+		c := &list.checks[at]
+		v, _ := s.Verdicts.Get(c.ID)
+		own, others := i.opinions(voices, at)
+		if v.Status != policy.Down && i.down[c.ID] && own != policy.Up {
+			left[c.ID] = true
+		}
+		if v.Status == policy.Down || left[c.ID] {
+			i.rank(c, v, own, others, s.Clock)
 		}
 	}
 	return i.set(left)
 }
 
-func (i *island) set(down map[string]bool) (map[string]bool, bool) {
-	same := len(down) == len(i.down)
-	for check := range down {
-		same = same && i.down[check]
+// opinions returns this node's opinion of a check, and the one that most of the other vantages it hears have.
+func (i *island) opinions(voices []health.Heard, check int) (own, others policy.Status) {
+	var votes [policy.Down + 1]int
+	for _, v := range voices {
+		switch {
+		case v.Age > health.DefaultFreshFor || v.Abstaining || check >= len(v.Opinions):
+		case v.Vantage == i.self:
+			own = v.Opinions[check].Status
+		default:
+			votes[v.Opinions[check].Status]++
+		}
 	}
-	if same {
+	switch {
+	case votes[policy.Up] > votes[policy.Down]:
+		others = policy.Up
+	case votes[policy.Down] > 0:
+		others = policy.Down
+	}
+	return own, others
+}
+
+// rank notes how good a fallback a check is that counts as down. Without any opinion, its replicated verdict decides.
+func (i *island) rank(c *policy.Check, v policy.Verdict, own, others policy.Status, clock int64) {
+	fenced := c.Monitor.Exclusive && v.Status == policy.Down && v.Waits != policy.WaitsForPenalty
+	switch {
+	case own == policy.Unknown && others == policy.Unknown:
+	case fenced || health.Held(v, c.Monitor, clock):
+		i.passing[c.ID] = steer.NoFallback
+	case own == policy.Up || own == policy.Unknown && others == policy.Up:
+		i.passing[c.ID] = steer.Passing
+	case others == policy.Up:
+		i.passing[c.ID] = steer.PassingElsewhere
+	default:
+		i.passing[c.ID] = steer.NoFallback
+	}
+}
+
+func (i *island) set(down map[string]bool) (map[string]bool, bool) {
+	if maps.Equal(down, i.down) {
 		return i.down, false
 	}
 	i.down = down
 	return down, true
-}
-
-// differ lists the checks that the island holds to be down and the state does not.
-func differ(s, own *policy.State) map[string]bool {
-	down := map[string]bool{}
-	for id, v := range own.Verdicts.All {
-		if was, _ := s.Verdicts.Get(id); v.Status == policy.Down && was.Status != policy.Down {
-			down[id] = true
-		}
-	}
-	return down
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // newTestPublisher has a server without sockets, so that no worker holds a view.
@@ -233,4 +234,9 @@ func TestPublisherTells(t *testing.T) {
 			t.Errorf("told %v", list)
 		}
 	})
+}
+
+// setDown changes the node's own verdicts.
+func (p *publisher) setDown(down map[string]bool) {
+	p.change(func(l *snapshot.Local) { l.Down = down })
 }

@@ -101,11 +101,6 @@ func (p *publisher) setGeo(t *geo.Table) {
 	p.change(func(l *snapshot.Local) { l.Geo = t })
 }
 
-// setDown puts this node's own verdicts in use.
-func (p *publisher) setDown(down map[string]bool) {
-	p.change(func(l *snapshot.Local) { l.Down = down })
-}
-
 // setNear tells how soon checks may change.
 func (p *publisher) setNear(near map[string]policy.Duration) {
 	p.change(func(l *snapshot.Local) { l.Near = near })

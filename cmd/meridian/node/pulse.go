@@ -2,18 +2,14 @@ package node
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"time"
-
-	"github.com/meridian-gtm/meridian/policy"
 )
 
 const pulseEvery = 100 * time.Millisecond
 
 // pulse looks at what changes with time alone: the leader, and island mode.
 func (n *Node) pulse(ctx context.Context) error {
-	isle := island{grace: time.Duration(n.cfg.Cluster.Grace)}
+	own := newOwnView(time.Duration(n.cfg.Cluster.Grace))
 	var near countdown
 	return every(ctx, pulseEvery, func() {
 		n.watchLeader()
@@ -25,20 +21,14 @@ func (n *Node) pulse(ctx context.Context) error {
 		if near.step(s, list, n.hearing, n.leaderless() == 0, time.Now()) {
 			n.publisher.setNear(near.of)
 		}
-		down, changed := isle.step(s, list, n.hearing.all(s, list), n.leaderless(), n.references.Abstaining(), time.Now())
-		if !changed {
+		was := own.local
+		if !own.step(s, list, n.id(), n.hearing.all(s, list), n.leaderless(), n.references.Abstaining(), time.Now()) {
 			return
 		}
-		n.publisher.setDown(down)
-		names := make([]string, 0, len(down))
-		for check := range down {
-			names = append(names, endpointOf(check))
+		n.publisher.change(own.apply)
+		for _, e := range own.events(s, was) {
+			n.log.Warn(e.Text)
+			n.events.tell(e)
 		}
-		text := "this node follows the cluster's verdicts again"
-		if len(down) > 0 {
-			text = fmt.Sprintf("no leader: in island mode, this node has removed %s from its answers", strings.Join(names, ", "))
-		}
-		n.log.Warn(text)
-		n.events.tell(policy.Event{Type: "island", Index: s.Index, Text: text, Data: names})
 	})
 }

@@ -10,6 +10,7 @@ import css from './WhatIf.module.css'
 
 const outcome: Record<string, string> = {
   answer: 'steered', nodata: 'no records of this type', static: 'static records', nxdomain: 'name does not exist', refused: 'not in a hosted zone',
+  servfail: 'writers are refused',
 }
 
 const key = (d: Explained['distribution'][number]) => d.answers.join(' ')

@@ -23,6 +23,10 @@ const options: Spec[] = [
   { key: 'panicThreshold', label: 'Panic threshold', type: 'percent', hint: 'Off', help: 'If some endpoints are up, but fewer than this percentage, all are served.' },
   ...capacity,
   {
+    key: 'unconfirmed', label: 'Unconfirmed database primary', type: 'choice', hint: 'Keep the last primary', options: { refuse: 'Refuse writers (SERVFAIL)' },
+    help: 'What a node does when it has no leader and sees no cluster manager name a primary.',
+  },
+  {
     label: 'Draining a database primary', keys: ['onDrain', 'switchover'],
     variants: [
       { label: 'Wait for a promotion', is: (o) => (o.onDrain ?? 'wait') === 'wait', start: () => ({}) },

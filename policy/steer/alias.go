@@ -1,0 +1,155 @@
+package steer
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// form selects the members that an evaluation considers.
+type form uint8
+
+const (
+	anyForm       form = iota // those with the kind of answer; an alias has both families
+	anyFamily                 // aliases, and those with an address of either family
+	onlyAliases               // aliases
+	onlyAddresses             // those with an address of the kind
+)
+
+// gives reports whether the evaluation considers a member for a kind of answer.
+func (e *evaluation) gives(m *Member, k policy.AnswerKind) bool {
+	switch e.form {
+	case anyFamily:
+		return m.Has[policy.IPv4] || m.Has[policy.IPv6]
+	case onlyAliases:
+		return m.Alias
+	case onlyAddresses:
+		return m.Has[k] && !m.Alias
+	}
+	return m.Has[k]
+}
+
+// Mixed reports whether the tree has both aliases and addresses.
+func (t *Tree) Mixed() bool { return t.aliases && t.addresses != [2]bool{} }
+
+// HasAddresses reports whether some member that is no alias has an address of a family.
+func (t *Tree) HasAddresses(family policy.AnswerKind) bool { return t.addresses[family] }
+
+// evaluateMixed evaluates a tree of aliases and addresses. A CNAME holds for every type (RFC 2181 section 10.1), so
+// the share of the aliases must not depend on the family: a client that gets addresses gets no alias for a family they lack.
+func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
+	all := t.evaluate(k, anyFamily, class, false, nil)
+	aliases, part := filter(all.Shares, func(m *Member) bool { return m.Alias })
+	_, rest := filter(all.Shares, func(m *Member) bool { return !m.Alias })
+	if rest == 0 {
+		return t.evaluate(k, anyFamily, class, false, trace)
+	}
+	if t.aliasesRescue(class) {
+		r := t.evaluate(k, onlyAliases, class, false, trace)
+		r.Need = sooner(r.Need, all.Need)
+		return r
+	}
+	if part == 0 {
+		r := t.evaluate(k, onlyAddresses, class, together, trace)
+		r.Need = sooner(r.Need, all.Need)
+		return r
+	}
+	r := t.evaluate(k, anyFamily, class, false, trace)
+	addresses, found := filter(all.Shares, func(m *Member) bool { return !m.Alias && m.Has[k] })
+	if found == 0 {
+		addresses = append([]Share{}, t.evaluate(k, onlyAddresses, class, together, nil).Shares...)
+	}
+	r.Split, r.Picks = true, nil
+	r.Shares = []Share{{Name: "aliases", Part: part, Of: aliases}, {Name: "addresses", Part: rest, Of: addresses}}
+	flatten(r.Shares, 1, &r.Picks)
+	return r
+}
+
+// aliasesRescue reports whether all clients move to the aliases because one family has no working address left.
+// Far fewer clients depend on IPv6, so its loss moves them only to aliases that are known to be up and are no last resort.
+func (t *Tree) aliasesRescue(class Class) bool {
+	if t.addresses != [2]bool{true, true} {
+		return false
+	}
+	aliases := t.evaluate(policy.IPv4, onlyAliases, class, false, nil)
+	if !aliases.works() {
+		return false
+	}
+	failed := func(k policy.AnswerKind) bool {
+		r := t.evaluate(k, onlyAddresses, class, false, nil)
+		return r.Tier != Nothing && !r.works()
+	}
+	unknown := slices.ContainsFunc(aliases.Picks, func(p Pick) bool { return p.Pool.Members[p.Member].Status == policy.Unknown })
+	return failed(policy.IPv4) || aliases.Tier < LastResort && !unknown && failed(policy.IPv6)
+}
+
+// works reports whether the result has endpoints, and is not made of drained or failing ones for want of others.
+func (r *Result) works() bool {
+	failing := func(p Pick) bool {
+		m := &p.Pool.Members[p.Member]
+		return m.Status == policy.Down && m.Fallback == NoFallback
+	}
+	return r.Tier < LastResort || r.Tier == LastResort && !slices.ContainsFunc(r.Picks, failing)
+}
+
+// filter returns the shares of some members, scaled to add up to 1, and the part of the whole that they had.
+func filter(shares []Share, keep func(*Member) bool) (kept []Share, part float64) {
+	for _, s := range shares {
+		if s.Of != nil {
+			var inner float64
+			s.Of, inner = filter(s.Of, keep)
+			s.Part *= inner
+		} else if !keep(&s.Pool.Members[s.Member]) {
+			continue
+		}
+		if s.Part > 0 {
+			kept = append(kept, s)
+		}
+	}
+	return scaled(kept), sum(kept)
+}
+
+// Divides returns the path of the first branch that shares clients between aliases and addresses by weight, or "".
+func (t *Tree) Divides() string {
+	if !t.Mixed() {
+		return ""
+	}
+	path := ""
+	t.Root.forms(&path)
+	return path
+}
+
+// forms reports whether a branch has aliases and addresses with a weight, and sets path as Divides does.
+func (n *Node) forms(path *string) (aliases, addresses bool) {
+	divides := false
+	if n.Pool != nil {
+		for i := range n.Pool.Members {
+			if m := &n.Pool.Members[i]; m.Weight > 0 {
+				aliases, addresses = aliases || m.Alias, addresses || !m.Alias
+			}
+		}
+		divides = aliases && addresses && n.Role != policy.RolePrimary
+	}
+	groups := map[int][2]bool{} // of the children that share by weight
+	for _, c := range n.Children {
+		alias, address := c.forms(path)
+		aliases, addresses = aliases || alias, addresses || address
+		if c.Weight == 0 || n.Kind == "failover" || n.Kind == "geo" {
+			continue
+		}
+		group := c.Group
+		if n.Kind == "weighted" {
+			group = 0
+		}
+		seen := groups[group]
+		divides = divides || seen[0] && address || seen[1] && alias
+		groups[group] = [2]bool{seen[0] || alias, seen[1] || address}
+	}
+	if divides && *path == "" {
+		*path = n.Path
+	}
+	if n.Resort != nil && n.Resort.Branch != nil {
+		n.Resort.Branch.forms(path)
+	}
+	return aliases, addresses
+}

@@ -1,0 +1,64 @@
+package steer
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Fallback ranks members that are marked down although there is evidence that they work.
+// They are served after everything available, and before anything that fails its probes.
+type Fallback uint8
+
+// The ranks, best first after NoFallback.
+const (
+	NoFallback       Fallback = iota
+	Passing                   // it waits only for a flap penalty, or passes the probes of this node in island mode
+	PassingElsewhere          // it fails the probes of this node in island mode, but passes those of most others
+)
+
+// fallback ranks an endpoint that is down, and needs so many checks to be up.
+func fallback(s *policy.State, h *policy.Health, need int, by Beside) Fallback {
+	var count [PassingElsewhere + 1]int
+	for _, id := range h.Down {
+		rank, local := by.Passing[id]
+		if v, _ := s.Verdicts.Get(id); !local && v.Waits == policy.WaitsForPenalty {
+			rank = Passing
+		}
+		count[rank]++
+	}
+	good := len(h.Checks) - len(h.Down)
+	for rank := Passing; rank <= PassingElsewhere; rank++ {
+		if good += count[rank]; good >= need {
+			return rank
+		}
+	}
+	return NoFallback
+}
+
+// pass is one attempt at a result.
+type pass struct {
+	tier   Tier
+	admits Fallback // members of this rank or a better one do not count as down
+}
+
+var (
+	allPasses = []pass{
+		{Available, NoFallback}, {Unjudged, NoFallback}, {BelowMin, NoFallback}, {BelowMin, Passing}, {BelowMin, PassingElsewhere},
+		{LastResort, NoFallback}, {Drained, NoFallback}, {Drained, PassingElsewhere}, {DrainedDown, NoFallback},
+	}
+	plainPasses = slices.DeleteFunc(slices.Clone(allPasses), func(p pass) bool { return p.admits != NoFallback })
+)
+
+// passes lists the attempts that can succeed, in order.
+func (t *Tree) passes() []pass {
+	if t.fallbacks {
+		return allPasses
+	}
+	return plainPasses
+}
+
+// down reports whether a member counts as down in the pass.
+func (p pass) down(m *Member) bool {
+	return m.Status == policy.Down && (m.Fallback == NoFallback || m.Fallback > p.admits)
+}
