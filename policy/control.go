@@ -57,6 +57,11 @@ type Control struct {
 	// Moved is the index of the change that last took it on: a planned start, or a step of its ramp.
 	// 0: the one that made it.
 	Moved uint64 `json:"moved,omitempty"`
+	// GiveWay lets a drain's working endpoints serve clients for whom nothing else works. It needs FeatureFailover.
+	GiveWay bool `json:"giveWay,omitempty"`
+	// LoweredAt is since when the target has been served with minimum TTLs ahead of the control, by the state's clock.
+	// It is 0 if the TTLs were not lowered, and below FeatureFailover.
+	LoweredAt int64 `json:"loweredAt,omitempty"`
 }
 
 // Acts says whether the control does anything now.

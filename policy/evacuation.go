@@ -28,7 +28,7 @@ type EvacuationReport struct {
 	WithoutPrimary Duration `json:"withoutPrimary,omitempty"`
 
 	Nodes    []EvacuationNode    `json:"nodes,omitempty"`
-	Missing  []string            `json:"missing,omitempty"` // nodes that could not be asked: when all had published, and when the window closed, is not known
+	Missing  []string            `json:"missing,omitempty"` // nodes that did not confirm the removal: when all had published, and when the window closed, is not known
 	Residual *EvacuationResidual `json:"residual,omitempty"`
 	Checks   []DrillCheck        `json:"checks,omitempty"` // what preflight and the safety rules said
 	Steps    []DrillStepRun      `json:"steps,omitempty"`
@@ -66,4 +66,6 @@ type EvacuationResidual struct {
 	Clients int        `json:"clients"` // prefixes
 	Count   int        `json:"count"`   // times
 	Top     []Residual `json:"top,omitempty"`
+	// Measured says that logs covered the period, so that no clients means no traffic. It needs FeatureFailover.
+	Measured bool `json:"measured,omitempty"`
 }

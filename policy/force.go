@@ -12,6 +12,7 @@ type Force struct {
 	Share             int    // percent of its usual clients that it keeps: 100 unless a control says otherwise
 	Shared            string // the control that says so
 	Near              bool   // a control is about to take more of it, or is on its way
+	GivesWay          bool   // it is drained, and every control that drains it gives way
 }
 
 // IDs are the controls that count.
@@ -70,6 +71,16 @@ func (c *Control) Outranks(other *Control) int {
 // On is what they make of an endpoint of a pool.
 func (f Forces) On(pool *Pool, e *Endpoint) Force { return f.weigh(pool, e, nil) }
 
+// Removing returns the controls that keep an endpoint out of answers.
+func (f Forces) Removing(pool *Pool, e *Endpoint) (list []*Control) {
+	f.weigh(pool, e, func(c *Control, overriddenBy string) {
+		if overriddenBy == "" && (c.Action == ForceDown || c.Kept() == 0) {
+			list = append(list, c)
+		}
+	})
+	return list
+}
+
 // weigh takes the controls that cover an endpoint in their order. A force-up ends it: what comes after it
 // does not count. A drain and a force-down are no rivals: what is drained stays so, though it is forced down by a newer one.
 // Shares are a matter of their own: the first counts, and what is on its way only ever takes from it.
@@ -107,6 +118,7 @@ func (f Forces) weigh(pool *Pool, e *Endpoint, told func(c *Control, by string))
 				r.Down, r.DownSince = c.ID, c.Since()
 			}
 		case kept == 0:
+			r.GivesWay = c.GiveWay && (r.Drained == "" || r.GivesWay)
 			r.Drained = cmp.Or(r.Drained, c.ID)
 			if c.Action == Share {
 				share = c.ID

@@ -123,7 +123,11 @@ func (s *State) nextHandover(f Forces, ttls func() map[string]Seconds, pool *Poo
 		if pool.OnDrain == DrainSwitchover {
 			h.Phase, h.Until = HandoverLowering, now
 			if longest := ttls()[pool.Name]; longest > 0 {
-				h.Until = now + int64(longest)*int64(time.Second) + int64(WindowSlack)
+				lowered := now
+				if c, _ := s.Controls.Get(control); c.LoweredAt != 0 {
+					lowered = max(c.LoweredAt, is.Since) // the TTL follows the primary, which may have changed since
+				}
+				h.Until = max(now, lowered+int64(longest)*int64(time.Second)+int64(WindowSlack))
 			}
 		}
 	}
@@ -171,7 +175,7 @@ func (s *State) Restless(now int64) (pools []string) {
 		if !ok {
 			continue
 		}
-		if _, changed := handover(&o.Spec); changed || is.Alarming(now) {
+		if _, changed := handover(&o.Spec); changed || s.alarming(&o.Spec, &is, now) {
 			pools = append(pools, name)
 		}
 	}

@@ -105,7 +105,7 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 		if e.Name == was.Endpoint {
 			there = true
 			if st == nil && s.seesRole(pool, e) { // by another monitor than before, which has yet to look: until then all is as it was
-				next.Alarmed = next.Alarmed || next.Alarming(now)
+				next.Alarmed = next.Alarmed || s.alarming(pool, &next, now)
 				return next, !next.same(was)
 			}
 			follows = st != nil && st.Role == RoleReplica
@@ -147,7 +147,7 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	} else if next.Settled = settled(claims, at); next.Contested == 0 {
 		next.Contested = now
 	}
-	next.Alarmed = next.Alarmed || next.Alarming(now)
+	next.Alarmed = next.Alarmed || s.alarming(pool, &next, now)
 	return next, !known || !next.same(was)
 }
 

@@ -61,6 +61,8 @@ type Residual struct {
 type Residuals struct {
 	Items   []Residual
 	Missing []string
+	// Measured says that every node answered, and that a log which has named the targets has entries for the period.
+	Measured bool
 }
 
 // NamesOf lists what observations may call an endpoint: its id, its addresses, its host name.

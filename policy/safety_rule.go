@@ -52,6 +52,8 @@ type AtLeast struct {
 	// Capacity is the undrained share of the declared capacity of its pools and regions; of
 	// the weights of its endpoints when some has no declared capacity.
 	Capacity Percent `json:"capacity,omitempty"`
+	// Healthy leaves out endpoints that are down, as if they were drained. It needs FeatureFailover.
+	Healthy bool `json:"healthy,omitempty"`
 }
 
 // AtMost is a bound on what is drained at once. A thing is drained when each of its endpoints is.
@@ -154,6 +156,9 @@ func (r *SafetyRule) Wants() []string {
 				add("at least %s", c.text)
 			}
 		}
+		if a.Healthy {
+			add("only healthy endpoints count")
+		}
 	}
 	if a := r.AtMost; a != nil {
 		add("at most %s drained", plural(a.Drained, a.OfOrRegion()))
@@ -181,6 +186,9 @@ func plural(n int, what string) string {
 	}
 	return fmt.Sprintf("%d %ss", n, what)
 }
+
+// CountsHealth reports whether the rule's minimum counts only healthy endpoints.
+func (r *SafetyRule) CountsHealth() bool { return r.AtLeast != nil && r.AtLeast.Healthy }
 
 // later says whether the rule has anything in it that came with FeatureDrill.
 func (r *SafetyRule) later() bool {

@@ -64,6 +64,9 @@ func (r *SafetyRule) validateAtLeast(at string, p *Problems) {
 	if a.Capacity != 0 {
 		a.Capacity.validate(at+"/atLeast/capacity", "a share of the capacity", p)
 	}
+	if *a == (AtLeast{Healthy: true}) {
+		p.Add(at+"/atLeast", "healthy needs a minimum to count, as in atLeast: {regions: 1, healthy: true}")
+	}
 	if *a == (AtLeast{}) {
 		p.Add(at+"/atLeast", "a safety rule says what must stay: atLeast: {regions: 1} or more, providers, or capacity: 50%%")
 	}

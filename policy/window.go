@@ -186,6 +186,38 @@ type Departures struct {
 	Items   []Departure
 	Outside []Outlook // what the nodes saw of each other's answers
 	Missing []string  // nodes that could not be asked
+	Asked   []string  // nodes that answered
+	// Leaderless are the periods in which none of the nodes that answered had a leader, oldest first.
+	Leaderless []Period
+}
+
+// Period is a span of time. To is zero while it lasts.
+type Period struct{ From, To time.Time }
+
+// Unconfirmed returns the nodes that may not have followed a removal, sorted: those that could not be asked, and
+// those that have no record of it. A node that was cut off until the endpoint returned has none.
+func (d *Departures) Unconfirmed(gone *Departure) []string {
+	nodes := slices.Clone(d.Missing)
+	if gone.By == "" || gone.DecidedAt.IsZero() { // each node came to it by itself
+		return nil
+	}
+	for _, node := range d.Asked {
+		same := func(n NodeDeparture) bool { return n.Node == node }
+		if !slices.ContainsFunc(gone.Nodes, same) && !slices.ContainsFunc(d.Items, func(other Departure) bool {
+			return other.Replaces(gone) && slices.ContainsFunc(other.Nodes, same)
+		}) {
+			nodes = append(nodes, node)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes
+}
+
+// Replaces reports whether d is a leaderless node's own removal of the endpoint that gone removed elsewhere: it was
+// made from the last state before gone's, give or take the entries that the node missed, and at about that time.
+func (d *Departure) Replaces(gone *Departure) bool {
+	return d.Cause == LeftIsland && d.Endpoint == gone.Endpoint && d.Service == gone.Service && d.Index < gone.Index &&
+		d.PublishedAt.Sub(gone.DecidedAt).Abs() < time.Minute
 }
 
 // Outlook is what a node saw of another's answers, as a client of its DNS, while something left them or a drill had one silent.

@@ -63,7 +63,7 @@ var may = map[string][]string{
 	"policy/prefetch":           {},
 	"policy/geo/gen":            {"policy/geo"},
 	"policy/steer":              {"policy", "policy/geo"},
-	"policy/safety":             {"policy", "policy/steer"},
+	"policy/safety":             {"policy", "policy/health", "policy/steer"},
 	"policy/drill":              {"policy", "policy/safety", "policy/wording"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/zonefile":           {"policy"},
@@ -101,7 +101,7 @@ var may = map[string][]string{
 	"cmd/meridian/node":         nil, // the wiring knows everybody
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "policy/wording", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
 	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile"},
-	"cmd/meridian/node/notify":  {"policy", "policy/health", "policy/wording", "policy/rollover"},
+	"cmd/meridian/node/notify":  {"policy", "policy/drill", "policy/health", "policy/safety", "policy/wording", "policy/rollover"},
 	"cmd/meridian/node/metrics": {"policy", "policy/snapshot", "policy/steer", "dnsserver"},
 	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
 	"cmd/meridian/node/journal": {"policy", "policy/change"},

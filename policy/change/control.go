@@ -28,12 +28,15 @@ type PutControl struct {
 	StartsIn  policy.Duration  `json:"startsIn,omitempty"`  // 0: at once; from policy.FeatureHealth
 	Share     *int             `json:"share,omitempty"`     // of the action share; from policy.FeatureDrill, as all that follows
 	Ramp      *policy.RampPlan `json:"ramp,omitempty"`
+	GiveWay   bool             `json:"giveWay,omitempty"` // of a drain; from policy.FeatureFailover
 }
 
 // feature is the level that the control needs.
 func (b *PutControl) feature() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
+	case b.GiveWay:
+		return policy.FeatureFailover
 	case b.Action != policy.Drain && slices.Contains(actions, b.Action), b.Share != nil, b.Ramp != nil:
 		return policy.FeatureDrill
 	case b.StartsIn > 0:
@@ -62,7 +65,7 @@ func (b PutControl) apply(d *making) error {
 	}
 	c := policy.Control{
 		ID: d.controlID(), Target: b.Target, Action: b.Action, Reason: d.change.Reason,
-		Actor: d.change.Actor, CreatedAt: d.Clock, Override: d.change.Override,
+		Actor: d.change.Actor, CreatedAt: d.Clock, Override: d.change.Override, GiveWay: b.GiveWay,
 	}
 	if b.Share != nil {
 		c.Share = *b.Share
@@ -87,7 +90,9 @@ func (b PutControl) apply(d *making) error {
 	}
 	if b.StartsIn > 0 {
 		c.Phase = policy.Planned
-		c.Phase, _ = c.Next(d.Clock, d.Ahead())
+		if c.Phase, _ = c.Next(d.Clock, d.Ahead()); c.Phase == policy.Near {
+			d.lowersTTL(&c)
+		}
 		d.Controls.Set(c.ID, c)
 	}
 	d.revise()
@@ -121,6 +126,8 @@ func (b *PutControl) check(reason string) error {
 		return policy.Errorf(policy.Invalid, "a share of %d is not within 0 to 100 percent", *b.Share)
 	case b.Action == policy.Share && t.Kind == "service":
 		return policy.Errorf(policy.Invalid, "a service has no share: its clients have nowhere else to go; give a region, pool or endpoint of it a share")
+	case b.GiveWay && b.Action != policy.Drain:
+		return policy.Errorf(policy.Invalid, "only a drain can give way; remove giveWay from this %s", b.Action)
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
 		return policy.Errorf(policy.Invalid, "a %s comes at once; drains and shares have a ramp", b.Action)
 	}
@@ -193,9 +200,17 @@ func (d *making) begin(c policy.Control) error {
 	r := *c.Ramp
 	r.Done, r.At = 0, d.Clock-int64(r.Every)
 	c.Ramp, c.Phase = &r, policy.Ramping
+	d.lowersTTL(&c)
 	next, _ := d.Step(c, d.Clock)
 	d.Controls.Set(next.ID, next) // less than what was just admitted
 	return nil
+}
+
+// lowersTTL records that a control's target is served with minimum TTLs from now on, unless it already is.
+func (d *making) lowersTTL(c *policy.Control) {
+	if d.Feature >= policy.FeatureFailover && c.LoweredAt == 0 {
+		c.LoweredAt = d.Clock
+	}
 }
 
 // exists refuses a target that no endpoint is in, naming what there is.

@@ -175,7 +175,13 @@ func (d *making) move(was policy.Drill, m drill.Move) error {
 	for n, put := range m.Put {
 		c := put.Control
 		c.ID = fmt.Sprintf("c%d-%d", d.Index, n+1)
+		for _, id := range m.Lift {
+			if ahead, _ := before.Controls.Get(id); ahead.Phase == policy.Near && ahead.Target == c.Target {
+				c.LoweredAt = ahead.LoweredAt
+			}
+		}
 		if c.Phase != policy.InForce {
+			d.lowersTTL(&c)
 			d.Controls.Set(c.ID, c)
 		} else if err := d.begin(c); err != nil {
 			*d.State = *before

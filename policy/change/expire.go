@@ -64,6 +64,7 @@ func (ExpireControls) apply(d *making) error {
 			d.revise()
 			c.Phase = next
 			if next != policy.InForce {
+				d.lowersTTL(&c)
 				d.Controls.Set(c.ID, c)
 				break
 			}

@@ -22,7 +22,14 @@ type measure struct {
 // left tells of what would be left too little of, or less than there was: "wants 2 undrained regions ...".
 func (l look) left(rule *policy.SafetyRule) (texts []string) {
 	var now, formerly []string // the services that may be below the rule's floor
-	if rule.AtLeast != nil && !rule.Overall {
+	if rule.CountsHealth() && !rule.Overall {
+		// The index knows nothing of health.
+		for id, o := range l.is.Services.Refs {
+			if rule.Guards(&o.Spec) {
+				now = append(now, id)
+			}
+		}
+	} else if rule.AtLeast != nil && !rule.Overall {
 		now = indexOf(l.is.State).below(l.is.State, rule.AtLeast)
 	}
 	for _, o := range l.is.services(now) {
@@ -80,7 +87,9 @@ func (l look) former(m measure) string {
 // measures are those of the clauses about what is left and what is drained. A floor for each service is measured
 // for the given ones.
 func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
-	if a := rule.AtLeast; a != nil && rule.Overall {
+	if rule.CountsHealth() {
+		list = s.healthyMeasures(rule, of)
+	} else if a := rule.AtLeast; a != nil && rule.Overall {
 		var pools []string
 		for _, o := range s.Services.Refs {
 			pools = slices.AppendSeq(pools, s.PoolsOf(&o.Spec))

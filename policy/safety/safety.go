@@ -1,5 +1,5 @@
 // Package safety says whether a change may happen: it reads the state before and after, and refuses what would
-// hurt. Health has no part in it: what is drained is drained, and what is down comes back by itself.
+// hurt. Health counts only for rules that ask for it. The package also finds the services that have no working endpoint.
 package safety
 
 import (
@@ -49,6 +49,9 @@ type Found struct {
 // Look finds all that is wrong with a change, whatever it overrides.
 func Look(before, after *policy.State, by For) Found {
 	l := look{was: newSide(before), is: newSide(after), by: by, moves: movesOf(before, after), gone: goneOf(before, after)}
+	// An edit may reset verdicts, so only a control has to wait for them.
+	l.was.needsVerdict = !configured(before, after)
+	l.is.needsVerdict = l.was.needsVerdict
 	f := Found{what: l.moves.what(), rules: after.SafetyRules}
 	if before.Controls.Len() == 0 && after.Controls.Len() == 0 && after.SafetyRules.Len() == 0 {
 		return f
@@ -118,9 +121,11 @@ type look struct {
 type side struct {
 	*policy.State
 	lefts map[string]steer.Left // by service
+	// needsVerdict keeps monitored endpoints from counting as healthy until they have a verdict.
+	needsVerdict bool
 }
 
-func newSide(s *policy.State) side { return side{s, map[string]steer.Left{}} }
+func newSide(s *policy.State) side { return side{State: s, lefts: map[string]steer.Left{}} }
 
 // left is what no control drains of a service.
 func (s side) left(id string) (l steer.Left, ok bool) {

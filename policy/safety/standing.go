@@ -2,6 +2,7 @@ package safety
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -41,13 +42,15 @@ func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, 
 		}
 		for _, m := range at.measures(rule, s.Services.Refs) {
 			switch {
+			case m.short > 0 && rule.CountsHealth() && strings.HasPrefix(m.of, healthyPrefix):
+				say(Unhealthy, "it %s", m.text)
 			case m.short > 0:
 				say(Broken, "it %s", m.text)
 			case m.spare < 1 && (m.of != "together" || m.spare == 0):
 				say(AtLimit, "%s: nothing more may be taken out", m.text)
 			}
 		}
-		if rule.AtLeast != nil {
+		if rule.AtLeast != nil && !rule.CountsHealth() {
 			for _, text := range at.ill(rule, up) {
 				say(Unhealthy, "%s", text)
 			}

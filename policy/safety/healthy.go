@@ -1,0 +1,73 @@
+package safety
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// measured is the health of endpoints as answers go by it, controls aside.
+type measured struct {
+	state   *policy.State
+	down    map[string]bool   // checks that this node alone holds to be down
+	domains map[string]string // failure domains that count as down
+}
+
+func newMeasured(s *policy.State, down map[string]bool) measured {
+	return measured{s, down, health.Domains(s, down)}
+}
+
+func (m measured) of(pool *policy.Pool, e *policy.Endpoint) policy.Health {
+	h := m.state.Health(pool, e, m.down)
+	if len(m.domains) > 0 && slices.ContainsFunc(m.state.Domains(pool, e), func(id string) bool { return m.domains[id] != "" }) {
+		h.Status = policy.Down
+	}
+	return h
+}
+
+// healthyPrefix begins measure.of where only healthy endpoints count.
+const healthyPrefix = "healthy "
+
+// healthyMeasures measures a rule's minimum over the endpoints that are neither drained nor down.
+func (s side) healthyMeasures(rule *policy.SafetyRule, of services) (list []measure) {
+	world := newMeasured(s.State, nil)
+	add := func(pools []string, service, whose string, svc *policy.Service) {
+		forces := s.Forces(service).Rehearsed()
+		r := steer.ReachOf(s.State, pools, func(pool *policy.Pool, e *policy.Endpoint) bool {
+			f, h := forces.On(pool, e), world.of(pool, e)
+			pending := s.needsVerdict && h.Status == policy.Unknown && len(h.Checks) > 0
+			return f.Drained == "" && f.Down == "" && (f.Up != "" || h.Status != policy.Down && !pending)
+		})
+		var texts []string // in the order of atLeast
+		if n := rule.AtLeast.Regions; n > 0 {
+			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint in %d of the regions of %s; %d would be left (%s)", n, whose, len(r.Regions), some(r.Regions)))
+		}
+		if n := rule.AtLeast.Providers; n > 0 {
+			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint at %d of the providers of %s; %d would be left (%s)", n, whose, len(r.Providers), some(r.Providers)))
+		}
+		if share := rule.AtLeast.Capacity; share > 0 {
+			texts = append(texts, fmt.Sprintf("requires %v of the capacity of %s to be healthy and undrained; %.4g%% would be left", share, whose, r.Capacity))
+		}
+		for i, m := range atLeast(rule.AtLeast, r, whose, svc) {
+			m.of, m.text = healthyPrefix+m.of, texts[i]
+			list = append(list, m)
+		}
+	}
+	if rule.Overall {
+		var pools []string
+		for _, o := range s.Services.Refs {
+			pools = slices.AppendSeq(pools, s.PoolsOf(&o.Spec))
+		}
+		add(pools, "", "all services together", nil)
+		return list
+	}
+	for id, o := range of {
+		if rule.Guards(&o.Spec) {
+			add(slices.Collect(s.PoolsOf(&o.Spec)), id, "service "+id, &o.Spec)
+		}
+	}
+	return list
+}

@@ -1,0 +1,147 @@
+package safety
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// PrimaryGrace is how long a writers' name may be without a primary before that is an outage. Promotions take less.
+const PrimaryGrace = 30 * time.Second
+
+// An Outage is a service that has no working, undrained endpoint for some or all of its clients.
+// An endpoint works unless it is known to be down.
+type Outage struct {
+	Service string
+	Kind    string // "IPv6", say, if other kinds of answer still work
+	Fenced  bool   // it affects only the clients of a fenced branch
+	Resort  bool   // the clients get a working last resort
+
+	// Pool is set if the service is a writers' name whose pool has had no primary since Since.
+	Pool  string
+	Since int64
+
+	Controls []string          // IDs of the controls that take any of the affected endpoints out
+	Holding  []*policy.Control // those of them that take a working endpoint out
+	GaveWay  bool              // drains have given way, so the clients get a working endpoint after all
+}
+
+// Due reports whether operators should hear of the outage at a time of the state's clock.
+func (o *Outage) Due(now int64) bool { return o.Pool == "" || now-o.Since >= int64(PrimaryGrace) }
+
+// Summary says what is wrong.
+func (o *Outage) Summary() string {
+	if o.Pool != "" {
+		return fmt.Sprintf("service %s takes no writes: pool %s has had no primary since %s", o.Service, o.Pool, clockText(o.Since))
+	}
+	text := "service " + o.Service + " has no working "
+	if o.Kind != "" {
+		text += o.Kind + " "
+	}
+	text += "endpoint"
+	if len(o.Holding) > 0 {
+		text += " in service"
+	}
+	if o.Fenced {
+		text += " for the clients of a fenced branch"
+	}
+	if o.Resort && !o.GaveWay {
+		text += ", apart from its last resort"
+	}
+	return text
+}
+
+// String says what is wrong, and which control to lift.
+func (o *Outage) String() string {
+	if len(o.Holding) == 0 {
+		return o.Summary()
+	}
+	if o.GaveWay {
+		i := slices.IndexFunc(o.Holding, func(c *policy.Control) bool { return c.GiveWay })
+		return fmt.Sprintf("%s, so the drain of %s gives way and it still gets clients", o.Summary(), o.Holding[i].Target)
+	}
+	return o.Summary() + "; " + Remedy(o.Holding[0])
+}
+
+// Remedy says that a control keeps working endpoints out, and how to lift it.
+func Remedy(c *policy.Control) string {
+	if c.Action == policy.Drain {
+		return fmt.Sprintf("%s has healthy endpoints but is drained (to use them: meridian undrain %s)", c.Target, c.Target)
+	}
+	return fmt.Sprintf("%s has healthy endpoints but is under a %s (to use them: meridian lift %s)", c.Target, c.Action, c.Target)
+}
+
+// outageCache is the last result of Outages. The UI asks every few seconds, and little changes in between.
+var outageCache atomic.Pointer[cachedOutages]
+
+type cachedOutages struct {
+	sums [10]uint64
+	down map[string]bool
+	list []Outage
+}
+
+// Outages returns a state's outages, at most one for each service, in order of services. The caller must not modify them.
+// down names the checks that this node alone holds to be down.
+func Outages(s *policy.State, down map[string]bool) []Outage {
+	sums := [...]uint64{s.Controls.Sum(), s.Pools.Sum(), s.Services.Sum(), s.Templates.Sum(), s.Regions.Sum(), s.Providers.Sum(),
+		s.Monitors.Sum(), s.Verdicts.Sum(), s.Primaries.Sum(), s.Resolutions.Sum() ^ s.Zones.Sum()}
+	if c := outageCache.Load(); c != nil && c.sums == sums && maps.Equal(c.down, down) {
+		return c.list
+	}
+	var list []Outage
+	if len(down) > 0 || anyFailure(s) {
+		list = findOutages(s, down)
+	}
+	outageCache.Store(&cachedOutages{sums, maps.Clone(down), list})
+	return list
+}
+
+// OutagesAfter is like Outages, but for the time when a planned or gradual control has taken full effect.
+func OutagesAfter(s *policy.State, down map[string]bool, control string) []Outage {
+	c, ok := s.Controls.Get(control)
+	if ok && c.Phase != policy.InForce {
+		c.Phase, c.Ramp = policy.InForce, nil
+		s = s.WithControls([]policy.Control{c})
+	}
+	return Outages(s, down)
+}
+
+func anyFailure(s *policy.State) bool {
+	for _, p := range s.Primaries.Refs {
+		if p.Lost != 0 {
+			return true
+		}
+	}
+	for _, v := range s.Verdicts.Refs {
+		if v.Status == policy.Down {
+			return true
+		}
+	}
+	return false
+}
+
+func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
+	world := newMeasured(s, down)
+	common := &survey{measured: world, forces: s.Forces(""), pools: map[string]supply{}}
+	own := map[string]bool{}
+	for _, c := range s.Controls.Refs {
+		if t, _ := policy.ParseTarget(c.Target); t.Kind == "service" {
+			own[t.Name] = true
+		}
+	}
+	for id, o := range s.Services.Refs {
+		v := common
+		if own[id] {
+			v = &survey{measured: world, forces: s.Forces(id).Rehearsed(), pools: map[string]supply{}}
+		}
+		if outage, ok := v.service(&o.Spec); ok {
+			outage.Service = id
+			list = append(list, outage)
+		}
+	}
+	return list
+}
