@@ -159,12 +159,17 @@ type Evidence struct {
 	TLSExpiry  time.Time `json:"tlsExpiry,omitzero"`
 	TLSVersion string    `json:"tlsVersion,omitempty"` // of a probe that was asked for
 	Status     string    `json:"status,omitempty"`     // what the protocol answered; of a probe that was asked for
+	// FailingSince is when the first of the consecutive failures up to this one began. It is zero if that is unknown.
+	FailingSince time.Time `json:"failingSince,omitzero"`
 }
 
 // Evidence is the sample for people, with the time it was taken at.
 func (s *Sample) Evidence(at time.Time) Evidence {
 	e := Evidence{
 		At: at.Round(0), OK: s.OK, Refused: s.Refused, Cause: s.Cause, Detail: s.Detail, Error: s.Error, Took: s.Took, Phases: s.Phases, Address: s.Address,
+	}
+	if s.FailingSince != 0 {
+		e.FailingSince = e.At.Add(time.Duration(s.FailingSince - s.Started))
 	}
 	if s.TLSExpiry != 0 {
 		e.TLSExpiry = time.Unix(s.TLSExpiry, 0).UTC()

@@ -59,6 +59,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.later() }) {
 		level = max(level, FeatureDrill)
 	}
+	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.CountsHealth() }) {
+		level = max(level, FeatureFailover)
+	}
 	for i := range c.Monitors {
 		level = max(level, c.Monitors[i].feature())
 	}

@@ -47,6 +47,9 @@ type Sample struct {
 	Started int64    // nanoseconds on the node's monotonic clock
 	Took    Duration // from start to verdict
 	Phases  Phases   // where the time went
+	// FailingSince is when the run of failures began that this sample belongs to, on the clock of Started.
+	// It is 0 unless a success was seen just before that run.
+	FailingSince int64
 
 	TLSExpiry int64  // Unix seconds when the certificate it showed expires; 0: it showed none
 	Address   string // that was connected to, with the port

@@ -17,6 +17,11 @@ type recent []policy.Sample
 // that fails for a day has one error, not ten.
 func (r recent) add(s policy.Sample) recent {
 	if n := len(r); n > 0 {
+		if before := &r[n-1]; !s.OK && !s.Refused {
+			if s.FailingSince = before.FailingSince; before.OK {
+				s.FailingSince = s.Started
+			}
+		}
 		if before := r[n-1]; before.Error == s.Error {
 			s.Error = before.Error
 		}

@@ -99,6 +99,8 @@ func WithoutPrimary(s *policy.State, r *policy.Drill) (most policy.Duration) {
 	return most
 }
 
+const resultPromoted = "promoted"
+
 // Promotions are the reports that are due of primaries that others took over from, once the window is closed. pending says that there are others.
 func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.EvacuationReport, pending bool) {
 	by := map[string][]policy.Departure{}
@@ -114,9 +116,9 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 		}
 		list := by[id]
 		pool, _ := endpointOf(list[0])
-		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: "promoted", Targets: []string{list[0].Endpoint}}
+		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: resultPromoted, Targets: []string{list[0].Endpoint}}
 		v.At.Decided = list[0].DecidedAt.UnixNano()
-		joined(&v, list, nil, d.Missing)
+		unconfirmed := joined(&v, list, nil, &d)
 		if now < v.At.Closed {
 			pending = true
 			continue
@@ -129,15 +131,23 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 		v.At.Ended = max(v.At.Closed, v.At.Decided)
 		v.Timeline = []policy.DrillNote{
 			{At: v.At.Decided, Phase: "promoted", Text: "a new primary was detected"},
-			{At: v.At.Published, Phase: "published", Text: "all reachable nodes return the new primary"},
+			{At: v.At.Published, Phase: "published", Text: "all nodes return the new primary"},
 			{At: v.At.Closed, Phase: "closed", Text: "the TTL window closed"},
 		}
-		unsure(&v, d.Missing)
+		unsure(&v, unconfirmed)
 		reach(&v)
 		v.Timeline = slices.DeleteFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase != "promoted" && v.At.Closed == 0 })
 		due = append(due, fit(v))
 	}
 	return due, pending
+}
+
+// AddFirst adds the first failed probe of the old primary to the report of a promotion.
+func (n *Noted) AddFirst(v *policy.EvacuationReport) {
+	if first := n.First[v.At.Decided]; first != 0 && first <= v.At.Decided {
+		v.At.First = first
+		v.Timeline = slices.Insert(v.Timeline, 0, policy.DrillNote{At: first, Phase: "failing", Text: "the first probe failed"})
+	}
 }
 
 // endpointOf is the pool and the name of the endpoint that left.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -16,6 +17,9 @@ func facts(v *policy.EvacuationReport) [][2]string {
 	list = slices.DeleteFunc(list, func(fact [2]string) bool { return fact[1] == "" })
 	if missed(v) {
 		list[len(list)-1][1] += ", but missed the recovery target"
+	}
+	if v.Kind == "failover" {
+		list = append(OutageOf(v).facts(), list...)
 	}
 	if v.Result == "recovered" {
 		list = append(list, [2]string{"Note", "If a target recovered within its TTL window, the last answers below may date from after its return."})
@@ -29,7 +33,7 @@ func facts(v *policy.EvacuationReport) [][2]string {
 		name string
 		at   int64
 	}{
-		{"First reported", v.At.First}, {"Decided", v.At.Decided}, {"Committed", v.At.Committed}, {"Published everywhere", v.At.Published},
+		{"First failed probe", v.At.First}, {"Decided", v.At.Decided}, {"Committed", v.At.Committed}, {"Published everywhere", v.At.Published},
 		{"TTL window closed", v.At.Closed}, {"Restored", v.At.Restored}, {"Recovered", v.At.Recovered}, {"Ended", v.At.Ended},
 	} {
 		if t.at != 0 {
@@ -37,22 +41,28 @@ func facts(v *policy.EvacuationReport) [][2]string {
 		}
 	}
 	if len(v.Missing) > 0 {
-		list = append(list, [2]string{"Incomplete", "could not reach " + strings.Join(v.Missing, ", ") + ", which may have served old answers; the publication time and the end of the TTL window are unknown"})
+		list = append(list, [2]string{"Incomplete", unconfirmedText(v) + ", which may have served old answers; the publication time and the end of the TTL window are unknown"})
 	}
 	if v.RTO > 0 {
 		list = append(list, [2]string{"Recovery target (RTO)", v.RTO.String()})
 	}
-	if v.Reached > 0 {
+	recovery := "Recovery time"
+	if v.Kind == "failover" {
+		recovery = "Decision to closed window"
+	}
+	if v.Reached == 0 && v.At.Decided != 0 && v.Kind == "drill" {
+		list = append(list, [2]string{recovery, notMeasured})
+	} else if v.Reached > 0 {
 		reached := time.Duration(v.Reached).Round(time.Millisecond).String()
 		if v.Met != nil {
 			reached += map[bool]string{true: " (target met)", false: " (target missed)"}[*v.Met]
 		}
-		list = append(list, [2]string{"Recovery time", reached})
+		list = append(list, [2]string{recovery, reached})
 	}
 	if v.WithoutPrimary > 0 {
 		list = append(list, [2]string{"Without a primary", time.Duration(v.WithoutPrimary).Round(time.Millisecond).String()})
 	}
-	if r := v.Residual; r != nil {
+	if r := ResidualOf(v); r != nil {
 		text := "no traffic to the targets appears in the submitted observations"
 		if r.Clients > 0 {
 			text = fmt.Sprintf("%d client networks connected %d times", r.Clients, r.Count)
@@ -61,36 +71,73 @@ func facts(v *policy.EvacuationReport) [][2]string {
 			}
 		}
 		list = append(list, [2]string{"Traffic after the TTL window", text})
+	} else if v.At.Closed != 0 {
+		list = append(list, [2]string{"Traffic after the TTL window", notMeasured + ": no logs were sent that cover the targets in this period"})
 	}
 	return list
 }
 
-var plain = strings.NewReplacer("|", "\\|", "\n", " ", "\r", " ", "<", "&lt;", "`", "'")
+// unconfirmedText says why a report is incomplete.
+func unconfirmedText(v *policy.EvacuationReport) string {
+	var unreachable, behind, parts []string
+	for _, name := range v.Missing {
+		if slices.ContainsFunc(v.Nodes, func(n policy.EvacuationNode) bool { return n.Node == name && n.Reachable }) {
+			behind = append(behind, name)
+		} else {
+			unreachable = append(unreachable, name)
+		}
+	}
+	if len(unreachable) > 0 {
+		parts = append(parts, "could not reach "+strings.Join(unreachable, ", "))
+	}
+	if len(behind) > 0 {
+		parts = append(parts, "the removal was not confirmed by "+strings.Join(behind, ", "))
+	}
+	return strings.Join(parts, ", and ")
+}
+
+// escape makes text literal in a Markdown heading or table cell, so that it cannot form a link, an image or other markup.
+func escape(text string) string {
+	var b strings.Builder
+	for i, r := range text {
+		switch {
+		case unicode.IsControl(r):
+			b.WriteByte(' ')
+		case r == '<':
+			b.WriteString("&lt;")
+		case strings.ContainsRune("\\`*_~[]|&$", r), strings.HasPrefix(text[i:], "://"):
+			b.WriteString("\\" + string(r))
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
 
 // Markdown is a report to put into a ticket.
 func Markdown(v *policy.EvacuationReport) string {
 	v = shown(v)
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s (%s)\n\n| | |\n|---|---|\n", plain.Replace(v.Title), plain.Replace(v.ID))
+	fmt.Fprintf(&b, "# %s (%s)\n\n| | |\n|---|---|\n", escape(v.Title), escape(v.ID))
 	for _, f := range facts(v) {
-		fmt.Fprintf(&b, "| %s | %s |\n", f[0], plain.Replace(f[1]))
+		fmt.Fprintf(&b, "| %s | %s |\n", f[0], escape(f[1]))
 	}
 	if len(v.Checks) > 0 {
 		b.WriteString("\n## Checks\n\n| result | check | |\n|---|---|---|\n")
 		for _, c := range v.Checks {
-			fmt.Fprintf(&b, "| %s | %s | %s |\n", c.Result, c.Name, plain.Replace(c.Text))
+			fmt.Fprintf(&b, "| %s | %s | %s |\n", escape(c.Result), escape(c.Name), escape(c.Text))
 		}
 	}
 	if len(v.Nodes) > 0 {
 		b.WriteString("\n## Nodes (UTC)\n\n| node | published | largest TTL | window closed | last answer with a target | test queries answered | last test answer with a target |\n|---|---|---|---|---|---|---|\n")
 		for _, n := range v.Nodes {
-			fmt.Fprintf(&b, "| %s | %s | %d s | %s | %s | %s | %s |\n", plain.Replace(n.Node), published(n), n.MaxTTL, moment(n.Closes), moment(n.LastNamed), answered(n), moment(n.LastSeen))
+			fmt.Fprintf(&b, "| %s | %s |\n", escape(n.Node), strings.Join(cells(n), " | "))
 		}
 	}
 	if len(v.Timeline) > 0 {
 		b.WriteString("\n## Timeline (UTC)\n\n| at | phase | |\n|---|---|---|\n")
 		for _, n := range v.Timeline {
-			fmt.Fprintf(&b, "| %s | %s | %s |\n", moment(n.At), n.Phase, plain.Replace(n.Text))
+			fmt.Fprintf(&b, "| %s | %s | %s |\n", moment(n.At), escape(n.Phase), escape(n.Text))
 		}
 	}
 	if v.Cut {
@@ -99,20 +146,22 @@ func Markdown(v *policy.EvacuationReport) string {
 	return b.String()
 }
 
-// published is when a node answered by it, or that nobody knows.
-func published(n policy.EvacuationNode) string {
+// cells are the columns of a node's row, after its name.
+func cells(n policy.EvacuationNode) []string {
+	row := []string{moment(n.Published), fmt.Sprintf("%d s", n.MaxTTL), moment(n.Closes), moment(n.LastNamed), notMeasured, notMeasured}
+	if n.Published == 0 {
+		copy(row, []string{"not confirmed", notMeasured, notMeasured, notMeasured})
+	}
 	if !n.Reachable {
-		return "unreachable"
+		row[0] = "unreachable"
 	}
-	return moment(n.Published)
-}
-
-// answered is how many of the questions that nodes put to one it answered.
-func answered(n policy.EvacuationNode) string {
-	if n.Asked == 0 {
-		return "-"
+	if n.Asked > 0 {
+		row[4] = fmt.Sprintf("%d of %d", n.Answered, n.Asked)
 	}
-	return fmt.Sprintf("%d of %d", n.Answered, n.Asked)
+	if n.Answered > 0 {
+		row[5] = moment(n.LastSeen)
+	}
+	return row
 }
 
 // bar is a step in the picture, in its units.
@@ -173,7 +222,7 @@ func spans(at policy.EvacuationTimes) (list []policy.DrillStepRun) {
 }
 
 var page = template.Must(template.New("report").Funcs(template.FuncMap{
-	"missed": missed, "moment": moment, "published": published, "answered": answered,
+	"missed": missed, "moment": moment, "cells": cells,
 	"add": func(a float64, b float64) float64 { return a + b }, "number": func(f float64) string { return fmt.Sprintf("%.1f", f) },
 }).Parse(`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><title>{{.V.Title}} ({{.V.ID}})</title>
@@ -193,7 +242,7 @@ svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}
 <text x="0" y="{{number (add .Y 15)}}">{{.Name}}</text><rect class="{{.Class}}" x="{{number .X}}" y="{{number (add .Y 4)}}" width="{{number .Width}}" height="14"><title>{{.Title}}</title></rect>{{end}}
 </svg>{{end}}
 {{if .V.Checks}}<h2>Checks</h2><table>{{range .V.Checks}}<tr><th class="{{.Result}}">{{.Result}}</th><td>{{.Name}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
-{{if .V.Nodes}}<h2>Nodes (UTC)</h2><table><tr><th>node</th><th>published</th><th>largest TTL</th><th>window closed</th><th>last answer with a target</th><th>test queries answered</th><th>last test answer with a target</th></tr>{{range .V.Nodes}}<tr><th>{{.Node}}</th><td>{{published .}}</td><td>{{.MaxTTL}} s</td><td>{{moment .Closes}}</td><td>{{moment .LastNamed}}</td><td>{{answered .}}</td><td>{{moment .LastSeen}}</td></tr>{{end}}</table>{{end}}
+{{if .V.Nodes}}<h2>Nodes (UTC)</h2><table><tr><th>node</th><th>published</th><th>largest TTL</th><th>window closed</th><th>last answer with a target</th><th>test queries answered</th><th>last test answer with a target</th></tr>{{range .V.Nodes}}<tr><th>{{.Node}}</th>{{range cells .}}<td>{{.}}</td>{{end}}</tr>{{end}}</table>{{end}}
 {{if .V.Timeline}}<h2>Timeline (UTC)</h2><table>{{range .V.Timeline}}<tr><th>{{moment .At}}</th><td>{{.Phase}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
 {{if .V.Cut}}<p>Some details were omitted to keep this report within its size limit.</p>{{end}}
 </body></html>

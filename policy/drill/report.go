@@ -37,9 +37,11 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 		case policy.StepWindow:
 			switch {
 			case restored:
-				v.At.Recovered = st.EndedAt
+				if len(st.Nodes) == 0 {
+					v.At.Recovered = st.EndedAt
+				}
 			case v.At.Decided != 0 && v.At.Closed == 0:
-				v.At.Closed = st.EndedAt
+				v.At.Closed, v.Missing = st.EndedAt, st.Nodes
 			}
 		case policy.StepRestore:
 			if v.At.Decided != 0 && !restored && slices.ContainsFunc(r.Steps, func(o policy.DrillStepRun) bool { return o.Restored }) {
@@ -50,6 +52,7 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 	if v.At.Restored == 0 && v.At.Decided != 0 { // its end took everything back
 		v.At.Restored = r.EndedAt
 	}
+	unsure(&v, v.Missing)
 	reach(&v)
 	return fit(v)
 }

@@ -145,7 +145,7 @@ func TestSeenFromOutside(t *testing.T) {
 		t.Errorf("it began at %v: %+v", v.At.First, v.Timeline)
 	}
 	text := Markdown(&v)
-	for _, want := range []string{"| 15 of 20 |", "the rule keep-two acted", "1 client networks connected 4 times; 192.0.2.0/24 3 times to endpoint/web/a", "First reported"} {
+	for _, want := range []string{"| 15 of 20 |", "the rule keep-two acted", "1 client networks connected 4 times; 192.0.2.0/24 3 times to endpoint/web/a", "First failed probe"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}

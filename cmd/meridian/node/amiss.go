@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
 // amiss says what of the cluster an operator should look at: who is missing and how many more may be, what members
@@ -38,6 +39,27 @@ func amiss(c policy.ClusterStatus, now time.Time) (a policy.Amiss) {
 	}
 	mixed(c, &a)
 	return a
+}
+
+// outagesFirst puts the services that have no working endpoint ahead of all other problems.
+func outagesFirst(a *policy.Amiss, outages []safety.Outage, now int64) {
+	const most = 10
+	var down, yielding []string
+	for i := range outages {
+		if o := &outages[i]; o.GaveWay {
+			yielding = append(yielding, o.String())
+		} else if o.Due(now) {
+			down = append(down, o.String())
+		}
+	}
+	if n := len(down) - most; n > 0 {
+		down = append(down[:most], fmt.Sprintf("services with no working endpoint that are not listed here: %d", n))
+	}
+	if n := len(yielding) - most; n > 0 {
+		yielding = append(yielding[:most], fmt.Sprintf("services that use a drained target and are not listed here: %d", n))
+	}
+	a.Warnings = slices.Concat(down, a.Warnings[:len(a.Critical)], yielding, a.Warnings[len(a.Critical):])
+	a.Critical = slices.Concat(down, a.Critical)
 }
 
 // missing says who is not there, and what comes of it.

@@ -54,18 +54,23 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 	members := nodesOf(n.State(), "")
 	var outside []reply[[]outlookTold] // an earlier version has nothing to say of that
 	var both sync.WaitGroup
+	var led []reply[ledTold] // likewise
+	both.Go(func() {
+		led = askAll(ctx, n, members, time.Second, "led", struct{}{}, func(context.Context) (ledTold, error) { return n.left.led.tell(time.Now()), nil })
+	})
 	both.Go(func() {
 		outside = askAll(ctx, n, members, time.Second, "outside", struct{}{}, func(context.Context) ([]outlookTold, error) { return n.onlooker.told(), nil })
 	})
 	told := askAll(ctx, n, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureTold, error) { return n.tellDepartures(), nil })
 	both.Wait()
-	var out policy.Departures
+	out := policy.Departures{Leaderless: leaderlessPeriods(led)}
 	j := joiner{by: map[string]*policy.Departure{}}
 	for i, r := range told {
 		if r.err != nil {
 			out.Missing = append(out.Missing, r.Node)
 			continue
 		}
+		out.Asked = append(out.Asked, r.Node)
 		for _, d := range r.said {
 			j.add(r.Node, d, r.got)
 		}
@@ -131,7 +136,7 @@ func (j *joiner) list() []policy.Departure {
 // what ends the drain of a primary, too; zero: never.
 func (n *Node) failedOver() (newest time.Time) {
 	for e := range n.left.newestFirst {
-		if e.cause == policy.LeftVerdict || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {
+		if e.cause == policy.LeftVerdict || e.cause == policy.LeftIsland || e.cause == policy.LeftPromotion || e.cause == string(policy.Drain) {
 			newest = later(newest, e.left)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 const (
 	drillTick   = 250 * time.Millisecond
-	failureTick = time.Second     // vantages keep a few samples only, by which a report says when the first probe failed
+	failureTick = time.Second     // vantages forget when a failure began soon after it ends
 	drillAsk    = 3 * time.Minute // for one question to the outside
 
 	maxNotedFailures = 50 // decisions of which it is found out when the first probe failed, and rules
@@ -31,7 +31,7 @@ type drillWorld interface {
 	// Departures is what left the answers of the nodes of late.
 	Departures(ctx context.Context) policy.Departures
 	// residual is who came to endpoints between two times, by what was observed.
-	residual(ctx context.Context, endpoints []string, from, to int64) []policy.Residual
+	residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals
 	// firstFailed is when the first of the probes failed after which an endpoint was found down; 0 when it cannot be told.
 	firstFailed(ctx context.Context, endpoint string, decided int64) int64
 	// acting is what safety rules for automation do now.
@@ -46,6 +46,8 @@ type driller struct {
 	world drillWorld
 	told  time.Time   // up to when failovers are reported; failures' own, as the next
 	noted drill.Noted // of those that are not
+	began time.Time   // when this node began to lead
+	idle  bool        // the last look found nothing to report, now or later
 
 	mu     sync.Mutex
 	asking map[asked]bool
@@ -65,7 +67,7 @@ const awaitNodes = 15 * time.Second
 
 // drills leads until ctx ends.
 func (d *duties) drills(ctx context.Context, world drillWorld) {
-	v := &driller{duties: d, world: world, asking: map[asked]bool{}}
+	v := &driller{duties: d, world: world, began: time.Now(), asking: map[asked]bool{}}
 	defer v.all.Wait()
 	v.all.Go(func() { _ = every(ctx, failureTick, func() { v.failures(ctx) }) })
 	_ = every(ctx, drillTick, func() { v.look(ctx) })
@@ -107,38 +109,53 @@ func (d *driller) report(ctx context.Context, id string) {
 	d.do(ctx, change.PutReport{Report: v})
 }
 
-// failures reports the failovers that are over. The nodes are asked only while this one knows of one that is not reported.
+// failures reports the failovers that are over. The nodes are asked only while there may be one that is not reported:
+// a new leader does not know what the others removed without it.
 func (d *driller) failures(ctx context.Context) {
 	s := d.state()
 	newest := d.world.failedOver()
-	if s.Feature < policy.FeatureDrill || !newest.After(d.told) {
+	if s.Feature < policy.FeatureDrill || d.idle && !newest.After(d.told) {
 		return
 	}
 	all := d.world.Departures(ctx)
 	d.note(ctx, all.Items)
 	due, pending := drill.Failovers(s, all, d.noted, d.clock())
 	promoted, open := drill.Promotions(s, all, d.clock())
-	due, pending = append(due, promoted...), pending || open
+	for i := range promoted {
+		d.noted.AddFirst(&promoted[i])
+	}
+	due, pending = append(due, promoted...), pending || open || len(all.Missing) > 0 && time.Since(d.began) < awaitNodes
 	for _, v := range due {
 		if len(all.Missing) > 0 && v.Result == "recovered" && d.clock()-v.At.Ended < int64(awaitNodes) {
 			continue
 		}
 		d.do(ctx, change.PutReport{Report: d.after(ctx, v, v.Targets)})
 	}
-	if len(due) == 0 && !pending {
+	if d.idle = len(due) == 0 && !pending; d.idle {
 		d.told, d.noted = newest, drill.Noted{}
 	}
 }
 
 // note keeps what is known of failures only while they last.
 func (d *driller) note(ctx context.Context, list []policy.Departure) {
+	if len(list) == 0 {
+		return
+	}
 	if d.noted.First == nil {
-		d.noted.First = map[int64]int64{}
+		d.noted.First, d.noted.Local = map[int64]int64{}, map[string]int64{}
 	}
 	for _, gone := range list {
-		at := gone.DecidedAt.UnixNano()
-		if _, known := d.noted.First[at]; !known && gone.Cause == policy.LeftVerdict && gone.DecidedAt.After(d.told) && len(d.noted.First) < maxNotedFailures {
-			d.noted.First[at] = d.world.firstFailed(ctx, gone.Endpoint, at)
+		switch gone.Cause {
+		case policy.LeftVerdict, policy.LeftPromotion:
+			at := gone.DecidedAt.UnixNano()
+			if _, known := d.noted.First[at]; !known && gone.DecidedAt.After(d.told) && len(d.noted.First) < maxNotedFailures {
+				d.noted.First[at] = d.world.firstFailed(ctx, gone.Endpoint, at)
+			}
+		case policy.LeftIsland:
+			key := drill.LocalKey(&gone)
+			if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.told) && len(d.noted.Local) < maxNotedFailures {
+				d.noted.Local[key] = d.world.firstFailed(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
+			}
 		}
 	}
 	for _, text := range d.world.acting() {
@@ -153,7 +170,13 @@ func (d *driller) after(ctx context.Context, v policy.EvacuationReport, endpoint
 	if v.At.Closed == 0 || v.At.Restored != 0 && v.At.Restored <= v.At.Closed {
 		return v
 	}
-	return drill.After(v, d.world.residual(ctx, endpoints, v.At.Closed, v.At.Restored))
+	found := d.world.residual(ctx, endpoints, v.At.Closed, v.At.Restored)
+	if len(found.Items) == 0 && (!found.Measured || d.state().Feature < policy.FeatureFailover) {
+		return v
+	}
+	v = drill.After(v, found.Items)
+	v.Residual.Measured = len(found.Items) == 0
+	return v
 }
 
 // take has a run go on as far as it can now.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -134,11 +135,11 @@ func (e *events) tellControls(old, next *policy.State) {
 		if next.Controls.Has(id) {
 			continue
 		}
-		why := "lifted"
-		switch {
-		case c.ExpiresAt != 0 && c.ExpiresAt <= next.Clock:
-			why = "expired"
-		case c.Phase == policy.Returning && c.Problem != "":
+		why, ok := notify.ControlEnd(next, c)
+		if !ok {
+			continue
+		}
+		if c.Phase == policy.Returning && c.Problem != "" {
 			why = "rolled back: " + wording.Named(next, c.Problem)
 		}
 		e.tell(policy.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,

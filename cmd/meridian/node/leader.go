@@ -29,6 +29,7 @@ func (n *Node) watchLeader() {
 		n.ledLast = st.Leader
 	}
 	n.leader = st.Leader
+	n.left.led.note(st.Leader != "", time.Now())
 	text, label := "there is no leader", ""
 	if m, ok := n.State().Members.Get(st.Leader); ok {
 		label = m.Node

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/list"
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -163,5 +164,53 @@ func (n *Node) Residual(ctx context.Context, q policy.ResidualQuery) (out policy
 		out.Items = append(out.Items, *r)
 	}
 	out.Items = sortResidual(out.Items)
+	out.Measured = len(out.Missing) == 0 && (len(out.Items) > 0 || n.logsCover(ctx, q))
 	return out
+}
+
+// logSources says which sources of observations bear on a query.
+type logSources struct {
+	Naming  map[string]bool `json:"naming"`  // have reported any of its targets, at any time
+	Current map[string]bool `json:"current"` // have reported anything within its period
+}
+
+func (o *observations) sources(q policy.ResidualQuery) logSources {
+	found, named, used := logSources{map[string]bool{}, map[string]bool{}}, map[string]bool{}, map[string]bool{}
+	for _, name := range q.Names {
+		named[name] = true
+	}
+	for _, name := range q.Services {
+		used[name] = true
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for e := o.order.Front(); e != nil; e = e.Next() {
+		c := e.Value.(*observationCell)
+		if named[c.key.to] || c.key.to == "" && used[c.key.service] {
+			found.Naming[c.key.source] = true
+		}
+		if c.last.After(q.Since) && (q.Until.IsZero() || c.first.Before(q.Until)) {
+			found.Current[c.key.source] = true
+		}
+	}
+	return found
+}
+
+// logsCover reports whether every log that has named a query's targets went on into its period, and there is such a log.
+// A log that merely ends may have stopped being sent.
+func (n *Node) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
+	naming, current := map[string]bool{}, map[string]bool{}
+	for _, r := range askAll(ctx, n, nodesOf(n.State(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return n.observed.sources(q), nil }) {
+		if r.err != nil {
+			return false
+		}
+		maps.Copy(naming, r.said.Naming)
+		maps.Copy(current, r.said.Current)
+	}
+	for source := range naming {
+		if !current[source] {
+			return false
+		}
+	}
+	return len(naming) > 0
 }

@@ -25,7 +25,7 @@ func (e *events) tellPrimaries(old, next *policy.State) {
 			tell(name, is, "%s is the primary again", is.Endpoint)
 		}
 		if is.Alarmed && !was.Alarmed {
-			tell(name, is, "%s. %s", is.Contest(), fence)
+			tell(name, is, "%s. %s", is.Contest(), is.Advice())
 		} else if was.Alarmed && !is.Alarmed && is.Lost == 0 {
 			tell(name, is, "only %s claims to be the primary", is.Endpoint)
 		}
@@ -47,6 +47,3 @@ func (e *events) tellPrimaries(old, next *policy.State) {
 		}
 	}
 }
-
-// fence is what to do about two primaries.
-const fence = "Stop the other server: DNS cannot fence it, and clients may still be connected to it"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -127,6 +128,8 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 	}
 	c.Spare = n.spare(func(id string) bool { return reached[id] })
 	c.Amiss = amiss(c, time.Now())
+	_, local := n.publisher.given()
+	outagesFirst(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
 	disagreements(views, &c.Amiss)
 	n.met.amiss(&c.Amiss)
 	troubledZones(s, &c.Amiss)

@@ -40,6 +40,7 @@ type departed struct {
 // hold it. What it costs follows what changes between two snapshots.
 type tracker struct {
 	now func() time.Time
+	led ledLog // tells what this node removed without a leader from what the whole cluster did
 
 	mu      sync.Mutex
 	list    []departed // in order of left

@@ -236,6 +236,16 @@ func (n *Node) answerWindows() {
 		return json.Marshal(n.tellWindows(ctx, ask))
 	})
 	n.port.Handle("departures", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.tellDepartures()) })
+	n.port.Handle("led", func(context.Context, string, []byte) ([]byte, error) {
+		return json.Marshal(n.left.led.tell(time.Now()))
+	})
+	n.port.Handle("sources", func(_ context.Context, _ string, body []byte) ([]byte, error) {
+		var q policy.ResidualQuery
+		if err := json.Unmarshal(body, &q); err != nil {
+			return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
+		}
+		return json.Marshal(n.observed.sources(q))
+	})
 	n.port.Handle("outside", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.onlooker.told()) })
 	n.port.Handle("stats", func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.tellStats()) })
 	n.port.Handle("residual", func(_ context.Context, _ string, body []byte) ([]byte, error) {

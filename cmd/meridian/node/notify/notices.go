@@ -41,15 +41,17 @@ func look(s *policy.State) picture {
 	}
 	type count struct {
 		all, down int
+		drained   int // of those that are down
 		since     int64
 		services  []string
 		listed    map[string]bool // in services
 		pool      string          // whose services were listed last
 	}
-	inRegion := map[string]*count{}
+	inRegion, forces := map[string]*count{}, s.Forces("")
+	unplanned := map[string]bool{} // pools that are down, and not by a drain
 	for _, o := range s.Pools.Refs {
 		pool := &o.Spec
-		total, down, since := 0, 0, int64(0)
+		total, down, drained, since := 0, 0, 0, int64(0)
 		var regions []string
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]
@@ -63,6 +65,10 @@ func look(s *policy.State) picture {
 				continue
 			}
 			isDown := h.Status == policy.Down
+			isDrained := isDown && forces.On(pool, e).Drained != ""
+			if isDrained {
+				drained++
+			}
 			c := condition{down: isDown, since: h.Since, severity: policy.Warning, services: services[pool.Name]}
 			if region != "" {
 				c.regions = []string{region}
@@ -71,8 +77,10 @@ func look(s *policy.State) picture {
 				}
 				r := inRegion[region]
 				r.all++
-				if isDown {
-					r.down++
+				if isDown && !standby(s, pool, e, h) {
+					if r.down++; isDrained {
+						r.drained++
+					}
 					r.since = max(r.since, h.Since)
 				}
 				for _, svc := range services[pool.Name] {
@@ -94,10 +102,14 @@ func look(s *policy.State) picture {
 		if total == 0 {
 			continue
 		}
-		p["pool/"+pool.Name] = condition{
+		c := condition{
 			down: down > 0 && total-down < pool.MinAvailable.Of(total), since: since, severity: policy.Critical, regions: regions, services: services[pool.Name],
 			text: fmt.Sprintf("%d of its %d endpoints are down", down, total),
 		}
+		if c.down && (drained == down || switching(s, pool.Name)) {
+			c.planned()
+		}
+		p["pool/"+pool.Name], unplanned[pool.Name] = c, c.down && c.severity == policy.Critical
 	}
 	domains := health.Domains(s, nil)
 	for name, r := range inRegion {
@@ -107,16 +119,19 @@ func look(s *policy.State) picture {
 		if ruled {
 			c.text = why
 		}
+		if c.down && r.drained == r.down {
+			c.planned()
+		}
 		p["region/"+name] = c
 	}
 	primaries(s, services, p)
 	signings(s, p)
 	for _, o := range s.Services.All {
 		c := condition{down: true, severity: policy.Critical, services: []string{o.Spec.ID()}, text: "all of its pools are down"}
-		known := false
+		known, urgent := false, false
 		for pool := range s.PoolsOf(&o.Spec) {
 			one, ok := p["pool/"+pool]
-			known = known || ok
+			known, urgent = known || ok, urgent || unplanned[pool]
 			c.down = c.down && one.down
 			c.since = max(c.since, one.since)
 			for _, r := range one.regions {
@@ -125,10 +140,14 @@ func look(s *policy.State) picture {
 				}
 			}
 		}
+		if c.down && !urgent {
+			c.planned()
+		}
 		if known {
 			p["service/"+o.Spec.ID()] = c
 		}
 	}
+	outages(s, p)
 	return p
 }
 
@@ -201,7 +220,17 @@ func refusal(s *policy.State, e *policy.Error) string {
 // differences are the notices of what differs between two states that were applied one after the other.
 func differences(old, next *policy.State, was, is picture) (list []policy.Notice) {
 	for key, c := range is {
-		if before, ok := was[key]; c.down != before.down && (ok || c.down) {
+		before, ok := was[key]
+		switch {
+		case c.down && before.down && c.severity == policy.Critical && before.severity != policy.Critical:
+			c.since = 0 // a notice of its own: it is no longer planned
+			list = append(list, c.notice(next, key))
+		case before.down && c.severity != before.severity: // the recovery must reach whoever heard of the problem
+			if c.severity = before.severity; c.down {
+				is[key] = c
+			}
+		}
+		if c.down != before.down && (ok || c.down) {
 			list = append(list, c.notice(next, key))
 		}
 	}
@@ -230,6 +259,8 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 			add("control", what, "control/"+id, policy.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, word, c.Kept(), wording.Named(next, c.Problem)), 0)
 		case !ok:
 			add("control", "put", "control/"+id, policy.Info, wording.Control(next, c), c.CreatedAt)
+		case c.Acts() && !before.Acts():
+			add("control", "put", "control/"+id, policy.Info, wording.Control(next, c), c.Since())
 		}
 	}
 	for id, c := range old.Controls.All {
@@ -240,7 +271,9 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 		if c.ExpiresAt != 0 && c.ExpiresAt <= next.Clock {
 			what = "expired"
 		}
-		add("control", what, "control/"+id, policy.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, what), 0)
+		if why, ok := ControlEnd(next, c); ok {
+			add("control", what, "control/"+id, policy.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
+		}
 	}
 	next.RequestLog.From(fmt.Sprintf("%016x", old.Index+1), func(_ string, request string) bool {
 		if o, ok := next.Requests.Get(request); ok && o.Refused != nil && o.Refused.Kind == policy.Unsafe {
@@ -274,6 +307,7 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 			add("drill", "missed-rto", "drill/"+v.Drill, policy.Warning, text, v.At.Ended)
 		}
 	}
+	list = append(list, leaderlessFailures(old, next)...)
 	if old.ConfigRevision != next.ConfigRevision {
 		add("config", "changed", "config", policy.Info, fmt.Sprintf("the configuration changed (revision %d)", next.ConfigRevision), 0)
 	}

@@ -72,7 +72,7 @@ func (n *Notifier) Saw(old, next *policy.State) {
 		was = look(old)
 	}
 	is := was.withSignings(old, next)
-	if old.Verdicts.Sum() != next.Verdicts.Sum() || old.ConfigRevision != next.ConfigRevision || n.picOf == nil {
+	if old.Verdicts.Sum() != next.Verdicts.Sum() || old.ConfigRevision != next.ConfigRevision || n.picOf == nil || was.outdated(old, next) {
 		is = look(next)
 	}
 	list := differences(old, next, was, is)

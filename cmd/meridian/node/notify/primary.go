@@ -16,11 +16,11 @@ func primaries(s *policy.State, services map[string][]string, p picture) {
 		}
 		now := fmt.Sprintf("pool %s: %s is the primary", name, is.Endpoint)
 		if is.Endpoint != "" || is.Before != "" { // else it never had one
-			add("primary", is.Lost != 0 && h.Phase != policy.HandoverSwitching, max(is.Lost, is.Since), policy.Critical,
+			add("primary", is.Lost != 0 && !switching(s, name), max(is.Lost, is.Since), policy.Critical,
 				fmt.Sprintf("pool %s: %s", name, is.Vacancy()), now)
 		}
 		add("primaries", is.Alarmed, is.Contested, policy.Critical,
-			fmt.Sprintf("pool %s: %s; stop the others", name, is.Contest()), now+", and no other server claims to be")
+			fmt.Sprintf("pool %s: %s. %s", name, is.Contest(), is.Advice()), now+", and no other server claims to be")
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
 			problem = wording.Plain(h.Problem)

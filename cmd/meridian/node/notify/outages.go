@@ -1,0 +1,88 @@
+package notify
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/safety"
+)
+
+// outages adds to a picture the services that have no working endpoint, and the controls that keep a working one from them.
+func outages(s *policy.State, p picture) {
+	for _, o := range safety.Outages(s, nil) {
+		if o.Pool != "" { // see primaries
+			continue
+		}
+		service := p["service/"+o.Service]
+		if !o.GaveWay && (!service.down || service.severity != policy.Critical) {
+			service.down, service.severity, service.since = true, policy.Critical, 0
+			service.whole, service.over, service.event = o.Summary(), "service "+o.Service+" is up again", "service"
+			p["service/"+o.Service] = service
+		}
+		for _, control := range o.Holding {
+			key, severity, text := "stranded/"+control.ID, policy.Critical, o.Summary()+"; "+safety.Remedy(control)
+			if o.GaveWay {
+				key, severity, text = "gave-way/"+control.ID, policy.Warning, o.String()
+			}
+			c, ok := p[key]
+			if !ok {
+				c = condition{event: "service", down: true, severity: severity, whole: text,
+					over: fmt.Sprintf("the %s of %s no longer covers the last working endpoints of a service", control.Action, control.Target)}
+			}
+			c.services = append(c.services, o.Service)
+			for _, region := range service.regions {
+				if !slices.Contains(c.regions, region) {
+					c.regions = append(c.regions, region)
+				}
+			}
+			p[key] = c
+		}
+	}
+}
+
+// leaderlessFailures are the notices of failures that were over by the time there was a leader to give a verdict.
+func leaderlessFailures(old, next *policy.State) (list []policy.Notice) {
+	for _, id := range next.Reports.Touched(old.Reports) {
+		v, _ := next.Reports.Get(id)
+		if v.Code != drill.CodeNoLeader || old.Reports.Has(id) {
+			continue
+		}
+		n := policy.Notice{Event: "endpoint", What: "was-down", Severity: policy.Warning, Key: "report/" + id}
+		what, whole := strings.Join(v.Targets[:min(len(v.Targets), 4)], ", "), true
+		if more := len(v.Targets) - 4; more > 0 {
+			what += fmt.Sprintf(" and %d more", more)
+		}
+		regions, pools := map[string]bool{}, map[string]bool{}
+		for _, target := range v.Targets {
+			if t, err := policy.ParseTarget(target); err == nil {
+				for pool, e := range next.Covered(t) {
+					regions[e.RegionOr(pool)], pools[pool.Name] = true, true
+				}
+			}
+		}
+		for name := range pools { // only endpoints that were in answers can have left them
+			pool := &next.Pools.Ref(name).Spec
+			whole = whole && (v.Cut || !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
+				return regions[e.RegionOr(pool)] && e.WeightOr1() > 0 && !slices.Contains(v.Targets, policy.EndpointID(name, e.Name))
+			}))
+		}
+		delete(regions, "")
+		if n.Regions = slices.Sorted(maps.Keys(regions)); whole && len(regions) > 0 {
+			n.Event, n.Severity, what = "region", policy.Critical, fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), what)
+		}
+		for service, o := range next.Services.Refs {
+			if slices.ContainsFunc(slices.Collect(next.PoolsOf(&o.Spec)), func(pool string) bool { return pools[pool] }) {
+				n.Services = append(n.Services, service)
+			}
+		}
+		n.Text = fmt.Sprintf("%s was found down at %s, while the cluster had no leader, and is up now; see meridian drill report %s",
+			what, time.Unix(0, v.At.Decided).UTC().Format(time.RFC3339), id)
+		list = append(list, finish(next, n, v.At.Decided))
+	}
+	return list
+}

@@ -1,0 +1,260 @@
+package drill
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// CodeNoLeader marks the report of a failure that began and ended while the cluster had no leader, and so has no verdict.
+const CodeNoLeader = "no-leader"
+
+const (
+	maxTargets = 100 // that a report lists
+	maxNamed   = 4   // that a sentence names
+
+	together  = int64(10 * time.Second) // removals within this time of the first are one failure
+	waitsBack = int64(30 * time.Minute) // how long after its window a report waits for the targets to recover
+
+	// judgedWithin is how long a new leader gets to confirm what nodes removed while there was none.
+	judgedWithin = int64(20 * time.Second)
+	// leaderlessKept is how long after a leaderless period an unconfirmed failure in it is still reported.
+	// Nodes forget their leaders when they restart, so that an old partition would look like such a period.
+	leaderlessKept = int64(10 * time.Minute)
+)
+
+// Noted is what was seen of failures while they lasted, and is not known later.
+type Noted struct {
+	First map[int64]int64  // when the first probe failed, by the time of the decision
+	Local map[string]int64 // the same for removals in island mode, by LocalKey
+	Rules []string         // what safety rules for automation did
+}
+
+// LocalKey identifies a removal in island mode, which has no time that is the same on every look.
+func LocalKey(gone *policy.Departure) string { return fmt.Sprint(gone.Endpoint, "@", gone.Index) }
+
+func (n *Noted) first(gone *policy.Departure) int64 {
+	if gone.Cause == policy.LeftIsland {
+		return n.Local[LocalKey(gone)]
+	}
+	return n.First[nanos(gone.DecidedAt)]
+}
+
+// incident is the removals that share a report.
+type incident struct {
+	list    []policy.Departure
+	decided int64
+	elected int64 // if it began without a leader: when there was one again
+}
+
+// incidents groups the removals for health. What a node removed while others had a leader is only that node's view.
+func incidents(d *policy.Departures) (all []incident, pending bool) {
+	var verdicts []policy.Departure
+	for _, gone := range d.Items {
+		if gone.Cause == policy.LeftVerdict && !gone.DecidedAt.IsZero() {
+			verdicts = append(verdicts, gone)
+		}
+	}
+	slices.SortStableFunc(verdicts, func(a, b policy.Departure) int { return a.DecidedAt.Compare(b.DecidedAt) })
+	for _, period := range d.Leaderless {
+		one, endpoints := incident{elected: nanos(period.To)}, map[string]bool{}
+		for _, gone := range d.Items {
+			if at := nanos(gone.PublishedAt); gone.Cause == policy.LeftIsland && at >= nanos(period.From) && (one.elected == 0 || at <= one.elected) {
+				one.list, one.decided, endpoints[gone.Endpoint] = append(one.list, gone), min(cmp.Or(one.decided, at), at), true
+			}
+		}
+		if len(one.list) == 0 || one.elected == 0 {
+			pending = pending || len(one.list) > 0
+			continue
+		}
+		verdicts = slices.DeleteFunc(verdicts, func(gone policy.Departure) bool {
+			at := nanos(gone.DecidedAt)
+			confirms := endpoints[gone.Endpoint] && at >= one.decided && at <= one.elected+judgedWithin
+			if confirms {
+				one.list = append(one.list, gone)
+			}
+			return confirms
+		})
+		all = append(all, one)
+	}
+	for len(verdicts) > 0 {
+		first, n := nanos(verdicts[0].DecidedAt), 1
+		for n < len(verdicts) && nanos(verdicts[n].DecidedAt)-first <= together {
+			n++
+		}
+		all, verdicts = append(all, incident{list: verdicts[:n:n], decided: first}), verdicts[n:]
+	}
+	return all, pending
+}
+
+// reported goes by the time of the decision, because nodes may have forgotten the first of very many removals.
+func (i *incident) reported(s *policy.State) bool {
+	early := int64(0)
+	if i.elected != 0 {
+		early = int64(2 * time.Second) // such a time is measured anew on each look
+	}
+	for _, v := range s.Reports.Refs {
+		if since := i.decided - v.At.Decided; v.Kind == "failover" && v.Result != resultPromoted && since >= -early && since <= together {
+			return true
+		}
+	}
+	return false
+}
+
+// Failovers returns the reports that are due for endpoints that left the answers because they were found down. One is due
+// when its window has closed and the endpoints are back, or have stayed down for half an hour. pending says that others are not due yet.
+func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (due []policy.EvacuationReport, pending bool) {
+	all, pending := incidents(&d)
+	for _, one := range all {
+		if one.reported(s) {
+			continue
+		}
+		v, over := failover(s, one, &d, noted, now)
+		switch {
+		case !over:
+			pending = true
+		case v.Code != CodeNoLeader || now-one.elected < leaderlessKept+max(0, v.At.Ended-one.elected):
+			due = append(due, v)
+		}
+	}
+	return due, pending
+}
+
+// failover returns the report of one failure, and whether the failure is over.
+func failover(s *policy.State, one incident, d *policy.Departures, noted Noted, now int64) (v policy.EvacuationReport, over bool) {
+	endpoints, regions, services, decided := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[int64]bool{}
+	index, back, up := one.list[0].Index, int64(0), true
+	v.At.Decided = one.decided
+	for _, gone := range one.list {
+		index, services[gone.Service], decided[nanos(gone.DecidedAt)] = min(index, gone.Index), true, true
+		if first := noted.first(&gone); first != 0 && first <= one.decided {
+			v.At.First = min(cmp.Or(v.At.First, first), first)
+		}
+		if endpoints[gone.Endpoint] {
+			continue
+		}
+		endpoints[gone.Endpoint] = true
+		region, since, ok := risen(s, gone.Endpoint)
+		regions[cmp.Or(region, gone.Endpoint)] = true
+		if up = up && ok; ok && since > one.decided {
+			back = max(back, since)
+		}
+	}
+	v.Targets = slices.Sorted(maps.Keys(endpoints))
+	if len(v.Targets) > maxTargets {
+		v.Targets, v.Cut = v.Targets[:maxTargets], true
+	}
+	for s.Reports.Has(fmt.Sprintf("f%d", index)) { // a removal in island mode has the index of the state before it
+		index++
+	}
+	v.ID, v.Kind, v.Result = fmt.Sprintf("f%d", index), "failover", "recovered"
+	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", some(regions), len(endpoints), some(services))
+	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.Outlook) bool { return o.Cause != policy.LeftVerdict || !decided[o.Decided] })
+	unconfirmed := joined(&v, one.list, seen, d)
+	for _, text := range noted.Rules {
+		v.Checks = append(v.Checks, policy.DrillCheck{Name: CheckSafety, Result: policy.CheckWarn, Text: text})
+	}
+	if len(noted.Rules) == 0 {
+		v.Checks = []policy.DrillCheck{{Name: CheckSafety, Result: policy.CheckOK, Text: "no safety rule was seen to intervene"}}
+	}
+	switch {
+	case now < v.At.Closed || one.elected != 0 && now < one.elected+judgedWithin:
+		return v, false
+	case up:
+		v.At.Restored, v.At.Ended = back, max(back, v.At.Closed, one.elected)
+	case now-v.At.Closed >= waitsBack:
+		v.Result, v.At.Ended, back = "ended", now, 0
+		v.Problem = "some endpoints were still down 30 minutes after the TTL window closed"
+	default:
+		return v, false
+	}
+	if up && back == 0 && one.elected != 0 {
+		v.Code, v.Problem = CodeNoLeader, "the cluster had no leader throughout the failure, so the time of the recovery was not measured"
+	}
+	if back != 0 && back < v.At.Closed { // the endpoints were back before the window could close
+		v.At.Closed = 0
+	}
+	unsure(&v, unconfirmed)
+	reach(&v)
+	v.Timeline = timeline(s, &v, one, some(endpoints))
+	return fit(v), true
+}
+
+// timeline lists the known moments of a failover.
+func timeline(s *policy.State, v *policy.EvacuationReport, one incident, targets string) (list []policy.DrillNote) {
+	add := func(at int64, phase, text string) {
+		if at != 0 {
+			list = append(list, policy.DrillNote{At: at, Phase: phase, Text: text})
+		}
+	}
+	add(v.At.First, "failing", "the first probe failed")
+	const margin = int64(5 * time.Second) // for vantages that probe at other moments, and for their reports
+	if enough := v.At.First + fallTime(s, v.Targets); v.At.First != 0 && v.At.Decided > enough+margin {
+		add(enough, "waiting", "enough probes had failed, but the decision waited for a quorum of vantages or for a leader")
+	}
+	if one.elected != 0 {
+		add(v.At.Decided, "down", targets+" removed in island mode, while the cluster had no leader")
+		add(one.elected, "leader", "the cluster had a leader again")
+	} else {
+		add(v.At.Decided, "down", targets+" marked down")
+	}
+	add(v.At.Published, "published", "all nodes stopped returning the failed endpoints")
+	add(v.At.Closed, "closed", "the TTL window closed")
+	add(v.At.Restored, "up", "all endpoints recovered")
+	slices.SortStableFunc(list, func(a, b policy.DrillNote) int { return cmp.Compare(a.At, b.At) })
+	return list
+}
+
+// fallTime is the longest that one vantage needs to find any of some endpoints down.
+func fallTime(s *policy.State, endpoints []string) (most int64) {
+	for _, id := range endpoints {
+		pool, e := endpointByID(s, id)
+		if e == nil {
+			continue
+		}
+		names, _ := pool.SetOf(e).Names()
+		for _, name := range names {
+			if o, ok := s.Monitors.Get(name); ok {
+				m := o.Spec.WithDefaults()
+				most = max(most, int64(m.Interval)*int64(m.Fall)+int64(m.Timeout))
+			}
+		}
+	}
+	return most
+}
+
+// some names a few of a set.
+func some(set map[string]bool) string {
+	list := slices.Sorted(maps.Keys(set))
+	if len(list) > maxNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(list[:maxNamed], ", "), len(list)-maxNamed)
+	}
+	return strings.Join(list, ", ")
+}
+
+// risen returns an endpoint's region, and since when it has been up. One that is no longer declared counts as up.
+func risen(s *policy.State, id string) (region string, since int64, up bool) {
+	pool, e := endpointByID(s, id)
+	if e == nil {
+		return "", 0, true
+	}
+	v, known := s.Telling(pool, e, nil)
+	return e.RegionOr(pool), v.Since, !known || v.Status == policy.Up
+}
+
+func endpointByID(s *policy.State, id string) (*policy.Pool, *policy.Endpoint) {
+	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	if o := s.Pools.Ref(pool); o != nil {
+		for i := range o.Spec.Endpoints {
+			if o.Spec.Endpoints[i].Name == name {
+				return &o.Spec, &o.Spec.Endpoints[i]
+			}
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,72 @@
+package drill
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+const notMeasured = "not measured"
+
+// Outage is the time from a failover's first failed probe until its TTL window closed. A nil part was not measured.
+type Outage struct {
+	Total       *time.Duration
+	Detection   *time.Duration // until the decision
+	Publication *time.Duration // until the last node had published it
+	Caches      *time.Duration // until cached answers had expired
+
+	AtLeast   bool // Total lacks the detection, or the part of some node
+	Recovered bool // Total ends with the recovery of the targets, which came before the window closed
+}
+
+// OutageOf works out the outage in a failover's report.
+func OutageOf(v *policy.EvacuationReport) (o Outage) {
+	at, end := v.At, v.At.Closed
+	for _, n := range v.Nodes {
+		end = max(end, n.Closes)
+	}
+	if at.Restored != 0 && at.Restored < end {
+		end, o.Recovered = at.Restored, true
+	}
+	between := func(from, to int64) *time.Duration {
+		if from == 0 || to == 0 {
+			return nil
+		}
+		return new(time.Duration(max(0, to-from)))
+	}
+	published := min(at.Published, end)
+	o.Total, o.AtLeast = between(cmp.Or(at.First, at.Decided), end), at.First == 0 || len(v.Missing) > 0 && !o.Recovered
+	o.Detection, o.Publication, o.Caches = between(at.First, at.Decided), between(at.Decided, published), between(published, end)
+	return o
+}
+
+// facts are the first lines of a failover's report.
+func (o Outage) facts() [][2]string {
+	text := func(d *time.Duration) string {
+		if d == nil {
+			return notMeasured
+		}
+		return d.Round(time.Millisecond).String()
+	}
+	total := text(o.Total)
+	if o.Total != nil && o.AtLeast {
+		total = "at least " + total
+	}
+	if o.Recovered {
+		total = fmt.Sprintf("%s (until the targets recovered, which was before the window closed)", total)
+	}
+	return [][2]string{
+		{"First failure to closed window", total}, {"Detection", text(o.Detection)}, {"Publication", text(o.Publication)}, {"Caches", text(o.Caches)},
+	}
+}
+
+// ResidualOf returns the traffic after a report's TTL window, or nil if that was not measured.
+// Earlier releases stored a count of zero when no logs had been sent.
+func ResidualOf(v *policy.EvacuationReport) *policy.EvacuationResidual {
+	if r := v.Residual; r != nil && (r.Measured || r.Clients > 0) {
+		return r
+	}
+	return nil
+}
