@@ -135,13 +135,13 @@ func (s *State) Editors() (n int, known bool) {
 // ReviewRule asks for the approval of others before objects of some kinds change.
 type ReviewRule struct {
 	Name string `json:"name"`
-	// Kinds are the kinds of object: those of ReviewKinds. A rule also covers itself.
+	// Kinds are the kinds of object: those of ReviewKinds and LaterReviewKinds. A rule also covers itself.
 	Kinds     []string `json:"kinds"`
 	Approvals int      `json:"approvals,omitempty"` // by others than the author; default 1
 }
 
-// ReviewKinds are the kinds of object that may need approval: all that say what is answered.
-// Stored refusals list them, so later kinds cannot be added: "zone" covers the settings of zones.
+// ReviewKinds are the kinds of object that may need approval at every feature level. Stored refusals list them, so the
+// list cannot grow. "zone" covers the settings of zones.
 var ReviewKinds = func() (list []string) {
 	for _, k := range ObjectKinds {
 		if k.Feature < FeatureZones && !slices.Contains([]string{"review-rule", "drill-plan", "notification"}, k.ID) {
@@ -151,16 +151,33 @@ var ReviewKinds = func() (list []string) {
 	return append(list, "zone")
 }()
 
+// KeyRollover is the review kind that covers DNSSEC rollovers, unsigning, and the signing policies that can start them.
+const KeyRollover = "key-rollover"
+
+// LaterReviewKinds are the remaining kinds, which review rules can name from FeatureGrants.
+var LaterReviewKinds = func() (list []string) {
+	for _, k := range ObjectKinds {
+		if !slices.Contains(ReviewKinds, k.ID) {
+			list = append(list, k.ID)
+		}
+	}
+	return append(list, KeyRollover)
+}()
+
 // Needed is how many approvals the rule asks for.
 func (r ReviewRule) Needed() int { return max(1, r.Approvals) }
 
-func (r ReviewRule) validate(p *Problems, at string) {
+func (r ReviewRule) validate(level int, p *Problems, at string) {
+	kinds := ReviewKinds
+	if level >= FeatureGrants {
+		kinds = slices.Concat(kinds, LaterReviewKinds)
+	}
 	if len(r.Kinds) == 0 {
-		p.Add(at+"/kinds", "a review rule is for some kinds of object: %s", strings.Join(ReviewKinds, ", "))
+		p.Add(at+"/kinds", "a review rule is for some kinds of object: %s", strings.Join(kinds, ", "))
 	}
 	for i, k := range r.Kinds {
-		if !slices.Contains(ReviewKinds, k) {
-			p.Add(fmt.Sprintf("%s/kinds/%d", at, i), "%q is not a kind of object; %s are", k, strings.Join(ReviewKinds, ", "))
+		if !slices.Contains(kinds, k) {
+			p.Add(fmt.Sprintf("%s/kinds/%d", at, i), "%q is not a kind of object; %s are", k, strings.Join(kinds, ", "))
 		}
 	}
 	if r.Approvals < 0 || r.Approvals > MaxApprovals {

@@ -32,6 +32,17 @@ type Fetched struct {
 	// These are for a catalog.
 	Hold    string `json:"hold,omitempty"`    // why dropped members are held
 	Skipped []Name `json:"skipped,omitempty"` // the first few members that exist here for another reason
+
+	// Awaiting lists new members that are not transferred until an operator approves them. From FeatureGrants.
+	Awaiting     []AwaitingMember `json:"awaiting,omitempty"`
+	MoreAwaiting int              `json:"moreAwaiting,omitempty"` // how many did not fit in the list
+}
+
+// AwaitingMember is a member of a catalog that would take names from another zone.
+type AwaitingMember struct {
+	Zone   Name   `json:"zone"`
+	ID     string `json:"id"`
+	Parent Name   `json:"parent"` // the zone that holds those names
 }
 
 // FetchedVersion describes a completed transfer.

@@ -37,7 +37,7 @@ func (s *State) WithControls(more []Control) *State {
 // Act is something that a node alone has on record: a refused call, or what was done by break-glass.
 type Act struct {
 	At     time.Time `json:"at"`
-	Kind   string    `json:"kind"`            // "refused" or "break-glass"
+	Kind   string    `json:"kind"`            // ActRefused, ActBreakGlass or ActBackup
 	Actor  string    `json:"actor,omitempty"` // "" for whoever was not known
 	Call   string    `json:"call"`            // method and path
 	Peer   string    `json:"peer,omitempty"`  // address that the call came from
@@ -49,4 +49,5 @@ type Act struct {
 const (
 	ActRefused    = "refused"
 	ActBreakGlass = "break-glass"
+	ActBackup     = "backup"
 )

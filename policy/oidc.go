@@ -42,7 +42,10 @@ func (o *OIDC) Match(email string, groups []string) (OIDCRole, bool) {
 }
 
 // Check finds every mistake.
-func (o *OIDC) Check() error {
+func (o *OIDC) Check() error { return o.CheckAt(FeatureLevel) }
+
+// CheckAt is like Check, but accepts only the scopes of a feature level.
+func (o *OIDC) CheckAt(level int) error {
 	var p Problems
 	address := func(at, text string) {
 		u, err := url.Parse(text)
@@ -71,7 +74,7 @@ func (o *OIDC) Check() error {
 		}
 		if err := CheckRole(r.Role); err != nil || r.Role == RoleNode {
 			p.Add(at+"/role", "%q is no role for people; viewer, operator, editor and admin are", r.Role)
-		} else if err := CheckScopes(r.Role, r.Limits); err != nil {
+		} else if err := CheckScopesAt(level, r.Role, r.Limits); err != nil {
 			p.Add(at+"/limits", "%v", err)
 		}
 		if r.Limits != nil && len(r.Limits) == 0 {

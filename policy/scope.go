@@ -7,24 +7,38 @@ import "strings"
 //
 // "KIND/*" is every object of a kind. Of zones and services "*.example.com" is whatever is below
 // example.com, itself not; of regions and pools "us-*" is whatever begins so.
+//
+// From FeatureGrants, "secret/db" lets the caller use that secret in the objects that its other scopes cover.
 type Scopes []string
 
-// MaxScopes is how many one caller may have.
+// MaxScopes is how many one caller may have, not counting those for secrets.
 const MaxScopes = 100
 
+// IsSecretScope reports whether a scope grants secrets.
+func IsSecretScope(scope string) bool { return strings.HasPrefix(scope, "secret/") }
+
 // CheckScopes refuses scopes that are none, and those of a role that changes nothing or everything.
-func CheckScopes(role string, scopes Scopes) error {
+func CheckScopes(role string, scopes Scopes) error { return CheckScopesAt(FeatureLevel, role, scopes) }
+
+// CheckScopesAt is like CheckScopes, but accepts only the scopes of a feature level.
+func CheckScopesAt(level int, role string, scopes Scopes) error {
 	var p Problems
+	counted := 0
+	for _, s := range scopes {
+		if level < FeatureGrants || !IsSecretScope(s) {
+			counted++
+		}
+	}
 	switch {
 	case len(scopes) == 0:
 		return nil
 	case role != RoleOperator && role != RoleEditor:
 		return Errorf(Invalid, "scopes limit what operators and editors may change; the role %s has none", role)
-	case len(scopes) > MaxScopes:
-		return Errorf(Invalid, "there are %d scopes; %d are the most", len(scopes), MaxScopes)
+	case counted > MaxScopes:
+		return Errorf(Invalid, "there are %d scopes; %d are the most", counted, MaxScopes)
 	}
 	for _, s := range scopes {
-		if _, err := parseScope(s); err != nil {
+		if _, err := parseScope(level, s); err != nil {
 			p.Add("/scopes", "%v", err)
 		}
 	}
@@ -41,14 +55,14 @@ type scope struct {
 	begin bool   // what begins with label
 }
 
-func parseScope(text string) (s scope, err error) {
+func parseScope(level int, text string) (s scope, err error) {
 	kind, pattern, _ := strings.Cut(text, "/")
 	s.kind = kind
 	if pattern == "*" {
 		s.every = true
 	}
-	switch kind {
-	case "zone", "service":
+	switch {
+	case kind == "zone" || kind == "service":
 		if s.every {
 			return s, nil
 		}
@@ -57,7 +71,7 @@ func parseScope(text string) (s scope, err error) {
 		if s.name, err = ParseName(rest); err != nil || rest == "" || strings.Contains(rest, "*") {
 			return s, Errorf(Invalid, "the scope %q does not name a %s; write %s/www.example.com, %s/*.example.com for what is below it, or %s/*", text, kind, kind, kind, kind)
 		}
-	case "region", "pool":
+	case kind == "region" || kind == "pool" || kind == "secret" && level >= FeatureGrants:
 		if s.every {
 			return s, nil
 		}
@@ -65,6 +79,8 @@ func parseScope(text string) (s scope, err error) {
 		if err := CheckLabel(s.label); err != nil {
 			return s, Errorf(Invalid, "the scope %q does not name a %s: %v; write %s/NAME, %s/BEGINNING*, or %s/*", text, kind, err, kind, kind, kind)
 		}
+	case level >= FeatureGrants:
+		return s, Errorf(Invalid, "%q is not a scope; write zone/NAME, service/NAME, region/NAME, pool/NAME or secret/NAME", text)
 	default:
 		return s, Errorf(Invalid, "the scope %q is none; write zone/NAME, service/NAME, region/NAME or pool/NAME", text)
 	}
@@ -121,7 +137,7 @@ func (l Scopes) Allow(s *State, object string) bool {
 
 func (l Scopes) has(kind, name string) bool {
 	for _, text := range l {
-		if s, err := parseScope(text); err == nil && s.has(kind, name) {
+		if s, err := parseScope(FeatureLevel, text); err == nil && s.has(kind, name) {
 			return true
 		}
 	}

@@ -10,6 +10,14 @@ import (
 type Secret struct {
 	Name   string `json:"name"`
 	Sealed []byte `json:"sealed"` // nonce and XChaCha20-Poly1305 ciphertext under the cluster's key, with the name as associated data
+	// Binding limits its uses; nil means no limit. From FeatureGrants. It is never changed, only replaced.
+	Binding *SecretBinding `json:"binding,omitempty"`
+}
+
+// SecretBinding limits how a secret may be used. An empty list sets no limit.
+type SecretBinding struct {
+	Uses         []string `json:"uses,omitempty"`
+	Destinations []string `json:"destinations,omitempty"` // networks, hosts or URLs
 }
 
 // Cluster is what the first node wrote when it made the cluster.

@@ -66,7 +66,7 @@ func (s *State) CheckSession(x Session) error {
 		if s.Cluster.OIDC == nil {
 			return Errorf(NotFound, "there is no log-in by OIDC any more")
 		}
-		return CheckScopes(x.Role, x.Scopes)
+		return CheckScopesAt(s.Feature, x.Role, x.Scopes)
 	default:
 		return Errorf(Invalid, "a session of nobody")
 	}

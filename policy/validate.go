@@ -27,7 +27,10 @@ func jsonOf(v any) string {
 
 // Validate checks a document by itself: each object, and that what one names
 // is there. All mistakes come at once, by JSON pointer.
-func (c *Config) Validate() error {
+func (c *Config) Validate() error { return c.ValidateAt(FeatureLevel) }
+
+// ValidateAt is like Validate, but applies the rules of a feature level.
+func (c *Config) ValidateAt(level int) error {
 	var p Problems
 	regions := index(&p, "/regions", c.Regions, func(r Region) string { return r.Name }, CheckLabel)
 	monitors := index(&p, "/monitors", c.Monitors, func(m Monitor) string { return m.Name }, CheckLabel)
@@ -83,7 +86,7 @@ func (c *Config) Validate() error {
 		p.Add("/reviewRules", "there are %d review rules; %d are the most", n, MaxReviewRules)
 	}
 	for i := range c.ReviewRules {
-		c.ReviewRules[i].validate(&p, fmt.Sprintf("/reviewRules/%d", i))
+		c.ReviewRules[i].validate(level, &p, fmt.Sprintf("/reviewRules/%d", i))
 	}
 	for i := range c.Notifications {
 		c.Notifications[i].validate(fmt.Sprintf("/notifications/%d", i), regions, owners, &p)

@@ -16,9 +16,26 @@ import (
 // mediaBinary is octets that only a program reads.
 const mediaBinary = "application/octet-stream"
 
+// auditBackup records a download before it starts. A backup must also work without a leader, so the node's own log is
+// the fallback.
+func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
+	note, err := s.envelope(c, "", "", nil)
+	if err != nil {
+		return err
+	}
+	note.Body, note.Override, note.Reason = change.NoteBackup{Node: b.Node}, nil, b.Describe(note.Reason)
+	if _, err := s.try(c, note, 0); err == nil {
+		return nil
+	}
+	act := policy.Act{At: s.cfg.Now().UTC(), Kind: policy.ActBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
+	if err := s.cfg.Local.Note(act); err != nil { // a backup may be all that can be saved from a failing disk
+		s.cfg.Log.Error("a backup is in no audit log", "actor", note.Actor, "peer", act.Peer, "error", err)
+	}
+	return nil
+}
+
 // CreateBackup writes what this node has, while it is packed.
 func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
-	state := s.cfg.Node.State()
 	b := change.Backup{Node: s.cfg.Local.Node(), Version: s.cfg.Version, TakenAt: s.cfg.Now(), History: params.History, Passphrase: params.XPassphrase, Open: s.cfg.Node.Open}
 	if b.Passphrase != "" {
 		if err := backup.CheckPassphrase(b.Passphrase); err != nil {
@@ -28,6 +45,11 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 		b.Salt = make([]byte, backup.SaltSize)
 		rand.Read(b.Salt) // never fails (crypto/rand, Go 1.24)
 	}
+	if err := s.auditBackup(c, b); err != nil {
+		s.refuse(c, err)
+		return
+	}
+	state := s.cfg.Node.State()
 	read(c, state, state.Revision)
 	c.Header("Content-Type", mediaBinary)
 	c.Status(http.StatusOK)
@@ -40,7 +62,7 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 	case err != nil && !c.Writer.Written():
 		s.refuse(c, policy.Errorf(policy.Conflict, "cannot create the backup: %v", err))
 	case err != nil:
-		s.cfg.Log.Warn("backup download was interrupted", "error", err)
+		s.cfg.Log.Warn("backup download was interrupted", "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler) // half a backup must not look like a whole one
 	default:
 		s.cfg.Log.Info("a backup was taken", "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr, "revision", h.Revision, "history", h.History, "passphrase", h.Lock != nil)

@@ -8,7 +8,7 @@ info:
     You can send any request to any node. Nodes forward writes to the leader.
 
     **Authentication.** Send `Authorization: Bearer TOKEN` with every request.
-    The first admin token is the value of `MERIDIAN_TOKEN` at bootstrap. If that is not set, the node generates a token, prints it once and saves it in `dataDir/admin.token`.
+    The first admin token is the value of `MERIDIAN_TOKEN` at bootstrap. If that is not set, the node generates a token and saves it in `dataDir/admin.token`.
     `/healthz` (the process is running) and `/readyz` (the node has its state and serves DNS) need no token. `/metrics` needs one except from loopback.
 
     **Writes** are atomic. To avoid overwriting a concurrent change, send the `ETag` that you read as `If-Match`.
@@ -48,7 +48,7 @@ tags:
   - {name: controls, description: 'Operator overrides. A drain removes a target from answers, a share reduces its traffic, and force-up and force-down override its health.'}
   - {name: measured, description: 'Latency, load and signals reported by operators and clients.'}
   - {name: seeing, description: 'DNS answers, endpoint health and cluster status.'}
-  - {name: secrets, description: Credentials for monitors. You can set them but never read them back.}
+  - {name: secrets, description: Credentials for monitors and hooks. You can set them but never read them back.}
   - {name: access, description: 'Tokens, users, roles and sessions.'}
   - {name: drafts, description: Changes waiting for review or a canary rollout.}
   - {name: drills, description: 'Simulated failures and evacuations, with their reports.'}
@@ -1095,6 +1095,20 @@ paths:
         - {name: name, in: path, required: true, description: The name of the zone or catalog., schema: {type: string}, example: example.org}
         - {name: serial, in: query, required: true, description: The serial of the catalog that you reviewed., schema: {type: integer, format: uint32}, example: 7}
         - {name: keep, in: query, description: Keep the zones as ordinary zones instead., schema: {type: boolean}, example: true}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /secondary-zones/{name}/members/{member}/approve:
+    post:
+      operationId: admitCatalogMember
+      tags: [zones]
+      summary: Approve a new member of a catalog
+      description: Starts transferring a member that is held because it lies below another zone. Its primary then controls all names at and below it.
+      parameters:
+        - {name: name, in: path, required: true, description: The name of the catalog., schema: {type: string}, example: catalog.example}
+        - {name: member, in: path, required: true, description: A zone from the catalog's awaiting list., schema: {type: string}, example: shop.example.com}
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
       responses:
@@ -2408,10 +2422,43 @@ paths:
       operationId: deleteSecret
       tags: [secrets]
       summary: Delete a secret
-      description: Rejected while a monitor uses the secret.
+      description: Rejected while the secret is in use.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       responses:
         '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /secrets/{name}/binding:
+    parameters: [{$ref: '#/components/parameters/Name'}]
+    put:
+      operationId: bindSecret
+      tags: [secrets]
+      summary: Limit a secret to some uses and destinations
+      description: Replaces the binding. Returns `conflict` if it excludes a current use.
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/SecretBinding'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: unbindSecret
+      tags: [secrets]
+      summary: Remove a secret's binding
+      parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /secret-access:
+    get:
+      operationId: listSecretAccess
+      tags: [secrets]
+      summary: List each secret with who could redirect it
+      responses:
+        '200':
+          description: The secrets, without their values.
+          headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/SecretAccessList'}}}
         default: {$ref: '#/components/responses/Refused'}
   /tsig-keys:
     get:
@@ -2672,6 +2719,7 @@ paths:
         Returns one file with the configuration document, zones, controls, tokens, users and secrets.
         It excludes members and measurements.
         The node backs up its own state, so no leader is needed.
+        The download is recorded in the audit log or, if that fails, in the node's own log.
         Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
         Another cluster can decrypt them only with a passphrase.
       parameters:
@@ -4320,7 +4368,7 @@ components:
       required: [name, kinds]
       properties:
         name: {type: string, description: The name., examples: [four-eyes]}
-        kinds: {type: array, minItems: 1, description: The kinds of object that need approval., items: {type: string, enum: [region, provider, monitor, pool, template, service, safety-rule, place, zone]}}
+        kinds: {type: array, minItems: 1, description: The kinds of object that need approval., items: {type: string, enum: [region, provider, monitor, pool, template, service, safety-rule, place, zone, secondary-zone, signing-policy, review-rule, drill-plan, zone-transfer, notification, key-rollover]}}
         approvals: {type: integer, minimum: 0, maximum: 10, default: 1, description: 'The number of approvals required, excluding the author. 0 means 1.'}
     ReviewRuleList: {description: 'All review rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/ReviewRule'}}}, examples: [{"items": [{"name": "four-eyes", "kinds": ["zone"]}]}]}
     SecondaryZoneList: {description: 'All secondary zones.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SecondaryZone'}}}, examples: [{"items": [{"name": "example.org", "primaries": ["192.0.2.1"]}]}]}
@@ -4375,6 +4423,9 @@ components:
         hold: {type: string, description: Why the catalog needs approval.}
         held: {type: array, items: {type: string}, description: Dropped zones that are served until then.}
         skipped: {type: array, items: {type: string}, description: Up to 20 members that were skipped because they already exist.}
+        awaiting: {type: array, items: {type: string}, description: 'Up to 1,000 new members that are held for approval, because they lie below another zone that does not delegate them.'}
+        moreAwaiting: {type: integer, description: The number of held new members beyond that list.}
+        overridden: {type: array, items: {type: string}, description: Warnings about services that the primary hides with NS or DNAME records.}
     HiddenRRset:
       type: object
       description: Records from the primary that are not served, because a service answers instead.
@@ -5379,8 +5430,56 @@ components:
       required: [value]
       properties:
         value: {type: string, minLength: 1, maxLength: 32768, description: The credential., examples: [Bearer abc]}
+        binding: {$ref: '#/components/schemas/SecretBinding', x-go-type: '*SecretBinding', description: 'The new binding. If omitted, the secret keeps its binding.'}
       examples: [{"value": "Bearer abc"}]
-    SecretName: {description: 'A secret, without its value.', type: object, required: [name], properties: {name: {type: string, description: The name.}}, examples: [{"name": "db"}]}
+    SecretName: {description: 'A secret, without its value.', type: object, required: [name], properties: {name: {type: string, description: The name.}, binding: {$ref: '#/components/schemas/SecretBinding', x-go-type: '*SecretBinding'}}, examples: [{"name": "db"}]}
+    SecretBinding:
+      description: Limits how a secret can be used, by anybody. At least one list is required. An omitted list sets no limit.
+      type: object
+      additionalProperties: false
+      properties:
+        uses: {type: array, items: {type: string}, description: 'Any of probe, switchover, notification, drill, certificate, ca and oidc.'}
+        destinations: {type: array, maxItems: 1000, items: {type: string}, description: 'Networks, addresses, host names or `*.DOMAIN`, each with an optional port, or exact URLs.'}
+      examples: [{"uses": ["probe"], "destinations": ["10.0.1.0/24:5432"]}]
+    SecretUse:
+      description: One place where a secret is used.
+      type: object
+      required: [object, use]
+      properties:
+        object: {type: string, description: The object that uses it.}
+        use: {type: string, description: 'The kind of use, as in a binding.'}
+        destination: {type: string, description: 'The URL or HOST:PORT that gets it. Absent if the object only names the secret.'}
+        via: {type: string, description: The host name that Meridian's own zones resolve to this destination.}
+      examples: [{"object": "pool/db", "use": "probe", "destination": "10.0.1.5:5432"}]
+    SecretHolder:
+      description: Somebody who could redirect a secret.
+      type: object
+      required: [kind, name, why]
+      properties:
+        kind: {type: string, description: 'One of token, user, oidc and tsig-key.'}
+        name: {type: string, description: 'The name, or the group or email address of an OIDC role.'}
+        id: {type: string, description: The ID of a token.}
+        why: {type: string, description: 'One of admin, editor, scope (a scope grants the secret) and update-grant (the key can update the name of a destination).'}
+        confined: {type: boolean, description: The holder can only choose among the destinations of the binding.}
+      examples: [{"kind": "token", "name": "ci", "id": "0a1b2c3d", "why": "editor"}]
+    SecretAccess:
+      description: A secret with its uses and who could redirect it.
+      type: object
+      required: [name, uses, holders]
+      properties:
+        name: {type: string, description: The name.}
+        binding: {$ref: '#/components/schemas/SecretBinding', x-go-type: '*SecretBinding'}
+        uses: {type: array, items: {$ref: '#/components/schemas/SecretUse'}, description: Where it is used.}
+        holders: {type: array, items: {$ref: '#/components/schemas/SecretHolder'}, description: Who could redirect it.}
+      examples: [{"name": "db", "uses": [], "holders": [{"kind": "user", "name": "anna", "why": "admin"}]}]
+    SecretAccessList:
+      description: All secrets with who could redirect them.
+      type: object
+      required: [items, enforced]
+      properties:
+        items: {type: array, items: {$ref: '#/components/schemas/SecretAccess'}, description: Sorted by name.}
+        enforced: {type: boolean, description: 'False below feature level 12, where any editor can redirect any secret.'}
+      examples: [{"items": [], "enforced": true}]
     SecretList: {description: 'The names of all secrets.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SecretName'}}}, examples: [{"items": [{"name": "db"}]}]}
     Revision:
       type: object
@@ -5485,7 +5584,6 @@ components:
     Scopes:
       type: array
       minItems: 1
-      maxItems: 100
       description: >-
         Limits what an operator or editor can change.
         Reading is never limited.
@@ -5494,6 +5592,8 @@ components:
         `KIND/*` matches all of a kind.
         `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself.
         `region/us-*` and `pool/us-*` match by prefix.
+        `secret/NAME` and `secret/db-*` let the caller use those secrets.
+        The limit is 100 scopes, not counting those for secrets.
       items: {type: string, description: One scope., examples: [zone/example.com]}
       examples: [[zone/example.com, service/www.example.com]]
     NodeAct:
@@ -5502,7 +5602,7 @@ components:
       required: [at, kind, call]
       properties:
         at: {type: string, format: date-time, description: 'The time, by the node''s clock.'}
-        kind: {type: string, enum: [refused, break-glass], description: A rejected request or a break-glass action.}
+        kind: {type: string, enum: [refused, break-glass, backup], description: 'A rejected request, a break-glass action, or a backup that is not in the audit log of the cluster.'}
         actor: {type: string, description: 'The caller, if known.', examples: [break-glass/ns1]}
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
         call: {type: string, description: Method and path., examples: [POST /api/v1/controls]}

@@ -33,14 +33,14 @@ var leastRoles = func() map[string]string {
 		policy.RoleEditor: {
 			"PUT /config", "PUT /zones/:zone", "DELETE /zones/:zone", "PUT /zones/:zone/rrsets/:name/:type", "DELETE /zones/:zone/rrsets/:name/:type", "POST /changes",
 			"POST /revisions/:revision/rollback", "POST /revisions/:revision/undo",
-			"POST /secondary-zones/:name/refresh", "POST /secondary-zones/:name/approve", "POST /secondary-zones/:name/remove",
+			"POST /secondary-zones/:name/refresh", "POST /secondary-zones/:name/approve", "POST /secondary-zones/:name/members/:member/approve", "POST /secondary-zones/:name/remove",
 			"PUT /switches/:name", "DELETE /switches/:name", // who may drain is not to open the gate alone
 			"PUT /zones/:zone/dnssec", "DELETE /zones/:zone/dnssec", "POST /zones/:zone/dnssec/rollovers",
 			"POST /drafts", "PUT /drafts/:id", "DELETE /drafts/:id", "POST /drafts/:id/reviews", "POST /drafts/:id/publish", "POST /drafts/:id/canary", "DELETE /drafts/:id/canary",
 		},
 		policy.RoleAdmin: {
 			"PUT /queries", "PUT /secrets/:name", "DELETE /secrets/:name", "DELETE /cluster/members/:node", "POST /cluster/upgrade", "GET /tokens", "POST /tokens", "DELETE /tokens/:id",
-			"POST /backup", "POST /restore",
+			"POST /backup", "POST /restore", "PUT /secrets/:name/binding", "DELETE /secrets/:name/binding", "GET /secret-access",
 			"GET /audit/node", "GET /users", "POST /users", "PATCH /users/:name", "DELETE /users/:name", "GET /access/oidc", "PUT /access/oidc", "DELETE /access/oidc",
 			"POST /tsig-keys", "PATCH /tsig-keys/:name", "DELETE /tsig-keys/:name", "POST /tsig-keys/:name/roll", "POST /tsig-keys/:name/retire",
 			"POST /zones/:zone/dnssec/import", "POST /zones/:zone/dnssec/export", "POST /zones/:zone/dnssec/foreign",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -51,6 +52,16 @@ func (s *server) ApproveCatalog(c *gin.Context, _ string, params api.ApproveCata
 	})
 }
 
+// AdmitCatalogMember approves a new member that lies below another zone.
+func (s *server) AdmitCatalogMember(c *gin.Context, _, _ string, params api.AdmitCatalogMemberParams) {
+	member, err := policy.ParseName(c.Param("member"))
+	if err != nil {
+		s.refuse(c, policy.Errorf(policy.Invalid, "member must be the name of a zone: %v", err))
+		return
+	}
+	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.AdmitMember{Catalog: zone, Zone: member} })
+}
+
 // RemoveSecondaryZone deletes a secondary zone with its records.
 func (s *server) RemoveSecondaryZone(c *gin.Context, _ string, params api.RemoveSecondaryZoneParams) {
 	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RemoveSecondary{Zone: zone} })
@@ -82,10 +93,11 @@ type secondaryView struct {
 	hidden  map[policy.Name][]api.HiddenRRset
 	members map[policy.Name]int
 	held    map[policy.Name][]string
+	cuts    map[policy.Name][]impact.Override
 }
 
 func (s *server) viewSecondaries(state *policy.State) secondaryView {
-	v := secondaryView{state, state, map[policy.Name][]api.HiddenRRset{}, map[policy.Name]int{}, map[policy.Name][]string{}}
+	v := secondaryView{state, state, map[policy.Name][]api.HiddenRRset{}, map[policy.Name]int{}, map[policy.Name][]string{}, impact.HiddenByPrimaries(state)}
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
 		v.served = snap.State
 	}
@@ -105,6 +117,10 @@ func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 		Name: f.Zone.String(), State: v.word(f), Pending: f.Pending, Problem: f.Problem, FailingSince: clockTime(f.Failing),
 		TransferredAt: clockTime(f.Transferred), RefreshedAt: clockTime(f.Refreshed), Hidden: v.hidden[f.Zone],
 		Catalog: v.state.IsCatalog(f.Zone), Members: v.members[f.Zone], Hold: f.Hold, Held: v.held[f.Zone],
+		MoreAwaiting: f.MoreAwaiting, Overridden: impact.Warnings(v.cuts[f.Zone]),
+	}
+	for _, m := range f.Awaiting {
+		out.Awaiting = append(out.Awaiting, m.Zone.String())
 	}
 	if f.Catalog != "" {
 		out.MemberOf = f.Catalog.String()
@@ -133,7 +149,7 @@ func (v secondaryView) word(f *policy.Fetched) string {
 	switch served, _ := v.served.Fetched.Get(f.Zone.Key()); {
 	case served.Expired:
 		return "expired"
-	case f.Held || f.Hold != "":
+	case f.Held || f.Hold != "" || len(f.Awaiting) > 0 && f.Problem == "":
 		return "held"
 	case f.Problem != "":
 		return "failing"

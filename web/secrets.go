@@ -16,8 +16,8 @@ const maxSecret = 32 << 10
 func (s *server) ListSecrets(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.SecretList{Items: []api.SecretName{}}
-	for name := range state.Secrets.All {
-		list.Items = append(list.Items, api.SecretName{Name: name})
+	for name, secret := range state.Secrets.All {
+		list.Items = append(list.Items, api.SecretName{Name: name, Binding: renderBinding(secret.Binding)})
 	}
 	read(c, state, state.Revision)
 	s.render(c, http.StatusOK, list)
@@ -26,7 +26,10 @@ func (s *server) ListSecrets(c *gin.Context) {
 // PutSecret seals the value on this node, so that it is in no log and no state in clear.
 func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams) {
 	name := c.Param("name")
-	var in api.SecretWrite
+	var in struct {
+		Value   string                `json:"value"`
+		Binding *policy.SecretBinding `json:"binding"`
+	}
 	_, err := readJSON(c, maxSmall, &in)
 	switch {
 	case err != nil:
@@ -51,7 +54,7 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 	if !s.cfg.Node.State().Secrets.Has(name) {
 		status = http.StatusCreated
 	}
-	ch.Body = change.PutSecret{Secret: policy.Secret{Name: name, Sealed: sealed}}
+	ch.Body = change.PutSecret{Secret: policy.Secret{Name: name, Sealed: sealed, Binding: in.Binding}}
 	s.put(c, status, ch, 0)
 }
 

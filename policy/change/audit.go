@@ -26,6 +26,9 @@ func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (
 	e := policy.AuditEntry{
 		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: kind, Object: subject(body), Reason: c.Reason, Override: c.Override,
 	}
+	if kind == "oidc.put" && was.Feature >= policy.FeatureGrants {
+		e.Object = oidcObject.prefix
+	}
 	if is.Revision != was.Revision {
 		e.Revision = is.Revision
 	}
@@ -34,7 +37,7 @@ func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (
 	} else {
 		e.Edits, e.Omitted = edits(was, is)
 	}
-	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" {
+	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" && kind != "backup.create" {
 		return 0 // nothing happened
 	}
 	is.Record(e)

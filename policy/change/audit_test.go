@@ -244,7 +244,7 @@ func TestEveryTableIsAudited(t *testing.T) {
 			shown--
 		}
 	}
-	if -shown != len(objectTables) {
+	if -shown != len(objectTables)-1 { // the OIDC settings are not a table
 		t.Errorf("State has %d tables beside %v, and %d are audited: put the new one into objectTables, or here", -shown, leave, len(objectTables))
 	}
 }

@@ -71,9 +71,10 @@ func Credentials(s *policy.State) map[string][]byte {
 // Reseal puts others in the place of a state's Credentials. A secret or join key that is not among them goes.
 func Reseal(s *policy.State, sealed map[string][]byte) {
 	was := s.Secrets.Copy()
-	for name := range was.All {
+	for name, secret := range was.All {
 		if v, ok := sealed[name]; ok {
-			s.Secrets.Set(name, policy.Secret{Name: name, Sealed: v})
+			secret.Sealed = v
+			s.Secrets.Set(name, secret)
 		} else {
 			s.Secrets.Delete(name)
 		}
@@ -220,10 +221,10 @@ func sound(s *policy.State, level int) error {
 		errs = append(errs, keyed("secondary zone", key, v.Zone.Key(), s.SourceOf(v) != nil))
 	}
 	for key, u := range s.Users.All {
-		errs = append(errs, keyed("user", key, u.Name, policy.CheckLabel(key) == nil && checkPerson(u.Role, u.Scopes) == nil))
+		errs = append(errs, keyed("user", key, u.Name, policy.CheckLabel(key) == nil && checkPerson(level, u.Role, u.Scopes) == nil))
 	}
 	for key, t := range s.Tokens.All {
-		errs = append(errs, keyed("token", key, t.ID, policy.CheckRole(t.Role) == nil && policy.CheckScopes(t.Role, t.Scopes) == nil))
+		errs = append(errs, keyed("token", key, t.ID, policy.CheckRole(t.Role) == nil && policy.CheckScopesAt(level, t.Role, t.Scopes) == nil))
 	}
 	for key, v := range s.Verdicts.All {
 		errs = append(errs, keyed("verdict", key, v.Check, v.Status <= policy.Down && v.Ramp >= 0 && v.Ramp <= 100))
@@ -234,7 +235,7 @@ func sound(s *policy.State, level int) error {
 		errs = append(errs, keyed("control", key, c.ID, err == nil && slices.Contains(actions, c.Action) && ramp))
 	}
 	if o := s.Cluster.OIDC; o != nil {
-		errs = append(errs, o.Check())
+		errs = append(errs, o.CheckAt(level))
 	}
 	return errors.Join(errs...)
 }

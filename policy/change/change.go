@@ -48,6 +48,9 @@ var kinds = []kind{
 	{"secondary.refresh", 1, func() Body { return new(RefreshZone) }},
 	{"secondary.remove", 1, func() Body { return new(RemoveSecondary) }},
 	{"catalog.approve", 1, func() Body { return new(ApproveCatalog) }},
+	{"catalog.admit", 1, func() Body { return new(AdmitMember) }},
+	{"backup.create", 1, func() Body { return new(NoteBackup) }},
+	{"secret.bind", 1, func() Body { return new(BindSecret) }},
 	{"dnssec.sign", 1, func() Body { return new(SignZone) }},
 	{"dnssec.roll", 1, func() Body { return new(RollKeys) }},
 	{"dnssec.foreign", 1, func() Body { return new(EditForeignKeys) }},
@@ -156,6 +159,9 @@ func Proposable(s *policy.State, b Body) error {
 	what, level := KindOf(b), needs(b)
 	if outside := resolves(s, b); outside != "" {
 		what, level = outside, policy.FeatureRoles
+	}
+	if granted := needsGrants(b); granted != "" {
+		what, level = granted, policy.FeatureGrants
 	}
 	if s.Feature >= level {
 		return nil

@@ -44,6 +44,9 @@ func (b RaiseFeature) apply(d *making) error {
 			return policy.Errorf(policy.Conflict, "node %s is at feature level %d; upgrade it before level %d", m.Node, m.Feature, b.Level)
 		}
 	}
+	if d.Feature < policy.FeatureGrants && b.Level >= policy.FeatureGrants && grantUsedSecrets(d.State) {
+		d.revise()
+	}
 	if b.Level > d.Feature {
 		d.Feature = b.Level
 	}
@@ -116,12 +119,16 @@ func (b PutSecret) apply(d *making) error {
 	if err := d.match("the state", d.base.Revision); err != nil {
 		return err
 	}
+	var err error
+	if b.Binding, err = d.bindingFor(b.Secret); err != nil {
+		return err
+	}
 	d.revise()
 	d.Secrets.Set(b.Name, b.Secret)
 	return nil
 }
 
-// DeleteSecret forgets a credential that no monitor uses.
+// DeleteSecret forgets a credential that nothing uses.
 type DeleteSecret struct {
 	Name string `json:"name"`
 }
@@ -149,6 +156,9 @@ func (b DeleteSecret) apply(d *making) error {
 				return policy.Errorf(policy.Conflict, "notification %q uses the secret %q", r.Spec.Name, b.Name)
 			}
 		}
+	}
+	if err := d.checkUnused(b.Name); err != nil {
+		return err
 	}
 	d.revise()
 	d.Secrets.Delete(b.Name)

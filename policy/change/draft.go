@@ -13,6 +13,9 @@ import (
 // draftable are the kinds of change that a draft may hold.
 var draftable = map[string]bool{"batch": true, "revision.rollback": true, "dnssec.roll": true, "dnssec.unsign": true}
 
+// undraftableKeys are the changes of DNSSEC keys that no draft can hold, so a review rule would forbid them for good.
+var undraftableKeys = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true}
+
 // holdsSigning says whether a draft's body is a rollover or an unsigning.
 func holdsSigning(body []byte) bool {
 	e, err := open(body)
@@ -321,6 +324,10 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 	rules := map[string]bool{}
 	for _, e := range list {
 		kind, name, _ := strings.Cut(e.Object, "/")
+		kinds[kind] = cmp.Or(kinds[kind], e.Object)
+		if kind == "signing-policy" || kind == "dnssec" && !undraftableKeys[KindOf(*d.staged)] {
+			kinds[policy.KeyRollover] = cmp.Or(kinds[policy.KeyRollover], e.Object)
+		}
 		switch kind {
 		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
 			kind = "zone"

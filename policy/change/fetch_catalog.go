@@ -28,11 +28,14 @@ func (d *making) members(catalog policy.Name) (list []policy.Fetched) {
 	return list
 }
 
-// takeCatalog adds new members at once. Dropped members are all deleted, or all held for an operator.
+// takeCatalog adds new members, unless they need approval. Dropped members are all deleted, or all held for an operator.
 func (d *making) takeCatalog(catalog *policy.Fetched, step Fetch, steered steeredIn) {
 	before := len(d.members(catalog.Zone))
-	catalog.Skipped = nil
+	catalog.Skipped, catalog.Awaiting, catalog.MoreAwaiting = nil, nil, 0
 	for _, m := range step.Listed {
+		if d.holdMember(catalog, m, steered) {
+			continue
+		}
 		if !d.enrol(catalog.Zone, m) && len(catalog.Skipped) < maxSkipped {
 			catalog.Skipped = append(catalog.Skipped, m.Zone)
 		}

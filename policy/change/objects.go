@@ -53,9 +53,8 @@ var otherTables = []objects{
 	rows("drill/", func(s *policy.State) *policy.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
 		return drillShown{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Problem}
 	}),
-	rows("secret/", func(s *policy.State) *policy.Tree[policy.Secret] { return s.Secrets }, func(v policy.Secret) any {
-		return map[string]string{"name": v.Name, "sealed": policy.AuditSum(v.Sealed)} // which one, not what
-	}),
+	rows("secret/", func(s *policy.State) *policy.Tree[policy.Secret] { return s.Secrets }, auditedSecret),
+	oidcObject,
 }
 
 // ofDocument are the objects of a kind of the configuration document.

@@ -59,6 +59,9 @@ func (b Restore) apply(d *making) error {
 		return policy.Errorf(policy.Invalid, "the backup cannot be read")
 	}
 	Relate(from, d.State)
+	if from.Feature < policy.FeatureGrants && d.Feature >= policy.FeatureGrants {
+		grantUsedSecrets(from)
+	}
 	fresh := Fresh(d.base)
 	d.restores = true
 	for _, rule := range d.change.Override {
@@ -74,7 +77,11 @@ func (b Restore) apply(d *making) error {
 		d.takeHistory(from)
 	}
 	for name, v := range from.Secrets.All {
-		if old, ok := d.Secrets.Get(name); !ok || !bytes.Equal(old.Sealed, v.Sealed) {
+		old, ok := d.Secrets.Get(name)
+		if old.Binding != nil { // a restore never widens a binding
+			v.Binding = old.Binding
+		}
+		if !ok || !same(old, v) {
 			d.Secrets.Set(name, v)
 		}
 	}

@@ -185,7 +185,7 @@ func (d *making) fits(before *policy.State, objects, force bool) error {
 		return nil
 	}
 	whole := d.Config()
-	if err := whole.Validate(); err != nil {
+	if err := whole.ValidateAt(d.Feature); err != nil {
 		return err
 	}
 	if err := d.checkServices(whole.Services); err != nil {

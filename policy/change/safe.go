@@ -24,6 +24,13 @@ func (d *making) judged(b Body) error {
 	if err := d.followSigning(before); err != nil {
 		return err
 	}
+	if err := d.checkSecretUses(before); err != nil {
+		return err
+	}
+	if err := d.checkOverrides(before); err != nil {
+		return err
+	}
+	d.rereadAwaiting(before)
 	err := d.safe(before)
 	d.pace(before)
 	return err

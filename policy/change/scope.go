@@ -30,6 +30,7 @@ var reach = map[string]changed{
 	}),
 	"zone.edit":  about(func(_ *policy.State, b *EditZone) []string { return []string{"zone/" + b.Zone.String()} }),
 	"zone.fetch": nobody, "secondary.refresh": nobody, "secondary.remove": nobody, "catalog.approve": nobody,
+	"catalog.admit": nobody, "backup.create": nobody, "secret.bind": nobody,
 	"config.put":    func(before, after *policy.State, _ Body) []string { return differing(before, after) },
 	"object.put":    objectAndMore,
 	"object.delete": objectAndMore,

@@ -21,7 +21,7 @@ func (b PutToken) apply(d *making) error {
 	if err := policy.CheckRole(b.Role); err != nil {
 		return err
 	}
-	if err := policy.CheckScopes(b.Role, b.Scopes); err != nil {
+	if err := policy.CheckScopesAt(d.Feature, b.Role, b.Scopes); err != nil {
 		return err
 	}
 	if err := policy.CheckLabel(b.Name); err != nil {

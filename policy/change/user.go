@@ -19,7 +19,7 @@ func (b PutUser) apply(d *making) error {
 	if err := policy.CheckLabel(b.Name); err != nil {
 		return policy.Errorf(policy.Invalid, "%v", err)
 	}
-	if err := checkPerson(b.Role, b.Scopes); err != nil {
+	if err := checkPerson(d.Feature, b.Role, b.Scopes); err != nil {
 		return err
 	}
 	if err := checkSealed(b.Password); err != nil {
@@ -38,14 +38,14 @@ func (b PutUser) apply(d *making) error {
 	return nil
 }
 
-func checkPerson(role string, scopes policy.Scopes) error {
+func checkPerson(level int, role string, scopes policy.Scopes) error {
 	if err := policy.CheckRole(role); err != nil {
 		return err
 	}
 	if role == policy.RoleNode {
 		return policy.Errorf(policy.Invalid, "the role %s is for joining alone, with a token; a user has another", role)
 	}
-	return policy.CheckScopes(role, scopes)
+	return policy.CheckScopesAt(level, role, scopes)
 }
 
 func checkSealed(password []byte) error {
@@ -74,7 +74,7 @@ func (b UpdateUser) apply(d *making) error {
 		return policy.Errorf(policy.NotFound, "there is no user %q", b.Name)
 	}
 	if b.Role != "" {
-		if err := checkPerson(b.Role, b.Scopes); err != nil {
+		if err := checkPerson(d.Feature, b.Role, b.Scopes); err != nil {
 			return err
 		}
 		u.Role, u.Scopes = b.Role, b.Scopes
@@ -211,7 +211,7 @@ func (b PutOIDC) apply(d *making) error {
 		return policy.Errorf(policy.NotFound, "there is no log-in by OIDC")
 	}
 	if b.OIDC != nil {
-		if err := b.OIDC.Check(); err != nil {
+		if err := b.OIDC.CheckAt(d.Feature); err != nil {
 			return err
 		}
 		if ref := b.OIDC.ClientSecret; ref != nil && !d.Secrets.Has(ref.Secret) {

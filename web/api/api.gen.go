@@ -321,6 +321,7 @@ const (
 
 // Defines values for NodeActKind.
 const (
+	NodeActKindBackup     NodeActKind = "backup"
 	NodeActKindBreakGlass NodeActKind = "break-glass"
 	NodeActKindRefused    NodeActKind = "refused"
 )
@@ -406,15 +407,22 @@ const (
 
 // Defines values for ReviewRuleKinds.
 const (
-	ReviewRuleKindsMonitor    ReviewRuleKinds = "monitor"
-	ReviewRuleKindsPlace      ReviewRuleKinds = "place"
-	ReviewRuleKindsPool       ReviewRuleKinds = "pool"
-	ReviewRuleKindsProvider   ReviewRuleKinds = "provider"
-	ReviewRuleKindsRegion     ReviewRuleKinds = "region"
-	ReviewRuleKindsSafetyRule ReviewRuleKinds = "safety-rule"
-	ReviewRuleKindsService    ReviewRuleKinds = "service"
-	ReviewRuleKindsTemplate   ReviewRuleKinds = "template"
-	ReviewRuleKindsZone       ReviewRuleKinds = "zone"
+	ReviewRuleKindsDrillPlan     ReviewRuleKinds = "drill-plan"
+	ReviewRuleKindsKeyRollover   ReviewRuleKinds = "key-rollover"
+	ReviewRuleKindsMonitor       ReviewRuleKinds = "monitor"
+	ReviewRuleKindsNotification  ReviewRuleKinds = "notification"
+	ReviewRuleKindsPlace         ReviewRuleKinds = "place"
+	ReviewRuleKindsPool          ReviewRuleKinds = "pool"
+	ReviewRuleKindsProvider      ReviewRuleKinds = "provider"
+	ReviewRuleKindsRegion        ReviewRuleKinds = "region"
+	ReviewRuleKindsReviewRule    ReviewRuleKinds = "review-rule"
+	ReviewRuleKindsSafetyRule    ReviewRuleKinds = "safety-rule"
+	ReviewRuleKindsSecondaryZone ReviewRuleKinds = "secondary-zone"
+	ReviewRuleKindsService       ReviewRuleKinds = "service"
+	ReviewRuleKindsSigningPolicy ReviewRuleKinds = "signing-policy"
+	ReviewRuleKindsTemplate      ReviewRuleKinds = "template"
+	ReviewRuleKindsZone          ReviewRuleKinds = "zone"
+	ReviewRuleKindsZoneTransfer  ReviewRuleKinds = "zone-transfer"
 )
 
 // Defines values for ReviewWriteVerdict.
@@ -4175,7 +4183,7 @@ type NodeAct struct {
 	// Examples: POST /api/v1/controls
 	Call string `json:"call"`
 
-	// Kind A rejected request or a break-glass action.
+	// Kind A rejected request, a break-glass action, or a backup that is not in the audit log of the cluster.
 	Kind NodeActKind `json:"kind"`
 
 	// Missed The number of earlier rejections dropped because there were too many.
@@ -4192,7 +4200,7 @@ type NodeAct struct {
 	Text string `json:"text,omitempty,omitzero"`
 }
 
-// NodeActKind A rejected request or a break-glass action.
+// NodeActKind A rejected request, a break-glass action, or a backup that is not in the audit log of the cluster.
 type NodeActKind string
 
 // NodeAudit The node's local audit log.
@@ -4376,7 +4384,7 @@ type OIDCRole struct {
 	// Examples: dns-team
 	Group string `json:"group,omitempty,omitzero"`
 
-	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Limits Scopes `json:"limits,omitempty,omitzero"`
@@ -6167,7 +6175,7 @@ type SampledQuery struct {
 	Type string `json:"type"`
 }
 
-// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 //
 // Examples: ["zone/example.com","service/www.example.com"]
 type Scopes = []string
@@ -6176,6 +6184,9 @@ type Scopes = []string
 //
 // Examples: {"name":"example.org","pending":false,"primary":"192.0.2.1:53","records":12,"serial":7,"state":"current"}
 type SecondaryStatus struct {
+	// Awaiting Up to 1,000 new members that are held for approval, because they lie below another zone that does not delegate them.
+	Awaiting []string `json:"awaiting,omitempty,omitzero"`
+
 	// Catalog This is a catalog.
 	Catalog bool `json:"catalog,omitempty,omitzero"`
 
@@ -6203,8 +6214,14 @@ type SecondaryStatus struct {
 	// Members The number of zones in the catalog, including held ones.
 	Members int `json:"members,omitempty,omitzero"`
 
+	// MoreAwaiting The number of held new members beyond that list.
+	MoreAwaiting int `json:"moreAwaiting,omitempty,omitzero"`
+
 	// Name The name of the zone.
 	Name string `json:"name"`
+
+	// Overridden Warnings about services that the primary hides with NS or DNAME records.
+	Overridden []string `json:"overridden,omitempty,omitzero"`
 
 	// Pending A requested refresh has not finished.
 	Pending bool `json:"pending"`
@@ -6288,6 +6305,67 @@ type SecondaryZoneList struct {
 	Items []SecondaryZone `json:"items"`
 }
 
+// SecretAccess A secret with its uses and who could redirect it.
+//
+// Examples: {"holders":[{"kind":"user","name":"anna","why":"admin"}],"name":"db","uses":[]}
+type SecretAccess struct {
+	// Binding Limits how a secret can be used, by anybody. At least one list is required. An omitted list sets no limit.
+	//
+	// Examples: {"destinations":["10.0.1.0/24:5432"],"uses":["probe"]}
+	Binding *SecretBinding `json:"binding,omitempty,omitzero"`
+
+	// Holders Who could redirect it.
+	Holders []SecretHolder `json:"holders"`
+
+	// Name The name.
+	Name string `json:"name"`
+
+	// Uses Where it is used.
+	Uses []SecretUse `json:"uses"`
+}
+
+// SecretAccessList All secrets with who could redirect them.
+//
+// Examples: {"enforced":true,"items":[]}
+type SecretAccessList struct {
+	// Enforced False below feature level 12, where any editor can redirect any secret.
+	Enforced bool `json:"enforced"`
+
+	// Items Sorted by name.
+	Items []SecretAccess `json:"items"`
+}
+
+// SecretBinding Limits how a secret can be used, by anybody. At least one list is required. An omitted list sets no limit.
+//
+// Examples: {"destinations":["10.0.1.0/24:5432"],"uses":["probe"]}
+type SecretBinding struct {
+	// Destinations Networks, addresses, host names or `*.DOMAIN`, each with an optional port, or exact URLs.
+	Destinations []string `json:"destinations,omitempty,omitzero"`
+
+	// Uses Any of probe, switchover, notification, drill, certificate, ca and oidc.
+	Uses []string `json:"uses,omitempty,omitzero"`
+}
+
+// SecretHolder Somebody who could redirect a secret.
+//
+// Examples: {"id":"0a1b2c3d","kind":"token","name":"ci","why":"editor"}
+type SecretHolder struct {
+	// Confined The holder can only choose among the destinations of the binding.
+	Confined bool `json:"confined,omitempty,omitzero"`
+
+	// Id The ID of a token.
+	Id string `json:"id,omitempty,omitzero"`
+
+	// Kind One of token, user, oidc and tsig-key.
+	Kind string `json:"kind"`
+
+	// Name The name, or the group or email address of an OIDC role.
+	Name string `json:"name"`
+
+	// Why One of admin, editor, scope (a scope grants the secret) and update-grant (the key can update the name of a destination).
+	Why string `json:"why"`
+}
+
 // SecretList The names of all secrets.
 //
 // Examples: {"items":[{"name":"db"}]}
@@ -6300,6 +6378,11 @@ type SecretList struct {
 //
 // Examples: {"name":"db"}
 type SecretName struct {
+	// Binding Limits how a secret can be used, by anybody. At least one list is required. An omitted list sets no limit.
+	//
+	// Examples: {"destinations":["10.0.1.0/24:5432"],"uses":["probe"]}
+	Binding *SecretBinding `json:"binding,omitempty,omitzero"`
+
 	// Name The name.
 	Name string `json:"name"`
 }
@@ -6312,10 +6395,32 @@ type SecretRef struct {
 	Secret string `json:"secret"`
 }
 
+// SecretUse One place where a secret is used.
+//
+// Examples: {"destination":"10.0.1.5:5432","object":"pool/db","use":"probe"}
+type SecretUse struct {
+	// Destination The URL or HOST:PORT that gets it. Absent if the object only names the secret.
+	Destination string `json:"destination,omitempty,omitzero"`
+
+	// Object The object that uses it.
+	Object string `json:"object"`
+
+	// Use The kind of use, as in a binding.
+	Use string `json:"use"`
+
+	// Via The host name that Meridian's own zones resolve to this destination.
+	Via string `json:"via,omitempty,omitzero"`
+}
+
 // SecretWrite A secret to store.
 //
 // Examples: {"value":"Bearer abc"}
 type SecretWrite struct {
+	// Binding Limits how a secret can be used, by anybody. At least one list is required. An omitted list sets no limit.
+	//
+	// Examples: {"destinations":["10.0.1.0/24:5432"],"uses":["probe"]}
+	Binding *SecretBinding `json:"binding,omitempty,omitzero"`
+
 	// Value The credential.
 	//
 	// Examples: Bearer abc
@@ -6497,7 +6602,7 @@ type Session struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -7132,7 +7237,7 @@ type Token struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -7184,7 +7289,7 @@ type TokenWrite struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -7364,7 +7469,7 @@ type User struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -7403,7 +7508,7 @@ type UserUpdate struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
 	Role Role `json:"role,omitempty,omitzero"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -7429,7 +7534,7 @@ type UserWrite struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -8709,6 +8814,12 @@ type ApproveCatalogParams struct {
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
 }
 
+// AdmitCatalogMemberParams defines parameters for AdmitCatalogMember.
+type AdmitCatalogMemberParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+}
+
 // RefreshSecondaryZoneParams defines parameters for RefreshSecondaryZone.
 type RefreshSecondaryZoneParams struct {
 	// Full Transfer the whole zone, even if its serial is not newer.
@@ -8735,6 +8846,24 @@ type DeleteSecretParams struct {
 
 // PutSecretParams defines parameters for PutSecret.
 type PutSecretParams struct {
+	// IfMatch The revision that the change is based on. It is checked atomically with the write.
+	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+}
+
+// UnbindSecretParams defines parameters for UnbindSecret.
+type UnbindSecretParams struct {
+	// IfMatch The revision that the change is based on. It is checked atomically with the write.
+	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+}
+
+// BindSecretParams defines parameters for BindSecret.
+type BindSecretParams struct {
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
 
@@ -9144,6 +9273,9 @@ type PutSecondaryZoneJSONRequestBody = SecondaryZone
 // PutSecretJSONRequestBody defines body for PutSecret for application/json ContentType.
 type PutSecretJSONRequestBody = SecretWrite
 
+// BindSecretJSONRequestBody defines body for BindSecret for application/json ContentType.
+type BindSecretJSONRequestBody = SecretBinding
+
 // PutServiceJSONRequestBody defines body for PutService for application/json ContentType.
 type PutServiceJSONRequestBody = Service
 
@@ -9378,6 +9510,7 @@ type ClientInterface interface {
 	// Returns one file with the configuration document, zones, controls, tokens, users and secrets.
 	// It excludes members and measurements.
 	// The node backs up its own state, so no leader is needed.
+	// The download is recorded in the audit log or, if that fails, in the node's own log.
 	// Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
 	// Another cluster can decrypt them only with a passphrase.
 	//
@@ -10586,6 +10719,13 @@ type ClientInterface interface {
 	// Corresponds with POST /secondary-zones/{name}/approve (the `ApproveCatalog` operationId).
 	ApproveCatalog(ctx context.Context, name string, params *ApproveCatalogParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// AdmitCatalogMember Approve a new member of a catalog
+	//
+	// Starts transferring a member that is held because it lies below another zone. Its primary then controls all names at and below it.
+	//
+	// Corresponds with POST /secondary-zones/{name}/members/{member}/approve (the `AdmitCatalogMember` operationId).
+	AdmitCatalogMember(ctx context.Context, name string, member string, params *AdmitCatalogMemberParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// RefreshSecondaryZone Refresh a secondary zone now
 	//
 	// Returns before the transfer. The status has the result once `pending` is false.
@@ -10607,6 +10747,11 @@ type ClientInterface interface {
 	// Corresponds with GET /secondary-zones/{name}/status (the `GetSecondaryStatus` operationId).
 	GetSecondaryStatus(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListSecretAccess List each secret with who could redirect it
+	//
+	// Corresponds with GET /secret-access (the `ListSecretAccess` operationId).
+	ListSecretAccess(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListSecrets List the names of the secrets
 	//
 	// Corresponds with GET /secrets (the `ListSecrets` operationId).
@@ -10614,7 +10759,7 @@ type ClientInterface interface {
 
 	// DeleteSecret Delete a secret
 	//
-	// Rejected while a monitor uses the secret.
+	// Rejected while the secret is in use.
 	//
 	// Corresponds with DELETE /secrets/{name} (the `DeleteSecret` operationId).
 	DeleteSecret(ctx context.Context, name Name, params *DeleteSecretParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -10636,6 +10781,29 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /secrets/{name} (the `PutSecret` operationId).
 	PutSecret(ctx context.Context, name Name, params *PutSecretParams, body PutSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UnbindSecret Remove a secret's binding
+	//
+	// Corresponds with DELETE /secrets/{name}/binding (the `UnbindSecret` operationId).
+	UnbindSecret(ctx context.Context, name Name, params *UnbindSecretParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// BindSecretWithBody Limit a secret to some uses and destinations
+	//
+	// Replaces the binding. Returns `conflict` if it excludes a current use.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /secrets/{name}/binding (the `BindSecret` operationId).
+	BindSecretWithBody(ctx context.Context, name Name, params *BindSecretParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// BindSecret Limit a secret to some uses and destinations
+	//
+	// Replaces the binding. Returns `conflict` if it excludes a current use.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /secrets/{name}/binding (the `BindSecret` operationId).
+	BindSecret(ctx context.Context, name Name, params *BindSecretParams, body BindSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListServices List services
 	//
@@ -11566,6 +11734,7 @@ func (c *Client) BeginOIDC(ctx context.Context, reqEditors ...RequestEditorFn) (
 // Returns one file with the configuration document, zones, controls, tokens, users and secrets.
 // It excludes members and measurements.
 // The node backs up its own state, so no leader is needed.
+// The download is recorded in the audit log or, if that fails, in the node's own log.
 // Credentials are encrypted with the cluster's key, or with a passphrase if you give one.
 // Another cluster can decrypt them only with a passphrase.
 //
@@ -14094,6 +14263,23 @@ func (c *Client) ApproveCatalog(ctx context.Context, name string, params *Approv
 	return c.Client.Do(req)
 }
 
+// AdmitCatalogMember Approve a new member of a catalog
+//
+// Starts transferring a member that is held because it lies below another zone. Its primary then controls all names at and below it.
+//
+// Corresponds with POST /secondary-zones/{name}/members/{member}/approve (the `AdmitCatalogMember` operationId).
+func (c *Client) AdmitCatalogMember(ctx context.Context, name string, member string, params *AdmitCatalogMemberParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAdmitCatalogMemberRequest(c.Server, name, member, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // RefreshSecondaryZone Refresh a secondary zone now
 //
 // Returns before the transfer. The status has the result once `pending` is false.
@@ -14145,6 +14331,21 @@ func (c *Client) GetSecondaryStatus(ctx context.Context, name string, reqEditors
 	return c.Client.Do(req)
 }
 
+// ListSecretAccess List each secret with who could redirect it
+//
+// Corresponds with GET /secret-access (the `ListSecretAccess` operationId).
+func (c *Client) ListSecretAccess(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListSecretAccessRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListSecrets List the names of the secrets
 //
 // Corresponds with GET /secrets (the `ListSecrets` operationId).
@@ -14162,7 +14363,7 @@ func (c *Client) ListSecrets(ctx context.Context, reqEditors ...RequestEditorFn)
 
 // DeleteSecret Delete a secret
 //
-// Rejected while a monitor uses the secret.
+// Rejected while the secret is in use.
 //
 // Corresponds with DELETE /secrets/{name} (the `DeleteSecret` operationId).
 func (c *Client) DeleteSecret(ctx context.Context, name Name, params *DeleteSecretParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14205,6 +14406,59 @@ func (c *Client) PutSecretWithBody(ctx context.Context, name Name, params *PutSe
 // Corresponds with PUT /secrets/{name} (the `PutSecret` operationId).
 func (c *Client) PutSecret(ctx context.Context, name Name, params *PutSecretParams, body PutSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutSecretRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UnbindSecret Remove a secret's binding
+//
+// Corresponds with DELETE /secrets/{name}/binding (the `UnbindSecret` operationId).
+func (c *Client) UnbindSecret(ctx context.Context, name Name, params *UnbindSecretParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUnbindSecretRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// BindSecretWithBody Limit a secret to some uses and destinations
+//
+// Replaces the binding. Returns `conflict` if it excludes a current use.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /secrets/{name}/binding (the `BindSecret` operationId).
+func (c *Client) BindSecretWithBody(ctx context.Context, name Name, params *BindSecretParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewBindSecretRequestWithBody(c.Server, name, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// BindSecret Limit a secret to some uses and destinations
+//
+// Replaces the binding. Returns `conflict` if it excludes a current use.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /secrets/{name}/binding (the `BindSecret` operationId).
+func (c *Client) BindSecret(ctx context.Context, name Name, params *BindSecretParams, body BindSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewBindSecretRequest(c.Server, name, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -21942,6 +22196,60 @@ func NewApproveCatalogRequest(server string, name string, params *ApproveCatalog
 	return req, nil
 }
 
+// NewAdmitCatalogMemberRequest constructs an http.Request for the AdmitCatalogMember method
+func NewAdmitCatalogMemberRequest(server string, name string, member string, params *AdmitCatalogMemberParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "member", member, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/secondary-zones/%s/members/%s/approve", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+	}
+
+	return req, nil
+}
+
 // NewRefreshSecondaryZoneRequest constructs an http.Request for the RefreshSecondaryZone method
 func NewRefreshSecondaryZoneRequest(server string, name string, params *RefreshSecondaryZoneParams) (*http.Request, error) {
 	var err error
@@ -22093,6 +22401,33 @@ func NewGetSecondaryStatusRequest(server string, name string) (*http.Request, er
 	return req, nil
 }
 
+// NewListSecretAccessRequest constructs an http.Request for the ListSecretAccess method
+func NewListSecretAccessRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/secret-access")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListSecretsRequest constructs an http.Request for the ListSecrets method
 func NewListSecretsRequest(server string) (*http.Request, error) {
 	var err error
@@ -22204,6 +22539,131 @@ func NewPutSecretRequestWithBody(server string, name Name, params *PutSecretPara
 	}
 
 	operationPath := fmt.Sprintf("/secrets/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "If-Match", params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("If-Match", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewUnbindSecretRequest constructs an http.Request for the UnbindSecret method
+func NewUnbindSecretRequest(server string, name Name, params *UnbindSecretParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/secrets/%s/binding", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "If-Match", params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("If-Match", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewBindSecretRequest calls the generic BindSecret builder with application/json body
+func NewBindSecretRequest(server string, name Name, params *BindSecretParams, body BindSecretJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewBindSecretRequestWithBody(server, name, params, "application/json", bodyReader)
+}
+
+// NewBindSecretRequestWithBody constructs an http.Request for the BindSecret method, with any body, and a specified content type
+func NewBindSecretRequestWithBody(server string, name Name, params *BindSecretParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/secrets/%s/binding", pathParam0)
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}

@@ -242,6 +242,9 @@ type ServerInterface interface {
 	// ApproveCatalog Approve the zones that a catalog dropped
 	// (POST /secondary-zones/{name}/approve)
 	ApproveCatalog(c *gin.Context, name string, params ApproveCatalogParams)
+	// AdmitCatalogMember Approve a new member of a catalog
+	// (POST /secondary-zones/{name}/members/{member}/approve)
+	AdmitCatalogMember(c *gin.Context, name string, member string, params AdmitCatalogMemberParams)
 	// RefreshSecondaryZone Refresh a secondary zone now
 	// (POST /secondary-zones/{name}/refresh)
 	RefreshSecondaryZone(c *gin.Context, name string, params RefreshSecondaryZoneParams)
@@ -251,6 +254,9 @@ type ServerInterface interface {
 	// GetSecondaryStatus Read the status of a secondary zone
 	// (GET /secondary-zones/{name}/status)
 	GetSecondaryStatus(c *gin.Context, name string)
+	// ListSecretAccess List each secret with who could redirect it
+	// (GET /secret-access)
+	ListSecretAccess(c *gin.Context)
 	// ListSecrets List the names of the secrets
 	// (GET /secrets)
 	ListSecrets(c *gin.Context)
@@ -260,6 +266,12 @@ type ServerInterface interface {
 	// PutSecret Set a secret
 	// (PUT /secrets/{name})
 	PutSecret(c *gin.Context, name Name, params PutSecretParams)
+	// UnbindSecret Remove a secret's binding
+	// (DELETE /secrets/{name}/binding)
+	UnbindSecret(c *gin.Context, name Name, params UnbindSecretParams)
+	// BindSecret Limit a secret to some uses and destinations
+	// (PUT /secrets/{name}/binding)
+	BindSecret(c *gin.Context, name Name, params BindSecretParams)
 	// EndSession Log out
 	// (DELETE /session)
 	EndSession(c *gin.Context)
@@ -3305,6 +3317,64 @@ func (siw *ServerInterfaceWrapper) ApproveCatalog(c *gin.Context) {
 	siw.Handler.ApproveCatalog(c, name, params)
 }
 
+// AdmitCatalogMember operation middleware
+func (siw *ServerInterfaceWrapper) AdmitCatalogMember(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "name" -------------
+	var name string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", c.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter name: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Path parameter "member" -------------
+	var member string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "member", c.Param("member"), &member, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter member: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params AdmitCatalogMemberParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.AdmitCatalogMember(c, name, member, params)
+}
+
 // RefreshSecondaryZone operation middleware
 func (siw *ServerInterfaceWrapper) RefreshSecondaryZone(c *gin.Context) {
 
@@ -3434,6 +3504,19 @@ func (siw *ServerInterfaceWrapper) GetSecondaryStatus(c *gin.Context) {
 	}
 
 	siw.Handler.GetSecondaryStatus(c, name)
+}
+
+// ListSecretAccess operation middleware
+func (siw *ServerInterfaceWrapper) ListSecretAccess(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ListSecretAccess(c)
 }
 
 // ListSecrets operation middleware
@@ -3583,6 +3666,142 @@ func (siw *ServerInterfaceWrapper) PutSecret(c *gin.Context) {
 	}
 
 	siw.Handler.PutSecret(c, name, params)
+}
+
+// UnbindSecret operation middleware
+func (siw *ServerInterfaceWrapper) UnbindSecret(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "name" -------------
+	var name Name
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", c.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter name: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params UnbindSecretParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "If-Match" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("If-Match")]; found {
+		var IfMatch IfMatch
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for If-Match, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "If-Match", valueList[0], &IfMatch, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter If-Match: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IfMatch = IfMatch
+
+	}
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.UnbindSecret(c, name, params)
+}
+
+// BindSecret operation middleware
+func (siw *ServerInterfaceWrapper) BindSecret(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "name" -------------
+	var name Name
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", c.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter name: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params BindSecretParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "If-Match" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("If-Match")]; found {
+		var IfMatch IfMatch
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for If-Match, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "If-Match", valueList[0], &IfMatch, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter If-Match: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IfMatch = IfMatch
+
+	}
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.BindSecret(c, name, params)
 }
 
 // EndSession operation middleware
@@ -5517,12 +5736,16 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/safety", wrapper.GetSafety)
 	router.GET(options.BaseURL+"/secondary-status", wrapper.ListSecondaryStatus)
 	router.POST(options.BaseURL+"/secondary-zones/:name/approve", wrapper.ApproveCatalog)
+	router.POST(options.BaseURL+"/secondary-zones/:name/members/:member/approve", wrapper.AdmitCatalogMember)
 	router.POST(options.BaseURL+"/secondary-zones/:name/refresh", wrapper.RefreshSecondaryZone)
 	router.POST(options.BaseURL+"/secondary-zones/:name/remove", wrapper.RemoveSecondaryZone)
 	router.GET(options.BaseURL+"/secondary-zones/:name/status", wrapper.GetSecondaryStatus)
+	router.GET(options.BaseURL+"/secret-access", wrapper.ListSecretAccess)
 	router.GET(options.BaseURL+"/secrets", wrapper.ListSecrets)
 	router.DELETE(options.BaseURL+"/secrets/:name", wrapper.DeleteSecret)
 	router.PUT(options.BaseURL+"/secrets/:name", wrapper.PutSecret)
+	router.DELETE(options.BaseURL+"/secrets/:name/binding", wrapper.UnbindSecret)
+	router.PUT(options.BaseURL+"/secrets/:name/binding", wrapper.BindSecret)
 	router.DELETE(options.BaseURL+"/session", wrapper.EndSession)
 	router.GET(options.BaseURL+"/session", wrapper.GetSession)
 	router.POST(options.BaseURL+"/session", wrapper.BeginSession)

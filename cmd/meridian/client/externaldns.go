@@ -21,7 +21,7 @@ import (
 
 func externalDNSCommand(g *globals) *cobra.Command {
 	var listen, health string
-	var zones []string
+	var zones, shared []string
 	c := &cobra.Command{
 		Use:   "externaldns",
 		Short: "Run a webhook provider for Kubernetes ExternalDNS",
@@ -31,6 +31,7 @@ an editor's token, and start ExternalDNS with --provider=webhook.
 Hostnames become plain records. To steer one, annotate its Service or Ingress with
 external-dns.alpha.kubernetes.io/webhook-pool, and optionally webhook-weight,
 webhook-region and webhook-monitor. Its addresses then become endpoints of that pool.
+A hostname cannot add endpoints to a pool that answers for others, except a --shared-pool.
 
 The webhook protocol has no authentication: whoever reaches --listen acts with your token.`,
 		Example: "  meridian externaldns --zone example.com\n  meridian externaldns --health-listen :8080",
@@ -45,6 +46,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 			if err != nil {
 				return err
 			}
+			provider.SharePools(trimmed(shared))
 			group, ctx := errgroup.WithContext(cmd.Context())
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
 			if health != "" {
@@ -58,6 +60,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:8888", "address for ExternalDNS to call")
 	c.Flags().StringVar(&health, "health-listen", "", "another address that only answers health probes")
 	c.Flags().StringSliceVar(&zones, "zone", nil, "zone to manage; repeat for more (default: all)")
+	c.Flags().StringSliceVar(&shared, "shared-pool", nil, "pool to which any hostname may add endpoints; repeat for more")
 	return c
 }
 
@@ -96,7 +99,7 @@ func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64,
 	if err == nil && into != nil {
 		err = json.Unmarshal(r.body, into)
 	}
-	if err != nil {
+	if err != nil || path == "/session" { // which has no revision
 		return 0, err
 	}
 	return strconv.ParseUint(unquoted(strings.TrimPrefix(r.revision(), "W/")), 10, 64)

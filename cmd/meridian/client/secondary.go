@@ -224,17 +224,28 @@ restored from a backup, or changed records without raising the serial.`,
 
 func secondaryApprove(g *globals) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.ApproveCatalogParams)
+	var member string
 	c := w.command(&cobra.Command{
 		Use:   "approve CATALOG",
-		Short: "Delete or keep the zones that a catalog dropped",
+		Short: "Approve a catalog's dropped zones or a held new member",
 		Long: `If a catalog drops a zone that is in use, or more than 20% of its zones, Meridian keeps
 serving them until you decide. If the drop was a mistake, fix the catalog instead: the hold
-then ends by itself.`,
-		Example: "  meridian zone secondary approve catalog.example\n  meridian zone secondary approve catalog.example --keep",
+then ends by itself.
+
+A new member below one of your zones is not transferred unless that zone delegates it, or
+you approve it with --member. Its primary then controls all names at and below it.`,
+		Example: "  meridian zone secondary approve catalog.example\n  meridian zone secondary approve catalog.example --keep\n" +
+			"  meridian zone secondary approve catalog.example --member shop.example.com",
 	}, func() error {
+		if member != "" {
+			return w.admit(member)
+		}
 		status, err := w.status()
 		if err != nil {
 			return err
+		}
+		if status.Hold == "" && len(status.Awaiting) > 0 {
+			return fmt.Errorf("name the new member to approve with --member: %s", awaiting(status))
 		}
 		params.Serial = status.Serial
 		zones := count(len(status.Held), "zone") + ": " + some(status.Held)
@@ -246,8 +257,18 @@ then ends by itself.`,
 			danger, done, func(out io.Writer) { noUndo(out, back) })
 	})
 	c.Flags().BoolVar(&params.Keep, "keep", false, "keep them as ordinary zones that you edit in Meridian")
+	c.Flags().StringVar(&member, "member", "", "approve this new member instead")
+	c.MarkFlagsMutuallyExclusive("keep", "member")
 	yesFlag(c, &w.yes)
 	return c
+}
+
+func (w *secondaryWrite) admit(member string) error {
+	call := func() (*http.Response, error) {
+		return w.conn.AdmitCatalogMember(w.cmd.Context(), w.zone, member, nil)
+	}
+	return w.send(call, fmt.Sprintf("This gives the primary of %s all names at and below %s.", w.zone, member), "Approved "+member+".",
+		func(out io.Writer) { noUndo(out, "remove the zone from the catalog") })
 }
 
 func secondaryPromote(g *globals) *cobra.Command {

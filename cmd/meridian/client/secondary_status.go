@@ -22,7 +22,7 @@ func secondaryStatus(g *globals) *cobra.Command {
   current  a primary confirmed the serial at the last refresh
   failing  the last refresh failed; the previous records are still served
   expired  no refresh succeeded within the SOA's expire time; queries get SERVFAIL
-  held     a catalog dropped zones, and they wait for meridian zone secondary approve`,
+  held     dropped zones or new members of a catalog wait for meridian zone secondary approve`,
 		Example: "  meridian zone secondary status\n  meridian zone secondary status example.com",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: complete(g, kindNames("secondary-zones")),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -73,11 +73,21 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	if len(z.Skipped) > 0 {
 		warnings = append(warnings, "skipped members that already exist here: "+some(z.Skipped))
 	}
+	warnings = append(warnings, z.Overridden...)
 	printWarnings(w, warnings)
+	if len(z.Awaiting) > 0 {
+		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaiting(z))
+		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", Quote(z.Name))
+	}
 	if z.Hold != "" {
 		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, some(z.Held))
 		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", Quote(z.Name))
 	}
+}
+
+// awaiting names the new members of a catalog that need approval.
+func awaiting(z api.SecondaryStatus) string {
+	return someOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
 }
 
 func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {

@@ -20,16 +20,17 @@ import (
 func secretCommand(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secret",
-		Short: "Manage the credentials that monitors use",
+		Short: "Manage credentials and who may use them",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(secretSet(g), secretDelete(g))
+	c.AddCommand(secretSet(g), secretDelete(g), secretBind(g), secretUnbind(g), secretAccess(g))
 	return c
 }
 
 func secretSet(g *globals) *cobra.Command {
 	var file string
+	var binding *api.SecretBinding
 	var rehearse *dry
 	c := &cobra.Command{
 		Use:   "set NAME",
@@ -41,7 +42,10 @@ The value comes from standard input or --file, with trailing newlines removed. O
 terminal, your input is hidden.
 
 For a monitor's ca, store the CA certificates as PEM. For clientCertificate, store the
-certificate, any intermediates and the unencrypted key.`,
+certificate, any intermediates and the unencrypted key.
+
+With --use or --to, also bind the secret as meridian secret bind does. Otherwise it keeps
+its binding.`,
 		Example: `  meridian secret set db-password < password.txt
   cat client.crt client.key | meridian secret set db-client
   meridian secret set db-password`,
@@ -65,9 +69,9 @@ certificate, any intermediates and the unencrypted key.`,
 			existed := slices.ContainsFunc(list.Items, func(s api.SecretName) bool { return s.Name == args[0] })
 			out := cmd.OutOrStdout()
 			if rehearse.on { // the call is not shown: the value is in it
-				return rehearseSecret(cmd, g, conn, args[0], existed)
+				return rehearseSecret(cmd, g, conn, args[0], orNoBinding(binding), existed)
 			}
-			result, r, err := decode[api.WriteResult](read(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value})))
+			result, r, err := decode[api.WriteResult](read(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value, Binding: orNoBinding(binding)})))
 			if err != nil {
 				return plain(err)
 			}
@@ -84,7 +88,7 @@ certificate, any intermediates and the unencrypted key.`,
 			return nil
 		},
 	}
-	rehearse = dryFlag(c)
+	binding, rehearse = bindingFlags(c), dryFlag(c)
 	reasonFlag(c, g)
 	c.Flags().StringVarP(&file, "file", "f", "-", "read the value from this file (- for standard input)")
 	return c
@@ -110,7 +114,7 @@ func credential(cmd *cobra.Command, file string) (string, error) {
 }
 
 // rehearseSecret shows the call with another value in the place of the credential.
-func rehearseSecret(cmd *cobra.Command, g *globals, conn *client, name string, existed bool) error {
+func rehearseSecret(cmd *cobra.Command, g *globals, conn *client, name string, binding *api.SecretBinding, existed bool) error {
 	cfg, err := conn.config(cmd.Context())
 	if err != nil {
 		return err
@@ -120,7 +124,7 @@ func rehearseSecret(cmd *cobra.Command, g *globals, conn *client, name string, e
 		what = "replaces the existing secret"
 	}
 	_, err = (&dry{on: true}).show(cmd, g, conn, func() (*http.Response, error) {
-		return conn.PutSecret(cmd.Context(), name, nil, api.SecretWrite{Value: notShown})
+		return conn.PutSecret(cmd.Context(), name, nil, api.SecretWrite{Value: notShown, Binding: binding})
 	}, what+"; "+secretUses(&cfg, name))
 	return err
 }
@@ -147,7 +151,7 @@ func secretDelete(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "delete NAME",
 		Short:   "Delete a secret",
-		Long:    "Delete a secret, after confirmation. You cannot delete one that a monitor uses.",
+		Long:    "Delete a secret, after confirmation. You cannot delete one that is in use.",
 		Example: "  meridian secret delete db-password",
 		Args:    exactly("NAME", "from meridian get secrets"), ValidArgsFunction: complete(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -44,7 +44,8 @@ func tokenCreate(g *globals) *cobra.Command {
 Scopes limit what an operator or editor can change. They do not limit reading. A scope is
 zone/NAME, service/NAME, region/NAME (including its availability zones and endpoints) or
 pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a prefix
-(pool/us-*) or subdomains (zone/*.example.com).`,
+(pool/us-*) or subdomains (zone/*.example.com). A scoped editor also needs secret/NAME to
+attach that secret to a pool, or to change where a pool sends it.`,
 		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer",
 		Args:    exactly("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {

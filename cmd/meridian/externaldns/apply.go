@@ -45,11 +45,11 @@ func (p plan) byName() (list []*nameChange) {
 // apply writes changes as one revision. If some are invalid, it halves the list until it finds them, so that one bad
 // annotation does not block other names. It previews each write, because ExternalDNS retries forever and rejected writes
 // would fill the audit log.
-func (p *Provider) apply(ctx context.Context, changes []*nameChange) error {
+func (p *Provider) apply(ctx context.Context, changes []*nameChange, in intent) error {
 	if err := p.mirror.refresh(ctx); err != nil || len(changes) == 0 {
 		return err
 	}
-	b, err := p.mirror.batchFor(changes)
+	b, err := p.mirror.batchFor(changes, in)
 	if err == nil {
 		if err = p.mirror.cluster.Post(ctx, "/changes/plan", b); err != nil && !errors.Is(err, ErrRejected) {
 			return err
@@ -59,10 +59,13 @@ func (p *Provider) apply(ctx context.Context, changes []*nameChange) error {
 	case err != nil && half == 0:
 		return fmt.Errorf("%s is unchanged: %w", changes[0].name, err)
 	case err != nil:
-		return errors.Join(p.apply(ctx, changes[:half]), p.apply(ctx, changes[half:]))
+		return errors.Join(p.apply(ctx, changes[:half], in), p.apply(ctx, changes[half:], in))
 	}
 	if err := p.mirror.cluster.Post(ctx, "/changes", b); err != nil {
 		return err
+	}
+	for _, warning := range b.warnings {
+		p.log.Warn(warning)
 	}
 	for _, c := range changes {
 		p.log.Info("changed records", "name", c.name, "removed", len(c.remove), "added", len(c.add))

@@ -15,6 +15,8 @@ import (
 type batch struct {
 	Reason  string      `json:"reason"`
 	Changes []batchItem `json:"changes"`
+
+	warnings []string // for the log
 }
 
 type batchItem struct {
@@ -35,11 +37,14 @@ type edit struct {
 	rrsets  map[rrsetKey]*api.RRset
 	pools   map[string]*policy.Pool
 	steered map[string]bool // names whose members changed
+
+	intent   intent
+	warnings []string
 }
 
 // batchFor turns the changes of some names into one atomic write.
-func (m *mirror) batchFor(changes []*nameChange) (batch, error) {
-	e := &edit{m, map[rrsetKey]*api.RRset{}, map[string]*policy.Pool{}, map[string]bool{}}
+func (m *mirror) batchFor(changes []*nameChange, in intent) (batch, error) {
+	e := &edit{m, map[rrsetKey]*api.RRset{}, map[string]*policy.Pool{}, map[string]bool{}, in, nil}
 	for _, c := range changes {
 		for _, r := range c.remove {
 			if err := e.remove(r); err != nil {
@@ -55,7 +60,7 @@ func (m *mirror) batchFor(changes []*nameChange) (batch, error) {
 		}
 	}
 	// A name cannot have a service and records at once, so records leave first and arrive last.
-	return batch{"ExternalDNS", slices.Concat(e.zoneItems(true), e.configItems(), e.zoneItems(false))}, nil
+	return batch{"ExternalDNS", slices.Concat(e.zoneItems(true), e.configItems(), e.zoneItems(false)), e.warnings}, nil
 }
 
 func (e *edit) check(r record) error {

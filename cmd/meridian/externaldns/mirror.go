@@ -15,7 +15,9 @@ import (
 // mirror is a copy of the cluster's zones, pools and services.
 type mirror struct {
 	cluster Cluster
-	only    []string // zones to manage; empty for all
+	only    []string      // zones to manage; empty for all
+	shared  []string      // pools that any name may add to
+	scopes  policy.Scopes // of the provider's token
 
 	revision       uint64
 	ahead          []uint64         // later revisions at which records were read, because the zone changed meanwhile
@@ -24,6 +26,8 @@ type mirror struct {
 	pools          map[string]*policy.Pool
 	services       map[string]*policy.Service // by each of their names
 	members        map[string][]member
+	config         *policy.Config
+	users          map[string][]*policy.Service // by pool; filled by usersOf
 }
 
 type zone struct {
@@ -141,7 +145,7 @@ func (m *mirror) refreshConfig(ctx context.Context) error {
 			m.services[name.String()] = &config.Services[i]
 		}
 	}
-	m.members = membersOf(m.pools)
+	m.members, m.config, m.users = membersOf(m.pools), &config, nil
 	return nil
 }
 

@@ -22,17 +22,22 @@ type claim struct {
 	set        string
 	ttl        uint32
 	ownService bool // the provider created the name's service
+	guest      bool // the pool is not the name's own
 }
 
 func (c claim) String() string {
-	return url.Values{"set": {c.set}, "ttl": {fmt.Sprint(c.ttl)}, "service": {fmt.Sprint(c.ownService)}}.Encode()
+	v := url.Values{"set": {c.set}, "ttl": {fmt.Sprint(c.ttl)}, "service": {fmt.Sprint(c.ownService)}}
+	if c.guest {
+		v.Set("guest", "true")
+	}
+	return v.Encode()
 }
 
 // parseClaim reads a label. ExternalDNS sees a damaged value as a difference, and writes it again.
 func parseClaim(label string) claim {
 	v, _ := url.ParseQuery(label)
 	ttl, _ := strconv.ParseUint(v.Get("ttl"), 10, 32)
-	return claim{v.Get("set"), uint32(ttl), v.Get("service") == "true"}
+	return claim{v.Get("set"), uint32(ttl), v.Get("service") == "true", v.Has("guest")}
 }
 
 // member is an endpoint that a name has claimed.
@@ -135,13 +140,17 @@ func (e *edit) addSteered(r record) error {
 		if err != nil {
 			return err
 		}
+		guest, err := e.admit(r, target, want)
+		if err != nil {
+			return err
+		}
 		i := slices.IndexFunc(pool.Endpoints, func(old policy.Endpoint) bool { return old.Name == want.Name })
 		if i < 0 {
 			i, pool.Endpoints = len(pool.Endpoints), append(pool.Endpoints, want)
 		} else if !shareable(pool.Endpoints[i], want, r) {
 			return fmt.Errorf("pool %s already has %s for another owner or with other annotations; use another pool", pool.Name, target)
 		}
-		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, e.mirror.ownsService(r.Name)}.String()
+		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, e.mirror.ownsService(r.Name), guest}.String()
 	}
 	return nil
 }

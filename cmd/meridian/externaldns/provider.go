@@ -43,6 +43,9 @@ func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger)
 	if err := p.mirror.refresh(ctx); err != nil {
 		return nil, err
 	}
+	if err := p.mirror.refreshScopes(ctx); err != nil {
+		return nil, err
+	}
 	for _, name := range p.mirror.only {
 		if p.mirror.zones[name] == nil {
 			return nil, fmt.Errorf("there is no zone %s that takes edits; see meridian zone list", name)
@@ -107,7 +110,8 @@ func (p *Provider) write(w http.ResponseWriter, r *http.Request) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := p.apply(context.WithoutCancel(r.Context()), changes.byName()); err != nil {
+	list := changes.byName()
+	if err := p.apply(context.WithoutCancel(r.Context()), list, intentOf(list)); err != nil {
 		p.fail(w, err)
 		return
 	}

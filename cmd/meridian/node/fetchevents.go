@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -19,6 +20,10 @@ func fetchTrouble(f *policy.Fetched) string {
 		return fmt.Sprintf("secondary zone %s cannot be refreshed: %s", f.Zone, f.Problem)
 	case f.Hold != "":
 		return fmt.Sprintf("catalog %s needs approval, because %s; see meridian zone secondary status %s", f.Zone, f.Hold, f.Zone)
+	case len(f.Awaiting) > 0:
+		m := f.Awaiting[0]
+		return fmt.Sprintf("catalog %s has members held for approval (%d): %s would take names from zone %s; see meridian zone secondary status %[1]s",
+			f.Zone, len(f.Awaiting)+f.MoreAwaiting, m.Zone, m.Parent)
 	}
 	return ""
 }
@@ -64,6 +69,9 @@ func (e *events) tellFetched(old, next *policy.State) {
 		}
 	}
 	if transferred {
+		for _, o := range impact.Overrides(old, next) {
+			tell(next.ZoneFor(o.Name).Name, o.String())
+		}
 		for _, h := range newlyHidden(old, next) {
 			tell(h.Zone, snapshot.HiddenWarnings([]policy.HiddenSet{h})[0])
 		}

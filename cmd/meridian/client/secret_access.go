@@ -1,0 +1,230 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// bindingFlags adds --use and --to, and returns the binding that they fill.
+func bindingFlags(c *cobra.Command) *api.SecretBinding {
+	b := new(api.SecretBinding)
+	c.Flags().StringSliceVar(&b.Uses, "use", nil, "allow only these uses: probe, switchover, notification, drill, certificate, ca or oidc")
+	c.Flags().StringArrayVar(&b.Destinations, "to", nil, "allow only this network, host or URL (repeatable)")
+	return b
+}
+
+// orNoBinding returns nil for a binding without limits.
+func orNoBinding(b *api.SecretBinding) *api.SecretBinding {
+	if len(b.Uses)+len(b.Destinations) == 0 {
+		return nil
+	}
+	return b
+}
+
+func secretBind(g *globals) *cobra.Command {
+	var binding *api.SecretBinding
+	var current bool
+	var rehearse *dry
+	c := &cobra.Command{
+		Use:   "bind NAME",
+		Short: "Limit a secret to some uses and destinations",
+		Long: `Replace a secret's binding. Any change that would use the secret in another way is then
+rejected, whoever makes it. Only admins can change a binding, and it must include all
+current uses.
+
+A destination is a network, an address, a host name or *.DOMAIN, each with an optional
+port, or the exact URL of a hook. If Meridian serves a host's name, also list the addresses
+that the name may have.`,
+		Example: `  meridian secret bind db-password --use probe --to 10.0.1.0/24:5432
+  meridian secret bind hook-key --to https://alerts.example.com/meridian
+  meridian secret bind db-password --current`,
+		Args: exactly("NAME", "from meridian get secrets"), ValidArgsFunction: complete(g, kindNames("secrets")),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !current && orNoBinding(binding) == nil {
+				return errors.New("give --use, --to or --current; to remove the binding, run meridian secret unbind")
+			}
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+			old, err := accessOf(cmd.Context(), conn, args[0])
+			if err != nil {
+				return err
+			}
+			if current {
+				if err := addCurrentUses(binding, old); err != nil {
+					return err
+				}
+			}
+			call := func() (*http.Response, error) { return conn.BindSecret(cmd.Context(), args[0], nil, *binding) }
+			if done, err := rehearse.show(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
+				return err
+			}
+			return fromFlags(changed(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), undoBinding(old)))
+		},
+	}
+	binding, rehearse = bindingFlags(c), dryFlag(c)
+	c.Flags().BoolVar(&current, "current", false, "allow the uses and destinations that the secret has now")
+	reasonFlag(c, g)
+	return c
+}
+
+func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
+	if len(secret.Uses) == 0 {
+		return fmt.Errorf("nothing uses secret %s yet; give --use and --to instead", secret.Name)
+	}
+	for _, u := range secret.Uses {
+		if !slices.Contains(b.Uses, u.Use) {
+			b.Uses = append(b.Uses, u.Use)
+		}
+		if u.Destination != "" && !slices.Contains(b.Destinations, u.Destination) {
+			b.Destinations = append(b.Destinations, u.Destination)
+		}
+	}
+	if len(b.Destinations) == 0 && slices.ContainsFunc(b.Uses, func(use string) bool { return use != "ca" && use != "oidc" }) {
+		return fmt.Errorf("secret %s has no destination yet, so the binding would allow all; add --to", secret.Name)
+	}
+	return nil
+}
+
+func secretUnbind(g *globals) *cobra.Command {
+	var rehearse *dry
+	c := &cobra.Command{
+		Use:     "unbind NAME",
+		Short:   "Remove a secret's binding",
+		Long:    "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
+		Example: "  meridian secret unbind db-password",
+		Args:    exactly("NAME", "from meridian get secrets"), ValidArgsFunction: complete(g, kindNames("secrets")),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+			old, err := accessOf(cmd.Context(), conn, args[0])
+			if err != nil {
+				return err
+			}
+			call := func() (*http.Response, error) { return conn.UnbindSecret(cmd.Context(), args[0], nil) }
+			if done, err := rehearse.show(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
+				return err
+			}
+			return changed(cmd, g, call, "Secret "+args[0]+" has no binding now.", undoBinding(old))
+		},
+	}
+	rehearse = dryFlag(c)
+	reasonFlag(c, g)
+	return c
+}
+
+func undoBinding(old api.SecretAccess) func(io.Writer) {
+	return func(out io.Writer) {
+		if old.Binding == nil {
+			undo(out, "secret", "unbind", old.Name)
+			return
+		}
+		words := []string{"secret", "bind", old.Name}
+		for _, use := range old.Binding.Uses {
+			words = append(words, "--use", use)
+		}
+		for _, to := range old.Binding.Destinations {
+			words = append(words, "--to", to)
+		}
+		undo(out, words...)
+	}
+}
+
+func accessOf(ctx context.Context, conn *client, name string) (api.SecretAccess, error) {
+	list, _, err := decode[api.SecretAccessList](read(conn.ListSecretAccess(ctx)))
+	if err != nil {
+		return api.SecretAccess{}, err
+	}
+	i := slices.IndexFunc(list.Items, func(s api.SecretAccess) bool { return s.Name == name })
+	if i < 0 {
+		return api.SecretAccess{}, fmt.Errorf("there is no secret %q; see meridian get secrets", name)
+	}
+	return list.Items[i], nil
+}
+
+func secretAccess(g *globals) *cobra.Command {
+	return &cobra.Command{
+		Use:   "access",
+		Short: "List each secret with who could redirect it",
+		Long: `List each secret with its binding, where it is sent, and the tokens, users, OIDC roles and
+TSIG keys that could send it elsewhere. Treat those as able to read it, unless the binding
+confines them to destinations that they do not control.`,
+		Example: "  meridian secret access\n  meridian secret access -o json",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return present(cmd, g, func(ctx context.Context, c *client) (*http.Response, error) { return c.ListSecretAccess(ctx) }, printSecretAccess)
+		},
+	}
+}
+
+func printSecretAccess(w io.Writer, list api.SecretAccessList) {
+	if len(list.Items) == 0 {
+		fmt.Fprintln(w, "No secrets. Add one: meridian secret set NAME")
+	}
+	for i, s := range list.Items {
+		if i > 0 {
+			fmt.Fprintln(w)
+		}
+		fmt.Fprintf(w, "secret %s\n  Binding: %s\n  Used by:\n", s.Name, bindingText(s.Binding))
+		if len(s.Uses) == 0 {
+			fmt.Fprintln(w, "    nothing")
+		}
+		for _, u := range s.Uses {
+			text := u.Use
+			if u.Destination != "" {
+				text += " to " + u.Destination
+			}
+			if u.Via != "" {
+				text += " via " + u.Via
+			}
+			fmt.Fprintf(w, "    %s: %s\n", u.Object, text)
+		}
+		fmt.Fprintln(w, "  Could redirect it:")
+		for _, h := range s.Holders {
+			fmt.Fprintf(w, "    %s %s: %s\n", h.Kind, h.Name, holderText(h))
+		}
+	}
+	if !list.Enforced {
+		printWarnings(w, []string{"scopes and bindings do not protect secrets until the cluster is at feature level 12; see meridian cluster upgrade"})
+	}
+}
+
+func holderText(h api.SecretHolder) string {
+	text := h.Why
+	switch h.Why {
+	case "scope":
+		text = "has a scope for it"
+	case "update-grant":
+		text = "can update a destination's name"
+	}
+	if h.Confined {
+		text += ", within the binding"
+	}
+	return text
+}
+
+func bindingText(b *api.SecretBinding) string {
+	if b == nil {
+		return "none"
+	}
+	uses, destinations := "any use", "any destination"
+	if len(b.Uses) > 0 {
+		uses = strings.Join(b.Uses, ", ")
+	}
+	if len(b.Destinations) > 0 {
+		destinations = strings.Join(b.Destinations, ", ")
+	}
+	return uses + " to " + destinations
+}

@@ -1,0 +1,90 @@
+package change
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// maxAwaiting is how many members Fetched.Awaiting lists. The others wait too, and move up as those are approved.
+const maxAwaiting = 1000
+
+// shadowed returns the zone from which a new member of a catalog would take names, or "" if it needs no approval.
+// Secondary zones from other sources are protected only where they have services.
+func (d *making) shadowed(catalog, member policy.Name, steered steeredIn) policy.Name {
+	parent := d.ZoneFor(member)
+	if d.Feature < policy.FeatureGrants || parent == nil || parent.Name == member || d.Fetched.Has(member.Key()) {
+		return ""
+	}
+	if f := d.Fetched.Ref(parent.Name.Key()); f != nil && (f.Catalog == catalog || steered(member) == "") {
+		return ""
+	}
+	if o, at, hidden := policy.Lookup(parent.Owners, parent.Name, member); hidden && at != parent.Name && o.Find(policy.TypeNS) != nil {
+		return ""
+	}
+	return parent.Name
+}
+
+// holdMember notes a member that needs approval in its catalog, and reports whether it does.
+func (d *making) holdMember(catalog *policy.Fetched, m CatalogMember, steered steeredIn) bool {
+	parent := d.shadowed(catalog.Zone, m.Zone, steered)
+	switch {
+	case parent == "":
+		return false
+	case len(catalog.Awaiting) < maxAwaiting:
+		catalog.Awaiting = append(catalog.Awaiting, policy.AwaitingMember{Zone: m.Zone, ID: m.ID, Parent: parent})
+	default:
+		catalog.MoreAwaiting++
+	}
+	return true
+}
+
+// rereadAwaiting refreshes the catalogs with a member that no longer needs approval, for example after a delegation.
+func (d *making) rereadAwaiting(before *policy.State) {
+	if d.Feature < policy.FeatureGrants || d.fetches || before.Zones.Sum() == d.Zones.Sum() && before.SecondaryZones.Sum() == d.SecondaryZones.Sum() {
+		return
+	}
+	steered := d.steeredZones()
+	for _, o := range d.SecondaryZones.Refs {
+		f, _ := d.Fetched.Get(o.Spec.Name.Key())
+		if slices.ContainsFunc(f.Awaiting, func(m policy.AwaitingMember) bool { return d.shadowed(f.Zone, m.Zone, steered) == "" }) {
+			d.askRefresh(f)
+		}
+	}
+}
+
+// AdmitMember approves a member of a catalog that is held because it lies below another zone.
+type AdmitMember struct {
+	Catalog policy.Name `json:"catalog"`
+	Zone    policy.Name `json:"zone"`
+}
+
+func (AdmitMember) level() int        { return policy.FeatureGrants }
+func (b AdmitMember) subject() string { return secondaryPrefix + b.Zone.String() }
+
+func (b AdmitMember) apply(d *making) error {
+	if err := Admit(d.State, b); err != nil {
+		return err
+	}
+	catalog, ok := d.Fetched.Get(b.Catalog.Key())
+	if !ok {
+		return NoSecondary(b.Catalog)
+	}
+	i := slices.IndexFunc(catalog.Awaiting, func(m policy.AwaitingMember) bool { return m.Zone == b.Zone })
+	if i < 0 {
+		return policy.Errorf(policy.NotFound, "%s is not waiting for approval in %s; see meridian zone secondary status %s", b.Zone, b.Catalog, b.Catalog)
+	}
+	m := catalog.Awaiting[i]
+	for name, rule := range d.ReviewRules.Refs {
+		if slices.Contains(rule.Spec.Kinds, "zone") || slices.Contains(rule.Spec.Kinds, "secondary-zone") {
+			return policy.Errorf(policy.Unsafe, "review rule %s covers new zones; create a draft that delegates %s in zone %s, or that adds it to secondaryZones", name, m.Zone, m.Parent)
+		}
+	}
+	if !d.enrol(b.Catalog, CatalogMember{Zone: m.Zone, ID: m.ID}) {
+		return policy.Errorf(policy.Conflict, "zone %s already exists here", m.Zone)
+	}
+	catalog.Awaiting = slices.Concat(catalog.Awaiting[:i], catalog.Awaiting[i+1:])
+	d.askRefresh(catalog)
+	d.revise()
+	return nil
+}

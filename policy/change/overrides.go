@@ -1,0 +1,61 @@
+package change
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/impact"
+)
+
+// checkOverrides refuses records that change the answers of a service outside the caller's scopes, and warns everybody
+// else. Dynamic updates have no scopes and get no warnings, so they can never change what hides a service.
+func (d *making) checkOverrides(before *policy.State) error {
+	if d.Feature < policy.FeatureGrants || d.fetches {
+		return nil
+	}
+	list := impact.Overrides(before, d.State)
+	update := len(list) > 0 && KindOf(*d.staged) == "zone.update"
+	for _, o := range list {
+		switch scope := "service/" + o.Name.String(); {
+		case update && o.Cut():
+			return denied.errorf("NS and DNAME records at %s decide whether service %s answers; change them through the API", o.At, o.Service)
+		case !d.change.Scopes.Allow(before, scope):
+			return policy.Errorf(policy.Forbidden, "this needs the scope %s, because after it %s; ask an admin to grant it or to make the change", scope, o)
+		}
+	}
+	d.outcome.Warnings = append(d.outcome.Warnings, overrideWarnings(before, d.State, list)...)
+	return nil
+}
+
+// OverrideWarnings describes how records override services in a state, as far as that is new since an earlier one.
+func OverrideWarnings(before, after *policy.State) []string {
+	return overrideWarnings(before, after, impact.Overrides(before, after))
+}
+
+func overrideWarnings(before, after *policy.State, list []impact.Override) []string {
+	listed := map[policy.Name]bool{}
+	for _, o := range list {
+		listed[o.Name] = true
+	}
+	for _, id := range after.Services.Touched(before.Services) {
+		service, _ := after.Services.Get(id)
+		for _, name := range service.Spec.Owners() {
+			if o, hidden := impact.Hiding(after, id, name); hidden && !listed[name] {
+				list = append(list, o)
+			}
+		}
+	}
+	warnings := impact.Warnings(list)
+	steered := (&making{State: after, base: before}).steeredZones()
+	for _, key := range after.Fetched.Touched(before.Fetched) {
+		zone := policy.NameOfKey(key)
+		if before.Fetched.Has(key) || !after.Fetched.Has(key) || after.IsCatalog(zone) || before.ZoneFor(zone) == nil {
+			continue
+		}
+		if name := steered(zone); name != "" && len(warnings) < maxProblems {
+			warnings = append(warnings, fmt.Sprintf("the steered name %s is now in secondary zone %s, whose primary can hide it with NS or DNAME records", name, zone))
+		}
+	}
+	return slices.Compact(warnings)
+}

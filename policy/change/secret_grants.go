@@ -1,0 +1,236 @@
+package change
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/impact"
+)
+
+// BindSecret limits where a secret may be used. A nil Binding lifts the limit.
+type BindSecret struct {
+	Name    string                `json:"name"`
+	Binding *policy.SecretBinding `json:"binding,omitempty"`
+}
+
+func (BindSecret) level() int        { return policy.FeatureGrants }
+func (b BindSecret) subject() string { return "secret/" + b.Name }
+
+func (b BindSecret) apply(d *making) error {
+	if err := Admit(d.State, b); err != nil {
+		return err
+	}
+	secret, ok := d.Secrets.Get(b.Name)
+	if !ok {
+		return policy.Errorf(policy.NotFound, "there is no secret %q", b.Name)
+	}
+	if err := d.match("the state", d.base.Revision); err != nil {
+		return err
+	}
+	if err := d.checkBinding(b.Name, b.Binding); err != nil {
+		return err
+	}
+	if d.outcome.Revision = d.Revision; !same(secret.Binding, b.Binding) {
+		d.revise()
+		secret.Binding = b.Binding
+		d.Secrets.Set(b.Name, secret)
+	}
+	return nil
+}
+
+// checkBinding refuses a binding that is malformed, or that excludes a current use of the secret.
+func (d *making) checkBinding(secret string, b *policy.SecretBinding) error {
+	if b == nil {
+		return nil
+	}
+	if err := impact.CheckBinding(b); err != nil {
+		return err
+	}
+	var p policy.Problems
+	for _, u := range impact.Uses(d.State) {
+		if u.Secret == secret && !impact.Allows(b, u) && len(p) < maxProblems {
+			p.Add("", "it is used by %s", u)
+		}
+	}
+	if len(p) == 0 {
+		return nil
+	}
+	refusal := policy.Errorf(policy.Conflict, "the binding excludes current uses of secret %s; add them to it, or remove them first", secret)
+	refusal.Problems = p
+	return refusal
+}
+
+// bindingFor returns the binding that a secret has after PutSecret. A new value alone keeps the old binding.
+func (d *making) bindingFor(secret policy.Secret) (*policy.SecretBinding, error) {
+	if secret.Binding == nil || d.Feature < policy.FeatureGrants {
+		old, _ := d.Secrets.Get(secret.Name)
+		return old.Binding, nil
+	}
+	return secret.Binding, d.checkBinding(secret.Name, secret.Binding)
+}
+
+// checkUnused refuses to delete a secret that anything refers to.
+func (d *making) checkUnused(secret string) error {
+	if d.Feature < policy.FeatureGrants {
+		return nil
+	}
+	for _, u := range impact.Uses(d.State) {
+		if u.Secret == secret {
+			return policy.Errorf(policy.Conflict, "secret %s is used by %s; remove it there first", secret, u.Object)
+		}
+	}
+	return nil
+}
+
+// checkSecretUses refuses new uses of secrets that the caller or the secret does not permit. It compares states, so it
+// covers every kind of change. Uses that exist already are left alone.
+func (d *making) checkSecretUses(before *policy.State) error {
+	if d.Feature < policy.FeatureGrants || !d.mayMisuseSecrets(before) {
+		return nil
+	}
+	for _, u := range impact.Added(before, d.State) {
+		if err := d.checkSecretUse(u); err != nil && d.restores {
+			d.warnBriefly("the backup brings back a use that would be refused as a change: " + u.String() + " uses secret " + u.Secret)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayMisuseSecrets saves most changes the search for uses.
+func (d *making) mayMisuseSecrets(before *policy.State) bool {
+	oidc := impact.OIDCSecret(d.State)
+	configured := before.ConfigSum() != d.ConfigSum() || oidc != impact.OIDCSecret(before)
+	switch {
+	case d.fetches || d.Secrets.Len() == 0: // transfers cannot be refused
+		return false
+	case !configured && before.Zones.Sum() == d.Zones.Sum() && before.Fetched.Len() == d.Fetched.Len():
+		return false
+	case len(d.change.Scopes) > 0 || oidc != "" && configured:
+		return true
+	}
+	for _, secret := range d.Secrets.Refs {
+		if secret.Binding != nil {
+			return true
+		}
+	}
+	return false
+}
+
+func (d *making) checkSecretUse(u impact.Use) error {
+	secret, _ := d.Secrets.Get(u.Secret)
+	switch {
+	case u.Purpose == impact.OIDC:
+		for _, other := range impact.Uses(d.State) {
+			if other.Secret == u.Secret && other.Purpose != impact.OIDC {
+				return policy.Errorf(policy.Conflict, "secret %s is used by %s, and the OIDC client secret must serve nothing else; store it under another name", u.Secret, other.Object)
+			}
+		}
+	case u.Secret == impact.OIDCSecret(d.State) && u.Via == "":
+		return policy.Errorf(policy.Forbidden, "secret %s is the OIDC client secret, so %s cannot use it; store another secret for that", u.Secret, u.Object)
+	case u.Purpose != impact.CA && !d.change.Scopes.Allow(d.State, impact.Scope(u.Secret)):
+		return policy.Errorf(policy.Forbidden, "this would use secret %s in %s, which needs the scope %s; ask an admin to grant it or to make the change",
+			u.Secret, u, impact.Scope(u.Secret))
+	}
+	if !impact.Allows(secret.Binding, u) {
+		return policy.Errorf(policy.Forbidden, "the binding of secret %s does not allow %s; an admin can widen it with meridian secret bind %s", u.Secret, u, u.Secret)
+	}
+	return nil
+}
+
+// grantUsedSecrets gives each scoped editor the secrets that its pools use, and reports whether anybody got one. It
+// upgrades a state from before policy.FeatureGrants, when no scope was needed for that.
+func grantUsedSecrets(s *policy.State) (changed bool) {
+	secrets := map[string][]string{} // by pool
+	for _, u := range impact.Uses(s) {
+		if strings.HasPrefix(u.Object, "pool/") && u.Purpose != impact.CA && !slices.Contains(secrets[u.Object], impact.Scope(u.Secret)) {
+			secrets[u.Object] = append(secrets[u.Object], impact.Scope(u.Secret))
+		}
+	}
+	extend := func(role string, scopes *policy.Scopes) bool {
+		if role != policy.RoleEditor || len(*scopes) == 0 {
+			return false
+		}
+		var more []string
+		for pool, used := range secrets {
+			if scopes.Allow(s, pool) {
+				more = append(more, used...)
+			}
+		}
+		slices.Sort(more)
+		*scopes = slices.Concat(*scopes, slices.Compact(more))
+		changed = changed || len(more) > 0
+		return len(more) > 0
+	}
+	for id, t := range s.Tokens.Copy().All {
+		if extend(t.Role, &t.Scopes) {
+			s.Tokens.Set(id, t)
+		}
+	}
+	for name, u := range s.Users.Copy().All {
+		if extend(u.Role, &u.Scopes) {
+			s.Users.Set(name, u)
+		}
+	}
+	for id, session := range s.Sessions.Copy().All { // only those of OIDC have a role
+		if extend(session.Role, &session.Scopes) {
+			s.Sessions.Set(id, session)
+		}
+	}
+	if s.Cluster.OIDC != nil {
+		o := *s.Cluster.OIDC
+		o.Roles = slices.Clone(o.Roles)
+		for i := range o.Roles {
+			if extend(o.Roles[i].Role, &o.Roles[i].Limits) {
+				s.Cluster.OIDC = &o
+			}
+		}
+	}
+	return changed
+}
+
+// needsGrants names what in a body needs policy.FeatureGrants, or returns "". Older nodes can propose most of these
+// too, and Apply must refuse them as those nodes do, so this is not part of needs.
+func needsGrants(b Body) string {
+	var scopes policy.Scopes
+	switch b := b.(type) {
+	case PutToken:
+		scopes = b.Scopes
+	case PutUser:
+		scopes = b.Scopes
+	case UpdateUser:
+		scopes = b.Scopes
+	case PutOIDC:
+		if b.OIDC != nil {
+			for _, r := range b.OIDC.Roles {
+				scopes = append(scopes, r.Limits...)
+			}
+		}
+	case PutSecret:
+		if b.Binding != nil {
+			return "binding a secret"
+		}
+	case PutObject:
+		return needsGrants(PutConfig{Config: b.Config})
+	case PutConfig:
+		for _, rule := range b.Config.ReviewRules {
+			for _, kind := range rule.Kinds {
+				if slices.Contains(policy.LaterReviewKinds, kind) {
+					return "a review rule for " + kind
+				}
+			}
+		}
+	case Batch:
+		for _, part := range b.Parts {
+			if what := needsGrants(part.Body); what != "" {
+				return what
+			}
+		}
+	}
+	if i := slices.IndexFunc(scopes, policy.IsSecretScope); i >= 0 {
+		return "the scope " + scopes[i]
+	}
+	return ""
+}

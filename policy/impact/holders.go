@@ -1,0 +1,89 @@
+package impact
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// A Holder is somebody who can change where a secret is sent.
+type Holder struct {
+	Kind string // "token", "user", "oidc" or "tsig-key"
+	Name string
+	ID   string // of a token
+	Why  string // "admin", "editor" for one without scopes, "scope" or "update-grant"
+	// Confined reports that the secret's binding limits the destinations that the holder can choose.
+	Confined bool
+}
+
+// Holders lists who can redirect a secret at a time. uses are the secret's own.
+func Holders(s *policy.State, secret policy.Secret, uses []Use, now int64) (list []Holder) {
+	b := cmp.Or(secret.Binding, &policy.SecretBinding{})
+	sendable := len(b.Uses) == 0 || slices.ContainsFunc(b.Uses, func(use string) bool { return use != CA && use != OIDC })
+	sendable = sendable && secret.Name != OIDCSecret(s)
+	confined := len(b.Destinations) > 0
+	add := func(h Holder, role string, scopes policy.Scopes) {
+		switch {
+		case role == policy.RoleAdmin:
+			h.Why = "admin"
+		case role != policy.RoleEditor:
+			return
+		case s.Feature < policy.FeatureGrants: // nothing is enforced yet
+			h.Why = "editor"
+		case !sendable || !scopes.Allow(s, Scope(secret.Name)):
+			return
+		case len(scopes) == 0:
+			h.Why, h.Confined = "editor", confined
+		default:
+			h.Why, h.Confined = "scope", confined
+		}
+		list = append(list, h)
+	}
+	for _, t := range s.Tokens.Refs {
+		if !t.Expired(now) {
+			add(Holder{Kind: "token", Name: t.Name, ID: t.ID}, t.Role, t.Scopes)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b Holder) int { return cmp.Compare(a.Name, b.Name) })
+	for _, u := range s.Users.Refs {
+		if !u.Disabled {
+			add(Holder{Kind: "user", Name: u.Name}, u.Role, u.Scopes)
+		}
+	}
+	if o := s.Cluster.OIDC; o != nil {
+		for _, r := range o.Roles {
+			add(Holder{Kind: "oidc", Name: cmp.Or(r.Group, r.Email)}, r.Role, r.Limits)
+		}
+	}
+	for _, key := range s.TSIGKeys.Refs {
+		if sendable && slices.ContainsFunc(uses, func(u Use) bool { return canUpdate(s, key, u.Host) }) {
+			list = append(list, Holder{Kind: "tsig-key", Name: key.Name.String(), Why: "update-grant", Confined: confined})
+		}
+	}
+	return list
+}
+
+// canUpdate reports whether dynamic updates with a key can change what a host name resolves to.
+func canUpdate(s *policy.State, key *policy.TSIGKey, host string) bool {
+	name, err := policy.ParseName(host)
+	if err != nil || host == "" {
+		return false
+	}
+	z := s.ZoneFor(name)
+	if z == nil {
+		return false
+	}
+	answers := func(n policy.Name) bool {
+		return key.Allows(n, policy.TypeA) || key.Allows(n, policy.TypeAAAA) || key.Allows(n, policy.TypeCNAME)
+	}
+	for n := name; n != z.Name; n = n.Parent() {
+		if key.Allows(n, policy.TypeNS) || key.Allows(n.Parent(), policy.TypeDNAME) || z.Owner(n) == nil && answers("\x01*"+n.Parent()) {
+			return true
+		}
+	}
+	return answers(name)
+}
+
+// Scope is the scope that grants a secret.
+func Scope(secret string) string { return "secret/" + secret }

@@ -1,0 +1,183 @@
+package impact
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+)
+
+// An Override is a record set that decides where the clients of a steered name go, in place of the service.
+type Override struct {
+	Service string
+	Name    policy.Name // the steered name
+	At      policy.Name // the owner of the records
+	Type    uint16
+	Removed bool
+}
+
+// Cut reports whether the records are a delegation or a DNAME, which hide the service altogether.
+func (o Override) Cut() bool { return o.Type == policy.TypeNS || o.Type == policy.TypeDNAME }
+
+// String describes the override's effect.
+func (o Override) String() string {
+	records := fmt.Sprintf("the %s records at %s", zonefile.TypeString(o.Type), o.At)
+	switch {
+	case o.Removed:
+		return fmt.Sprintf("%s no longer override service %s", records, o.Service)
+	case o.Cut():
+		return fmt.Sprintf("%s hide service %s: queries for %s are sent elsewhere", records, o.Service, o.Name)
+	}
+	return fmt.Sprintf("%s bypass service %s: clients that use them are not steered", records, o.Service)
+}
+
+// bypassing are the types that direct a client, and that a zone can have at a steered name if the service has none.
+var bypassing = []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeSVCB, policy.TypeHTTPS}
+
+// Hiding returns the delegation or DNAME that hides a steered name, if there is one.
+func Hiding(s *policy.State, service string, name policy.Name) (Override, bool) {
+	at, set := cut(s, name)
+	return Override{Service: service, Name: name, At: at, Type: set.Type}, at != ""
+}
+
+// HiddenByPrimaries lists the delegations and DNAME records that hide services in secondary zones, by zone.
+func HiddenByPrimaries(s *policy.State) map[policy.Name][]Override {
+	if s.Fetched.Len() == 0 {
+		return nil
+	}
+	found := map[policy.Name][]Override{}
+	for id, service := range s.Services.Refs {
+		for _, name := range service.Spec.Owners() {
+			if z := s.ZoneFor(name); z != nil && s.Fetched.Has(z.Name.Key()) {
+				if o, hidden := Hiding(s, id, name); hidden {
+					found[z.Name] = append(found[z.Name], o)
+				}
+			}
+		}
+	}
+	return found
+}
+
+func cut(s *policy.State, name policy.Name) (policy.Name, policy.RRset) {
+	z := s.ZoneFor(name)
+	if z == nil {
+		return "", policy.RRset{}
+	}
+	owner, at, hidden := policy.Lookup(z.Owners, z.Name, name)
+	switch {
+	case !hidden:
+		return "", policy.RRset{}
+	case at != z.Name && owner.Find(policy.TypeNS) != nil:
+		return at, *owner.Find(policy.TypeNS)
+	}
+	return at, *owner.Find(policy.TypeDNAME)
+}
+
+// Overrides lists the overrides that were added, changed or removed between two states, for names that both steer.
+// TTLs do not count. The time it takes grows with the number of services only if zones or cuts came or went.
+func Overrides(before, after *policy.State) (list []Override) {
+	if before.Services.Len() == 0 {
+		return nil
+	}
+	names := affected(before, after)
+	if len(names) == 0 {
+		return nil
+	}
+	was, is := before.SteeredBy(names...), after.SteeredBy(names...)
+	for _, name := range names {
+		if was[name] == "" || is[name] == "" {
+			continue
+		}
+		oldAt, old := cut(before, name)
+		at, set := cut(after, name)
+		switch {
+		case at == "" && oldAt != "":
+			list = append(list, Override{is[name], name, oldAt, old.Type, true})
+		case at != oldAt || !sameData(&old, &set):
+			list = append(list, Override{is[name], name, at, set.Type, false})
+		case at == "":
+			a, b := beside(before, was[name], name), beside(after, is[name], name)
+			for _, typ := range bypassing {
+				if !sameData(a.Find(typ), b.Find(typ)) {
+					list = append(list, Override{is[name], name, name, typ, b.Find(typ) == nil})
+				}
+			}
+		}
+	}
+	return list
+}
+
+// beside returns the records that are served at a steered name besides the service's.
+func beside(s *policy.State, service string, name policy.Name) *policy.Owner {
+	z := s.ZoneFor(name)
+	if z == nil || z.Owner(name) == nil {
+		return &policy.Owner{}
+	}
+	return &policy.Owner{RRsets: s.Unhidden(&s.Services.Ref(service).Spec, z, name, z.Owner(name).RRsets)}
+}
+
+// affected lists the names whose overrides may differ between two states.
+func affected(before, after *policy.State) []policy.Name {
+	names, subtrees := map[policy.Name]bool{}, map[policy.Name]bool{}
+	for _, key := range after.Zones.Touched(before.Zones) {
+		was, _ := before.Zones.Get(key)
+		is, _ := after.Zones.Get(key)
+		if was == nil || is == nil {
+			subtrees[policy.NameOfKey(key)] = true
+			continue
+		}
+		for _, key := range is.Owners.Touched(was.Owners) {
+			a, _ := was.Owners.Get(key)
+			b, _ := is.Owners.Get(key)
+			differs := func(typ uint16) bool { return !sameData(find(a, typ), find(b, typ)) }
+			if differs(policy.TypeNS) || differs(policy.TypeDNAME) {
+				subtrees[policy.NameOfKey(key)] = true
+			} else if slices.ContainsFunc(bypassing, differs) {
+				names[policy.NameOfKey(key)] = true
+			}
+		}
+	}
+	if len(subtrees) > 0 {
+		for _, o := range after.Services.Refs {
+			for _, name := range o.Spec.Owners() {
+				for above := name; above != ""; above = above.Parent() {
+					if subtrees[above] {
+						names[name] = true
+					}
+				}
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+func find(o *policy.Owner, typ uint16) *policy.RRset {
+	if o == nil {
+		return nil
+	}
+	return o.Find(typ)
+}
+
+func sameData(a, b *policy.RRset) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.Type == b.Type && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
+}
+
+// maxWarnings is how many overrides Warnings describes one by one.
+const maxWarnings = 10
+
+// Warnings describes overrides briefly.
+func Warnings(list []Override) (warnings []string) {
+	for _, o := range list[:min(len(list), maxWarnings)] {
+		warnings = append(warnings, o.String())
+	}
+	if more := len(list) - maxWarnings; more > 0 {
+		warnings = append(warnings, fmt.Sprintf("records also change the answers of steered names in %d more places", more))
+	}
+	return warnings
+}

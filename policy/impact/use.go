@@ -1,0 +1,303 @@
+package impact
+
+import (
+	"cmp"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// The purposes for which a secret can be used.
+const (
+	Probe        = "probe"        // a monitor's password or Authorization header
+	Switchover   = "switchover"   // sent to Patroni, or signs a promote hook
+	Notification = "notification" // a receiver's credential or signing key
+	Drill        = "drill"        // signs a drill's webhook
+	Certificate  = "certificate"  // a TLS client certificate with its key
+	CA           = "ca"           // trusted certificates, which are never sent
+	OIDC         = "oidc"         // the OIDC client secret
+)
+
+// Purposes lists them all.
+var Purposes = []string{Probe, Switchover, Notification, Drill, Certificate, CA, OIDC}
+
+// OIDCObject is the ID of the OIDC settings.
+const OIDCObject = "access/oidc"
+
+// A Use is one place to which an object sends a secret.
+type Use struct {
+	Secret  string
+	Object  string // such as "pool/web"
+	Purpose string
+	Host    string // an address or a name; empty if the object only names the secret
+	Port    int
+	URL     string // of a hook or receiver
+	Via     string // the host name that Meridian's own zones resolve to Host, if any
+	body    string // what a hook signs
+}
+
+// Destination is the URL or HOST:PORT that gets the secret, or "" if there is none.
+func (u Use) Destination() string {
+	if u.URL != "" || u.Host == "" {
+		return u.URL
+	}
+	return net.JoinHostPort(u.Host, strconv.Itoa(u.Port))
+}
+
+// String describes the use in a message.
+func (u Use) String() string {
+	text := u.Object + " (" + u.Purpose
+	if u.Host != "" {
+		text += " to " + u.Destination()
+	}
+	if u.Via != "" {
+		text += ", where Meridian's zones send " + u.Via
+	}
+	return text + ")"
+}
+
+// Uses lists all uses of secrets in a state, in a fixed order and without duplicates.
+func Uses(s *policy.State) []Use {
+	c := collector{state: s, seen: map[Use]bool{}, targets: map[string][]string{}}
+	monitors := map[string]*policy.Monitor{} // those with secrets
+	for name, o := range s.Monitors.Refs {
+		for pointer, ref := range o.Spec.Secrets() {
+			c.add(Use{Secret: ref.Secret, Object: "monitor/" + name, Purpose: purposeOf(pointer)})
+			monitors[name] = new(o.Spec.WithDefaults())
+		}
+	}
+	for _, o := range s.Pools.Refs {
+		if len(monitors) > 0 || o.Spec.Switchover != nil {
+			c.pool(&o.Spec, monitors)
+		}
+	}
+	for name, o := range s.Receivers.Refs {
+		_, address := o.Spec.URL()
+		for _, ref := range o.Spec.Secrets() {
+			c.addURL(Use{Secret: ref.Secret, Object: "notification/" + name, Purpose: Notification}, address)
+		}
+	}
+	for name, o := range s.DrillPlans.Refs {
+		c.drill("drill-plan/"+name, &o.Spec)
+	}
+	for id, run := range s.Drills.Refs {
+		if !run.Over() { // it has its own copy of the plan
+			c.drill("drill/"+id, &run.Plan)
+		}
+	}
+	for name, o := range s.SecondaryZones.Refs {
+		for pointer, ref := range o.Spec.Secrets() {
+			for _, to := range o.Spec.Addresses() {
+				c.addHost(Use{Secret: ref.Secret, Object: "secondary-zone/" + name, Purpose: purposeOf(pointer)}, to.Addr().String(), int(to.Port()))
+			}
+		}
+	}
+	if name := OIDCSecret(s); name != "" {
+		c.add(Use{Secret: name, Object: OIDCObject, Purpose: OIDC})
+	}
+	return c.list
+}
+
+// OIDCSecret is the name of the OIDC client secret, or "".
+func OIDCSecret(s *policy.State) string {
+	if o := s.Cluster.OIDC; o != nil && o.ClientSecret != nil {
+		return o.ClientSecret.Secret
+	}
+	return ""
+}
+
+// purposeOf classifies a secret of a monitor or a secondary zone by its JSON pointer.
+func purposeOf(pointer string) string {
+	switch {
+	case strings.HasSuffix(pointer, "/ca/secret"):
+		return CA
+	case strings.HasSuffix(pointer, "/clientCertificate/secret"):
+		return Certificate
+	}
+	return Probe
+}
+
+type collector struct {
+	state   *policy.State
+	list    []Use
+	seen    map[Use]bool
+	targets map[string][]string // results of resolve
+}
+
+func (c *collector) add(u Use) {
+	if !c.seen[u] {
+		c.seen[u] = true
+		c.list = append(c.list, u)
+	}
+}
+
+// addHost adds a use at a host, and another for each place to which Meridian's zones send that host's name.
+func (c *collector) addHost(u Use, host string, port int) {
+	if u.Purpose == CA {
+		c.add(u)
+		return
+	}
+	u.Host, u.Port = plainHost(host), port
+	c.add(u)
+	targets, ok := c.targets[u.Host]
+	if !ok {
+		targets = resolve(c.state, u.Host)
+		c.targets[u.Host] = targets
+	}
+	u.Via, u.URL = u.Host, ""
+	for _, u.Host = range targets {
+		c.add(u)
+	}
+}
+
+func (c *collector) addURL(u Use, address string) {
+	parsed, err := url.Parse(address)
+	if err != nil || address == "" { // a Slack receiver's secret is its own destination
+		c.add(u)
+		return
+	}
+	port, err := strconv.Atoi(parsed.Port())
+	if err != nil {
+		port = map[string]int{"http": 80, "https": 443}[parsed.Scheme]
+	}
+	u.URL = address
+	c.addHost(u, parsed.Hostname(), port)
+}
+
+func (c *collector) hook(object, purpose string, w *policy.DrillWebhook) {
+	if w != nil && w.Secret != nil {
+		c.addURL(Use{Secret: w.Secret.Secret, Object: object, Purpose: purpose, body: w.Body}, w.URL)
+	}
+}
+
+func (c *collector) drill(object string, plan *policy.DrillPlan) {
+	for _, step := range plan.Steps {
+		c.hook(object, Drill, step.Webhook)
+		for _, parallel := range step.Parallel {
+			c.hook(object, Drill, parallel.Webhook)
+		}
+	}
+}
+
+func (c *collector) pool(p *policy.Pool, monitors map[string]*policy.Monitor) {
+	object := "pool/" + p.Name
+	if p.Switchover != nil {
+		c.hook(object, Switchover, p.Switchover.Webhook)
+	}
+	for i := range p.Endpoints {
+		e := &p.Endpoints[i]
+		names, _ := p.SetOf(e).Names()
+		for _, name := range names {
+			if m := monitors[name]; m != nil {
+				c.probe(object, e, m)
+			}
+			if o := c.state.Monitors.Ref(name); o != nil && p.Switchover != nil && p.Switchover.Patroni != nil {
+				c.patroni(object, e, new(o.Spec.WithDefaults()), p.Switchover.Patroni)
+			}
+		}
+	}
+}
+
+func (c *collector) probe(object string, e *policy.Endpoint, m *policy.Monitor) {
+	hosts, port := probed(e, m)
+	for pointer, ref := range m.Secrets() {
+		u := Use{Secret: ref.Secret, Object: object, Purpose: purposeOf(pointer)}
+		if strings.HasPrefix(pointer, "/redis/sentinels/") {
+			for host, port := range m.Redis.Sentinels.Places() {
+				c.addHost(u, host, port)
+			}
+			continue
+		}
+		for _, host := range hosts {
+			c.addHost(u, host, port)
+		}
+	}
+}
+
+// patroni adds the calls to Patroni, which take from an HTTP monitor whatever the pool does not set.
+func (c *collector) patroni(object string, e *policy.Endpoint, m *policy.Monitor, p *policy.PatroniSwitchover) {
+	check := cmp.Or(m.HTTP, m.HTTPS)
+	if check == nil {
+		return
+	}
+	hosts, port := probed(e, m)
+	for _, host := range hosts {
+		if ref := cmp.Or(p.Authorization, check.Authorization); ref != nil {
+			c.addHost(Use{Secret: ref.Secret, Object: object, Purpose: Switchover}, host, cmp.Or(p.Port, port))
+		}
+		if ref := check.ClientCertificate; ref != nil {
+			c.addHost(Use{Secret: ref.Secret, Object: object, Purpose: Certificate, body: Switchover}, host, cmp.Or(p.Port, port))
+		}
+	}
+}
+
+// probed returns where a monitor may connect to check an endpoint. The monitor must have its defaults.
+func probed(e *policy.Endpoint, m *policy.Monitor) (hosts []string, port int) {
+	hosts, port = hostsOf(e), portOf(m)
+	for _, t := range []*policy.ProbeTarget{e.Probe, m.Target} {
+		if t == nil {
+			continue
+		}
+		if t.Address.IsValid() {
+			hosts = []string{t.Address.String()}
+		}
+		port = cmp.Or(t.Port, port)
+	}
+	return hosts, port
+}
+
+func hostsOf(e *policy.Endpoint) (hosts []string) {
+	for _, a := range e.Addrs() {
+		hosts = append(hosts, a.String())
+	}
+	if e.Hostname != "" {
+		hosts = append(hosts, e.Hostname.String())
+	}
+	return hosts
+}
+
+// portOf returns the port of a monitor whose kind can have secrets.
+func portOf(m *policy.Monitor) int {
+	switch {
+	case m.HTTP != nil || m.HTTPS != nil:
+		return cmp.Or(m.HTTP, m.HTTPS).Port
+	case m.Postgres != nil || m.MySQL != nil:
+		return cmp.Or(m.Postgres, m.MySQL).Port
+	case m.TLS != nil:
+		return m.TLS.Port
+	case m.GRPC != nil:
+		return m.GRPC.Port
+	case m.Redis != nil:
+		return m.Redis.Port
+	case m.Cassandra != nil:
+		return m.Cassandra.Port
+	case m.MongoDB != nil:
+		return m.MongoDB.Port
+	}
+	return 0
+}
+
+// plainHost returns the canonical spelling of an address or a name.
+func plainHost(host string) string {
+	if a, err := netip.ParseAddr(host); err == nil {
+		return a.Unmap().String()
+	}
+	if n, err := policy.ParseName(host); err == nil {
+		return n.String()
+	}
+	return host
+}
+
+// Added returns the uses that only the later of two states has.
+func Added(before, after *policy.State) []Use {
+	old := map[Use]bool{}
+	for _, u := range Uses(before) {
+		old[u] = true
+	}
+	return slices.DeleteFunc(Uses(after), func(u Use) bool { return old[u] })
+}

@@ -1,0 +1,72 @@
+package web
+
+import (
+	"net/http"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// BindSecret limits a secret to some uses and destinations.
+func (s *server) BindSecret(c *gin.Context, _ string, params api.BindSecretParams) {
+	var binding policy.SecretBinding
+	data, err := readJSON(c, maxSmall, &binding)
+	var ch change.Change
+	if err == nil {
+		ch, err = s.envelope(c, params.IfMatch, params.IdempotencyKey, sum(data))
+	}
+	if err != nil {
+		s.refuse(c, err)
+		return
+	}
+	ch.Body = change.BindSecret{Name: c.Param("name"), Binding: &binding}
+	s.put(c, http.StatusOK, ch, 0)
+}
+
+// UnbindSecret removes a secret's binding.
+func (s *server) UnbindSecret(c *gin.Context, _ string, params api.UnbindSecretParams) {
+	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	if err != nil {
+		s.refuse(c, err)
+		return
+	}
+	ch.Body = change.BindSecret{Name: c.Param("name")}
+	s.put(c, http.StatusOK, ch, 0)
+}
+
+// ListSecretAccess lists each secret with its uses and with who could redirect it.
+func (s *server) ListSecretAccess(c *gin.Context) {
+	state := s.cfg.Node.State()
+	uses := map[string][]impact.Use{}
+	for _, u := range impact.Uses(state) {
+		uses[u.Secret] = append(uses[u.Secret], u)
+	}
+	list := api.SecretAccessList{Items: []api.SecretAccess{}, Enforced: state.Feature >= policy.FeatureGrants}
+	for name, secret := range state.Secrets.All {
+		item := api.SecretAccess{Name: name, Binding: renderBinding(secret.Binding), Uses: []api.SecretUse{}, Holders: []api.SecretHolder{}}
+		seen := map[api.SecretUse]bool{} // hooks that differ only in their body look alike
+		for _, u := range uses[name] {
+			if shown := (api.SecretUse{Object: u.Object, Use: u.Purpose, Destination: u.Destination(), Via: u.Via}); !seen[shown] {
+				seen[shown] = true
+				item.Uses = append(item.Uses, shown)
+			}
+		}
+		for _, h := range impact.Holders(state, secret, uses[name], s.clock()) {
+			item.Holders = append(item.Holders, api.SecretHolder{Kind: h.Kind, Name: h.Name, Id: h.ID, Why: h.Why, Confined: h.Confined})
+		}
+		list.Items = append(list.Items, item)
+	}
+	read(c, state, state.Revision)
+	s.render(c, http.StatusOK, list)
+}
+
+func renderBinding(b *policy.SecretBinding) *api.SecretBinding {
+	if b == nil {
+		return nil
+	}
+	return &api.SecretBinding{Uses: b.Uses, Destinations: b.Destinations}
+}
