@@ -88,6 +88,7 @@ type ClusterStatus struct {
 	Problem  string         `json:"problem,omitempty"` // why Raft is not running or not applying
 	Amiss                   // what this node does alone, and what is amiss with members
 	Spare    *Spare         `json:"spare,omitempty"` // an earlier version does not say
+	Notes    []string       `json:"notes,omitempty"` // risks that affect nothing yet
 	StateAge Duration       `json:"stateAge"`        // since this node last heard of a leader
 	Members  []MemberStatus `json:"members"`
 	// Authority is that of the cluster's own, which signs the certificates of its members.

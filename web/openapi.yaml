@@ -3699,6 +3699,7 @@ components:
         interval: {$ref: '#/components/schemas/Duration', description: 'The time between probe starts: 200ms to 1h, 10s by default.'}
         timeout: {$ref: '#/components/schemas/Duration', description: 'The timeout for one probe. Defaults to half the interval, up to 5s.'}
         fall: {type: integer, minimum: 1, maximum: 100, default: 3, description: Consecutive failures before a vantage reports down.}
+        confirm: {$ref: '#/components/schemas/Duration', description: 'After a first failure, every vantage takes its remaining `fall` samples this far apart, also for the other endpoints in the region: 10ms to the interval, off by default.'}
         rise: {type: integer, minimum: 1, maximum: 100, default: 2, description: Consecutive successes before a vantage reports up again.}
         quorum: {$ref: '#/components/schemas/Quorum'}
         holdDown: {$ref: '#/components/schemas/Duration', description: 'The minimum time an endpoint stays down: 0 to 24h, 0 by default.'}
@@ -6442,6 +6443,7 @@ components:
         warnings: {type: array, items: {type: string}, description: 'Problems that need attention, critical ones first: missing members, remaining fault tolerance, members'' own warnings, diverged states, clock skew, expiring certificates and mixed versions.', examples: [['ns2: this node alone drains region/us-east (local-k3jx2abc)']]}
         critical: {type: array, items: {type: string}, description: 'The warnings that already affect answers, verdicts or changes.'}
         spare: {$ref: '#/components/schemas/Spare', x-go-type: '*Spare'}
+        notes: {type: array, items: {type: string}, description: 'Risks that affect nothing yet, such as monitors that would stall if a region or provider were lost.'}
         stateAge: {$ref: '#/components/schemas/Duration', description: The time since the node last heard from a leader.}
         members: {type: array, items: {$ref: '#/components/schemas/MemberStatus'}, description: Sorted by ID.}
         authority: {$ref: '#/components/schemas/NodeCertificate', x-go-type: '*NodeCertificate', description: 'The cluster CA, which signs member certificates. `soon` is true in its last year, when new member certificates would outlast it.'}

@@ -1310,6 +1310,9 @@ type ClusterStatus struct {
 	// Node This node's label.
 	Node string `json:"node"`
 
+	// Notes Risks that affect nothing yet, such as monitors that would stall if a region or provider were lost.
+	Notes []string `json:"notes,omitempty,omitzero"`
+
 	// Problem Why Raft is not running or not applying.
 	Problem string `json:"problem,omitempty,omitzero"`
 
@@ -3983,6 +3986,11 @@ type Monitor struct {
 	//
 	// Examples: {"password":{"secret":"ring"},"query":"SELECT id FROM shop.alive WHERE id = 1","user":"probe"}
 	Cassandra CassandraCheck `json:"cassandra,omitempty,omitzero"`
+
+	// Confirm A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	//
+	// Examples: 30s
+	Confirm Duration `json:"confirm,omitempty,omitzero"`
 
 	// Dns A DNS query. The response must have an expected code and, if answers is set, one of those answers.
 	//
