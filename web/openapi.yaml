@@ -4217,12 +4217,13 @@ components:
         service: {type: string, description: 'The service to protect. By default, the rule applies to each service separately.', examples: [www.example.com]}
         overall: {type: boolean, default: false, description: Count atLeast across all services combined. Cannot be used with service.}
         atLeast:
-          description: The minimum that must stay undrained, regardless of health.
+          description: The minimum that must stay undrained. Health counts only if healthy is set.
           type: object
           additionalProperties: false
           properties:
             regions: {type: integer, minimum: 0, description: The number of regions with an undrained endpoint., examples: [2]}
             providers: {type: integer, minimum: 0, description: The number of providers with an undrained endpoint., examples: [2]}
+            healthy: {type: boolean, default: false, description: Do not count endpoints that are down or await their first verdict. Needs feature level 12.}
             capacity:
               type: string
               pattern: '^(100|[1-9][0-9]?)%$'
@@ -4616,6 +4617,7 @@ components:
         rivals: {type: array, items: {type: string}, description: Other endpoints that claim to be primary.}
         contestedAt: {type: string, format: date-time, description: When the first rival appeared.}
         settled: {type: string, enum: [manager, term, holding], description: 'Why it wins over its rivals: the cluster manager names it, it was promoted last, or it was already primary and nothing else decides.'}
+        advice: {type: string, description: What to do about the rivals. Absent while they may be part of a promotion.}
         handover: {$ref: '#/components/schemas/Handover', x-go-type: '*Handover'}
       examples: [{"pool": "orders", "endpoint": "pg1", "since": "2026-01-02T03:04:05Z"}]
     Handover:
@@ -4735,10 +4737,10 @@ components:
       type: object
       description: The key times of a report. A time is absent if it is unknown or the event did not happen.
       properties:
-        first: {type: string, format: date-time, description: 'For a failover: when the first probe failed, by the vantage''s clock. Absent if the samples were not collected in time.'}
+        first: {type: string, format: date-time, description: 'For a failover: when the first probe failed, by the vantage''s clock. Absent if no vantage saw the failure begin.'}
         decided: {type: string, format: date-time, description: 'The time of the verdict, or of the step that started the evacuation.'}
         committed: {type: string, format: date-time, description: When a majority of nodes had the change in their logs.}
-        published: {type: string, format: date-time, description: When the last reachable node published the change.}
+        published: {type: string, format: date-time, description: When the last node published the change.}
         closed: {type: string, format: date-time, description: 'When the TTL window closed: clients that respect TTLs no longer had old answers.'}
         restored: {type: string, format: date-time, description: When the targets were restored.}
         recovered: {type: string, format: date-time, description: When the last answers from the drill expired for clients that respect TTLs.}
@@ -4762,8 +4764,9 @@ components:
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
         practice: {type: boolean, description: 'The report is from a practice run, which changed nothing.'}
         reason: {type: string, description: The reason given.}
-        missing: {type: array, items: {type: string}, description: 'Unreachable nodes. If there are any, the publish time, window close and achieved recovery time are unknown.'}
+        missing: {type: array, items: {type: string}, description: 'Nodes that were unreachable or have no record of the removal, as after a partition. If there are any, the publish time, window close and achieved recovery time are unknown.'}
         at: {$ref: '#/components/schemas/ReportTimes'}
+        outage: {$ref: '#/components/schemas/ReportOutage', x-go-type: '*ReportOutage'}
         rto: {type: string, description: The plan's recovery time objective., examples: [1m30s]}
         achieved: {type: string, description: The time from the decision until the TTL window closed. Absent if it never closed., examples: [31s]}
         withoutPrimary: {type: string, description: The longest time that an affected database had no writable primary. Absent if there was no gap., examples: [4.2s]}
@@ -4775,9 +4778,20 @@ components:
         timeline: {type: array, items: {$ref: '#/components/schemas/DrillNote'}, description: 'The events, oldest first.'}
         cut: {type: boolean, description: The report was truncated to fit 64 KiB.}
       examples: [{"id": "d17", "kind": "drill", "title": "weekly", "targets": ["region/us-east"], "result": "done", "at": {}, "rto": "1m30s", "achieved": "31s", "met": true}]
+    ReportOutage:
+      type: object
+      description: For a failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
+      properties:
+        total: {type: string, description: 'The whole time. It ends earlier if the targets recovered first.', examples: [1m10s]}
+        atLeast: {type: boolean, description: 'The total is a lower bound, because the first failure or the part of some node is unknown.'}
+        recovered: {type: boolean, description: The targets recovered before the TTL window closed.}
+        detection: {type: string, description: From the first failed probe to the verdict., examples: [1m4s]}
+        publication: {type: string, description: From the verdict until the last node published it., examples: [40ms]}
+        caches: {type: string, description: From then until cached answers expired., examples: [6s]}
+      examples: [{"total": "1m10.04s", "detection": "1m4s", "publication": "40ms", "caches": "6s"}]
     ReportResidual:
       type: object
-      description: Clients that used the evacuated targets between the end of the TTL window and the restore. Based on observations submitted before the report was created.
+      description: Clients that used the evacuated targets between the end of the TTL window and the restore. Based on observations submitted before the report was created. Absent if traffic was not measured.
       required: [clients, count, top]
       properties:
         clients: {type: integer, description: The number of client networks.}
@@ -5130,6 +5144,7 @@ components:
         action: {type: string, description: 'drain: remove the target from answers, unless nothing else is left. force-up, force-down: override its verdicts. share: keep only a percentage of its clients.', examples: [drain]}
         share: {type: integer, minimum: 0, maximum: 100, x-go-type: '*int', description: 'For the share action: the percentage of its usual clients that the target keeps. 0 acts as a drain.', examples: [20]}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: Apply a drain or share gradually. Immediate by default.}
+        giveWay: {type: boolean, description: 'For a drain: serve the target''s working endpoints to clients for whom nothing else works. Needs feature level 12.'}
         reason: {type: string, description: 'The reason, for the next person on call.', maxLength: 1000}
         startsIn:
           $ref: '#/components/schemas/Duration'
@@ -5173,6 +5188,9 @@ components:
         problem: {type: string, description: 'Why the control was rejected, paused or reversed, or why it is still active after expiring.'}
         override: {type: array, items: {type: string}, description: The safety rules that were overridden., examples: [[keep-two]]}
         local: {type: boolean, description: 'This is a break-glass drain, active only on this node.', default: false}
+        giveWay: {type: boolean, description: The drain gives way when nothing else works.}
+        outages: {type: array, items: {type: string}, description: 'Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.'}
+        gaveWay: {type: boolean, description: 'The drain has given way, so the target gets clients.'}
         window: {$ref: '#/components/schemas/Window'}
         handovers: {type: array, items: {$ref: '#/components/schemas/Handover'}, description: Drained primaries that have not been replaced yet.}
       examples: [{"id": "c17", "target": "region/us-east", "action": "drain", "reason": "maintenance", "actor": "0a1b2c3d", "createdAt": "2026-01-02T03:04:05Z", "phase": "in-force", "window": {"state": "drained", "publishedAt": "2026-01-02T03:04:06Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}]}}]
@@ -5274,6 +5292,7 @@ components:
         maxTTL: {type: integer, minimum: 0, maximum: 2147483647, description: 'The highest TTL that any node served for the affected endpoints, in seconds.', examples: [30]}
         closesAt: {type: string, format: date-time, description: When the endpoint expires from resolvers that respect TTLs.}
         lastAnswerAt: {type: string, format: date-time, description: When the endpoint was last returned in an answer.}
+        unconfirmed: {type: array, items: {type: string}, description: 'Nodes that are unreachable or have no record of this removal. The times do not cover them.'}
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeDeparture'}, description: 'The times for each node, sorted by label.'}
       examples: [{"service": "www.example.com", "endpoint": "endpoint/web/a", "cause": "verdict", "publishedAt": "2026-01-02T03:04:06Z", "maxTTL": 30, "closesAt": "2026-01-02T03:04:37Z", "nodes": []}]
     NodeDeparture:
@@ -5346,6 +5365,7 @@ components:
         endpoints: {type: array, items: {type: string}, description: The endpoints.}
         items: {type: array, description: 'Up to 1,000 client networks, most frequent first.', items: {$ref: '#/components/schemas/Residual'}}
         total: {type: integer, description: The total number of results.}
+        measured: {type: boolean, description: 'Every node answered, and a source that has reported the endpoints has entries for the period. Otherwise an empty list proves nothing.'}
         missing: {type: array, description: The labels of unreachable nodes., items: {type: string}}
       examples: [{"since": "2026-01-02T03:04:37Z", "endpoints": ["endpoint/web/a"], "items": [], "total": 0, "missing": []}]
     ControlCreated:
@@ -5362,6 +5382,7 @@ components:
         action: {type: string, description: The action., examples: [drain]}
         allowed: {type: boolean, description: Always true. A control that is not allowed returns an error.}
         warnings: {type: array, items: {type: string}, description: Warnings about the control.}
+        outages: {type: array, items: {type: string}, description: 'The warnings about services that would have no working, undrained endpoint.'}
       examples: [{"target": "region/us-east", "action": "drain", "allowed": true, "warnings": []}]
     SafetyReport:
       type: object
@@ -6123,6 +6144,7 @@ components:
       properties:
         at: {type: string, format: date-time, description: 'When the probe started, by the vantage''s clock.'}
         ok: {type: boolean, description: 'The probe succeeded.'}
+        failingSince: {type: string, format: date-time, description: When the first of the consecutive failures up to this one started. Absent if the vantage saw no success before them.}
         refused: {type: boolean, description: The vantage is not allowed or not able to run the probe. This says nothing about the target's health.}
         cause: {$ref: '#/components/schemas/Cause'}
         detail: {type: integer, description: 'Detail for the cause, such as an HTTP status or exit code.'}

@@ -1488,6 +1488,12 @@ type Control struct {
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
 
+	// GaveWay The drain has given way, so the target gets clients.
+	GaveWay bool `json:"gaveWay,omitempty,omitzero"`
+
+	// GiveWay The drain gives way when nothing else works.
+	GiveWay bool `json:"giveWay,omitempty,omitzero"`
+
 	// Handovers Drained primaries that have not been replaced yet.
 	Handovers []Handover `json:"handovers,omitempty,omitzero"`
 
@@ -1501,6 +1507,9 @@ type Control struct {
 
 	// Local This is a break-glass drain, active only on this node.
 	Local bool `json:"local,omitempty,omitzero"`
+
+	// Outages Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.
+	Outages []string `json:"outages,omitempty,omitzero"`
 
 	// OverriddenBy The IDs of controls that override this one on shared endpoints.
 	OverriddenBy []string `json:"overriddenBy,omitempty,omitzero"`
@@ -1578,6 +1587,12 @@ type ControlCreated struct {
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
 
+	// GaveWay The drain has given way, so the target gets clients.
+	GaveWay bool `json:"gaveWay,omitempty,omitzero"`
+
+	// GiveWay The drain gives way when nothing else works.
+	GiveWay bool `json:"giveWay,omitempty,omitzero"`
+
 	// Handovers Drained primaries that have not been replaced yet.
 	Handovers []Handover `json:"handovers,omitempty,omitzero"`
 
@@ -1597,6 +1612,9 @@ type ControlCreated struct {
 
 	// Nodes The progress of each node.
 	Nodes []Publication `json:"nodes"`
+
+	// Outages Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.
+	Outages []string `json:"outages,omitempty,omitzero"`
 
 	// OverriddenBy The IDs of controls that override this one on shared endpoints.
 	OverriddenBy []string `json:"overriddenBy,omitempty,omitzero"`
@@ -1732,6 +1750,9 @@ type ControlRehearsal struct {
 	// Allowed Always true. A control that is not allowed returns an error.
 	Allowed bool `json:"allowed"`
 
+	// Outages The warnings about services that would have no working, undrained endpoint.
+	Outages []string `json:"outages,omitempty,omitzero"`
+
 	// Target The target.
 	//
 	// Examples: region/us-east
@@ -1754,6 +1775,9 @@ type ControlRequest struct {
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
+
+	// GiveWay For a drain: serve the target's working endpoints to clients for whom nothing else works. Needs feature level 12.
+	GiveWay bool `json:"giveWay,omitempty,omitzero"`
 
 	// Override The safety rules to override, as in X-Override.
 	//
@@ -2105,6 +2129,9 @@ type Departure struct {
 	//
 	// Examples: www.example.com
 	Service string `json:"service"`
+
+	// Unconfirmed Nodes that are unreachable or have no record of this removal. The times do not cover them.
+	Unconfirmed []string `json:"unconfirmed,omitempty,omitzero"`
 }
 
 // DepartureList Endpoints removed from answers.
@@ -3118,6 +3145,9 @@ type Evidence struct {
 
 	// Error A readable error message.
 	Error string `json:"error,omitempty,omitzero"`
+
+	// FailingSince When the first of the consecutive failures up to this one started. Absent if the vantage saw no success before them.
+	FailingSince time.Time `json:"failingSince,omitempty,omitzero"`
 
 	// Ok The probe succeeded.
 	Ok bool `json:"ok"`
@@ -4883,6 +4913,9 @@ type PrerequisiteRequire string
 //
 // Examples: {"endpoint":"pg1","pool":"orders","since":"2026-01-02T03:04:05Z"}
 type Primary struct {
+	// Advice What to do about the rivals. Absent while they may be part of a promotion.
+	Advice string `json:"advice,omitempty,omitzero"`
+
 	// Before The previous primary.
 	Before string `json:"before,omitempty,omitzero"`
 
@@ -5492,11 +5525,16 @@ type Report struct {
 	// Met Whether the recovery time objective was met. Absent if there is nothing to compare.
 	Met *bool `json:"met,omitempty,omitzero"`
 
-	// Missing Unreachable nodes. If there are any, the publish time, window close and achieved recovery time are unknown.
+	// Missing Nodes that were unreachable or have no record of the removal, as after a partition. If there are any, the publish time, window close and achieved recovery time are unknown.
 	Missing []string `json:"missing,omitempty,omitzero"`
 
 	// Nodes When each node published the change, sorted by name.
 	Nodes []ReportNode `json:"nodes,omitempty,omitzero"`
+
+	// Outage For a failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
+	//
+	// Examples: {"caches":"6s","detection":"1m4s","publication":"40ms","total":"1m10.04s"}
+	Outage *ReportOutage `json:"outage,omitempty,omitzero"`
 
 	// Plan The name of its plan.
 	Plan string `json:"plan,omitempty,omitzero"`
@@ -5510,7 +5548,7 @@ type Report struct {
 	// Reason The reason given.
 	Reason string `json:"reason,omitempty,omitzero"`
 
-	// Residual Clients that used the evacuated targets between the end of the TTL window and the restore. Based on observations submitted before the report was created.
+	// Residual Clients that used the evacuated targets between the end of the TTL window and the restore. Based on observations submitted before the report was created. Absent if traffic was not measured.
 	//
 	// Examples: {"clients":0,"count":0,"top":[]}
 	Residual *ReportResidual `json:"residual,omitempty,omitzero"`
@@ -5590,7 +5628,38 @@ type ReportNode struct {
 	Reachable bool `json:"reachable"`
 }
 
-// ReportResidual Clients that used the evacuated targets between the end of the TTL window and the restore. Based on observations submitted before the report was created.
+// ReportOutage For a failover, the time from the first failed probe to the end of the TTL window. A part that is absent was not measured.
+//
+// Examples: {"caches":"6s","detection":"1m4s","publication":"40ms","total":"1m10.04s"}
+type ReportOutage struct {
+	// AtLeast The total is a lower bound, because the first failure or the part of some node is unknown.
+	AtLeast bool `json:"atLeast,omitempty,omitzero"`
+
+	// Caches From then until cached answers expired.
+	//
+	// Examples: 6s
+	Caches string `json:"caches,omitempty,omitzero"`
+
+	// Detection From the first failed probe to the verdict.
+	//
+	// Examples: 1m4s
+	Detection string `json:"detection,omitempty,omitzero"`
+
+	// Publication From the verdict until the last node published it.
+	//
+	// Examples: 40ms
+	Publication string `json:"publication,omitempty,omitzero"`
+
+	// Recovered The targets recovered before the TTL window closed.
+	Recovered bool `json:"recovered,omitempty,omitzero"`
+
+	// Total The whole time. It ends earlier if the targets recovered first.
+	//
+	// Examples: 1m10s
+	Total string `json:"total,omitempty,omitzero"`
+}
+
+// ReportResidual Clients that used the evacuated targets between the end of the TTL window and the restore. Based on observations submitted before the report was created. Absent if traffic was not measured.
 //
 // Examples: {"clients":0,"count":0,"top":[]}
 type ReportResidual struct {
@@ -5620,10 +5689,10 @@ type ReportTimes struct {
 	// Ended When the run ended.
 	Ended time.Time `json:"ended,omitempty,omitzero"`
 
-	// First For a failover: when the first probe failed, by the vantage's clock. Absent if the samples were not collected in time.
+	// First For a failover: when the first probe failed, by the vantage's clock. Absent if no vantage saw the failure begin.
 	First time.Time `json:"first,omitempty,omitzero"`
 
-	// Published When the last reachable node published the change.
+	// Published When the last node published the change.
 	Published time.Time `json:"published,omitempty,omitzero"`
 
 	// Recovered When the last answers from the drill expired for clients that respect TTLs.
@@ -5684,6 +5753,9 @@ type ResidualList struct {
 
 	// Items Up to 1,000 client networks, most frequent first.
 	Items []Residual `json:"items"`
+
+	// Measured Every node answered, and a source that has reported the endpoints has entries for the period. Otherwise an empty list proves nothing.
+	Measured bool `json:"measured,omitempty,omitzero"`
 
 	// Missing The labels of unreachable nodes.
 	Missing []string `json:"missing"`
@@ -6001,12 +6073,15 @@ type SafetyRule struct {
 	// AppliesTo Who the rule applies to. automation works only with atLeast: if nothing is available and lastResort would serve less than the minimum, all undrained endpoints are served. Down endpoints are never served alongside healthy ones.
 	AppliesTo []SafetyRuleAppliesTo `json:"appliesTo,omitempty,omitzero"`
 
-	// AtLeast The minimum that must stay undrained, regardless of health.
+	// AtLeast The minimum that must stay undrained. Health counts only if healthy is set.
 	AtLeast struct {
 		// Capacity The share of capacity, 1% to 100%. Uses the declared capacity of pools and regions, or endpoint weights if any is missing. A region's capacity is split among its endpoints by weight.
 		//
 		// Examples: 50%
 		Capacity string `json:"capacity,omitempty,omitzero"`
+
+		// Healthy Do not count endpoints that are down or await their first verdict. Needs feature level 12.
+		Healthy bool `json:"healthy,omitempty,omitzero"`
 
 		// Providers The number of providers with an undrained endpoint.
 		//

@@ -1,0 +1,119 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
+)
+
+// story feeds states to a notifier. It has a service on the regions us and eu.
+type story struct {
+	*testing.T
+	n     *Notifier
+	state *policy.State
+}
+
+func newStory(t *testing.T) *story {
+	s := policy.NewState()
+	s.Receivers.Set("r", policy.Object[policy.Receiver]{})
+	s.Monitors.Set("m", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 80}}})
+	svc := policy.Service{Name: policy.MustName("www.example.com")}
+	for _, name := range []string{"us", "eu"} {
+		s.Regions.Set(name, policy.Object[policy.Region]{Spec: policy.Region{Name: name}})
+		s.Pools.Set(name, policy.Object[policy.Pool]{Spec: policy.Pool{Name: name, Region: name, Monitor: "m", Endpoints: []policy.Endpoint{{Name: "a", Hostname: policy.MustName(name + ".example.net")}}}})
+		svc.Steer.Failover = append(svc.Steer.Failover, policy.Branch{Steering: policy.Steering{Pool: name}})
+	}
+	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
+	n := New(Config{})
+	n.Saw(policy.NewState(), s)
+	return &story{t, n, s}
+}
+
+// then changes the state, and checks the keys of the critical notices. It returns the text of all notices.
+func (s *story) then(edit func(*policy.State), critical ...string) string {
+	s.Helper()
+	next := s.state.Clone()
+	next.Index++
+	next.Clock += int64(time.Second)
+	edit(next)
+	_, seq, _, _ := s.n.since(0)
+	s.n.Saw(s.state, next)
+	s.state = next
+	list, _, _, _ := s.n.since(seq)
+	var got, texts []string
+	for _, v := range list {
+		if texts = append(texts, v.Text); v.Severity == policy.Critical {
+			got = append(got, v.Key+" "+v.What)
+		}
+	}
+	if !slices.Equal(got, critical) {
+		s.Errorf("critical notices are %q, want %q; all: %q", got, critical, texts)
+	}
+	return strings.Join(texts, "\n")
+}
+
+func becomes(pool string, status policy.Status) func(*policy.State) {
+	return func(s *policy.State) {
+		s.Verdicts.Set(pool+"/a@m", policy.Verdict{Check: pool + "/a@m", Status: status, Since: s.Clock})
+	}
+}
+
+func drainUS(s *policy.State) {
+	s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain})
+}
+
+func liftUS(s *policy.State) { s.Controls.Delete("c1") }
+
+func TestDrainedHealthyRegionPages(t *testing.T) {
+	s := newStory(t)
+	s.then(drainUS)
+	text := s.then(becomes("eu", policy.Down), "pool/eu down", "region/eu down", "service/www.example.com down", "stranded/c1 down")
+	if !strings.Contains(text, "region/us has healthy endpoints but is drained (to use them: meridian undrain region/us)") {
+		t.Error(text)
+	}
+	s.then(liftUS, "service/www.example.com up", "stranded/c1 up")
+	s.then(drainUS, "service/www.example.com down", "stranded/c1 down")
+}
+
+func TestDrainedRegionPagesOnlyOnceLifted(t *testing.T) {
+	s := newStory(t)
+	s.then(drainUS)
+	s.then(becomes("us", policy.Down))
+	s.then(becomes("us", policy.Up))
+	s.then(becomes("us", policy.Down))
+	s.then(liftUS, "pool/us down", "region/us down")
+	s.then(drainUS)
+	s.then(becomes("us", policy.Up), "pool/us up", "region/us up")
+}
+
+func TestSwitchoverPagesOnlyIfItLasts(t *testing.T) {
+	s := newStory(t)
+	s.then(func(s *policy.State) {
+		s.Primaries.Set("us", policy.Primary{Endpoint: "a", Lost: s.Clock})
+		s.Handovers.Set("us", policy.Handover{From: "a", Phase: policy.HandoverWaiting})
+	})
+	s.then(func(s *policy.State) { s.Clock += int64(30 * time.Second) }, "primary/us down")
+}
+
+func TestLoweredTTLIsNoLiftedDrain(t *testing.T) {
+	s := newStory(t)
+	s.then(func(s *policy.State) {
+		s.Controls.Set("c0", policy.Control{ID: "c0", Target: "region/us", Action: policy.Drain, Phase: policy.Near, Drill: "d1"})
+	})
+	if text := s.then(func(s *policy.State) { s.Controls.Delete("c0"); drainUS(s) }); strings.Contains(text, "lifted") {
+		t.Error(text)
+	}
+}
+
+func TestFailureWithoutLeaderIsNotified(t *testing.T) {
+	text := newStory(t).then(func(s *policy.State) {
+		s.Reports.Set("f9", policy.EvacuationReport{ID: "f9", Code: drill.CodeNoLeader, Targets: []string{"endpoint/us/a"}})
+	}, "report/f9 was-down")
+	if !strings.Contains(text, "region us") || !strings.Contains(text, "drill report f9") {
+		t.Error(text)
+	}
+}
