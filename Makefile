@@ -1,4 +1,4 @@
-# make build | ui | run | test | sim | check | ui-stories | bench | e2e | faults | roles | dnssec | geo | packages | packages-test
+# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | roles | dnssec | geo | packages | packages-test
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
@@ -18,7 +18,7 @@ BUILD = CGO_ENABLED=0 $(GO) build -trimpath
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build ui run test sim check ui-stories bench e2e faults roles dnssec geo packages packages-test clean peers
+.PHONY: build ui run test test-unprivileged fuzz sim check ui-stories bench e2e faults roles dnssec geo packages packages-test clean peers
 
 build: ## build bin/meridian
 	$(BUILD) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
@@ -35,6 +35,22 @@ run: build ## the three-region demo on loopback
 test: peers ## every test, with the race detector
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	$(GO) test $(RACE) -timeout 40m ./...
+
+# These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
+PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node
+
+test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
+	$(GO) test $(RACE) -count 1 -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+
+FUZZTIME ?= 5m
+FUZZ ?= Fuzz
+fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each; `make test` runs only their seeds
+	@failed=; for pkg in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
+		for name in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' $$pkg/*_test.go | grep -E '$(FUZZ)'); do \
+			echo "$$pkg $$name"; \
+			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x ./$$pkg || failed="$$failed $$pkg:$$name"; \
+		done; \
+	done; [ -z "$$failed" ] || { echo "Findings in:$$failed"; exit 1; }
 
 sim: ## 1,000 random schedules of faults over five simulated machines, of which `make test` runs 50
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 60m ./cmd/meridian/node
