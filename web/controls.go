@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -79,6 +80,10 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	}
 	named := make(chan []string, 1)
 	go func() { named <- append(staticWarnings(state, control), secondaryWarnings(state, control.ID)...) }()
+	var outages []string
+	var gaveWay bool
+	var found sync.WaitGroup
+	found.Go(func() { outages, gaveWay = s.outageWarnings(state, control.ID) })
 	rivals := make(chan policy.Rivals, 1)
 	go func() { rivals <- state.Rivals()[control.ID] }()
 	w := s.window(context.WithoutCancel(c.Request.Context()), state, control)
@@ -86,7 +91,8 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	for i := range w.Nodes {
 		nodes = append(nodes, w.Nodes[i].Publication)
 	}
-	out.Warnings = append(append(slices.Clip(out.Warnings), <-named...), state.WritersStay(control.ID)...)
+	found.Wait()
+	out.Warnings = slices.Concat(outages, out.Warnings, <-named, state.WritersStay(control.ID))
 	r := written(c, out, nodes)
 	v := s.renderControl(control, w)
 	render(&v, <-rivals)
@@ -96,6 +102,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		CreatedAt: v.CreatedAt, StartsAt: v.StartsAt, ExpiresAt: v.ExpiresAt,
 		Phase: api.ControlCreatedPhase(v.Phase), Problem: v.Problem, Override: v.Override, Window: v.Window, Handovers: s.handovers(state, v.Id),
 		Share: v.Share, Kept: v.Kept, Ramp: v.Ramp, Source: api.ControlCreatedSource(v.Source), Drill: v.Drill, Covers: v.Covers, Overrides: v.Overrides, OverriddenBy: v.OverriddenBy,
+		GiveWay: v.GiveWay, Outages: outages, GaveWay: gaveWay,
 		Revision: r.Revision, Index: r.Index, Warnings: r.Warnings, Nodes: r.Nodes, Unpublished: r.Unpublished, Replayed: r.Replayed,
 	})
 }
@@ -118,6 +125,7 @@ func (s *server) ListControls(c *gin.Context) {
 		a.Handovers = s.handovers(state, v.ID)
 		render(&a, rivals[v.ID])
 		a.Covers.SharedWith = shared[v.ID]
+		s.addOutages(&a, state)
 		list.Items = append(list.Items, a)
 	}
 	read(c, state, state.Revision)
@@ -132,6 +140,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 		read(c, state, state.Revision)
 		a := s.renderControl(v, policy.Window{})
 		render(&a, s.rivals(state)[id])
+		s.addOutages(&a, state)
 		s.render(c, http.StatusOK, a)
 		return
 	}
@@ -146,6 +155,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	a.Handovers = s.handovers(state, v.ID)
 	render(&a, s.rivals(state)[id])
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
+	s.addOutages(&a, state)
 	s.render(c, http.StatusOK, a)
 }
 

@@ -72,11 +72,13 @@ func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 	}
 	v := s.renderControl(made, policy.Window{})
 	state := s.cfg.Node.State()
+	s.addOutages(&v, state)
 	c.Header("Location", base+"/controls/"+made.ID)
 	s.render(c, http.StatusCreated, api.ControlCreated{
 		Id: v.Id, Target: v.Target, Action: v.Action, Reason: v.Reason, Actor: v.Actor, CreatedAt: v.CreatedAt, ExpiresAt: v.ExpiresAt, Local: true,
 		Phase: api.ControlCreatedPhase(v.Phase), Window: v.Window, Revision: state.Revision, Index: state.Index,
-		Warnings: []string{"this drain applies only on this node and expires automatically"}, Nodes: []api.Publication{}, Unpublished: []string{},
+		GiveWay: v.GiveWay, Outages: v.Outages, GaveWay: v.GaveWay,
+		Warnings: append([]string{"this drain applies only on this node and expires automatically"}, v.Outages...), Nodes: []api.Publication{}, Unpublished: []string{},
 	})
 }
 

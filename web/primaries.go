@@ -18,6 +18,9 @@ func (s *server) ListPrimaries(c *gin.Context) {
 		p := api.Primary{
 			Pool: pool, Endpoint: v.Endpoint, Since: clockTime(v.Since), Before: v.Before, LostAt: clockTime(v.Lost), Rivals: v.Rivals, ContestedAt: clockTime(v.Contested), Settled: api.PrimarySettled(v.Settled),
 		}
+		if v.Alarmed {
+			p.Advice = v.Advice()
+		}
 		if v.Gap > 0 {
 			p.WithoutPrimary = v.Gap.String()
 		}

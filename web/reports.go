@@ -76,7 +76,10 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 			Asked: n.Asked, Answered: n.Answered, LastSeenAt: clockTime(n.LastSeen),
 		})
 	}
-	if r := v.Residual; r != nil {
+	if v.Kind == "failover" {
+		out.Outage = renderOutage(drill.OutageOf(v))
+	}
+	if r := drill.ResidualOf(v); r != nil {
 		out.Residual = &api.ReportResidual{Clients: r.Clients, Count: r.Count, Top: renderResiduals(r.Top, time.Unix(0, v.At.Closed))}
 	}
 	if v.RTO > 0 {
@@ -89,6 +92,18 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 		out.Achieved = v.Reached.String()
 	}
 	return out
+}
+
+func renderOutage(o drill.Outage) *api.ReportOutage {
+	text := func(d *time.Duration) string {
+		if d == nil {
+			return ""
+		}
+		return d.Round(time.Millisecond).String()
+	}
+	return &api.ReportOutage{
+		Total: text(o.Total), AtLeast: o.AtLeast, Recovered: o.Recovered, Detection: text(o.Detection), Publication: text(o.Publication), Caches: text(o.Caches),
+	}
 }
 
 func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {

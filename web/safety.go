@@ -53,8 +53,9 @@ func (s *server) rehearse(c *gin.Context, ch change.Change, in controlRequest) {
 	}
 	state := s.cfg.Node.State()
 	read(c, state, state.Revision)
-	out.Warnings = append(secondaryWarnings(next, out.Made), out.Warnings...)
-	s.render(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Warnings: append(append([]string{}, out.Warnings...), next.WritersStay(out.Made)...)})
+	outages, _ := s.outageWarnings(next, out.Made)
+	out.Warnings = slices.Concat(outages, secondaryWarnings(next, out.Made), out.Warnings)
+	s.render(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WritersStay(out.Made)...)})
 }
 
 func (s *server) GetSafety(c *gin.Context) {

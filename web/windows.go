@@ -76,6 +76,7 @@ func (s *server) ListWindows(c *gin.Context) {
 			DecidedAt: shown(v.DecidedAt), CommittedAt: shown(v.CommittedAt), PublishedAt: shown(v.PublishedAt),
 			MaxTTL: int(v.MaxTTL), ClosesAt: shown(v.ClosesAt), LastAnswerAt: shown(v.LastAnswer), Nodes: make([]api.NodeDeparture, 0, len(v.Nodes)),
 		}
+		out.Unconfirmed = d.Unconfirmed(&v)
 		for _, n := range v.Nodes {
 			out.Nodes = append(out.Nodes, api.NodeDeparture{
 				Node: n.Node, Index: n.Index, PublishedAt: shown(n.PublishedAt), MaxTTL: int(n.MaxTTL), ClosesAt: shown(n.ClosesAt), LastAnswerAt: shown(n.LastAnswer),

@@ -163,6 +163,9 @@ func Proposable(s *policy.State, b Body) error {
 	if granted := needsGrants(b); granted != "" {
 		what, level = granted, policy.FeatureGrants
 	}
+	if s.Feature < policy.FeatureFailover && objectLevel(s, b) >= policy.FeatureFailover {
+		level = policy.FeatureFailover
+	}
 	if s.Feature >= level {
 		return nil
 	}

@@ -65,8 +65,12 @@ func TestPromotionRaisesNoAlarm(t *testing.T) {
 	}
 }
 
-func TestGiveWayNeedsItsLevel(t *testing.T) {
+func TestHealthAwareDrainsNeedTheirLevel(t *testing.T) {
 	m := cluster(t, "").level(policy.FeatureGuards)
+	rule := policy.SafetyRule{Name: "keep", AtLeast: &policy.AtLeast{Regions: 1, Healthy: true}}
+	if Proposable(m.s, PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{rule}}}) == nil {
+		t.Error("a rule that counts health can be proposed below its level")
+	}
 	m.refuse(policy.Conflict, "feature level 12", PutControl{Target: "region/eu", Action: policy.Drain, GiveWay: true})
 	m.level(policy.FeatureFailover).refuse(policy.Invalid, "only a drain can give way", PutControl{Target: "region/eu", Action: policy.ForceDown, GiveWay: true})
 }

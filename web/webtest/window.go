@@ -104,5 +104,6 @@ func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.R
 			})
 		}
 	}
+	out.Measured = len(out.Items) > 0
 	return out
 }

@@ -22,13 +22,16 @@ type controlFlags struct {
 	steps         []int
 	pause, back   []string
 	glass         breakGlassFlags
-	wait          bool
+	wait, yes     bool
 	rehearse      *dry
 }
 
 func (f *controlFlags) add(c *cobra.Command, g *globals) {
 	overrideFlag(c, g)
 	f.rehearse = dryFlag(c)
+	if f.body.Action != "force-up" {
+		yesFlag(c, &f.yes)
+	}
 	c.Flags().StringVar(&f.body.Reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	c.Flags().StringVar(&f.begins, "in", "", "start after this delay (30m; max 2160h), lowering TTLs just before (default: now)")
 	c.Flags().StringVar(&f.lasts, "for", "", "lift automatically after this long, such as 2h (default: never)")
@@ -73,7 +76,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globals, target string) error 
 	if err != nil {
 		return err
 	}
-	return control(cmd, g, body, f.rehearse, f.wait)
+	return control(cmd, g, body, f.rehearse, f.wait, !f.yes && !f.glass.on && body.Action != "force-up")
 }
 
 // ramp is the plan that the flags make, nil without any.
@@ -166,7 +169,7 @@ A service cannot be the target, because its clients have nowhere else to go.`,
 }
 
 // control puts a control in force and says what came of it.
-func control(cmd *cobra.Command, g *globals, body api.ControlRequest, rehearse *dry, wait bool) error {
+func control(cmd *cobra.Command, g *globals, body api.ControlRequest, rehearse *dry, wait, ask bool) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
@@ -185,11 +188,18 @@ func control(cmd *cobra.Command, g *globals, body api.ControlRequest, rehearse *
 			would, _, err := decode[api.ControlRehearsal](read(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
 			if g.output == "table" {
 				printWarnings(cmd.OutOrStdout(), would.Warnings)
+			} else {
+				printWarnings(cmd.ErrOrStderr(), would.Outages)
 			}
 			return err
 		}
 		_, err = rehearse.show(cmd, g, conn, call, covers.String())
 		return err
+	}
+	if ask {
+		if err := confirmOutages(cmd, conn, body); err != nil {
+			return err
+		}
 	}
 	made, r, err := decode[api.ControlCreated](read(call()))
 	if err != nil {
@@ -215,6 +225,7 @@ func control(cmd *cobra.Command, g *globals, body api.ControlRequest, rehearse *
 	case made.Local:
 		fmt.Fprintf(out, "%s %s (%s) on this node only, %s. Reason: %s\n", did, made.Target, made.Id, until, made.Reason)
 		fmt.Fprintln(out, "Other nodes are unaffected. Once there is a leader again, drain it cluster-wide or lift this drain: meridian undrain", made.Id)
+		printWarnings(out, made.Outages)
 		return nil
 	case made.Phase == "planned" || made.Phase == "near":
 		fmt.Fprintf(out, "Scheduled to %s %s (%s) at %s, %s. Reason: %s\n", does, made.Target, made.Id, moment(made.StartsAt), until, made.Reason)
@@ -273,6 +284,9 @@ func commandOf(v api.Control) []string {
 			return []string{"share", v.Target, strconv.Itoa(*v.Share)}
 		}
 	}
+	if v.GiveWay {
+		return []string{"drain", v.Target, "--give-way"}
+	}
 	return []string{"drain", v.Target}
 }
 
@@ -297,6 +311,13 @@ func describeControl(cmd *cobra.Command, g *globals, conn *client, id string) er
 func printControl(w io.Writer, v api.Control) {
 	if v.Problem != "" {
 		fmt.Fprintf(w, "\nProblem: %s\n", v.Problem)
+	}
+	if v.GiveWay {
+		fmt.Fprintln(w, "\nGives way when nothing else works.")
+	}
+	if len(v.Outages) > 0 {
+		fmt.Fprintln(w)
+		printWarnings(w, v.Outages)
 	}
 	if r := v.Ramp; r != nil {
 		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done", r.Steps, r.Every, r.Done, len(r.Steps))

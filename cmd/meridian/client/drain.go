@@ -35,7 +35,11 @@ TARGET is one of
 The command returns once every reachable node has stopped serving TARGET. Resolvers can
 still serve cached answers for one TTL, called the TTL window. Use --wait before you power
 anything off: it counts down and exits with 0 when the window closes. If nodes are
-unreachable, it lists them and exits with 1.
+unreachable, or a service is left with no working endpoint, it says so and exits with 1.
+
+A drain holds even if everything else is down. On a terminal, the command asks before it
+takes a service's last working endpoints. With --give-way, TARGET serves clients again
+whenever nothing else works for them; do not power it off then.
 
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
 --back-when rolls them back. Both take one of these conditions:

@@ -225,7 +225,11 @@ func followDrill(cmd *cobra.Command, conn *client, id string) error {
 				return nil
 			}
 			if report.Met != nil && !*report.Met {
-				fmt.Fprintf(out, "Drill %s is done but missed its recovery time: clients moved in %s, and the target was %s.\n", id, report.Achieved, report.Rto)
+				fmt.Fprintf(out, "Drill %s is done but missed its recovery time: clients moved in %s, and the target was %s.\n", id, rounded(report.Achieved), report.Rto)
+				return nil
+			}
+			if len(report.Missing) > 0 {
+				fmt.Fprintf(out, "Drill %s is done. Its recovery time was not measured, because %s did not confirm the drain.\n", id, strings.Join(report.Missing, ", "))
 				return nil
 			}
 			fmt.Fprintf(out, "Drill %s is done.\n", id)

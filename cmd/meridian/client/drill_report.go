@@ -64,7 +64,13 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 		if v.Met != nil {
 			met = map[bool]string{true: "yes", false: "no"}[*v.Met]
 		}
-		rows = append(rows, []string{v.Id, orDash(v.Plan), second(v.At.Ended), markPractice(v.Result, v.Practice), orDash(v.Code), orDash(v.Rto), orDash(rounded(v.Achieved)), met})
+		achieved := orDash(rounded(v.Achieved))
+		if o := v.Outage; o != nil && o.Total != "" { // a failover counts from its first failed probe
+			if achieved = rounded(o.Total); o.AtLeast {
+				achieved = "at least " + achieved
+			}
+		}
+		rows = append(rows, []string{v.Id, orDash(v.Plan), second(v.At.Ended), markPractice(v.Result, v.Practice), orDash(v.Code), orDash(v.Rto), achieved, met})
 	}
 	table(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
 }

@@ -229,6 +229,11 @@ func controlRow(v api.Control) []string {
 	if v.Phase != "in-force" {
 		state = string(v.Phase)
 	}
+	if v.GaveWay {
+		state = "gave way"
+	} else if len(v.Outages) > 0 {
+		state += ", service down"
+	}
 	if v.Kept != nil && (v.Ramp != nil || v.Action == "share") {
 		state += fmt.Sprintf(", keeps %d %%", *v.Kept)
 	}

@@ -32,7 +32,7 @@ var stayIncomplete = func(w api.Window) time.Duration {
 }
 
 // awaitWindow shows the window of a control until it is closed. It fails when
-// nodes cannot be asked for longer than the largest window, or when the control is gone.
+// nodes cannot be asked for longer than the largest window, when the control is gone, or when a service has nothing else that works.
 func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
@@ -65,11 +65,11 @@ func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
 				fmt.Fprintln(out)
 			}
 			return late
-		case w.State == api.WindowStateDrained:
+		case w.State == api.WindowStateDrained || v.GaveWay:
 			if live {
 				fmt.Fprintln(out)
 			}
-			return nil
+			return unsafeToPowerOff(v)
 		case w.State == api.WindowStateIncomplete && time.Since(began) > stayIncomplete(w):
 			if live {
 				fmt.Fprintln(out)
@@ -171,7 +171,11 @@ var windowsKind = kind{
 		if id, ok := strings.CutPrefix(d.By, "control/"); ok {
 			cause += " " + id
 		}
-		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, clock(d.PublishedAt), fmt.Sprint(d.MaxTTL), clock(d.LastAnswerAt), clock(d.ClosesAt)}
+		published, closes := clock(d.PublishedAt), clock(d.ClosesAt)
+		if len(d.Unconfirmed) > 0 {
+			published, closes = "unknown", "unknown: not confirmed by "+strings.Join(d.Unconfirmed, ", ")
+		}
+		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), clock(d.LastAnswerAt), closes}
 	}),
 }
 
@@ -225,6 +229,10 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 func printResidual(w io.Writer, list api.ResidualList) {
 	if len(list.Missing) > 0 {
 		fmt.Fprintf(w, "No data from unreachable nodes: %s.\n", strings.Join(list.Missing, ", "))
+	}
+	if len(list.Items) == 0 && !list.Measured {
+		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", second(list.Since))
+		return
 	}
 	if len(list.Items) == 0 {
 		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", second(list.Since))

@@ -1,0 +1,31 @@
+package client
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// confirmOutages asks a person at a terminal before a control leaves a service with no working endpoint.
+// Scripts get the warning with the result.
+func confirmOutages(cmd *cobra.Command, conn *client, body api.ControlRequest) error {
+	if !onTerminal(cmd.InOrStdin()) {
+		return nil
+	}
+	would, _, err := decode[api.ControlRehearsal](read(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
+	if err != nil || len(would.Outages) == 0 {
+		return nil //nolint:nilerr // the request itself reports the error
+	}
+	return Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(would.Outages, "\n  ")))
+}
+
+// unsafeToPowerOff returns an error if a service has no working endpoint beside those that a control covers.
+func unsafeToPowerOff(v api.Control) error {
+	if len(v.Outages) == 0 {
+		return nil
+	}
+	return fmt.Errorf("do not power off %s:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
+}
