@@ -29,6 +29,7 @@ type Monitor struct {
 	Interval Duration `json:"interval,omitempty"` // between starts of probes; 200ms to 1h, default 10s
 	Timeout  Duration `json:"timeout,omitempty"`  // of one probe; default half the interval, at most 5s
 	Fall     int      `json:"fall,omitempty"`     // failures in a row until a vantage says down; 1 to 100, default 3
+	Confirm  Duration `json:"confirm,omitempty"`  // spacing of the probes that follow a first failure; 10ms to the interval, default off
 	Rise     int      `json:"rise,omitempty"`     // successes in a row until a vantage says up again; 1 to 100, default 2
 	Quorum   Quorum   `json:"quorum,omitzero"`    // what it takes to say down; "majority" by default
 	HoldDown Duration `json:"holdDown,omitempty"` // least time down before up; 0 to 24h, default 0
@@ -142,6 +143,9 @@ func (m *Monitor) feature() int {
 	level := 1
 	if m.Quorum.String() != AgreeMajority || !m.Vantages.IsZero() || m.Target != nil || m.Invert || m.Exclusive || m.Resume == Manual {
 		level = FeatureHealth
+	}
+	if m.Confirm != 0 {
+		level = FeatureFailover
 	}
 	for _, k := range m.kinds() {
 		level = max(level, k.feature)

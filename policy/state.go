@@ -232,6 +232,10 @@ type Check struct {
 	Monitor  Monitor
 	Revision uint64 // changes whenever anything that is probed does
 	Key      uint64 // CheckKey of the two: names the check at this revision in reports
+
+	// These are set for one vantage, by health.Workload.
+	Phase   Duration `json:",omitempty"` // if not 0, probe whenever Unix time is this far past a multiple of the interval
+	StandIn bool     `json:",omitempty"` // the vantage replaces missing ones, so its first probe is urgent
 }
 
 // CheckKey hashes a check's id and revision.

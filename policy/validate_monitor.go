@@ -26,6 +26,7 @@ func (m *Monitor) validateKind(at string, p *Problems) {
 	}
 	m.validateTLS(at, p)
 	d := m.WithDefaults()
+	d.validateConfirm(at, p)
 	for _, k := range set {
 		if c, ok := k.spec.(*HTTPCheck); ok && c.MaxLatency > d.Timeout {
 			p.Add(at+"/"+k.key+"/maxLatency", "the maxLatency of %v is longer than the timeout of %v, which ends the probe", c.MaxLatency, d.Timeout)

@@ -15,8 +15,7 @@ const MaxTargetRate = 100
 // probe is what checks have in common that share their probes.
 type probe struct {
 	revision uint64
-	interval Duration
-	timeout  Duration
+	sharing  Sharing
 }
 
 // hostProbe is a probe with one of the hosts that it counts for.
@@ -34,7 +33,7 @@ func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe
 				m := c.Monitors[at].WithDefaults()
 				check := newCheck(pool, &pool.Endpoints[i], m, "")
 				for _, host := range check.hosts() {
-					list = append(list, hostProbe{probe{check.Revision, m.Interval, m.Timeout}, host})
+					list = append(list, hostProbe{probe{check.Revision, m.Sharing()}, host})
 				}
 			}
 		}
@@ -84,7 +83,7 @@ func (c *Config) targetRates(monitors map[string]int, p *Problems) {
 				}
 				m := c.Monitors[at].WithDefaults()
 				check := newCheck(pool, e, m, "")
-				key := probe{check.Revision, m.Interval, m.Timeout}
+				key := probe{check.Revision, m.Sharing()}
 				if m.Signal != nil || m.Exec != nil || m.Interval <= 0 || seen[key] {
 					continue
 				}

@@ -14,6 +14,7 @@ type metrics struct {
 	samples    *prometheus.CounterVec
 	duration   *prometheus.HistogramVec
 	skipped    prometheus.Counter
+	extra      prometheus.Counter
 	running    prometheus.GaugeFunc
 	abstaining prometheus.GaugeFunc
 	targets    prometheus.GaugeFunc
@@ -31,6 +32,9 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 		}, []string{"kind"}),
 		skipped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "meridian_probe_late_total", Help: "Probes that ran late or were skipped because the node was overloaded or the previous probe was still running.",
+		}),
+		extra: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "meridian_probe_extra_total", Help: "Probes sent outside the schedule to confirm a failure.",
 		}),
 		running: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "meridian_probe_running", Help: "Probes running now.",
@@ -62,7 +66,7 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 }
 
 func (m *metrics) register(r prometheus.Registerer) error {
-	for _, c := range []prometheus.Collector{m.samples, m.duration, m.skipped, m.running, m.abstaining, m.targets, m.opinions} {
+	for _, c := range []prometheus.Collector{m.samples, m.duration, m.skipped, m.extra, m.running, m.abstaining, m.targets, m.opinions} {
 		if err := r.Register(c); err != nil {
 			return err
 		}

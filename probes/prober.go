@@ -31,6 +31,9 @@ type Config struct {
 	Secret func(name string) (string, error)
 	// Abstaining says whether reports should say so: References.Abstaining. Nil: never.
 	Abstaining func() bool
+	// Unanswered is called after a probe that got no reply, before Abstaining decides whether it counts:
+	// References.TryStandbys. It may be nil.
+	Unanswered func(context.Context)
 	// Paused returns why the owner is delaying Run, or nil. Meanwhile reports abstain and Now fails. Nil: never.
 	Paused func() error
 	// OnSample is told of every sample that counted, in order for each check, with
@@ -41,8 +44,10 @@ type Config struct {
 	Steered func() *policy.SteeredNames
 	// Concurrency is how many probes run at once at most; the others wait their turn. Default DefaultConcurrency.
 	Concurrency int
-	Log         *slog.Logger          // nil: no log
-	Registry    prometheus.Registerer // nil: no metrics
+	// ExtraRate lowers MaxExtraRate if it is positive.
+	ExtraRate int
+	Log       *slog.Logger          // nil: no log
+	Registry  prometheus.Registerer // nil: no metrics
 
 	// Seams; the zero values are production.
 	Resolver *net.Resolver   // nil: the system's configuration
@@ -76,6 +81,7 @@ type Prober struct {
 	order    []*task // by check id
 	works    map[workKey]*work
 	schedule schedule
+	extras   extras
 	answers  answers
 	alarmed  bool
 
@@ -98,19 +104,23 @@ type work struct {
 	tasks   []*task   // in order of check ids; none when nobody asks any more
 	next    time.Time // of the next probe; its phase never drifts
 	settles float64   // above 0: the next turn is an early one, and this share of the interval comes after it
-	running bool
+	running bool      // a scheduled probe
+	replied bool      // to the last probe
 	recent  recent
 	notes   notes
+
+	confirm *confirmation // nil unless the monitor sets confirm
+	telling sync.Mutex    // keeps the calls of OnSample in order; taken before the Prober's lock
 }
 
 // workKey is what checks must agree in to share their probes. The revision is of all that is probed.
 type workKey struct {
-	revision          uint64
-	interval, timeout policy.Duration
+	revision uint64
+	policy.Sharing
 }
 
 func keyOf(c *policy.Check) workKey {
-	return workKey{c.Revision, c.Monitor.Interval, c.Monitor.Timeout}
+	return workKey{c.Revision, c.Monitor.Sharing()}
 }
 
 // answers counts targets by their last sample: ok are those that answered. Refused
@@ -119,11 +129,11 @@ type answers struct{ sampled, ok int }
 
 func (a *answers) add(w *work, n int) {
 	s, ok := w.recent.last()
-	if !ok || s.Refused || w.invert && s.OK { // no answer is what an inverted monitor likes, and no proof of anything
+	if !ok || s.Refused || w.invert && !w.replied { // no answer is what an inverted monitor likes, and no proof of anything
 		return
 	}
 	a.sampled += n
-	if s.OK || w.invert {
+	if w.replied {
 		a.ok += n
 	}
 }
@@ -132,6 +142,9 @@ func (a *answers) add(w *work, n int) {
 func New(cfg Config) (*Prober, error) {
 	if cfg.Concurrency <= 0 {
 		cfg.Concurrency = DefaultConcurrency
+	}
+	if cfg.ExtraRate <= 0 || cfg.ExtraRate > MaxExtraRate {
+		cfg.ExtraRate = MaxExtraRate
 	}
 	if cfg.Abstaining == nil {
 		cfg.Abstaining = func() bool { return false }
@@ -172,8 +185,8 @@ func New(cfg Config) (*Prober, error) {
 // Base is the moment from which Sample.Started counts. It carries the monotonic clock.
 func (p *Prober) Base() time.Time { return p.base }
 
-// Changed fires after the status or the standing of any opinion has changed. Changes that come
-// together, or that nobody has taken notice of yet, fire once.
+// Changed fires after the status or the standing of any opinion has changed, and at the first failure
+// of a check with confirm. Changes that come together, or that nobody has taken notice of yet, fire once.
 func (p *Prober) Changed() <-chan struct{} { return p.changed }
 
 // Report is the whole table of this vantage's opinions, in order of check ids.
@@ -216,28 +229,46 @@ func (p *Prober) Answers() (sampled, ok int) {
 }
 
 // probe makes one probe of a target, and takes note of what it found.
-func (p *Prober) probe(ctx context.Context, w *work, check policy.Check) {
-	start, blind := time.Now(), p.cfg.Abstaining()
-	s := p.sample(ctx, check, nil)
+func (p *Prober) probe(ctx context.Context, d start) {
+	began, blind := time.Now(), p.cfg.Abstaining()
+	s := p.attempt(ctx, d.check, nil)
 	if ctx.Err() != nil {
 		return // the node is stopping: the sample says nothing
 	}
 	s.Blind = blind // it may have its network back since, which came too late for this probe
-	s.Started = int64(start.Sub(p.base))
-	p.metrics.observe(kindOf(check.Monitor), s)
-	p.settle(w, s)
+	s.Started = int64(began.Sub(p.base))
+	reply := replied(&s, &d.check.Monitor)
+	s = inverted(s, &d.check.Monitor)
+	p.metrics.observe(kindOf(d.check.Monitor), s)
+	p.remember(d, s, reply)
+	// These two run once the sample is among Answers, since it may be the one that tells, and
+	// without the lock, because References asks Answers.
+	if !reply && p.cfg.Unanswered != nil {
+		p.cfg.Unanswered(ctx)
+	}
+	s.Blind = s.Blind || p.cfg.Abstaining()
+	p.settle(d, s, time.Now())
 }
 
 // sample makes one probe as a check says.
 func (p *Prober) sample(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
+	return inverted(p.attempt(ctx, check, trace), &check.Monitor)
+}
+
+// attempt is like sample, but ignores invert.
+func (p *Prober) attempt(ctx context.Context, check policy.Check, trace *Trace) policy.Sample {
 	run := p.cfg.Kinds[kindOf(check.Monitor)]
 	if run == nil {
 		return policy.Sample{Refused: true, Cause: policy.CauseNotSent, Error: "not probed: this version does not support the monitor's type"}
 	}
 	limited, cancel := context.WithTimeout(ctx, time.Duration(check.Monitor.Timeout))
 	defer cancel()
-	s := run(limited, Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Exec: p.cfg.Exec, Trace: trace, PEMs: &p.pems, prober: p})
-	if check.Monitor.Invert && !s.Refused {
+	return run(limited, Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Exec: p.cfg.Exec, Trace: trace, PEMs: &p.pems, prober: p})
+}
+
+// inverted swaps success and failure if the monitor says so.
+func inverted(s policy.Sample, m *policy.Monitor) policy.Sample {
+	if m.Invert && !s.Refused {
 		s.OK = !s.OK
 		if s.Cause, s.Detail, s.Error = policy.CauseNone, 0, ""; !s.OK {
 			s.Cause, s.Error = policy.CauseContent, "the target responds, and the monitor is inverted"
@@ -252,43 +283,69 @@ type told struct {
 	before, after policy.Opinion
 }
 
+// remember adds a sample to a target's evidence and to Answers.
+func (p *Prober) remember(d start, s policy.Sample, replied bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w := d.work
+	if len(w.tasks) == 0 || w.confirm != nil && w.confirm.Stale(d.at) {
+		return
+	}
+	p.answers.add(w, -1)
+	w.recent, w.replied = w.recent.add(s), replied
+	p.answers.add(w, 1)
+	p.alarm()
+}
+
 // settle adds a sample to the tracks of all checks of a target and tells who wants to know.
-func (p *Prober) settle(w *work, s policy.Sample) {
-	p.mu.Lock()
-	if len(w.tasks) > 0 {
-		p.answers.add(w, -1)
-		w.recent = w.recent.add(s)
-		p.answers.add(w, 1)
-		p.alarm()
-	}
-	p.mu.Unlock()
-	// Asked when the sample is among Answers, since it may be the one that tells, and
-	// without the lock, because References asks Answers.
-	s.Blind = s.Blind || p.cfg.Abstaining()
-	p.mu.Lock()
-	var news []told
-	turned := false
-	if len(w.tasks) > 0 {
-		for _, t := range w.tasks {
-			before := t.track.Opinion(t.check)
-			t.track = t.track.Next(s, t.check.Monitor)
-			after := t.track.Opinion(t.check)
-			turned = turned || before.Status != after.Status || before.Standing != after.Standing
-			if p.cfg.OnSample != nil {
-				news = append(news, told{t.check.ID, before, after})
-			}
-		}
-	}
-	p.mu.Unlock()
-	if turned {
-		signal(p.changed)
-	}
-	for _, n := range news {
+func (p *Prober) settle(d start, s policy.Sample, now time.Time) {
+	w := d.work
+	w.telling.Lock()
+	defer w.telling.Unlock()
+	for _, n := range p.count(d, s, now) {
 		p.cfg.OnSample(n.check, s, n.before, n.after)
 	}
+	if !d.extra {
+		p.mu.Lock()
+		w.running = false
+		p.mu.Unlock()
+	}
+}
+
+// count updates the tracks, starts the confirmations that a failure calls for, and returns what OnSample must be told.
+func (p *Prober) count(d start, s policy.Sample, now time.Time) (news []told) {
 	p.mu.Lock()
-	w.running = false
-	p.mu.Unlock()
+	defer p.mu.Unlock()
+	w := d.work
+	if w.confirm != nil && !w.confirm.Finish(d.at, &s) {
+		return nil
+	}
+	var suspected []string // regions
+	for _, t := range w.tasks {
+		before := t.track.Opinion(t.check)
+		if d.extra && before.Status == policy.Down {
+			continue // recovery keeps its normal pace
+		}
+		t.track = t.track.Next(s, t.check.Monitor)
+		after := t.track.Opinion(t.check)
+		suspects := w.confirm != nil && health.Suspects(&before, &after)
+		if suspects {
+			suspected = append(suspected, t.check.Region)
+		}
+		if suspects || before.Status != after.Status || before.Standing != after.Standing {
+			signal(p.changed)
+		}
+		if p.cfg.OnSample != nil {
+			news = append(news, told{t.check.ID, before, after})
+		}
+	}
+	if w.confirm != nil {
+		p.enqueue(w, now)
+	}
+	for _, region := range suspected {
+		p.suspectRegion(region, now)
+	}
+	return news
 }
 
 // alarm logs when most targets fail at once, which points at this vantage rather

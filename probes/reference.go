@@ -24,7 +24,10 @@ type ReferencesConfig struct {
 	// Answers counts the vantage's own checks that were probed, and those that
 	// answered: Prober.Answers. It counts only without Targets. Nil: there are none.
 	Answers func() (sampled, ok int)
-	Log     *slog.Logger // nil: no log
+	// Standbys reports whether an unmonitored endpoint replies. It is the last resort when there are no Targets
+	// and nothing else replies. It may be nil.
+	Standbys func(context.Context) bool
+	Log      *slog.Logger // nil: no log
 
 	Rand func() float64 // seam: in [0, 1); nil: math/rand/v2
 }
@@ -34,14 +37,20 @@ type ReferencesConfig struct {
 // when none of them answers (I-08). Many failing targets alone are no reason.
 //
 // By default the targets are the cluster ports of the other members, and every
-// endpoint that the vantage probes: one success anywhere proves the network.
+// endpoint that the vantage probes: one reply anywhere proves the network, even a refusal or an error.
 type References struct {
 	cfg  ReferencesConfig
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 
+	trying chan struct{} // held while the standbys are tried
+
 	mu         sync.Mutex
 	targets    []*reference
 	abstaining bool // as last logged
+	standbys   struct {
+		tried  time.Time // zero if something else has replied since
+		failed bool
+	}
 }
 
 type reference struct {
@@ -57,7 +66,7 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 	if cfg.Rand == nil {
 		cfg.Rand = mathrand.Float64
 	}
-	r := &References{cfg: cfg, dial: (&net.Dialer{KeepAlive: -1}).DialContext}
+	r := &References{cfg: cfg, dial: (&net.Dialer{KeepAlive: -1}).DialContext, trying: make(chan struct{}, 1)}
 	var problems policy.Problems
 	for _, t := range cfg.Targets {
 		address, ok := strings.CutPrefix(t, "tcp://")
@@ -102,6 +111,41 @@ func (r *References) Abstaining() bool {
 }
 
 func (r *References) blind() bool {
+	if !r.unanswered() {
+		r.standbys.tried, r.standbys.failed = time.Time{}, false
+		return false
+	}
+	return !r.hasStandbys() || r.standbys.failed
+}
+
+func (r *References) hasStandbys() bool { return r.cfg.Standbys != nil && len(r.cfg.Targets) == 0 }
+
+// TryStandbys consults the standbys if nothing else replies, at most once per ReferenceInterval. When it returns, Abstaining
+// reflects the result.
+func (r *References) TryStandbys(ctx context.Context) {
+	if !r.hasStandbys() {
+		return
+	}
+	select {
+	case r.trying <- struct{}{}:
+		defer func() { <-r.trying }()
+	case <-ctx.Done():
+		return
+	}
+	r.mu.Lock()
+	due := r.unanswered() && time.Since(r.standbys.tried) >= ReferenceInterval
+	r.mu.Unlock()
+	if !due {
+		return
+	}
+	ok := r.cfg.Standbys(ctx)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.standbys.tried, r.standbys.failed = time.Now(), !ok
+}
+
+// unanswered reports whether there are targets and all of them failed.
+func (r *References) unanswered() bool {
 	failed := 0
 	for _, t := range r.targets {
 		if t.ok || !t.tried {
@@ -163,6 +207,7 @@ func (r *References) round(ctx context.Context) {
 		})
 	}
 	attempts.Wait()
+	r.TryStandbys(ctx)
 	r.tell()
 }
 

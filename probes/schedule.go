@@ -16,7 +16,7 @@ import (
 // track, and its place in the schedule unless its interval or timeout has changed.
 // What is new starts at a random moment within its first interval (or within 30 s
 // when that is longer), so that nodes and checks that start together do not probe
-// together (I-19).
+// together (I-19). A check with a Phase is probed at that phase, and a StandIn at once.
 func (p *Prober) SetChecks(checks []policy.Check) {
 	checks = slices.Clone(checks)
 	slices.SortFunc(checks, func(a, b policy.Check) int { return strings.Compare(a.ID, b.ID) })
@@ -50,6 +50,9 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 			p.take(w)
 		default:
 			w = &work{key: key, invert: c.Monitor.Invert}
+			if c.Monitor.Confirm > 0 {
+				w.confirm = new(confirmation)
+			}
 			p.take(w)
 			fresh = append(fresh, w)
 		}
@@ -59,6 +62,7 @@ func (p *Prober) SetChecks(checks []policy.Check) {
 		}
 		t.work, w.tasks = w, append(w.tasks, t)
 	}
+	p.extras.index(p.order)
 	p.spread(fresh, time.Now())
 	heap.Init(&p.schedule)
 	signal(p.wake)
@@ -75,25 +79,51 @@ func (p *Prober) take(w *work) {
 // a stratum of it each, in an order that differs from node to node, and a random
 // moment within: full jitter for each, and no window in which many come together.
 func (p *Prober) spread(list []*work, now time.Time) {
+	list = hurry(list, now)
 	order := func(w *work) uint64 { return scatter(w.key.revision ^ p.cfg.Boot) }
 	slices.SortFunc(list, func(a, b *work) int {
-		return cmp.Or(cmp.Compare(a.key.interval, b.key.interval), cmp.Compare(order(a), order(b)), cmp.Compare(a.key.timeout, b.key.timeout))
+		return cmp.Or(cmp.Compare(a.key.Interval, b.key.Interval), cmp.Compare(order(a), order(b)), cmp.Compare(a.key.Timeout, b.key.Timeout))
 	})
 	for len(list) > 0 {
 		n := 1
-		for n < len(list) && list[n].key.interval == list[0].key.interval {
+		for n < len(list) && list[n].key.Interval == list[0].key.Interval {
 			n++
 		}
-		interval := time.Duration(list[0].key.interval)
+		interval := time.Duration(list[0].key.Interval)
 		for i, w := range list[:n] {
 			share := (float64(i) + p.cfg.Rand()) / float64(n)
 			w.next, w.settles = now.Add(time.Duration(share*float64(min(interval, maxPhase)))), 0
 			if interval > maxPhase {
 				w.settles = share
+			} else if wait, ok := w.untilPhase(now); ok {
+				w.next = now.Add(wait)
 			}
 		}
 		list = list[n:]
 	}
+}
+
+// hurry schedules the targets of stand-ins as soon as MaxExtraRate allows, but within their interval, and returns the others.
+func hurry(list []*work, now time.Time) (others []*work) {
+	var wait time.Duration
+	for _, w := range list {
+		if !slices.ContainsFunc(w.tasks, func(t *task) bool { return t.check.StandIn }) {
+			others = append(others, w)
+			continue
+		}
+		w.next, w.settles = now.Add(wait%time.Duration(w.key.Interval)), 0
+		wait += time.Second / MaxExtraRate
+	}
+	return others
+}
+
+// untilPhase returns the time from t to the target's next turn by the wall clock, if it has a phase.
+func (w *work) untilPhase(t time.Time) (wait time.Duration, ok bool) {
+	phase, interval := int64(w.tasks[0].check.Phase), int64(w.key.Interval)
+	if phase == 0 {
+		return 0, false
+	}
+	return time.Duration(((phase-t.UnixNano())%interval + interval) % interval), true
 }
 
 // scatter is the finalizer of murmur3: neighbours in, strangers out.
@@ -122,7 +152,7 @@ func (p *Prober) Run(ctx context.Context) error {
 			}
 			running.Go(func() {
 				defer func() { <-p.slots }()
-				p.probe(ctx, d.work, d.check)
+				p.probe(ctx, d)
 			})
 		}
 		if len(due) > 0 {
@@ -145,8 +175,12 @@ func (p *Prober) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var overdue []*work
+	p.extras.queue = nil
 	for _, w := range p.schedule {
 		w.running = false
+		if w.confirm != nil {
+			*w.confirm = confirmation{}
+		}
 		if w.next.Before(now) {
 			overdue = append(overdue, w)
 		}
@@ -159,6 +193,8 @@ func (p *Prober) begin() {
 type start struct {
 	work  *work
 	check policy.Check
+	at    int64 // when it was decided, in nanoseconds from Prober.Base
+	extra bool  // it is outside the schedule
 }
 
 // due takes what is due out of the schedule, puts it back for its next turn, and
@@ -169,27 +205,36 @@ type start struct {
 func (p *Prober) due(now time.Time) (list []start, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for len(p.schedule) > 0 {
+	at := int64(now.Sub(p.base))
+	for len(p.schedule) > 0 && !p.schedule[0].next.After(now) {
 		w := p.schedule[0]
-		if w.next.After(now) {
-			return list, w.next.Sub(now)
-		}
 		missed := w.advance(now)
 		heap.Fix(&p.schedule, 0)
 		if missed || w.running {
 			p.metrics.skipped.Inc()
 		}
-		if !w.running {
+		if w.running {
+			continue
+		}
+		check := &w.tasks[0].check
+		if w.confirm == nil || w.confirm.Scheduled(at, &check.Monitor, w.need()) {
 			w.running = true
-			list = append(list, start{w, w.tasks[0].check})
+			list = append(list, start{work: w, check: *check, at: at})
+		}
+		if w.confirm != nil {
+			p.enqueue(w, now) // its allowance of extra probes is renewed
 		}
 	}
-	return list, time.Hour
+	list, wait = p.dueExtras(list, now)
+	if len(p.schedule) > 0 {
+		wait = min(wait, p.schedule[0].next.Sub(now))
+	}
+	return list, wait
 }
 
 // advance sets the next turn after now, and says whether turns were left out.
 func (w *work) advance(now time.Time) (missed bool) {
-	interval := max(time.Duration(w.key.interval), time.Millisecond)
+	interval := max(time.Duration(w.key.Interval), time.Millisecond)
 	if w.settles > 0 {
 		// The early turns came within maxPhase; from here on they spread over the whole interval.
 		w.next = w.next.Add(time.Duration(w.settles * float64(interval-maxPhase)))
@@ -200,6 +245,12 @@ func (w *work) advance(now time.Time) (missed bool) {
 	}
 	left := now.Sub(w.next) / interval
 	w.next = w.next.Add((left + 1) * interval)
+	// If the phase or the wall clock has moved, catch up with it, but never by stretching a gap.
+	if wait, ok := w.untilPhase(now); ok {
+		if off := (w.next.Sub(now) - wait).Abs() % interval; min(off, interval-off) > interval/100 && wait > 0 {
+			w.next = now.Add(wait)
+		}
+	}
 	return left > 0
 }
 

@@ -221,6 +221,9 @@ func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) (list
 	} else {
 		add(CheckTTL, policy.CheckOK, "clients follow within %ds", max(longest, policy.Seconds(ahead(s, p)/policy.Duration(time.Second))))
 	}
+	if monitor, longest := detection(s, p); longest > 0 && s.Feature >= policy.FeatureFailover {
+		add(CheckDetection, policy.CheckOK, "a real failure would take up to %s longer, until monitor %s detects it", longest.Brief(), monitor)
+	}
 	if least := quickest(s, p) + switching(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= policy.FeatureRestore { // State keeps the list, and earlier versions lack this check
 		add(CheckRTO, policy.CheckWarn, "it expects a recovery in %s, and clients may keep their answers for %s: it will be missed", p.RTO, least)
 	}

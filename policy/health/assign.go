@@ -14,7 +14,7 @@ import (
 func Vantages(s *policy.State) []Assigned {
 	var list []Assigned
 	for id, m := range s.Members.All {
-		a := Assigned{ID: id, Label: m.Node, Region: m.Region, Budget: m.Budget, Absent: m.Absent}
+		a := Assigned{ID: id, Label: m.Node, Region: m.Region, Budget: m.Budget, Absent: m.Absent, Node: !m.Agent}
 		if r := s.Region(m.Region); r != nil {
 			a.Provider, a.Continent = r.Provider, r.Continent
 		}

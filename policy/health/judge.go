@@ -47,7 +47,7 @@ type Rule struct {
 	Roles bool
 
 	legacyRoles bool // the cluster is below policy.FeatureFailover
-	fewer       bool // some of Assigned are absent; ballotBox finds out
+	fewer       bool // some agents are left out of the count; ballotBox finds out
 }
 
 // DefaultFreshFor is how long a report counts: five of the usual one-second periods.
@@ -61,6 +61,7 @@ type Assigned struct {
 	Region, Provider, Continent string
 	Budget                      int  // probes a second at the most; 0: any
 	Absent                      bool // it was silent for so long that no quorum counts it
+	Node                        bool // it is no agent: it always counts, and stands in for missing vantages
 }
 
 // Quorum is how many of n assigned vantages must vote: more than half.

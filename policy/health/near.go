@@ -7,7 +7,7 @@ import (
 )
 
 // Near says of each check how long its verdict takes to change at the least, by
-// the samples that vantages have already taken against it, an interval each
+// the samples that vantages have already taken against it, an interval or confirm each
 // (gdnsd's rule, over a quorum). It lists only checks that have such samples: for
 // the others the monitor's own fall and rise say it. only, by the places of the
 // checks, are those that are asked about.
@@ -16,7 +16,7 @@ func Near(s *policy.State, checks []policy.Check, only []bool, heard []Heard, ru
 		return nil // verdicts are frozen
 	}
 	var near map[string]policy.Duration
-	box := newBallotBox(rule, heard)
+	box := newBallotBox(rule, checks, heard)
 	for i := range checks {
 		if !only[i] {
 			continue
@@ -26,7 +26,11 @@ func Near(s *policy.State, checks []policy.Check, only []bool, heard []Heard, ru
 			if near == nil {
 				near = map[string]policy.Duration{}
 			}
-			near[checks[i].ID] = checks[i].Monitor.Interval * policy.Duration(samples)
+			spacing := checks[i].Monitor.Interval
+			if v.Status == policy.Up {
+				spacing = checks[i].Monitor.FailureSpacing()
+			}
+			near[checks[i].ID] = spacing * policy.Duration(samples)
 		}
 	}
 	return near

@@ -1,34 +1,36 @@
 package health
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
 
 // Spare is how many more vantages may go until some check has too few votes for
 // a verdict; under zero, so many have to come back first. Who is heard and does not
 // abstain counts as voting, though a new check may take its time to be probed.
 func Spare(checks []policy.Check, heard []Heard, rule Rule) int {
-	box := newBallotBox(rule, heard)
+	box := newBallotBox(rule, checks, heard)
 	left := func(voters []int32) int {
 		votes := 0
 		for _, i := range voters {
-			if box.blank[i].Absent == Pending {
+			if !box.missing(i) {
 				votes++
 			}
 		}
 		return votes - Quorum(len(voters))
 	}
-	all := left(box.voters(len(checks)))
-	least := len(rule.Assigned) // more than can be
+	least, probed := len(rule.Assigned), false
+	var last []int32
 	for i := range checks {
-		switch {
-		case checks[i].Monitor.Signal != nil:
-		case i >= len(rule.Of) || rule.Of[i] == nil:
-			least = min(least, all)
-		default:
-			least = min(least, left(box.voters(i)))
+		e := box.electorate(i)
+		if checks[i].Monitor.Signal != nil || probed && slices.Equal(e.voters, last) {
+			continue
 		}
+		least, probed, last = min(least, max(left(e.voters), left(box.withNodes(*e).voters))), true, e.voters
 	}
-	if least == len(rule.Assigned) { // nobody probes anything
-		return all
+	if !probed {
+		return left(box.voters(len(checks)))
 	}
 	return least
 }

@@ -31,7 +31,7 @@ type Heard struct {
 func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now int64) []policy.Edge {
 	rule.Roles = s.Feature >= policy.FeatureRoles
 	rule.legacyRoles = s.Feature < policy.FeatureFailover
-	box := newBallotBox(rule, heard)
+	box := newBallotBox(rule, checks, heard)
 	var edges []policy.Edge
 	var claims []claim
 	at := 0 // the check whose turn it is
@@ -44,7 +44,8 @@ func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now 
 			at++
 			return
 		}
-		v, changed := Judge(prev, checks[at], box.of(at), box.rule, now)
+		rule.fewer = box.electorate(at).fewer
+		v, changed := Judge(prev, checks[at], box.of(at), rule, now)
 		if checks[at].Monitor.Exclusive && rule.Reachable {
 			claims = append(claims, claim{at, prev, v, count(box.of(at), checks[at].Monitor.Quorum) == policy.Up})
 		} else if changed {
@@ -83,23 +84,25 @@ type ballotBox struct {
 	blank     []policy.Ballot    // what each assigned vantage says when it has no opinion
 	reports   [][]policy.Opinion // of the assigned vantages that may vote, in order of checks
 	rule      Rule
+	checks    []policy.Check
 	everybody []int32
 	ballots   []policy.Ballot // scratch
-	some      []int32         // scratch
+	last      struct {        // the latest result of elect
+		valid      bool
+		assigned   []int32
+		quorum     policy.Quorum
+		electorate electorate
+	}
 }
 
-func newBallotBox(rule Rule, heard []Heard) *ballotBox {
+func newBallotBox(rule Rule, checks []policy.Check, heard []Heard) *ballotBox {
 	freshFor := rule.FreshFor
 	if freshFor == 0 {
 		freshFor = DefaultFreshFor
 	}
 	n := len(rule.Assigned)
-	if rule.fewer = slices.ContainsFunc(rule.Assigned, func(a Assigned) bool { return a.Absent }); rule.fewer && rule.Only == nil {
-		for _, a := range rule.Assigned {
-			rule.Only = append(rule.Only, !a.Absent)
-		}
-	}
-	b := &ballotBox{blank: make([]policy.Ballot, n), reports: make([][]policy.Opinion, n), rule: rule}
+	rule.fewer = slices.ContainsFunc(rule.Assigned, func(a Assigned) bool { return a.Absent })
+	b := &ballotBox{blank: make([]policy.Ballot, n), reports: make([][]policy.Opinion, n), rule: rule, checks: checks}
 	for i, a := range rule.Assigned {
 		b.everybody = append(b.everybody, int32(i))
 		b.blank[i] = policy.Ballot{Vantage: a.Label, Absent: Silent, Region: a.Region, Provider: a.Provider, Continent: a.Continent}
@@ -130,33 +133,22 @@ func youngest(heard []Heard, id string) *Heard {
 // of lists the ballots on a check; they are valid until the next call.
 func (b *ballotBox) of(check int) []policy.Ballot {
 	b.ballots = b.ballots[:0]
-	for _, i := range b.voters(check) {
+	e := b.electorate(check)
+	for _, i := range e.voters {
 		b.ballots = append(b.ballots, b.blank[i])
 		if list := b.reports[i]; check < len(list) && list[check].Status != policy.Unknown {
 			last := &b.ballots[len(b.ballots)-1]
 			last.Status, last.Absent, last.Standing = list[check].Status, "", list[check].Standing
 		}
 	}
+	if len(e.standIns) > 0 {
+		e.deferToAssigned(b.ballots)
+	}
 	return b.ballots
 }
 
 // voters are the vantages that should vote on a check.
-func (b *ballotBox) voters(check int) []int32 {
-	list := b.everybody
-	if check < len(b.rule.Of) && b.rule.Of[check] != nil {
-		list = b.rule.Of[check]
-	}
-	if b.rule.Only == nil {
-		return list
-	}
-	b.some = b.some[:0]
-	for _, i := range list {
-		if b.rule.Only[i] {
-			b.some = append(b.some, i)
-		}
-	}
-	return b.some
-}
+func (b *ballotBox) voters(check int) []int32 { return b.electorate(check).voters }
 
 // explain puts what the vantages saw into ballots on a check. Only those of
 // edges need it: there are few, and making texts costs more than judging does.

@@ -102,6 +102,9 @@ func (t Track) Opinion(check policy.Check) policy.Opinion {
 	}
 }
 
+// Against returns the number of consecutive samples that contradict Status.
+func (t Track) Against() int { return t.against }
+
 // Status is what the track has settled on.
 func (t Track) Status() policy.Status { return t.status }
 

@@ -19,12 +19,14 @@ const (
 )
 
 // quorumWarnings tells of monitors that ask for votes from more failure domains than
-// there are nodes in: nothing that they check would ever be called down.
+// there are nodes in: nothing that they check would ever be called down. It also warns of
+// monitors that stall when a region or provider is lost.
 func (s *Snapshot) quorumWarnings() (list []string) {
 	vantages := health.Vantages(s.State)
 	if len(vantages) == 0 {
 		return nil
 	}
+	losses := health.Losses(s.State)
 	for _, o := range s.State.Monitors.All {
 		q := o.Spec.Quorum
 		for _, part := range []struct {
@@ -44,10 +46,11 @@ func (s *Snapshot) quorumWarnings() (list []string) {
 			}
 			if part.want > len(are) {
 				list = append(list, fmt.Sprintf("monitor %s: its quorum needs %d %s, but the nodes are in %d, so it can never mark an endpoint down", o.Spec.Name, part.want, part.what, len(are)))
+				losses = slices.DeleteFunc(losses, func(l health.Loss) bool { return l.Monitor == o.Spec.Name })
 			}
 		}
 	}
-	return append(list, s.budgetWarnings(vantages)...)
+	return slices.Concat(list, health.DescribeLosses(losses, health.Never, health.Delayed), s.budgetWarnings(vantages))
 }
 
 // budgetWarnings tells of vantages that are given more probes than they may make, for want of others.

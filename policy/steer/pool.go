@@ -307,7 +307,7 @@ func (p *Pool) SameShape(q *Pool) bool {
 }
 
 // needed is how long a monitor takes at the least to change a verdict: so many
-// more samples, an interval each (gdnsd's rule). A signal may change at any moment.
+// more samples, an interval each (gdnsd's rule), or less with confirm. A signal may change at any moment.
 func needed(m policy.Monitor, status policy.Status) policy.Duration {
 	if m.Signal != nil {
 		return 1
@@ -315,5 +315,5 @@ func needed(m policy.Monitor, status policy.Status) policy.Duration {
 	if status == policy.Down {
 		return m.Interval * policy.Duration(m.Rise)
 	}
-	return m.Interval * policy.Duration(m.Fall)
+	return m.Interval + m.FailureSpacing()*policy.Duration(m.Fall-1)
 }

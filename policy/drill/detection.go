@@ -1,0 +1,26 @@
+package drill
+
+import "github.com/meridian-gtm/meridian/policy"
+
+// CheckDetection tells how much longer than the drill a real failure would take.
+const CheckDetection = "detection"
+
+// detection returns the slowest monitor of the endpoints that a plan takes out, and its detection time. The time is 0 if none of
+// them is probed.
+func detection(s *policy.State, p *policy.DrillPlan) (monitor string, longest policy.Duration) {
+	in := concerned(s, p)
+	for v := range everyEndpoint(s) {
+		if !in[v.id()] {
+			continue
+		}
+		names, _ := v.pool.SetOf(v.e).Names()
+		for _, name := range names {
+			if o, ok := s.Monitors.Get(name); ok {
+				if m := o.Spec.WithDefaults(); m.DetectionTime(1) > longest {
+					monitor, longest = name, m.DetectionTime(1)
+				}
+			}
+		}
+	}
+	return monitor, longest
+}

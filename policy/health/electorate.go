@@ -1,0 +1,205 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+const (
+	// StandInAfter is how long a check's vantages may be silent before the nodes start to probe it. It is shorter than
+	// DefaultFreshFor so that the nodes have samples by the time their votes count.
+	StandInAfter = policy.Duration(2 * time.Second)
+	// AbsentAfter is how long an agent may be silent before no quorum counts it.
+	AbsentAfter = policy.Duration(time.Minute)
+)
+
+// An electorate is the set of vantages whose ballots count for a check, as indexes into Rule.Assigned.
+//
+// It is normally the check's own vantages. If so many of them are missing that they could not mark the check down, two things
+// keep a lost region from freezing its own verdicts:
+//
+//   - A region or provider whose vantages are all silent counts only with its nodes, or as one vantage if it has none. This needs
+//     voters in two other regions, so that one isolated region cannot decide.
+//   - The nodes stand in: they probe the check and join its electorate.
+type electorate struct {
+	voters   []int32
+	standIns []int32 // the voters that are not assigned to the check
+	fewer    bool    // agents were left out, so a majority for down must span two regions
+}
+
+// assigned returns the vantages that are assigned to a check.
+func (b *ballotBox) assigned(check int) []int32 {
+	if check < len(b.rule.Of) && b.rule.Of[check] != nil {
+		return b.rule.Of[check]
+	}
+	return b.everybody
+}
+
+// electorate returns the electorate of a check. Consecutive checks usually have the same one.
+func (b *ballotBox) electorate(check int) *electorate {
+	assigned := b.assigned(check)
+	var q policy.Quorum
+	if check < len(b.checks) {
+		q = b.checks[check].Monitor.Quorum
+	}
+	if last := &b.last; !last.valid || last.quorum != q || !slices.Equal(last.assigned, assigned) {
+		last.valid, last.quorum, last.assigned, last.electorate = true, q, assigned, b.elect(assigned, q)
+	}
+	return &b.last.electorate
+}
+
+func (b *ballotBox) elect(assigned []int32, q policy.Quorum) electorate {
+	e := electorate{voters: filter(assigned, func(i int32) bool { return !b.rule.Assigned[i].Absent }), fewer: b.rule.fewer}
+	if slices.ContainsFunc(e.voters, b.missing) {
+		var ok bool
+		if e, ok = b.complete(e, q); !ok {
+			e, _ = b.complete(b.withNodes(e), q)
+		}
+	}
+	if b.rule.Only != nil {
+		e.voters = filter(b.everybody, func(i int32) bool {
+			return b.rule.Only[i] && (slices.Contains(assigned, i) || slices.Contains(e.standIns, i))
+		})
+		e.fewer = b.rule.fewer
+	}
+	return e
+}
+
+// missing reports whether a vantage is silent or abstains.
+func (b *ballotBox) missing(i int32) bool { return b.blank[i].Absent != Pending }
+
+// complete returns e, without the agents of lost domains if it cannot decide with them, and reports whether the result can decide.
+func (b *ballotBox) complete(e electorate, q policy.Quorum) (electorate, bool) {
+	if b.canDecide(e, q) {
+		return e, true
+	}
+	if less := b.withoutLost(e); b.canDecide(less, q) {
+		return less, true
+	}
+	return e, false
+}
+
+// canDecide reports whether a check would be marked down if all voters that are not missing voted down.
+func (b *ballotBox) canDecide(e electorate, q policy.Quorum) bool {
+	ballots := make([]policy.Ballot, len(e.voters))
+	for k, i := range e.voters {
+		if ballots[k] = b.blank[i]; !b.missing(i) {
+			ballots[k].Status, ballots[k].Absent = policy.Down, ""
+		}
+	}
+	rule := Rule{fewer: e.fewer}
+	return count(ballots, rule.quorum(q, ballots)) == policy.Down
+}
+
+// withNodes adds the nodes to e as stand-ins.
+func (b *ballotBox) withNodes(e electorate) electorate {
+	e.standIns = filter(b.everybody, func(i int32) bool { return b.rule.Assigned[i].Node && !slices.Contains(e.voters, i) })
+	e.voters = slices.Concat(e.voters, e.standIns)
+	slices.Sort(e.voters)
+	return e
+}
+
+// withoutLost removes the agents of lost domains from e, but keeps one where the domain would otherwise not count at all.
+func (b *ballotBox) withoutLost(e electorate) electorate {
+	voting, counted := map[string]bool{}, map[string]bool{}
+	for _, i := range e.voters {
+		switch v := &b.rule.Assigned[i]; {
+		case !b.missing(i) && v.Region != "":
+			voting[v.Region] = true
+		case v.Node:
+			counted[b.lostDomain(v)] = true
+		}
+	}
+	if len(voting) < 2 {
+		return e
+	}
+	e.fewer = true
+	e.voters = filter(e.voters, func(i int32) bool {
+		v := &b.rule.Assigned[i]
+		if v.Node || !b.missing(i) {
+			return true
+		}
+		domain := b.lostDomain(v)
+		keep := domain == "" || !counted[domain]
+		counted[domain] = true
+		return keep
+	})
+	return e
+}
+
+// lostDomain returns v's provider or region if all vantages in it are silent, or else "".
+func (b *ballotBox) lostDomain(v *Assigned) string {
+	provider, region := v.Provider != "", v.Region != ""
+	for i := range b.blank {
+		if other := &b.blank[i]; other.Absent != Silent {
+			provider, region = provider && other.Provider != v.Provider, region && other.Region != v.Region
+		}
+	}
+	switch {
+	case provider:
+		return "provider/" + v.Provider
+	case region:
+		return "region/" + v.Region
+	}
+	return ""
+}
+
+// deferToAssigned voids the stand-ins' votes for down while most of the check's own voters say up. Stand-ins may have no route
+// to an endpoint that they were never meant to probe.
+func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
+	lead := 0
+	for k, i := range e.voters {
+		switch {
+		case slices.Contains(e.standIns, i):
+		case ballots[k].Status == policy.Up:
+			lead++
+		case ballots[k].Status == policy.Down:
+			lead--
+		}
+	}
+	for k, i := range e.voters {
+		if lead > 0 && ballots[k].Status == policy.Down && slices.Contains(e.standIns, i) {
+			ballots[k].Status, ballots[k].Absent = policy.Unknown, Pending
+		}
+	}
+}
+
+// StandIn returns the indexes of the checks that a node should probe in place of their missing vantages. It uses only the ages
+// and abstentions in heard, and replaces rule.FreshFor with StandInAfter.
+func StandIn(checks []policy.Check, heard []Heard, rule Rule, node string) (list []int) {
+	me := int32(slices.IndexFunc(rule.Assigned, func(a Assigned) bool { return a.ID == node }))
+	rule.FreshFor = StandInAfter
+	box := newBallotBox(rule, checks, heard)
+	for i := range checks {
+		if slices.Contains(box.electorate(i).standIns, me) {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// Stalled returns the sorted names of the monitors that cannot mark some endpoint down because vantages are missing.
+func Stalled(checks []policy.Check, heard []Heard, rule Rule) (monitors []string) {
+	box := newBallotBox(rule, checks, heard)
+	for i := range checks {
+		m := &checks[i].Monitor
+		if e := box.electorate(i); slices.ContainsFunc(e.voters, box.missing) && !slices.Contains(monitors, m.Name) && !box.canDecide(*e, m.Quorum) {
+			monitors = append(monitors, m.Name)
+		}
+	}
+	slices.Sort(monitors)
+	return monitors
+}
+
+// filter returns the elements of list for which keep is true. It calls keep once for each, in order.
+func filter(list []int32, keep func(int32) bool) []int32 {
+	kept := make([]int32, 0, len(list))
+	for _, i := range list {
+		if keep(i) {
+			kept = append(kept, i)
+		}
+	}
+	return kept
+}

@@ -1,0 +1,145 @@
+package probes
+
+import (
+	"container/heap"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// MaxExtraRate is the most extra probes a second that a vantage sends to confirm failures. It may save up one second's worth.
+const MaxExtraRate = 200
+
+// confirmation is the state of a target whose monitor sets confirm.
+type confirmation struct {
+	health.Confirmation
+	queued bool
+}
+
+// extras schedules the probes that confirm failures. The Prober's lock guards it. Times count from Prober.Base.
+type extras struct {
+	byKey    map[uint64]*task
+	byRegion map[string][]*work
+	queue    extraQueue
+	paid     time.Duration // when the rate limit has paid for all probes so far
+}
+
+// index lists the tasks whose monitors set confirm.
+func (x *extras) index(tasks []*task) {
+	x.byKey, x.byRegion = map[uint64]*task{}, map[string][]*work{}
+	for _, t := range tasks {
+		if t.work.confirm == nil {
+			continue
+		}
+		x.byKey[t.check.Key] = t
+		if region := t.check.Region; region != "" {
+			x.byRegion[region] = append(x.byRegion[region], t.work)
+		}
+	}
+}
+
+// need returns how many more failures would make every check of the target that is up vote down.
+func (w *work) need() (n int) {
+	for _, t := range w.tasks {
+		if status := t.track.Status(); status == policy.Up || status == policy.Unknown && t.check.StandIn {
+			n = max(n, t.check.Monitor.Fall-t.track.Against())
+		}
+	}
+	return n
+}
+
+// nextExtra returns when the target wants its next extra probe.
+func (w *work) nextExtra() (at time.Duration, ok bool) {
+	if len(w.tasks) == 0 {
+		return 0, false
+	}
+	ns, ok := w.confirm.Next(&w.tasks[0].check.Monitor, w.need())
+	return time.Duration(ns), ok
+}
+
+// Suspect tells the Prober that another vantage saw the checks with these keys start to fail. It probes them and the other
+// endpoints of their regions at once, if their monitors set confirm. Unknown keys are ignored.
+func (p *Prober) Suspect(keys []uint64) { p.suspect(keys, time.Now()) }
+
+func (p *Prober) suspect(keys []uint64, now time.Time) {
+	if len(keys) == 0 {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	regions := map[string]bool{}
+	for _, key := range keys {
+		if t := p.extras.byKey[key]; t != nil {
+			t.work.confirm.Suspect()
+			p.enqueue(t.work, now)
+			regions[t.check.Region] = true
+		}
+	}
+	for region := range regions {
+		p.suspectRegion(region, now)
+	}
+}
+
+// suspectRegion starts to confirm the targets of a region. It adds at most a second's worth of probes to the queue, so that a
+// large region does not delay the targets that have actually failed. Each further failure brings in more of the region.
+func (p *Prober) suspectRegion(region string, now time.Time) {
+	for _, w := range p.extras.byRegion[region] {
+		if len(p.extras.queue) >= p.cfg.ExtraRate {
+			return
+		}
+		if w.need() > 0 {
+			w.confirm.SuspectRegion()
+			p.enqueue(w, now)
+		}
+	}
+}
+
+// enqueue queues a target's next extra probe, if it wants one.
+func (p *Prober) enqueue(w *work, now time.Time) {
+	if at, ok := w.nextExtra(); ok && !w.confirm.queued {
+		w.confirm.queued = true
+		heap.Push(&p.extras.queue, extra{max(at, now.Sub(p.base)), w})
+		signal(p.wake)
+	}
+}
+
+// dueExtras appends the extra probes that may start now to list, and returns the time until the next one.
+func (p *Prober) dueExtras(list []start, now time.Time) (_ []start, wait time.Duration) {
+	x, clock, cost := &p.extras, now.Sub(p.base), time.Second/time.Duration(p.cfg.ExtraRate)
+	for len(x.queue) > 0 {
+		if at := max(x.queue[0].at, x.paid+cost-time.Second); at > clock {
+			return list, at - clock
+		}
+		w := heap.Pop(&x.queue).(extra).work
+		w.confirm.queued = false
+		if at, ok := w.nextExtra(); ok && at <= clock {
+			w.confirm.Extra(int64(clock))
+			x.paid = max(x.paid, clock) + cost
+			p.metrics.extra.Inc()
+			list = append(list, start{work: w, check: w.tasks[0].check, at: int64(clock), extra: true})
+		}
+		p.enqueue(w, now)
+	}
+	return list, time.Hour
+}
+
+type extra struct {
+	at   time.Duration
+	work *work
+}
+
+// extraQueue is a heap with the earliest probe first.
+type extraQueue []extra
+
+func (q extraQueue) Len() int           { return len(q) }
+func (q extraQueue) Less(i, j int) bool { return q[i].at < q[j].at }
+func (q extraQueue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
+func (q *extraQueue) Push(e any)        { *q = append(*q, e.(extra)) }
+
+func (q *extraQueue) Pop() any {
+	last := len(*q) - 1
+	e := (*q)[last]
+	*q = (*q)[:last]
+	return e
+}
