@@ -50,6 +50,7 @@ cluster could not be queried.`,
 			none := []string{}
 			done, err := g.structure(cmd.OutOrStdout(), map[string]any{
 				"ok": len(critical)+len(warnings) == 0, "node": status.Node, "critical": append(none, critical...), "warnings": append(none, warnings...), "spare": status.Spare,
+				"notes": append(none, status.Notes...),
 			})
 			if err != nil {
 				return unknown(err)
@@ -60,6 +61,9 @@ cluster could not be queried.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "No problems found in %s (reported by %s).\n", count(len(status.Members), "member"), status.Node)
 				}
 				printSpare(cmd.OutOrStdout(), status)
+				for _, note := range status.Notes {
+					fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
+				}
 			}
 			switch {
 			case len(critical) > 0:

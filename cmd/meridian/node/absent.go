@@ -10,7 +10,7 @@ import (
 )
 
 // absentAfter is how long an agent is silent until no verdict waits for its vote any more.
-const absentAfter = policy.Duration(time.Minute)
+const absentAfter = health.AbsentAfter
 
 // attend records which agents have fallen silent, so that others take over their
 // checks, and which are heard again. Nodes are never left out of the count: those that are cut

@@ -107,7 +107,7 @@ func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
 		now := time.Now()
 		st := policy.MemberStatus{Member: a.self(), Reachable: true, Version: a.opts.Version, Certificate: certificateOf(a.port.Identity(), now)}
 		crashAlarm(&st.Amiss, a.crashes)
-		blindness(&st.Amiss, a.references.Abstaining())
+		blindness(&st.Amiss, a.references.Abstaining(), false)
 		return json.Marshal(toldStatus{MemberStatus: st, At: now, Able: policy.FeatureLevel})
 	})
 	return a, nil

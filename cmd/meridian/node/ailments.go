@@ -63,7 +63,7 @@ func (n *Node) ailments(now time.Time) (a policy.Amiss) {
 	}
 	_, local := n.publisher.given()
 	writersAmiss(&a, n.State(), local.Writers)
-	blindness(&a, n.references.Abstaining())
+	blindness(&a, n.references.Abstaining(), len(nodesOf(n.State(), n.id())) == 0)
 	forbidden(&a, n.State(), n.checks.of(n.State()), n.prober.Report().Opinions)
 	if s := n.State(); len(nodesOf(s, n.id())) > 0 && !loopback(n.cfg.Cluster.Advertise) && outside(n.cfg.Probing.Reference, s) < references {
 		a.Warn("probing.reference needs %d targets outside your regions. Without them, an isolated node assumes that the other regions are down and moves their clients to the endpoints it can reach", references)
@@ -96,9 +96,12 @@ func crashAlarm(a *policy.Amiss, crashes *crashloop.Guard) {
 	}
 }
 
-// blindness says why a vantage abstains.
-func blindness(a *policy.Amiss, abstains bool) {
-	if abstains {
+// blindness says why a vantage abstains. That is critical if it is the only node.
+func blindness(a *policy.Amiss, abstains, alone bool) {
+	switch {
+	case abstains && alone:
+		a.Alarm("cannot reach any reference target, so it cannot tell failed endpoints from its own network failing, and keeps its answers; check its network, and list two reachable targets outside your regions in probing.reference")
+	case abstains:
 		a.Warn("cannot reach any reference target, so it does not vote on health: check its network")
 	}
 }

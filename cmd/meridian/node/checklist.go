@@ -21,6 +21,9 @@ type checkList struct {
 
 	vantages []health.Assigned
 	assigned [][]int32 // by check: those of the vantages that probe it; nil: all
+
+	notesOnce sync.Once
+	notes     []string
 }
 
 func listOf(s *policy.State) *checkList {
@@ -61,14 +64,13 @@ func (l *checkList) rule(reachable bool) health.Rule {
 
 // mine lists the checks that a vantage is assigned to.
 func (l *checkList) mine(id string) []policy.Check {
-	me := int32(slices.IndexFunc(l.vantages, func(a health.Assigned) bool { return a.ID == id }))
-	var list []policy.Check
-	for i := range l.checks {
-		if who := l.assigned[i]; who == nil || slices.Contains(who, me) {
-			list = append(list, l.checks[i])
-		}
-	}
-	return list
+	return health.Workload(l.checks, l.rule(true), id, nil)
+}
+
+// lossNotes describes the monitors that the loss of a region or provider would slow down or stop. s must be a state with this list.
+func (l *checkList) lossNotes(s *policy.State) []string {
+	l.notesOnce.Do(func() { l.notes = health.DescribeLosses(health.Losses(s), health.Never, health.Delayed, health.Island) })
+	return l.notes
 }
 
 // align puts opinions in order of the checks. What is of no check of the list, or

@@ -21,6 +21,14 @@ func (n *Node) spare(there func(id string) bool) *policy.Spare {
 	return &policy.Spare{Voters: up - health.Quorum(voters), Vantages: health.Spare(list.checks, n.hearing.all(s, list), list.rule(true))}
 }
 
+// stalled raises an alarm for each monitor whose quorum the remaining vantages cannot meet.
+func (n *Node) stalled(s *policy.State, a *policy.Amiss) {
+	list := n.checks.of(s)
+	for _, name := range health.Stalled(list.checks, n.hearing.all(s, list), list.rule(true)) {
+		a.Alarm("monitor %s cannot mark endpoints down: the vantages that are left do not meet its quorum; bring the others back, or relax its quorum", name)
+	}
+}
+
 // heard says who has reported lately, this node included.
 func (n *Node) heard() func(id string) bool {
 	ages := n.hearing.ages()

@@ -127,7 +127,10 @@ func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus {
 		c.Feature = &policy.FeatureStatus{Level: s.Feature, Able: able, Behind: behind, RaisedIn: raisedIn}
 	}
 	c.Spare = n.spare(func(id string) bool { return reached[id] })
-	c.Amiss = amiss(c, time.Now())
+	c.Amiss, c.Notes = amiss(c, time.Now()), n.checks.of(s).lossNotes(s)
+	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise amiss has raised the alarm
+		n.stalled(s, &c.Amiss)
+	}
 	_, local := n.publisher.given()
 	outagesFirst(&c.Amiss, safety.Outages(s.WithControls(local.Controls), local.Down), max(s.Clock, time.Now().UnixNano()))
 	disagreements(views, &c.Amiss)
