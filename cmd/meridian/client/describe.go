@@ -61,14 +61,15 @@ OBJECT is control/ID or one of
 
 // described is all there is to know of an object.
 type described struct {
-	Object   string               `json:"object"`
-	Revision uint64               `json:"revision"` // of the configuration, or of the zone, that changed it last
-	Spec     json.RawMessage      `json:"spec"`
-	Uses     []string             `json:"uses"`
-	UsedBy   []string             `json:"usedBy"`
-	Health   []api.EndpointHealth `json:"health"`
-	Controls []api.Control        `json:"controls"`
-	Answers  []answered           `json:"answers"`
+	Object    string               `json:"object"`
+	Revision  uint64               `json:"revision"` // of the configuration, or of the zone, that changed it last
+	Spec      json.RawMessage      `json:"spec"`
+	Uses      []string             `json:"uses"`
+	UsedBy    []string             `json:"usedBy"`
+	Health    []api.EndpointHealth `json:"health"`
+	Controls  []api.Control        `json:"controls"`
+	Answers   []answered           `json:"answers"`
+	Detection *detection           `json:"detection,omitempty"`
 
 	alone bool // one endpoint, whose health is shown in full
 }
@@ -126,6 +127,7 @@ func (c *client) describe(ctx context.Context, object string) (*described, error
 	if err := d.health(ctx, c, kind, name, what); err != nil {
 		return nil, err
 	}
+	d.Detection = detectionOf(&cfg, object, d.Health)
 	if err := d.controls(ctx, c, &cfg, what); err != nil {
 		return nil, err
 	}

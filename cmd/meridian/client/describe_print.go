@@ -25,6 +25,7 @@ func (d *described) print(cmd *cobra.Command) error {
 	for line := range bytes.Lines(text) {
 		fmt.Fprintf(w, "  %s", line)
 	}
+	d.Detection.print(w)
 	if len(d.Uses) > 0 {
 		fmt.Fprintf(w, "\nUses\n  %s\n", strings.Join(d.Uses, "\n  "))
 	}

@@ -1,0 +1,52 @@
+package client
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// detection is how long a monitor takes to find that an endpoint hangs.
+type detection struct {
+	Expected policy.Duration `json:"expected"` // while the vantages that vote now keep working
+	AtMost   policy.Duration `json:"atMost"`   // when some of them are lost too
+}
+
+// detectionOf returns nil unless object is a monitor that probes. endpoints must hold only that monitor's checks.
+func detectionOf(cfg *policy.Config, object string, endpoints []api.EndpointHealth) *detection {
+	i := slices.IndexFunc(cfg.Monitors, func(m policy.Monitor) bool { return object == "monitor/"+m.Name })
+	if i < 0 || cfg.Monitors[i].Signal != nil {
+		return nil
+	}
+	m := cfg.Monitors[i].WithDefaults()
+	d := &detection{AtMost: m.DetectionTime(1)}
+	for _, h := range endpoints {
+		for _, c := range h.Checks {
+			voting := 0
+			for _, r := range c.Reports {
+				if r.Fresh && !r.Abstaining {
+					voting++
+				}
+			}
+			d.Expected = max(d.Expected, m.DetectionTime(voting))
+		}
+	}
+	if d.Expected == 0 {
+		d.Expected = d.AtMost
+	}
+	return d
+}
+
+func (d *detection) print(w io.Writer) {
+	if d == nil {
+		return
+	}
+	fmt.Fprintf(w, "\nDetection time\n  up to %s", d.Expected.Brief())
+	if d.AtMost > d.Expected {
+		fmt.Fprintf(w, " (%s if vantages are lost too)", d.AtMost.Brief())
+	}
+	fmt.Fprintln(w)
+}
