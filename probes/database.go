@@ -8,17 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxSession bounds what is read from a database server, in octets: its drivers
-// would take in whatever they are sent.
-const maxSession = 1 << 20
-
 // session is the one connection of a probe of a database. Drivers are given its
 // dial, so that they can neither resolve a name nor connect to anything else.
 type session struct {
 	t    *Target
 	port int
 	conn net.Conn // nil before the first call of dial
-	left int
 }
 
 // dial makes the connection, once: a driver that wants another one is refused it.
@@ -30,8 +25,8 @@ func (s *session) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.conn, s.left = conn, maxSession
-	return &sessionConn{Conn: conn, s: s}, nil
+	s.conn = conn
+	return conn, nil
 }
 
 // close cuts the connection, if it was made.
@@ -40,22 +35,6 @@ func (s *session) close() {
 		s.conn.Close()
 	}
 }
-
-type sessionConn struct {
-	net.Conn
-	s *session
-}
-
-func (c *sessionConn) Read(b []byte) (int, error) {
-	if c.s.left <= 0 {
-		return 0, errTooMuch
-	}
-	n, err := c.Conn.Read(b[:min(len(b), c.s.left)])
-	c.s.left -= n
-	return n, err
-}
-
-var errTooMuch = fail(policy.CauseProtocol, 0, "the server sends more than %d KiB", maxSession>>10)
 
 // sessionTLS is what a monitor says of TLS: nil to do without.
 func (t *Target) sessionTLS(mode, sni string) *tls.Config {

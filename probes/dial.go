@@ -23,7 +23,7 @@ func (t *Target) dial(ctx context.Context, port int) (net.Conn, error) {
 
 // dialTo connects to a host, whose name is resolved here and nowhere else. Every
 // address is judged at the moment its socket is about to connect. The connection
-// is cut at the deadline of ctx.
+// is cut at the deadline of ctx, and over TCP after maxSession bytes.
 func (t *Target) dialTo(ctx context.Context, network, host string, port int) (net.Conn, error) {
 	var attempted atomic.Bool // addresses of a name are tried side by side
 	d := net.Dialer{
@@ -45,6 +45,9 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 		DNSDone: func(httptrace.DNSDoneInfo) { looked.CompareAndSwap(0, int64(time.Since(start))) },
 	})
 	once := func(ctx context.Context) (net.Conn, error) {
+		if t.connect != nil {
+			return t.connect(port), nil
+		}
 		return d.DialContext(ctx, network, net.JoinHostPort(host, strconv.Itoa(port)))
 	}
 	conn, err := again(watched, once)
@@ -67,6 +70,9 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 			conn.Close()
 			return nil, err
 		}
+	}
+	if network == "tcp" {
+		conn = &limitedConn{Conn: conn}
 	}
 	return conn, nil
 }

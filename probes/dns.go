@@ -2,6 +2,7 @@ package probes
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"net"
 	"slices"
@@ -47,8 +48,12 @@ func (t *Target) ask(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 	}
 	sent := time.Now()
 	_, datagrams := conn.(*net.UDPConn)
-	for {
-		resp, err := d.ReadMsg()
+	for strays := 0; ; strays++ {
+		var resp *dns.Msg
+		raw, err := d.ReadMsgHeader(nil)
+		if err == nil {
+			resp, err = unpackResponse(raw, q.Question[0].Qtype)
+		}
 		if t.Trace.FirstByte == 0 {
 			t.Trace.FirstByte = time.Since(sent)
 		}
@@ -58,13 +63,61 @@ func (t *Target) ask(conn net.Conn, q *dns.Msg) (*dns.Msg, error) {
 		}
 		none := err == nil || known(err, policy.CauseProtocol, notDNS).Error() == notDNS
 		switch {
-		case none && datagrams:
+		case none && datagrams && strays < maxStrays:
 		case none:
 			return nil, fail(policy.CauseProtocol, 0, notDNS)
 		default:
 			return nil, known(err, policy.CauseProtocol, notDNS)
 		}
 	}
+}
+
+// maxStrays is how many datagrams that do not match the query are ignored.
+const maxStrays = 100
+
+// unpackResponse is like Msg.Unpack, but keeps only the question, the rcode and the answers of one type.
+// Name compression lets other records, such as HIP, expand a thousandfold.
+func unpackResponse(raw []byte, qtype uint16) (*dns.Msg, error) {
+	count := func(section int) int { return int(binary.BigEndian.Uint16(raw[4+2*section:])) }
+	off := skipName(raw, 12) + 4
+	if off > len(raw) || count(0) != 1 {
+		return nil, dns.ErrBuf
+	}
+	m := new(dns.Msg)
+	if err := m.Unpack(append(append(raw[:6:6], make([]byte, 6)...), raw[12:off]...)); err != nil {
+		return nil, err
+	}
+	for i := 0; i < count(1)+count(2)+count(3) && off < len(raw); i++ {
+		fixed := skipName(raw, off) // type, class, TTL and length
+		if fixed+10 > len(raw) {
+			return nil, dns.ErrBuf
+		}
+		switch rrtype := binary.BigEndian.Uint16(raw[fixed:]); {
+		case rrtype == dns.TypeOPT:
+			m.Rcode |= int(raw[fixed+4]) << 4
+		case rrtype == qtype && i < count(1):
+			rr, _, err := dns.UnpackRR(raw, off)
+			if err != nil {
+				return nil, err
+			}
+			m.Answer = append(m.Answer, rr)
+		}
+		if off = fixed + 10 + int(binary.BigEndian.Uint16(raw[fixed+8:])); off > len(raw) {
+			return nil, dns.ErrBuf
+		}
+	}
+	return m, nil
+}
+
+// skipName returns the offset after the name at off, which may be past the end of raw.
+func skipName(raw []byte, off int) int {
+	for off < len(raw) && raw[off] != 0 {
+		if raw[off] >= 0xc0 {
+			return off + 2
+		}
+		off += 1 + int(raw[off])
+	}
+	return off + 1
 }
 
 const notDNS = "the response is not DNS, or does not match the query"

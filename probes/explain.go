@@ -35,6 +35,9 @@ func fail(cause policy.Cause, detail uint16, format string, args ...any) error {
 // quotes what the target sent, nor a credential.
 func explain(err error, t *Target) failure {
 	f := reason(err, t)
+	if f.cause == policy.CauseTLS {
+		f.text = t.adviseTLS(f.text)
+	}
 	f.text = health.Clip(f.text)
 	return f
 }
@@ -108,7 +111,7 @@ func plainly(err error, t *Target) (failure, bool) {
 		}
 		return of(policy.CauseCertificate, unknownAuthority)
 	case errors.As(err, &hostname):
-		return of(policy.CauseCertificate, "certificate is not valid for "+hostname.Host+"; set sni to a name in the certificate")
+		return of(policy.CauseCertificate, t.wrongName(hostname))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		if from := invalid.Cert.NotBefore; time.Now().Before(from) {
 			return of(policy.CauseCertificate, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")

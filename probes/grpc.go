@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -31,8 +32,13 @@ func probeGRPC(ctx context.Context, t *Target) error {
 	defer conn.Close()
 	defer cutAtEnd(ctx, conn)()
 	u := &url.URL{Scheme: "http", Host: net.JoinHostPort(t.Check.Host, strconv.Itoa(t.port(c.Port))), Path: healthPath}
+	if authority := t.expand(cmp.Or(c.Host, c.SNI)); authority != "" { // an ingress routes by it
+		if u.Host = authority; net.ParseIP(authority) != nil && strings.Contains(authority, ":") {
+			u.Host = "[" + authority + "]"
+		}
+	}
 	if c.TLS {
-		name := t.serverName(c.SNI, "")
+		name := t.serverName(c.SNI, c.Host)
 		if conn, err = t.handshake(ctx, conn, name, !c.Insecure, "h2"); err != nil {
 			return err
 		}
@@ -48,7 +54,7 @@ func probeGRPC(ctx context.Context, t *Target) error {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fail(policy.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server", resp.StatusCode)
+		return fail(policy.CauseProtocol, 0, "HTTP status %d, expected 200: not a gRPC server, or an ingress has no route or backend for host", resp.StatusCode)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
 	if err != nil {

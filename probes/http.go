@@ -3,13 +3,16 @@ package probes
 import (
 	"bufio"
 	"context"
+	"errors"
 	"io"
 	"math"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -37,7 +40,7 @@ func (t *Target) http(ctx context.Context, scheme string, c *policy.HTTPCheck) e
 	if err := ask(ctx, scheme, c); err != nil {
 		return err
 	}
-	if took := time.Since(start); c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
+	if took := time.Since(start) - t.Trace.aside; c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
 		return fail(policy.CauseContent, 0, "responded after %v; the limit is %v", took.Round(time.Millisecond), c.MaxLatency)
 	}
 	return nil
@@ -49,6 +52,10 @@ func (t *Target) follow(ctx context.Context, scheme string, c *policy.HTTPCheck)
 	h, err := t.firstHop(scheme, c, c.Path)
 	if err != nil {
 		return err
+	}
+	elsewhere := "" // a steered name for which the probe has left its endpoint
+	if c.FollowRedirects > 0 {
+		defer func() { t.prober.noteRedirect(t.Check.ID, elsewhere) }()
 	}
 	for n := 0; ; n++ {
 		var next *hop
@@ -62,7 +69,14 @@ func (t *Target) follow(ctx context.Context, scheme string, c *policy.HTTPCheck)
 		if err != nil || next == nil {
 			return err
 		}
-		h = *next
+		if h = *next; h.host != t.Check.Host {
+			switch name, serves := t.steered(ctx, h.host); {
+			case serves:
+				h.host = t.Check.Host
+			case name != "":
+				elsewhere = name
+			}
+		}
 	}
 }
 
@@ -101,21 +115,39 @@ func (t *Target) visit(ctx context.Context, h hop, c *policy.HTTPCheck, read fun
 		return err
 	}
 	t.Trace.Status = strconv.Itoa(resp.StatusCode)
-	return read(resp)
+	if err := read(resp); err != nil {
+		return err
+	}
+	t.drain(ctx, conn, resp.Body)
+	return nil
+}
+
+// drain gives the rest of a body a moment to arrive. Closing with unread data sends a reset, which servers log.
+func (t *Target) drain(ctx context.Context, conn net.Conn, body io.Reader) {
+	start, wait := time.Now(), 50*time.Millisecond
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)/10)
+	}
+	if conn.SetReadDeadline(start.Add(wait)) == nil {
+		_, _ = io.CopyN(io.Discard, body, maxBody)
+	}
+	t.Trace.aside += time.Since(start)
 }
 
 // http1 speaks HTTP/1.1 by hand: http.Transport goes on dialling after its
 // request is given up, and drains bodies.
 func (t *Target) http1(_ context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
-	if err := req.Write(conn); err != nil {
+	err := req.Write(conn)
+	if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET) { // it may have responded without reading
 		return nil, err
 	}
 	sent := time.Now()
 	limit := &io.LimitedReader{R: conn, N: maxHeader}
 	r := bufio.NewReader(limit)
-	if _, err := r.Peek(1); err == nil {
-		t.Trace.FirstByte += time.Since(sent)
+	if _, err := r.Peek(1); err != nil {
+		return nil, answerError(err)
 	}
+	t.Trace.FirstByte += time.Since(sent)
 	resp, err := http.ReadResponse(r, req)
 	for hints := 0; err == nil && resp.StatusCode < 200 && hints < 5; hints++ { // 100, 103
 		resp, err = http.ReadResponse(r, req)
@@ -168,14 +200,17 @@ func judge(resp *http.Response, c *policy.HTTPCheck) error {
 	if err := judgeHeaders(resp.Header, c.Headers); err != nil {
 		return err
 	}
-	body := io.LimitReader(resp.Body, maxBody)
 	if c.Body == nil {
-		_, err := io.Copy(io.Discard, body)
-		return answerError(err)
+		if c.MaxLatency > 0 { // which includes the body, however that ends
+			if _, err := io.CopyN(io.Discard, resp.Body, maxBody); os.IsTimeout(err) {
+				return err
+			}
+		}
+		return nil
 	}
-	text, err := io.ReadAll(body)
+	text, err := readBody(resp)
 	if err != nil {
-		return answerError(err)
+		return err
 	}
 	return judgeBody(text, c.Body)
 }

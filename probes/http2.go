@@ -3,8 +3,10 @@ package probes
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -13,7 +15,7 @@ import (
 // http2 makes one request by HTTP/2 on a connection of its own, which ends with
 // it: the transport has no other to dial, since the one it is given is all there is.
 func (t *Target) http2(ctx context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
-	cc, err := h2(ctx, conn, req.URL.Host)
+	cc, err := h2(ctx, conn, net.JoinHostPort(req.URL.Hostname(), strconv.Itoa(urlPort(req.URL))))
 	if err != nil {
 		return nil, err
 	}
@@ -27,29 +29,65 @@ func (t *Target) http2(ctx context.Context, conn net.Conn, req *http.Request) (*
 	return resp, nil
 }
 
-const notHTTP2 = "not an HTTP/2 response"
+const (
+	notHTTP2 = "not an HTTP/2 response"
+	maxFrame = 16 << 10 // the protocol's default
+)
 
 // h2 speaks HTTP/2 on a connection. It ends when the connection is closed.
 func h2(ctx context.Context, conn net.Conn, address string) (*http.ClientConn, error) {
-	scheme := "http"
-	protocols := new(http.Protocols)
-	protocols.SetUnencryptedHTTP2(true) // with prior knowledge: RFC 9113 section 3.3
-	if secure, ok := conn.(*tls.Conn); ok {
-		if secure.ConnectionState().NegotiatedProtocol != "h2" {
-			return nil, fail(policy.CauseProtocol, 0, "the server does not speak HTTP/2 (ALPN)")
-		}
-		scheme = "https"
-		protocols = new(http.Protocols)
-		protocols.SetHTTP2(true)
+	if secure, ok := conn.(*tls.Conn); ok && secure.ConnectionState().NegotiatedProtocol != "h2" {
+		return nil, fail(policy.CauseProtocol, 0, "the server does not speak HTTP/2 (ALPN)")
 	}
+	protocols := new(http.Protocols)
+	protocols.SetUnencryptedHTTP2(true) // any TLS is below the filter
+	conn = &frameFilter{Conn: conn}
 	given := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	tr := &http.Transport{
-		DialContext: given, DialTLSContext: given, Protocols: protocols,
+		DialContext: given, Protocols: protocols,
 		DisableCompression: true, MaxResponseHeaderBytes: maxHeader,
+		HTTP2: &http.HTTP2Config{MaxReadFrameSize: maxFrame, MaxReceiveBufferPerStream: 2 * maxBody},
 	}
-	cc, err := tr.NewClientConn(ctx, scheme, address)
+	cc, err := tr.NewClientConn(ctx, "http", address)
 	if err != nil {
 		return nil, known(err, policy.CauseProtocol, notHTTP2)
 	}
 	return cc, nil
+}
+
+// frameFilter drops extension frames, as RFC 9113 section 5.5 requires. net/http would log a line for each one,
+// so a server could flood the node's log.
+type frameFilter struct {
+	net.Conn
+	header [9]byte
+	unread []byte // of header
+	left   int    // unread bytes of the payload
+}
+
+func (c *frameFilter) Read(b []byte) (int, error) {
+	const lastStandardType = 0x9 // CONTINUATION
+	for len(c.unread) == 0 && c.left == 0 {
+		if _, err := io.ReadFull(c.Conn, c.header[:]); err != nil {
+			return 0, err
+		}
+		size := int(c.header[0])<<16 | int(c.header[1])<<8 | int(c.header[2])
+		switch {
+		case size > maxFrame:
+			return 0, fail(policy.CauseProtocol, 0, notHTTP2)
+		case c.header[3] <= lastStandardType:
+			c.unread, c.left = c.header[:], size
+		default:
+			if _, err := io.CopyN(io.Discard, c.Conn, int64(size)); err != nil {
+				return 0, err
+			}
+		}
+	}
+	if len(c.unread) > 0 {
+		n := copy(b, c.unread)
+		c.unread = c.unread[n:]
+		return n, nil
+	}
+	n, err := c.Conn.Read(b[:min(len(b), c.left)])
+	c.left -= n
+	return n, err
 }

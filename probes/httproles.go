@@ -1,9 +1,9 @@
 package probes
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"slices"
 
@@ -39,6 +39,10 @@ func (t *Target) httpRoles(ctx context.Context, scheme string, c *policy.HTTPChe
 	if ok {
 		s = agent.standing()
 	}
+	s.Hidden = ok && !is && truthy(agent.Tags.NoLoadBalance)
+	if s.Hidden {
+		s.why = "it has the tag noloadbalance"
+	}
 	err = t.judge(s, policy.RoleObserve, 0)
 	t.Trace.Standing.Lagging = !is // by the bound that its path has
 	return err
@@ -52,8 +56,10 @@ func (t *Target) claims(ctx context.Context, scheme string, c *policy.HTTPCheck,
 	}
 	err = t.visit(ctx, h, c, func(resp *http.Response) (err error) {
 		is, status = hasStatus(resp, c), resp.StatusCode
-		body, err = io.ReadAll(io.LimitReader(resp.Body, maxBody))
-		return answerError(err)
+		if body, err = readBody(resp); !bytes.HasPrefix(body, []byte("{")) && len(body) > 0 {
+			return nil // not Patroni, so only the status counts
+		}
+		return err
 	})
 	return is, status, body, err
 }
@@ -69,6 +75,9 @@ type patroni struct {
 		Received uint64 `json:"received_location"`
 		Replayed uint64 `json:"replayed_location"`
 	} `json:"xlog"`
+	Tags struct {
+		NoLoadBalance any `json:"noloadbalance"`
+	} `json:"tags"`
 }
 
 // The roles that Patroni knows, by what they are here.

@@ -28,10 +28,12 @@ func TestHTTPRolesOfPatroni(t *testing.T) {
 		"leader that is not promoted yet": {replica + "}", 200, 503,
 			policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 3, Cluster: system}, ""},
 		"replica that lags": {replica + "}", 503, 503, policy.Standing{Role: policy.RoleReplica, Lagging: true, Term: 3, Cluster: system}, ""},
-		"stopped":           {`{"state": "stopped", "role": "replica", ` + member + "}", 503, 503, policy.Standing{}, "Patroni says that PostgreSQL is not running"},
-		"plain primary":     {"yes", 200, 503, policy.Standing{Role: policy.RolePrimary}, ""},
-		"plain replica":     {"{}", 404, 200, policy.Standing{Role: policy.RoleReplica}, ""},
-		"plain neither":     {"", 503, 404, policy.Standing{}, "status 503 from /primary and 404 from /replica?lag=16MB: neither primary nor replica"},
+		"noloadbalance": {replica + `, "tags": {"noloadbalance": true}}`, 503, 503,
+			policy.Standing{Role: policy.RoleReplica, Lagging: true, Hidden: true, Term: 3, Cluster: system}, ""},
+		"stopped":       {`{"state": "stopped", "role": "replica", ` + member + "}", 503, 503, policy.Standing{}, "Patroni says that PostgreSQL is not running"},
+		"plain primary": {"yes", 200, 503, policy.Standing{Role: policy.RolePrimary}, ""},
+		"plain replica": {"{}", 404, 200, policy.Standing{Role: policy.RoleReplica}, ""},
+		"plain neither": {"", 503, 404, policy.Standing{}, "status 503 from /primary and 404 from /replica?lag=16MB: neither primary nor replica"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			at := serve(t, func(w http.ResponseWriter, r *http.Request) {

@@ -38,9 +38,8 @@ func probeICMP(ctx context.Context, t *Target) error {
 	_, _ = rand.Read(token) // never fails: it ends the program rather
 	id := int(token[0])<<8 | int(token[1])
 	m := icmp.Message{Type: ipv4.ICMPTypeEcho, Body: &icmp.Echo{ID: id, Seq: 1, Data: token}}
-	protocol, reply := 1, icmp.Type(ipv4.ICMPTypeEchoReply)
 	if addr.Is6() {
-		m.Type, protocol, reply = ipv6.ICMPTypeEchoRequest, 58, ipv6.ICMPTypeEchoReply
+		m.Type = ipv6.ICMPTypeEchoRequest
 	}
 	packet, err := m.Marshal(nil)
 	if err != nil {
@@ -60,16 +59,22 @@ func probeICMP(ctx context.Context, t *Target) error {
 		if err != nil {
 			return err
 		}
-		// The token tells our reply from others': the kernel's ping sockets choose the id.
-		got, err := icmp.ParseMessage(protocol, buf[:n])
-		if err != nil || got.Type != reply {
-			continue
-		}
-		if echo, ok := got.Body.(*icmp.Echo); ok && bytes.Equal(echo.Data, token) {
+		if isEchoReply(buf[:n], addr.Is6(), token) {
 			t.Trace.FirstByte = time.Since(sent)
 			return nil
 		}
 	}
+}
+
+// isEchoReply reports whether packet answers our request. It goes by the token, because ping sockets choose the id.
+// Other messages are not parsed: a raw socket receives those of the whole host.
+func isEchoReply(packet []byte, v6 bool, token []byte) bool {
+	reply := byte(ipv4.ICMPTypeEchoReply)
+	if v6 {
+		reply = byte(ipv6.ICMPTypeEchoReply)
+	}
+	const header = 8 // type, code, checksum, id and sequence number
+	return len(packet) >= header && packet[0] == reply && bytes.Equal(packet[header:], token)
 }
 
 // listenICMP opens a ping socket, or a raw one where only that is allowed.

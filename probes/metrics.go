@@ -13,6 +13,7 @@ import (
 type metrics struct {
 	samples    *prometheus.CounterVec
 	duration   *prometheus.HistogramVec
+	invalid    *prometheus.CounterVec
 	skipped    prometheus.Counter
 	extra      prometheus.Counter
 	running    prometheus.GaugeFunc
@@ -29,6 +30,9 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "meridian_probe_duration_seconds", Help: "Time from the start of a probe to its result, by kind.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
+		}, []string{"kind"}),
+		invalid: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "meridian_probe_invalid_responses_total", Help: "Responses that were malformed, of another protocol or over a limit, by kind of probe, or sentinel or patroni.",
 		}, []string{"kind"}),
 		skipped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "meridian_probe_late_total", Help: "Probes that ran late or were skipped because the node was overloaded or the previous probe was still running.",
@@ -61,12 +65,13 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 			m.samples.WithLabelValues(kind, result) // there from the start, at zero
 		}
 		m.duration.WithLabelValues(kind)
+		m.invalid.WithLabelValues(kind)
 	}
 	return m
 }
 
 func (m *metrics) register(r prometheus.Registerer) error {
-	for _, c := range []prometheus.Collector{m.samples, m.duration, m.skipped, m.extra, m.running, m.abstaining, m.targets, m.opinions} {
+	for _, c := range []prometheus.Collector{m.samples, m.duration, m.invalid, m.skipped, m.extra, m.running, m.abstaining, m.targets, m.opinions} {
 		if err := r.Register(c); err != nil {
 			return err
 		}

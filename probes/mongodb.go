@@ -23,6 +23,8 @@ type hello struct {
 	Master     bool          `bson:"ismaster"` // its name before there was hello
 	Secondary  bool          `bson:"secondary"`
 	Arbiter    bool          `bson:"arbiterOnly"`
+	Hidden     bool          `bson:"hidden"`
+	Message    string        `bson:"msg"` // "isdbgrid" from a mongos
 	Set        string        `bson:"setName"`
 	ElectionID bson.ObjectID `bson:"electionId"`
 	Now        time.Time     `bson:"localTime"`
@@ -60,6 +62,13 @@ func probeMongoDB(ctx context.Context, t *Target) error {
 	if h.OK != 1 {
 		return fail(policy.CauseContent, 0, "the server refused to report its role")
 	}
+	if h.Message == "isdbgrid" {
+		t.Trace.Standing, t.Trace.Status = policy.Standing{Router: true}, "router"
+		if c.Role == policy.RoleReplica {
+			return fail(policy.CauseRole, 0, "is a router (mongos), expected a replica")
+		}
+		return nil
+	}
 	s := h.standing()
 	if s.Role == "" {
 		return fail(policy.CauseRole, 0, "%s", s.why)
@@ -75,6 +84,8 @@ func (h *hello) standing() (s standing) {
 	case h.Writable || h.Master:
 		s.Role = policy.RolePrimary
 		s.Term = binary.BigEndian.Uint64(h.ElectionID[4:]) // the rest is the same in each election
+	case h.Hidden:
+		s.why = "is a hidden member, which serves no clients; remove it from the pool"
 	case h.Secondary:
 		s.Role = policy.RoleReplica
 		var last struct {

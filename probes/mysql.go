@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"strings"
 	"time"
 
@@ -25,12 +26,16 @@ func probeMySQL(ctx context.Context, t *Target) error {
 	s := &session{t: t, port: c.Port}
 	cfg := mysql.NewConfig()
 	cfg.User, cfg.Passwd, cfg.DBName = c.User, password, c.Database
-	cfg.Net, cfg.Addr, cfg.DialFunc = "tcp", "probe", s.dial
-	login := new(mysqlLogin)
-	if c.TLS == policy.TLSVerify {
-		cfg.TLS = t.sessionTLS(c.TLS, c.SNI)
-	} else {
-		login, cfg.DialFunc = s.unverified(c, password)
+	filter := &mysqlFilter{t: t, password: password}
+	if c.TLS != policy.TLSDisable {
+		filter.startTLS = func(conn net.Conn) (net.Conn, error) {
+			return t.handshake(ctx, conn, t.serverName(c.SNI, ""), c.TLS == policy.TLSVerify)
+		}
+	}
+	cfg.Net, cfg.Addr = "tcp", "probe"
+	cfg.DialFunc = func(ctx context.Context, network, addr string) (_ net.Conn, err error) {
+		filter.Conn, err = s.dial(ctx, network, addr)
+		return filter, err
 	}
 	cfg.Logger = &mysql.NopLogger{} // it would tell what the server sent
 	connector, err := mysql.NewConnector(cfg)
@@ -40,22 +45,25 @@ func probeMySQL(ctx context.Context, t *Target) error {
 	defer s.close()
 	conn, err := connector.Connect(ctx)
 	if err != nil {
-		return mysqlError(cmp.Or(login.refused, err))
+		return mysqlError(cmp.Or(filter.err, err))
 	}
 	defer conn.Close()
 	sent := time.Now()
 	if c.Role == "" {
 		_, err := mysqlRows(ctx, conn, "SELECT 1")
 		t.Trace.FirstByte = time.Since(sent)
-		return err
+		return cmp.Or(filter.err, err)
 	}
-	st, err := mysqlStanding(ctx, conn, c.Role)
+	st, err := t.mysqlStanding(ctx, conn, c.Role)
 	if err != nil {
-		return err
+		return cmp.Or(filter.err, err)
 	}
 	t.Trace.FirstByte = time.Since(sent)
 	return t.judge(st, c.Role, c.MaxLag)
 }
+
+// maxMySQLRows is the most replication channels that MySQL allows. No other result is as long.
+const maxMySQLRows = 256
 
 // mysqlRows gives the rows of a result by the names of their columns in lower case.
 func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[string]string, error) {
@@ -65,21 +73,28 @@ func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[strin
 	}
 	defer rows.Close()
 	var list []map[string]string
-	values := make([]driver.Value, len(rows.Columns()))
+	var names []string
+	for _, name := range rows.Columns() {
+		names = append(names, strings.ToLower(name))
+	}
+	values := make([]driver.Value, len(names))
 	for {
 		if err := rows.Next(values); errors.Is(err, io.EOF) {
 			return list, nil
 		} else if err != nil {
 			return nil, mysqlError(err)
 		}
+		if len(list) == maxMySQLRows {
+			return nil, errNotMySQL
+		}
 		row := map[string]string{}
-		for i, name := range rows.Columns() {
+		for i, name := range names {
 			switch v := values[i].(type) {
 			case nil:
 			case []byte:
-				row[strings.ToLower(name)] = string(v)
+				row[name] = string(v)
 			default:
-				row[strings.ToLower(name)] = fmt.Sprint(v)
+				row[name] = fmt.Sprint(v)
 			}
 		}
 		list = append(list, row)

@@ -2,47 +2,80 @@ package probes
 
 import (
 	"bytes"
-	"context"
+	"crypto/rsa"
+	"crypto/x509"
 	"encoding/binary"
+	"encoding/pem"
+	"errors"
 	"io"
 	"net"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// mysqlLogin stands between the driver and a server whose certificate need not be valid, until the user is logged in. The driver
-// would send the password to whoever asks for it: as it is inside TLS, else encrypted with a key that the server names. Here it
-// knows of no TLS, and never hears that it is asked. What proves that one knows the password without telling it goes through.
-type mysqlLogin struct {
-	net.Conn                                        // to the server
-	secure   func(net.Conn) (net.Conn, bool, error) // begins TLS, and says whether the certificate is valid; nil to do without, and afterwards
+// mysqlFilter is the driver's connection to a server. It handles TLS itself, so that it sees every packet, and has two jobs.
+//
+// It keeps the password from unverified servers. The driver would send it to whoever asks, either inside TLS or encrypted
+// with a key of the server's choice.
+//
+// It also rejects packets that the driver would trust: a short one panics during login, which leaks a goroutine even if
+// recovered, and a column count is allocated unchecked.
+type mysqlFilter struct {
+	net.Conn
+	t        *Target
+	startTLS func(net.Conn) (net.Conn, error) // nil without TLS, and once it has started
 	password string
-	valid    bool   // the certificate is
-	begun    bool   // the driver has heard the server
-	ahead    byte   // by how many packets the server is: those that the driver does not know of
-	rest     []byte // was read and not given to the driver yet
-	done     bool
-	refused  error // what the driver is not told
+
+	encrypted bool
+	verified  bool // the certificate is valid or pinned
+	phase     mysqlPhase
+	swap      bool   // the driver's next packet asks for a key, and is replaced with the password
+	ahead     byte   // how many login packets the driver has not seen
+	rest      []byte // the unread part of the current packet
+	err       error  // why the filter ended the session; the driver reports only a bad connection
 }
 
-// The bits and octets of MySQL's protocol that matter here.
+// mysqlPhase says what the server's next packet is.
+type mysqlPhase int
+
 const (
-	mysqlSSL      = 0x800 // of the capabilities
-	mysqlOK       = 0x00  // first octet of a packet: the user is in
-	mysqlMoreData = 0x01  // of the method by which the user logs in
-	mysqlFast     = 0x03  // with it: what was sent is enough
-	mysqlFull     = 0x04  // with it: the password itself is wanted (caching_sha2_password)
-	maxLogin      = 16 << 10
+	mysqlGreeting mysqlPhase = iota
+	mysqlLogin
+	mysqlResultHeader
+	mysqlResult
 )
 
-var errWantsPassword = refuse("not probed: the server asks for the cleartext password, which needs a verified certificate: set tls: verify, or give the user mysql_native_password")
+const (
+	mysqlSSL         = 0x800 // a capability
+	mysqlMoreResults = 0x08  // a status flag
 
-func (c *mysqlLogin) Read(b []byte) (int, error) {
+	// The first byte of a packet.
+	mysqlOK         = 0x00
+	mysqlMoreData   = 0x01
+	mysqlAuthSwitch = 0xfe
+	mysqlErr        = 0xff
+
+	// What follows mysqlMoreData in caching_sha2_password.
+	mysqlFast = 0x03 // the proof was enough
+	mysqlFull = 0x04 // the server wants the password
+
+	maxLogin        = 16 << 10 // bytes in a login packet
+	maxMySQLColumns = 250      // the most that fit a one-byte count; a replica's status has about 60
+)
+
+var (
+	errNotMySQL      = fail(policy.CauseProtocol, 0, "%s", notMySQL)
+	errWantsPassword = refuse("not probed: the server asks for the password but is not verified; set tls: verify, or pin its certificate or RSA key")
+	errKeyNotPinned  = refuse("not probed: the server's RSA key is not pinned, so the password was not sent; add its public_key.pem to pin")
+)
+
+func (c *mysqlFilter) Read(b []byte) (int, error) {
 	for len(c.rest) == 0 {
-		if c.done {
-			return c.Conn.Read(b)
-		}
 		if err := c.next(); err != nil {
+			var own *failure
+			if errors.As(err, &own) || ours(err) {
+				c.err = err
+			}
 			return 0, err
 		}
 	}
@@ -51,92 +84,130 @@ func (c *mysqlLogin) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// next takes a packet of the server's.
-func (c *mysqlLogin) next() error {
-	packet := make([]byte, 4, 256)
-	if _, err := io.ReadFull(c.Conn, packet); err != nil {
+// next reads a packet, and leaves it in c.rest if the driver is to see it.
+func (c *mysqlFilter) next() error {
+	var head [4]byte
+	if _, err := io.ReadFull(c.Conn, head[:]); err != nil {
 		return err
 	}
-	size := int(packet[0]) | int(packet[1])<<8 | int(packet[2])<<16
-	if size == 0 || size > maxLogin {
-		return c.end(fail(policy.CauseProtocol, 0, "%s", notMySQL))
+	size, seq := int(head[0])|int(head[1])<<8|int(head[2])<<16, head[3]
+	if size == 0 || size > maxSession || c.phase <= mysqlLogin && size > maxLogin {
+		return errNotMySQL
 	}
-	packet = append(packet, make([]byte, size)...)
-	body := packet[4:]
-	if _, err := io.ReadFull(c.Conn, body); err != nil {
-		return err
-	}
+	body := make([]byte, size)
+	_, err := io.ReadFull(c.Conn, body)
 	switch {
-	case !c.begun:
-		if c.begun = true; c.secure != nil && !offersTLS(body) {
-			return c.end(errNoTLS)
+	case err != nil:
+	case c.phase == mysqlResult:
+	case body[0] == mysqlErr:
+		if size < 4 || body[3] == '#' && size < 9 {
+			err = errNotMySQL
 		}
-	case body[0] == mysqlOK:
-		c.done = true
-	case body[0] != mysqlMoreData || size == 2 && body[1] == mysqlFast:
-	case size == 2 && body[1] == mysqlFull && c.valid:
-		answer := append([]byte{0, 0, 0, packet[3] + 1}, c.password...)
-		answer = append(answer, 0)
-		answer[0], answer[1] = byte(len(answer)-4), byte((len(answer)-4)>>8)
-		c.ahead += 2
-		_, err := c.Conn.Write(answer)
-		return err
+	case c.phase == mysqlGreeting:
+		c.phase = mysqlLogin
+		body, err = c.greeting(body)
+	case body[0] == mysqlOK: // after two counts comes the status; no statement of ours has several results
+		if size < 5 || body[1] > 250 || body[2] > 250 || body[3]&mysqlMoreResults != 0 {
+			err = errNotMySQL
+		}
+	case c.phase == mysqlLogin:
+		body, err = c.login(body, seq)
+	case body[0] > maxMySQLColumns:
+		err = errNotMySQL
 	default:
-		return c.end(errWantsPassword)
+		c.phase = mysqlResult
 	}
-	packet[3] -= c.ahead
-	c.rest = packet
-	return nil
-}
-
-// end keeps an error that the driver has no words for.
-func (c *mysqlLogin) end(err error) error {
-	c.refused = err
+	if err == nil && body != nil {
+		c.rest = mysqlPacket(seq-c.ahead, body)
+	}
 	return err
 }
 
-// offersTLS reads the server's first packet: a version that ends with a zero, 13 octets, and the lower capabilities.
-func offersTLS(body []byte) bool {
-	at := bytes.IndexByte(body, 0) + 1 + 13
-	return body[0] == 0xff || len(body) >= at+2 && binary.LittleEndian.Uint16(body[at:])&mysqlSSL != 0 // an error is for the driver
+func mysqlPacket(seq byte, body []byte) []byte {
+	n := len(body)
+	return append(append(make([]byte, 0, 4+n), byte(n), byte(n>>8), byte(n>>16), seq), body...)
 }
 
-func (c *mysqlLogin) Write(b []byte) (int, error) {
-	if c.done || len(b) < 4 {
-		return c.Conn.Write(b)
+// greeting checks the server's first packet, and returns what the driver is to see of it.
+func (c *mysqlFilter) greeting(body []byte) ([]byte, error) {
+	const capabilities, plugin = 13, 44 // offsets from the end of the server's version
+	_, rest, _ := bytes.Cut(body, []byte{0})
+	if body[0] != 10 || len(rest) < plugin {
+		return nil, errNotMySQL
 	}
-	own := append([]byte(nil), b...)
-	if c.secure != nil && len(b) >= 36 { // the driver's first packet: before it comes a request for TLS, which begins in the same way
-		flags := binary.LittleEndian.Uint32(own[4:]) | mysqlSSL
-		binary.LittleEndian.PutUint32(own[4:], flags)
-		if _, err := c.Conn.Write(append([]byte{32, 0, 0, own[3]}, own[4:36]...)); err != nil {
-			return 0, err
-		}
-		conn, valid, err := c.secure(c.Conn)
-		if err != nil {
-			return 0, c.end(err)
-		}
-		c.Conn, c.valid, c.ahead, c.secure = conn, valid, 1, nil
+	if c.startTLS != nil && binary.LittleEndian.Uint16(rest[capabilities:])&mysqlSSL == 0 {
+		return nil, errNoTLS
 	}
-	own[3] += c.ahead
-	return c.Conn.Write(own)
+	if bytes.HasPrefix(rest[plugin:], []byte("sha256_password")) { // make the server ask for it in a switch, which login handles
+		return append(body[:len(body)-len(rest)+plugin], "mysql_native_password\x00"...), nil
+	}
+	return body, nil
 }
 
-// unverified is the driver's way to a server whose certificate need not be valid.
-func (s *session) unverified(c *policy.DatabaseCheck, password string) (*mysqlLogin, func(context.Context, string, string) (net.Conn, error)) {
-	login := &mysqlLogin{password: password}
-	return login, func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := s.dial(ctx, network, addr)
-		if err != nil {
-			return nil, err
-		}
-		login.Conn = conn
-		if c.TLS != policy.TLSDisable {
-			login.secure = func(conn net.Conn) (net.Conn, bool, error) {
-				secure, err := s.t.handshake(ctx, conn, s.t.serverName(c.SNI, ""), false)
-				return secure, err == nil && s.t.unsure() == nil, err
+// login checks an authentication packet. It returns nil if it has answered the packet itself.
+func (c *mysqlFilter) login(body []byte, seq byte) ([]byte, error) {
+	switch {
+	case body[0] == mysqlAuthSwitch:
+		plugin, nonce, _ := bytes.Cut(body[1:], []byte{0})
+		switch string(plugin) {
+		case "mysql_native_password":
+			if len(nonce) < 20 {
+				return nil, errNotMySQL
+			}
+		case "sha256_password":
+			if c.swap = c.verified; c.encrypted && !c.verified && c.password != "" {
+				return nil, errWantsPassword
 			}
 		}
-		return login, nil
+		return body, nil
+	case body[0] != mysqlMoreData:
+		return nil, errNotMySQL
+	case len(body) == 2 && body[1] == mysqlFast:
+		return body, nil
+	case len(body) == 2 && body[1] == mysqlFull && c.verified:
+		c.ahead += 2
+		_, err := c.Conn.Write(mysqlPacket(seq+1, []byte(c.password+"\x00")))
+		return nil, err
+	case c.encrypted || c.t.pins == nil: // servers use their RSA key only without TLS
+		return nil, errWantsPassword
+	case len(body) == 2 && body[1] == mysqlFull: // the driver asks for the key
+		return body, nil
 	}
+	if block, _ := pem.Decode(body[1:]); block != nil {
+		key, _ := x509.ParsePKIXPublicKey(block.Bytes)
+		if _, ok := key.(*rsa.PublicKey); ok && c.t.pinned(key) {
+			return body, nil
+		}
+	}
+	return nil, errKeyNotPinned
+}
+
+// Write sends one packet of the driver's.
+func (c *mysqlFilter) Write(b []byte) (int, error) {
+	if len(b) < 4 {
+		return c.Conn.Write(b)
+	}
+	seq, body := b[3], bytes.Clone(b[4:])
+	switch {
+	case seq == 0: // a command
+		c.phase, c.ahead = mysqlResultHeader, 0
+	case c.startTLS != nil && len(body) >= 32: // the request for TLS is the start of the driver's first packet
+		binary.LittleEndian.PutUint32(body, binary.LittleEndian.Uint32(body)|mysqlSSL)
+		if _, err := c.Conn.Write(mysqlPacket(seq, body[:32])); err != nil {
+			return 0, err
+		}
+		conn, err := c.startTLS(c.Conn)
+		if err != nil {
+			c.err = err
+			return 0, err
+		}
+		c.Conn, c.startTLS, c.ahead = conn, nil, 1
+		c.encrypted, c.verified = true, c.t.unsure() == nil
+	case c.swap:
+		c.swap, body = false, []byte(c.password+"\x00")
+	}
+	if _, err := c.Conn.Write(mysqlPacket(seq+c.ahead, body)); err != nil {
+		return 0, err
+	}
+	return len(b), nil
 }

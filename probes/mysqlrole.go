@@ -11,14 +11,15 @@ import (
 )
 
 // mysqlStanding asks for the role. Who replicates is a replica, whatever read_only says: MariaDB's replicas take writes by default.
-func mysqlStanding(ctx context.Context, conn driver.Conn, role string) (standing, error) {
+// The exception is the writable half of a pair that replicates both ways.
+func (t *Target) mysqlStanding(ctx context.Context, conn driver.Conn, role string) (standing, error) {
 	var s standing
 	is, err := mysqlShow(ctx, conn, mysqlSelf)
 	if err != nil {
 		return s, err
 	}
 	if is["version"] == "" {
-		return s, fail(policy.CauseProtocol, 0, "%s", notMySQL)
+		return s, errNotMySQL
 	}
 	if is["wsrep_on"] == "ON" { // a member that its cluster has left behind lets users in, and refuses to read tables
 		status, err := mysqlShow(ctx, conn, "SHOW GLOBAL STATUS LIKE 'wsrep_ready'")
@@ -40,8 +41,29 @@ func mysqlStanding(ctx context.Context, conn driver.Conn, role string) (standing
 	case err != nil:
 		return s, err
 	}
+	if is["group_replication_group_name"] != "" {
+		member, err := mysqlGroupMember(ctx, conn, writes || len(sources) > 0)
+		if err != nil {
+			return s, err
+		}
+		if member && !writes && len(sources) == 0 {
+			return mysqlSecondary(ctx, conn)
+		}
+	}
+	links := mysqlLinks{id: mysqlID(is["server_id"]), readOnly: !writes}
+	var active []uint32
 	for _, r := range sources {
-		s.add(r, writes)
+		id := mysqlID(r["source_server_id"] + r["master_server_id"])
+		counts, running := s.add(r, writes)
+		if counts {
+			active = append(active, id)
+		}
+		if running {
+			links.running = append(links.running, id)
+		}
+	}
+	if t.prober.activeOfPair(t.Check.ID, links, active) {
+		s = standing{}
 	}
 	switch {
 	case s.Role == policy.RoleReplica:
@@ -54,9 +76,22 @@ func mysqlStanding(ctx context.Context, conn driver.Conn, role string) (standing
 }
 
 // mysqlSelf asks a server for what it is.
-const mysqlSelf = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'innodb_read_only', 'wsrep_on', 'datadir', 'aurora_version')"
+const mysqlSelf = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'innodb_read_only', 'wsrep_on', 'datadir', 'aurora_version', " +
+	"'server_id', 'group_replication_group_name')"
 
-func mysqlOn(value string) bool { return strings.EqualFold(value, "ON") || value == "1" }
+// mysqlOn reports whether a variable is set to anything but off. From MariaDB 12, read_only has several such values.
+func mysqlOn(value string) bool {
+	return value != "" && value != "0" && !strings.EqualFold(value, "OFF")
+}
+
+// mysqlID parses a server_id. Zero means unknown.
+func mysqlID(text string) uint32 {
+	id, err := strconv.ParseUint(text, 10, 32)
+	if err != nil {
+		return 0
+	}
+	return uint32(id)
+}
 
 // mysqlShow gives what a SHOW answers that has names and values.
 func mysqlShow(ctx context.Context, conn driver.Conn, statement string) (map[string]string, error) {
@@ -68,15 +103,16 @@ func mysqlShow(ctx context.Context, conn driver.Conn, statement string) (map[str
 	return is, err
 }
 
-// add takes a source of a server's into account.
-func (s *standing) add(source map[string]string, writes bool) {
+// add takes a source of a server's into account. It reports whether the source makes the server a replica, and
+// whether replication from it is running.
+func (s *standing) add(source map[string]string, writes bool) (counts, running bool) {
 	state := func(thread string) string {
 		return source["replica_"+thread+"_running"] + source["slave_"+thread+"_running"]
 	}
 	io, sql := state("io"), state("sql")
 	failed := source["last_sql_errno"] != "" && source["last_sql_errno"] != "0"
 	if writes && io == "No" && sql == "No" && !failed {
-		return // somebody has stopped it and opened the server for writes: it is promoted, and has its source in its memory still
+		return false, false // somebody has stopped it and opened the server for writes: it is promoted, and has its source in its memory still
 	}
 	s.Role = policy.RoleReplica
 	seconds, err := strconv.Atoi(source["seconds_behind_source"] + source["seconds_behind_master"])
@@ -91,6 +127,7 @@ func (s *standing) add(source map[string]string, writes bool) {
 		s.lag = max(s.lag, time.Duration(seconds)*time.Second)
 	}
 	s.lagKnown = s.why == ""
+	return true, io == "Yes" && sql == "Yes"
 }
 
 // mysqlSources lists what a server replicates from: named connections of MariaDB's too, which the plain statements leave out.

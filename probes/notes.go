@@ -16,15 +16,15 @@ type notes struct {
 
 // mysqlLinks is a MySQL server's place in replication. Servers are identified by server_id.
 type mysqlLinks struct {
-	id       string
+	id       uint32
 	readOnly bool
-	running  []string // the sources that it replicates from now
+	running  []uint32 // the sources that it replicates from now
 }
 
 // activeOfPair records a server's links, and reports whether all of its sources are read-only members of its pool that
 // replicate from it. A member that no longer responds counts as it was last seen, so that the loss of the passive
 // server does not demote the active one. p may be nil.
-func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []string) bool {
+func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []uint32) bool {
 	if p == nil {
 		return false
 	}
@@ -35,10 +35,10 @@ func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []string) bo
 		return false
 	}
 	t.work.notes.mysql = own
-	if own.readOnly || own.id == "" || len(sources) == 0 {
+	if own.readOnly || own.id == 0 || len(sources) == 0 {
 		return false
 	}
-	passive := map[string]bool{}
+	passive := map[uint32]bool{}
 	for _, shared := range t.work.tasks {
 		pool, _, _ := strings.Cut(shared.check.ID, "/")
 		for _, member := range p.poolTasks(pool) {
@@ -47,7 +47,7 @@ func (p *Prober) activeOfPair(check string, own mysqlLinks, sources []string) bo
 			}
 		}
 	}
-	return !slices.ContainsFunc(sources, func(id string) bool { return !passive[id] })
+	return !slices.ContainsFunc(sources, func(id uint32) bool { return id == 0 || !passive[id] })
 }
 
 // poolTasks returns the tasks of a pool's checks. The lock must be held.

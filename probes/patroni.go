@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"slices"
@@ -26,27 +25,61 @@ type PatroniCluster struct {
 // PatroniMember is one of them.
 type PatroniMember struct {
 	Name     string          `json:"name"`
-	Role     string          `json:"role"`  // "leader", "replica", "sync_standby" ...
+	Role     string          `json:"role"`  // "leader", "replica", "sync_standby", "quorum_standby" ...
 	State    string          `json:"state"` // "running"; of a replica "streaming" from Patroni 3.0.3 on
 	Timeline uint64          `json:"timeline"`
 	Lag      json.RawMessage `json:"lag"` // octets, or "unknown"
 	Tags     struct {
 		NoFailover bool `json:"nofailover"`
 	} `json:"tags"`
+
+	priority float64 // the tag failover_priority
 }
 
-const patroniSync = "sync_standby"
+// UnmarshalJSON reads tags as Patroni does: they may have any type, and nofailover overrides failover_priority.
+func (m *PatroniMember) UnmarshalJSON(b []byte) error {
+	type plain PatroniMember
+	raw := struct {
+		*plain
+		Tags struct {
+			NoFailover any `json:"nofailover"`
+			Priority   any `json:"failover_priority"`
+		} `json:"tags"`
+	}{plain: (*plain)(m)}
+	if err := json.Unmarshal(b, &raw); err != nil {
+		return err
+	}
+	m.priority = 1
+	switch v := raw.Tags.Priority.(type) {
+	case float64:
+		m.priority = v
+	case string:
+		if n, err := strconv.Atoi(strings.TrimSpace(v)); err == nil {
+			m.priority = float64(n)
+		}
+	}
+	m.Tags.NoFailover = truthy(raw.Tags.NoFailover) || raw.Tags.NoFailover == nil && m.priority <= 0
+	return nil
+}
 
-// Synchronous says whether a member has all that the leader has confirmed.
+// truthy reports whether Python takes a JSON scalar for true.
+func truthy(v any) bool { return v != nil && v != false && v != "" && v != 0.0 }
+
+func (m PatroniMember) synchronous() bool {
+	return m.Role == "sync_standby" || m.Role == "quorum_standby"
+}
+
+// Synchronous says whether the leader waits for replicas to confirm its commits.
 func (c *PatroniCluster) Synchronous() bool {
-	return slices.ContainsFunc(c.Members, func(m PatroniMember) bool { return m.Role == patroniSync })
+	return slices.ContainsFunc(c.Members, PatroniMember.synchronous)
 }
 
-// Successor is the first of some names that Patroni would make the leader: a replica that runs on the leader's timeline, has no
-// tag against it, and is synchronous where any is. why says what is against the others.
+// Successor is the first of some names, by failover_priority, that Patroni would make the leader: a replica that runs on the
+// leader's timeline, has no tag against it, and is synchronous where any is. Without one, why says what is against each.
 func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
 	timeline := uint64(0)
 	var strangers []string
+	var best *PatroniMember
 	for _, m := range c.Members {
 		if m.Role == "leader" {
 			timeline = m.Timeline
@@ -59,19 +92,22 @@ func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
 			continue
 		}
 		switch m := c.Members[i]; {
-		case m.Role != "replica" && m.Role != patroniSync:
+		case m.Role != "replica" && !m.synchronous():
 			why = append(why, name+" is not a replica")
 		case m.State != "running" && m.State != "streaming" || string(m.Lag) == `"unknown"`:
 			why = append(why, name+" is not replicating")
 		case m.Tags.NoFailover:
-			why = append(why, name+" has the tag nofailover")
+			why = append(why, name+" has the tag nofailover, or a failover_priority of 0")
 		case m.Timeline != timeline && m.Timeline != 0 && timeline != 0:
 			why = append(why, name+" is on another timeline")
-		case m.Role != patroniSync && c.Synchronous():
+		case !m.synchronous() && c.Synchronous():
 			why = append(why, name+" is not synchronous")
-		default:
-			return name, nil
+		case best == nil || m.priority > best.priority:
+			best = &m
 		}
+	}
+	if best != nil {
+		return best.Name, nil
 	}
 	if len(strangers) > 0 {
 		why = append(why, "Patroni has no member "+strings.Join(strangers, " or ")+" (endpoint names must match its member names)")
@@ -80,15 +116,23 @@ func (c *PatroniCluster) Successor(among []string) (name string, why []string) {
 }
 
 // PatroniCluster asks Patroni beside an endpoint about its cluster. The check's monitor is an http or https one.
-func (p *Prober) PatroniCluster(ctx context.Context, check policy.Check) (c PatroniCluster, err error) {
-	status, body, err := p.askPatroni(ctx, check, http.MethodGet, "/cluster", "")
-	if err != nil {
-		return c, err
-	}
-	if err := json.Unmarshal(body, &c); status != http.StatusOK || err != nil || len(c.Members) == 0 {
-		return c, fmt.Errorf("unexpected response from Patroni's /cluster (status %d)", status)
-	}
-	return c, nil
+func (p *Prober) PatroniCluster(ctx context.Context, check policy.Check) (PatroniCluster, error) {
+	return p.patroniTarget(check).patroniCluster(ctx)
+}
+
+func (p *Prober) patroniTarget(check policy.Check) *Target {
+	return &Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Trace: new(Trace), PEMs: &p.pems, prober: p}
+}
+
+func (t *Target) patroniCluster(ctx context.Context) (c PatroniCluster, err error) {
+	err = t.askPatroni(ctx, http.MethodGet, "/cluster", "", func(resp *http.Response) error {
+		body, err := readBody(resp)
+		if err == nil && (resp.StatusCode != http.StatusOK || json.Unmarshal(body, &c) != nil || len(c.Members) == 0) {
+			return fail(policy.CauseProtocol, 0, "unexpected response from /cluster (status %d)", resp.StatusCode)
+		}
+		return err
+	})
+	return c, err
 }
 
 // Switchover asks Patroni beside an endpoint to make another member the leader. That it says yes proves nothing, and no answer neither.
@@ -97,7 +141,11 @@ func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to st
 	if err != nil {
 		return err
 	}
-	status, _, err := p.askPatroni(ctx, check, http.MethodPost, "/switchover", string(body))
+	status := 0
+	err = p.patroniTarget(check).askPatroni(ctx, http.MethodPost, "/switchover", string(body), func(resp *http.Response) error {
+		status = resp.StatusCode
+		return nil
+	})
 	switch {
 	case err != nil:
 		return err
@@ -110,27 +158,23 @@ func (p *Prober) Switchover(ctx context.Context, check policy.Check, from, to st
 }
 
 // askPatroni makes a request as a check's monitor does, under the same Guard.
-func (p *Prober) askPatroni(ctx context.Context, check policy.Check, method, path, body string) (status int, answer []byte, err error) {
+func (t *Target) askPatroni(ctx context.Context, method, path, body string, read func(*http.Response) error) (err error) {
+	check := &t.Check
 	scheme, from := "https", check.Monitor.HTTPS
 	if from == nil {
 		scheme, from = "http", check.Monitor.HTTP
 	}
 	c := *from
 	c.Method, c.RequestBody, c.Roles, c.Body, c.Headers = method, body, nil, nil, nil
-	t := Target{Check: check, Guard: p.cfg.Guard, Secret: p.cfg.Secret, Resolver: p.cfg.Resolver, Roots: p.cfg.Roots, Trace: new(Trace), PEMs: &p.pems}
 	var h hop
 	if err = t.trust(c.TLSTrust); err == nil {
 		h, err = t.firstHop(scheme, &c, path)
 	}
 	if err == nil {
-		err = t.visit(ctx, h, &c, func(resp *http.Response) (err error) {
-			status = resp.StatusCode
-			answer, err = io.ReadAll(io.LimitReader(resp.Body, maxBody))
-			return answerError(err)
-		})
+		err = contain(func() error { return t.visit(ctx, h, &c, read) })
 	}
 	if err != nil {
-		return 0, nil, fmt.Errorf("asking Patroni at %s: %s", net.JoinHostPort(check.Host, strconv.Itoa(h.port)), strings.TrimPrefix(explain(err, &t).text, "not probed: "))
+		return fmt.Errorf("asking Patroni at %s: %s", net.JoinHostPort(check.Host, strconv.Itoa(h.port)), strings.TrimPrefix(t.failed("patroni", err).text, "not probed: "))
 	}
-	return status, answer, nil
+	return nil
 }

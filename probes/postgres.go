@@ -1,9 +1,11 @@
 package probes
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"strconv"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -50,7 +53,7 @@ func probePostgres(ctx context.Context, t *Target) error {
 	}
 	t.Trace.FirstByte = time.Since(sent)
 	if len(results) == 0 || len(results[0].Rows) != 1 {
-		return fail(policy.CauseProtocol, 0, "%s", notPostgres)
+		return errNotPostgres
 	}
 	if c.Role == "" {
 		return nil
@@ -113,7 +116,7 @@ const (
 func postgresStanding(role, lag, term [][]byte, missing error) (standing, error) {
 	var s standing
 	if len(role) != 2 || lag != nil && len(lag) != 3 || term != nil && len(term) != 2 {
-		return s, fail(policy.CauseProtocol, 0, "%s", notPostgres)
+		return s, errNotPostgres
 	}
 	if term != nil {
 		s.Term, _ = strconv.ParseUint(string(term[0]), 10, 32)
@@ -167,7 +170,9 @@ func (s *session) postgres(c *policy.DatabaseCheck, password string) (*pgconn.Co
 	cfg.RuntimeParams, cfg.Fallbacks, cfg.ConnectTimeout = nil, nil, 0
 	cfg.ValidateConnect, cfg.AfterConnect = nil, nil
 	cfg.MinProtocolVersion, cfg.MaxProtocolVersion, cfg.ChannelBinding = "3.0", "3.0", "prefer"
-	cfg.MaxProtocolMessageBodyLen = 64 << 10
+	cfg.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
+		return pgproto3.NewFrontend(&postgresFilter{r: bufio.NewReader(r)}, w)
+	}
 	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	cfg.DialFunc = s.dial
 	cfg.RequireAuth = ""
@@ -216,5 +221,5 @@ func postgresError(err error) error {
 	if sqlState.MatchString(e.Code) {
 		return fail(policy.CauseContent, 0, "the server returned error %s", e.Code)
 	}
-	return fail(policy.CauseProtocol, 0, "%s", notPostgres)
+	return errNotPostgres
 }

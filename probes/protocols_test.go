@@ -26,7 +26,7 @@ import (
 )
 
 // certificate makes a self-signed one for www.example.com that expires after a while.
-func certificate(t *testing.T, left time.Duration) (tls.Certificate, *x509.CertPool) {
+func certificate(t testing.TB, left time.Duration) (tls.Certificate, *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

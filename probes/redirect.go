@@ -2,6 +2,7 @@ package probes
 
 import (
 	"cmp"
+	"context"
 	"net"
 	"net/http"
 	"net/url"
@@ -57,7 +58,7 @@ func defaultPort(scheme string) int {
 // name is not what is probed.
 func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	to, err := h.url.Parse(location)
-	if err != nil || to.Host == "" || to.Scheme != "http" && to.Scheme != "https" {
+	if err != nil || to.Hostname() == "" || to.Scheme != "http" && to.Scheme != "https" {
 		return nil, fail(policy.CauseContent, 0, "redirected to a URL that is not http or https")
 	}
 	if host, err := policy.ASCIIName(to.Host); err == nil {
@@ -78,18 +79,16 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	}
 	to.Fragment, to.User = "", nil
 	switch {
-	case sameOrigin(to, first.url):
+	// A server may add the port that the monitor connects to, though the Host header has none.
+	case sameOrigin(to, first.url), to.Scheme == first.url.Scheme && sameHost(to, first.url) && urlPort(to) == first.port:
 		n.host, n.port, n.name, n.origin = first.host, first.port, first.name, true
 	case sameOrigin(to, h.url):
 		n.host, n.port = h.host, h.port
 	default:
-		n.host, n.port = to.Hostname(), defaultPort(to.Scheme)
-		if p := to.Port(); p != "" {
-			if n.port, err = strconv.Atoi(p); err != nil || n.port < 1 || n.port > 65535 {
-				return nil, fail(policy.CauseContent, 0, "redirected to a URL that is not http or https")
-			}
+		if n.host, n.port = to.Hostname(), urlPort(to); n.port == 0 {
+			return nil, fail(policy.CauseContent, 0, "redirected to a URL that is not http or https")
 		}
-		if strings.EqualFold(to.Hostname(), first.url.Hostname()) {
+		if sameHost(to, first.url) {
 			n.host = t.Check.Host
 		}
 	}
@@ -99,6 +98,46 @@ func (h hop) next(t *Target, location string, status int) (*hop, error) {
 	return &n, nil
 }
 
+// urlPort returns the port that u names or implies, or 0 if it is invalid.
+func urlPort(u *url.URL) int {
+	if u.Port() == "" {
+		return defaultPort(u.Scheme)
+	}
+	port, err := strconv.ParseUint(u.Port(), 10, 16)
+	if err != nil {
+		return 0
+	}
+	return int(port)
+}
+
+func sameHost(a, b *url.URL) bool {
+	return strings.EqualFold(strings.TrimSuffix(a.Hostname(), "."), strings.TrimSuffix(b.Hostname(), "."))
+}
+
 func sameOrigin(a, b *url.URL) bool {
-	return a.Scheme == b.Scheme && strings.EqualFold(a.Host, b.Host)
+	return a.Scheme == b.Scheme && sameHost(a, b) && urlPort(a) == urlPort(b)
+}
+
+// maxAliases is how many CNAME records are followed from a redirect's host to a steered name.
+const maxAliases = 4
+
+// steered returns the steered name that host is, or is an alias for, and whether the probed endpoint serves it.
+// Resolving such a name would lead every probe to whichever endpoint is being served.
+func (t *Target) steered(ctx context.Context, host string) (name string, serves bool) {
+	names := t.prober.steeredNames()
+	if names == nil || net.ParseIP(host) != nil {
+		return "", false
+	}
+	for range 1 + maxAliases {
+		if steered, serves := names.Lookup(host, &t.Check); steered {
+			parsed, _ := policy.ParseName(host) // Lookup has parsed it
+			return parsed.String(), serves
+		}
+		target, err := t.resolver().LookupCNAME(ctx, host)
+		if err != nil || strings.EqualFold(strings.TrimSuffix(target, "."), strings.TrimSuffix(host, ".")) {
+			break
+		}
+		host = target
+	}
+	return "", false
 }

@@ -40,9 +40,13 @@ func (t *Target) askSentinels(ctx context.Context, c *policy.Sentinels) *sentine
 		one := *t
 		one.Trace, one.Check.Host, one.Check.Port = new(Trace), host, 0
 		s.asked.Go(func() {
-			vote, err := one.askSentinel(ctx, port, c)
+			var vote sentinelVote
+			err := contain(func() (err error) {
+				vote, err = one.askSentinel(ctx, port, c)
+				return err
+			})
 			if err != nil {
-				f := explain(err, &one)
+				f := one.failed("sentinel", err)
 				if ctx.Err() != nil || f.cause == policy.CauseTimeout { // which is less than the probe's own
 					f.text = "no answer in time"
 				}

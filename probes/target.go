@@ -37,6 +37,11 @@ type Target struct {
 	authorities string           // the secret that Roots are from, if they are
 	identity    *tls.Certificate // that it shows to servers; nil: none
 	unsure      func() error     // what is wrong with the certificate of the last handshake
+	pins        []publicKey      // if any, they replace Roots and the name check
+	stage       handshakeStage
+
+	// connect replaces the network in fuzz tests.
+	connect func(port int) net.Conn
 }
 
 // mayTell refuses to send a credential to a server whose certificate is not valid, though the monitor does not ask for a valid one.
@@ -83,7 +88,7 @@ func timed(probe func(context.Context, *Target) error) Kind {
 		start := time.Now()
 		err := t.trust(t.Check.Monitor.Trust())
 		if err == nil {
-			err = probe(ctx, &t)
+			err = contain(func() error { return probe(ctx, &t) })
 		}
 		s := policy.Sample{OK: err == nil, Took: policy.Duration(time.Since(start) - t.Trace.aside)}
 		t.Trace.into(&s)
@@ -92,7 +97,7 @@ func timed(probe func(context.Context, *Target) error) Kind {
 			if !s.Refused && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				err = ctx.Err() // rather than what the cut connection looked like
 			}
-			f := explain(err, &t)
+			f := t.failed(kindOf(t.Check.Monitor), err)
 			s.Cause, s.Detail, s.Error = f.cause, f.detail, f.text
 		}
 		return s

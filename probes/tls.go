@@ -1,12 +1,13 @@
 package probes
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -37,6 +38,9 @@ func probeTLS(ctx context.Context, t *Target) error {
 func (t *Target) handshake(ctx context.Context, conn net.Conn, name string, verify bool, alpn ...string) (*tls.Conn, error) {
 	cfg := t.tlsConfig(name, verify)
 	cfg.NextProtos = alpn
+	if slices.Contains(alpn, "h2") {
+		cfg.Renegotiation = tls.RenegotiateNever // RFC 9113 section 9.2.1
+	}
 	secure := tls.Client(conn, cfg)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, handshakeError(err)
@@ -56,25 +60,23 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 			if len(s.PeerCertificates) == 0 {
 				return fail(policy.CauseTLS, 0, "the server has no certificate")
 			}
-			leaf := s.PeerCertificates[0]
-			t.Trace.TLSExpiry = leaf.NotAfter
-			t.unsure = func() error {
-				between := x509.NewCertPool()
-				for _, c := range s.PeerCertificates[1:] {
-					between.AddCert(c)
-				}
-				_, err := leaf.Verify(x509.VerifyOptions{DNSName: name, Roots: t.Roots, Intermediates: between})
-				return err
-			}
+			t.Trace.TLSExpiry, t.stage = s.PeerCertificates[0].NotAfter, max(t.stage, certificateSeen)
+			t.unsure = sync.OnceValue(func() error { return t.verify(s.PeerCertificates, name) })
 			if !verify {
 				return nil
 			}
 			return t.unsure()
 		},
 	}
-	if t.identity != nil { // shown whatever authorities the server names: its refusal says more than its not being shown any
-		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return t.identity, nil }
+	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		t.stage = certificateRequested
+		// It is shown whatever authorities the server names, because a refusal then says more.
+		return cmp.Or(t.identity, new(tls.Certificate)), nil
 	}
+	if t.Check.Monitor.LegacyTLS() {
+		t.allowLegacy(cfg)
+	}
+	t.stage = helloSent
 	return cfg
 }
 

@@ -1,9 +1,11 @@
 package probes
 
 import (
+	"crypto"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"strings"
 	"sync"
 
@@ -22,6 +24,15 @@ func (t *Target) trust(m policy.TLSTrust) error {
 			return refuse("not probed: secret %q contains no certificate; store the CA certificates in it as PEM", m.CA.Secret)
 		}
 		t.Roots, t.authorities = parsed.roots, m.CA.Secret
+	}
+	if pin := t.Check.Monitor.Pin(); pin != nil {
+		text, err := t.open(pin)
+		if err != nil {
+			return err
+		}
+		if t.pins = t.PEMs.read(text).keys; t.pins == nil {
+			return refuse("not probed: secret %q contains no certificate or public key; store the servers' own in it as PEM", pin.Secret)
+		}
 	}
 	t.identity = nil
 	if m.ClientCertificate != nil {
@@ -47,7 +58,11 @@ type PEMs struct {
 type parsedPEM struct {
 	roots    *x509.CertPool   // nil: it has no certificate in it
 	identity *tls.Certificate // nil: it has not both a certificate and its key in it
+	keys     []publicKey      // those of its certificates, and bare ones
 }
+
+// publicKey is implemented by the standard library's public keys.
+type publicKey interface{ Equal(crypto.PublicKey) bool }
 
 // maxPEMs is how many texts are remembered; with one more all are forgotten.
 const maxPEMs = 1000
@@ -84,6 +99,20 @@ func parsePEM(secret string) (found parsedPEM) {
 	}
 	if identity, err := tls.X509KeyPair(text, text); err == nil {
 		found.identity = &identity
+	}
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		var key any
+		switch block.Type {
+		case "CERTIFICATE":
+			if c, err := x509.ParseCertificate(block.Bytes); err == nil {
+				key = c.PublicKey
+			}
+		case "PUBLIC KEY":
+			key, _ = x509.ParsePKIXPublicKey(block.Bytes)
+		}
+		if key, ok := key.(publicKey); ok {
+			found.keys = append(found.keys, key)
+		}
 	}
 	return found
 }

@@ -26,7 +26,7 @@ import (
 )
 
 // identity is a certificate that nobody's authority knows, and the text of it and its key.
-func identity(t *testing.T) (tls.Certificate, string) {
+func identity(t testing.TB) (tls.Certificate, string) {
 	t.Helper()
 	cert, _ := certificate(t, time.Hour)
 	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"testing"
@@ -21,7 +22,7 @@ const Host = "127.69.7.1"
 // Program finds a program, also where daemons are. Without it the test is skipped.
 func Program(t testing.TB, name string, more ...string) string {
 	t.Helper()
-	for _, dir := range append(more, "/usr/sbin", "/usr/bin", "/usr/local/bin") {
+	for _, dir := range slices.Concat(currentDirs(), more, []string{"/usr/sbin", "/usr/bin", "/usr/local/bin"}) {
 		if list, _ := filepath.Glob(filepath.Join(dir, name)); len(list) > 0 {
 			return list[len(list)-1]
 		}

@@ -1,0 +1,78 @@
+package probes
+
+import (
+	"bufio"
+	"compress/flate"
+	"compress/gzip"
+	"compress/zlib"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"syscall"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// readBody returns the first maxBody bytes of a response's body, decompressed and without a byte-order mark.
+// After an error it returns what it has read.
+func readBody(resp *http.Response) ([]byte, error) {
+	var body io.Reader = resp.Body
+	if resp.ProtoMajor == 1 && resp.ContentLength < 0 && resp.TransferEncoding == nil {
+		body = closeDelimited{body}
+	}
+	encoding := strings.ToLower(strings.Join(resp.Header.Values("Content-Encoding"), ","))
+	body, err := decompress(body, encoding)
+	var text []byte
+	if err == nil {
+		text, err = io.ReadAll(io.LimitReader(transform.NewReader(body, unicode.BOMOverride(transform.Nop)), maxBody))
+	}
+	if err != nil && encoding != "" {
+		return text, known(err, policy.CauseProtocol, "the body does not match its Content-Encoding")
+	}
+	return text, answerError(err)
+}
+
+func decompress(body io.Reader, encoding string) (io.Reader, error) {
+	r := bufio.NewReader(body)
+	start, err := r.Peek(1)
+	switch {
+	case err == io.EOF:
+		return r, nil
+	case err != nil:
+		return nil, err
+	}
+	switch encoding {
+	case "gzip", "x-gzip":
+		z, err := gzip.NewReader(r)
+		if err != nil {
+			return nil, err
+		}
+		z.Multistream(false) // like curl, ignore what follows
+		return z, nil
+	case "deflate":
+		if start[0]&0x0f == 8 {
+			return zlib.NewReader(r)
+		}
+		return flate.NewReader(r), nil // some servers leave out the zlib header
+	}
+	if strings.Contains(encoding, ",") || encoding == "br" || encoding == "zstd" || encoding == "compress" {
+		return nil, fail(policy.CauseContent, 0, "the body's Content-Encoding is not gzip or deflate; ask for one of those in Accept-Encoding")
+	}
+	return r, nil // identity, or a mistake such as UTF-8
+}
+
+// closeDelimited reads a body that ends with its connection. A server that does not read the request, such as a script
+// under xinetd, ends it with a reset.
+type closeDelimited struct{ io.Reader }
+
+func (r closeDelimited) Read(b []byte) (int, error) {
+	n, err := r.Reader.Read(b)
+	if errors.Is(err, syscall.ECONNRESET) {
+		err = io.EOF
+	}
+	return n, err
+}

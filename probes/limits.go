@@ -1,0 +1,67 @@
+package probes
+
+import (
+	"net"
+	"path"
+	"runtime"
+	"strings"
+	"sync/atomic"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// maxSession is the most that a probe reads from one TCP connection, in bytes, including TLS.
+// Every length prefix is checked against it, or a lower limit, before anything is allocated.
+const maxSession = 1 << 20
+
+var errTooMuch = fail(policy.CauseProtocol, 0, "the server sends more than %d KiB", maxSession>>10)
+
+// limitedConn fails with errTooMuch after maxSession bytes.
+type limitedConn struct {
+	net.Conn
+	read atomic.Int64 // drivers also read from their own goroutines
+}
+
+func (c *limitedConn) Read(b []byte) (int, error) {
+	left := maxSession - c.read.Load()
+	if left <= 0 {
+		return 0, errTooMuch
+	}
+	n, err := c.Conn.Read(b[:min(int64(len(b)), left)])
+	c.read.Add(int64(n))
+	return n, err
+}
+
+const parserFailed = "invalid response, which could not be parsed by "
+
+// contain calls f, and turns a panic into an error. It is the last defence: it cannot catch a failed allocation or a
+// panic in another goroutine. The error names the function, but not the panic's value, which may quote the response.
+func contain(f func() error) (err error) {
+	defer func() {
+		if recover() != nil {
+			err = fail(policy.CauseProtocol, 0, "%s%s", parserFailed, panicSite())
+		}
+	}()
+	return f()
+}
+
+// panicSite returns the innermost function outside the standard library on a panicking goroutine's stack.
+func panicSite() string {
+	pcs := make([]uintptr, 64)
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)]) // skip the deferred function too
+	for {
+		frame, more := frames.Next()
+		if host, _, ok := strings.Cut(frame.Function, "/"); ok && strings.Contains(host, ".") || !more {
+			return path.Base(frame.Function)
+		}
+	}
+}
+
+// failed is like explain, but also counts an invalid response under kind.
+func (t *Target) failed(kind string, err error) failure {
+	f := explain(err, t)
+	if f.cause == policy.CauseProtocol && t.prober != nil {
+		t.prober.metrics.invalid.WithLabelValues(kind).Inc()
+	}
+	return f
+}

@@ -1,0 +1,105 @@
+package probes
+
+import (
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// verify checks a server's certificates against the monitor's pins, or else against its authorities and name.
+func (t *Target) verify(chain []*x509.Certificate, name string) error {
+	leaf := chain[0]
+	if t.pins != nil {
+		if t.pinned(leaf.PublicKey) {
+			return nil
+		}
+		return fail(policy.CauseCertificate, 0, "the server's certificate is not pinned; add it to secret %q", t.Check.Monitor.Pin().Secret)
+	}
+	if commonNameOnly(leaf) && t.Check.Monitor.LegacyTLS() {
+		named := *leaf
+		if ip := net.ParseIP(leaf.Subject.CommonName); ip != nil {
+			named.IPAddresses = []net.IP{ip}
+		} else {
+			named.DNSNames = []string{leaf.Subject.CommonName}
+		}
+		leaf = &named
+	}
+	between := x509.NewCertPool()
+	for _, c := range chain[1:] {
+		between.AddCert(c)
+	}
+	_, err := leaf.Verify(x509.VerifyOptions{DNSName: name, Roots: t.Roots, Intermediates: between})
+	return err
+}
+
+func (t *Target) pinned(key crypto.PublicKey) bool {
+	return slices.ContainsFunc(t.pins, func(pin publicKey) bool { return pin.Equal(key) })
+}
+
+func commonNameOnly(c *x509.Certificate) bool {
+	return c != nil && c.Subject.CommonName != "" && len(c.DNSNames) == 0 && len(c.IPAddresses) == 0
+}
+
+// allowLegacy extends cfg for legacyTLS. RC4 and 3DES stay off.
+func (t *Target) allowLegacy(cfg *tls.Config) {
+	cfg.MinVersion, cfg.Renegotiation = tls.VersionTLS10, tls.RenegotiateOnceAsClient
+	if t.identity != nil {
+		// Under TLS 1.3, a server that wants the certificate only for some paths needs post-handshake
+		// authentication, which crypto/tls lacks.
+		cfg.MaxVersion = tls.VersionTLS12
+	}
+	for _, s := range append(tls.CipherSuites(), tls.InsecureCipherSuites()...) {
+		if !strings.Contains(s.Name, "RC4") && !strings.Contains(s.Name, "3DES") {
+			cfg.CipherSuites = append(cfg.CipherSuites, s.ID)
+		}
+	}
+}
+
+// handshakeStage is how far the last TLS handshake got.
+type handshakeStage int
+
+const (
+	noHandshake handshakeStage = iota
+	helloSent
+	certificateSeen
+	certificateRequested
+)
+
+// adviseTLS adds the likely cause to an error of crypto/tls, which has no types for them.
+func (t *Target) adviseTLS(text string) string {
+	legacy := t.Check.Monitor.LegacyTLS()
+	refused := text == "tls: handshake failure" || text == "tls: insufficient security level"
+	version := text == "tls: protocol version not supported" || strings.HasPrefix(text, "tls: server selected unsupported protocol version")
+	switch {
+	case t.stage == noHandshake:
+	case text == "tls: no renegotiation" && !legacy:
+		return "tls: the server asks for renegotiation, usually to get a client certificate; set legacyTLS: true"
+	case version && !legacy:
+		return "tls: the server supports neither TLS 1.2 nor 1.3; upgrade it, or set legacyTLS: true"
+	case version && t.identity != nil:
+		return "tls: no version in common; legacyTLS with a clientCertificate offers only TLS 1.0 to 1.2"
+	case refused && t.stage == helloSent && !legacy:
+		return "tls: the server refuses our cipher suites or sni; if it needs RSA key exchange, set legacyTLS: true"
+	case refused && t.stage == helloSent:
+		return "tls: the server refuses our cipher suites or sni; enable ECDHE at the server, or check sni"
+	case t.stage == certificateRequested && t.identity == nil && (refused || text == "tls: certificate required" || text == "tls: bad certificate"):
+		return "tls: the server requires a client certificate; set clientCertificate"
+	}
+	return text
+}
+
+// wrongName describes a certificate that is not valid for the name asked for.
+func (t *Target) wrongName(e x509.HostnameError) string {
+	switch m := &t.Check.Monitor; {
+	case !commonNameOnly(e.Certificate) || m.LegacyTLS():
+		return "certificate is not valid for " + e.Host + "; set sni to a name in the certificate"
+	case m.MySQL != nil || m.Postgres != nil:
+		return "certificate has only a common name, no subject alternative name; reissue it, pin it, or set legacyTLS: true"
+	}
+	return "certificate has only a common name, no subject alternative name; reissue it, or set legacyTLS: true"
+}
