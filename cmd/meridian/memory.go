@@ -17,12 +17,13 @@ const (
 )
 
 // tendHeap keeps the process near the size of its state until ctx ends. Answers leave no garbage, so Go alone
-// would keep the garbage of a large change for minutes. GOGC in the environment turns this off.
-func tendHeap(ctx context.Context) {
+// would keep the garbage of a large change for minutes. memory is what the process may use, or 0 if that is
+// unknown. GOGC in the environment turns this off.
+func tendHeap(ctx context.Context, memory int64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	paceCollector(ctx)
+	paceCollector(ctx, memory)
 	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	tick := time.NewTicker(heapEvery)
 	defer tick.Stop()
@@ -41,17 +42,17 @@ func tendHeap(ctx context.Context) {
 }
 
 // paceCollector sets the room for garbage, now and after each collection until ctx ends.
-func paceCollector(ctx context.Context) {
+func paceCollector(ctx context.Context, memory int64) {
 	if ctx.Err() != nil {
 		return
 	}
 	live := gauge("/gc/heap/live")
 	debug.SetGCPercent(garbagePercent(live))
-	if os.Getenv("GOMEMLIMIT") == "" {
+	if os.Getenv("GOMEMLIMIT") == "" && memory > 0 {
 		const classes = "/memory/classes/"
-		debug.SetMemoryLimit(memoryLimit(live, gauge(classes+"total", classes+"heap/released", classes+"heap/free", classes+"heap/objects")))
+		debug.SetMemoryLimit(softLimit(memory, live, gauge(classes+"total", classes+"heap/released", classes+"heap/free", classes+"heap/objects")))
 	}
-	runtime.AddCleanup(new(*byte), paceCollector, ctx)
+	runtime.AddCleanup(new(*byte), func(memory int64) { paceCollector(ctx, memory) }, memory)
 }
 
 // gauge reads one of the runtime's sizes in bytes, less some others.
@@ -68,29 +69,24 @@ func gauge(name string, less ...string) int64 {
 	return size
 }
 
-const (
-	// heapBudget is the heap with which the whole process stays within 1 GiB.
-	heapBudget = 800 << 20
-	// runtimeBudget is that heap with its gaps and bookkeeping. The program and Raft's mapped log take the rest.
-	runtimeBudget = 950 << 20
-	// fullHeap is the most that fits into runtimeBudget without collections following each other.
-	fullHeap = 760 << 20
-	// leastRoom keeps collections of a small heap rare, because each delays answers. Such a heap triples at most.
-	leastRoom = 96 << 20
-)
+// leastRoom keeps collections of a small heap rare, because each delays answers. Such a heap triples at most.
+const leastRoom = 96 << 20
 
-// garbagePercent is how far a heap may grow until the next collection: by half, or less where that keeps it near
-// heapBudget, but at least by leastRoom. A heap far beyond the budget gains nothing by the additional collections.
+// garbagePercent is how far a heap may grow until the next collection: by half, but at least by leastRoom.
 func garbagePercent(live int64) int {
-	fromBudget := max(heapBudget-live, live-heapBudget)
-	room := max(min(fromBudget, live/2), leastRoom)
-	return int(min(100*room/max(live, 1), 200))
+	return int(min(100*max(live/2, leastRoom)/max(live, 1), 200))
 }
 
-// memoryLimit is what Go may take from the system. Unlike the room for garbage, it also covers the overhead: gaps in the
-// heap, stacks and bookkeeping. It gives way quickly to a heap that does not fit, and always leaves room for garbage.
-func memoryLimit(live, overhead int64) int64 {
-	return max(runtimeBudget+3*max(0, live-fullHeap), live+overhead+leastRoom/2)
+// softLimit is what Go may take from the system, given the memory that the process may use. Unlike the room for
+// garbage, it also covers the overhead: gaps in the heap, stacks and bookkeeping.
+//
+// The aim is half of the memory, because a restart runs two processes. The limit rises quickly for a heap that does not
+// fit into that half, and always leaves room for garbage, so that collections never follow each other without pause.
+func softLimit(memory, live, overhead int64) int64 {
+	usable := memory - memory/16 // the program and Raft's mapped log take the rest
+	half := usable / 2
+	full := half * 4 / 5
+	return max(min(half+3*max(0, live-full), usable), live+overhead+min(leastRoom/2, memory/16))
 }
 
 // burst follows how many bytes the process has allocated since it started.

@@ -66,9 +66,13 @@ binary and configuration file, and takes over once it is serving.`,
 			if err != nil {
 				return err
 			}
+			memory := availableMemory(os.DirFS("/"))
+			heapCtx, stopHeap := context.WithCancel(cmd.Context())
+			defer stopHeap()
+			go tendHeap(heapCtx, memory) // before the state loads
 			version, _ := buildVersion()
 			options := node.Options{
-				Version: version, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log,
+				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log,
 				Notify:  func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
 				Sockets: sockets, Before: before, Succession: succession(),
 				Answers: func(sockets []*os.File) {
@@ -92,7 +96,6 @@ binary and configuration file, and takes over once it is serving.`,
 			if cfg.Role != node.RoleAgent && before == nil {
 				options.Notify("Web UI and API: " + uiAddress(cfg))
 			}
-			go tendHeap(ctx)
 			return n.Run(ctx)
 		},
 	}

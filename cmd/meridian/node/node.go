@@ -37,6 +37,7 @@ import (
 type Options struct {
 	Token   string // MERIDIAN_TOKEN: the admin token at bootstrap, and the proof when joining; "" makes a random one
 	Version string // of the binary
+	Memory  int64  // bytes that the process may use; 0: unknown
 	Log     *slog.Logger
 	Notify  func(line string) // one line for the person who started it: the admin token at first start
 
