@@ -58,7 +58,7 @@ func (f *fetching) lead(ctx context.Context, d *duties) {
 	guard := probes.Guard{Allow: append(anywhere, n.cfg.Probing.Allow...), Own: ownPorts(n.cfg)}
 	fetcher := secondary.Fetcher{
 		State: d.state, Clock: d.clock, Now: n.wall, Key: n.tsigKey, Secret: n.secret,
-		Check: guard.Check, Count: f.metrics.count, Inbox: &f.inbox, Log: n.log,
+		Check: guard.Check, Count: f.metrics.count, Inbox: &f.inbox, Log: n.log, Memory: n.opts.Memory,
 		Propose: func(ctx context.Context, b change.Body) error {
 			_, err := d.propose(ctx, change.Change{Actor: d.actor, Body: b})
 			return err

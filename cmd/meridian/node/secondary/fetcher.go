@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -36,7 +37,9 @@ type Fetcher struct {
 	Count   func(incremental bool, err error) // is told of each transfer
 	Inbox   *Inbox
 	Log     *slog.Logger
+	Memory  int64 // bytes that the process may use; 0: unknown
 
+	budget  *budget.Pool
 	writer  writer
 	silent  sync.Map // primary -> when it last timed out
 	running sync.WaitGroup
@@ -68,6 +71,7 @@ type lane struct {
 // Run works until ctx ends.
 func (f *Fetcher) Run(ctx context.Context) {
 	f.zones, f.lanes, f.writer = map[string]*schedule{}, map[string]*lane{}, writer{f.Propose, make(chan queued)}
+	f.budget = budget.New(f.Memory)
 	defer f.running.Wait()
 	f.running.Go(func() { f.writer.run(ctx) })
 	for {
@@ -154,10 +158,23 @@ func (f *Fetcher) start(ctx context.Context, s *policy.State, z *policy.Fetched,
 
 // complete runs a refresh and records its result. The error is about the log, not the primaries.
 func (r *refresh) complete(ctx context.Context, l *lane) error {
+	r.lease = r.budget.Lease()
+	defer r.lease.Release()
 	l.transfers <- struct{}{}
-	steps := r.run(ctx)
+	steps, err := r.run(ctx)
+	if err != nil {
+		// Primaries drop a client that stops reading, so the transfer starts again when its turn comes.
+		// Meanwhile it holds neither memory nor a place in the lane.
+		<-l.transfers
+		r.lease.Release()
+		if err := r.lease.Wait(ctx); err != nil {
+			return err
+		}
+		l.transfers <- struct{}{}
+		steps, _ = r.run(ctx) // a lease that has waited is never busy
+	}
 	last := steps[len(steps)-1]
-	err := r.writer.write(ctx, steps[:len(steps)-1]...) // a large zone keeps its place, which bounds memory
+	err = r.writer.write(ctx, steps[:len(steps)-1]...)
 	<-l.transfers
 	if err != nil || ctx.Err() != nil || !r.news(last) {
 		return err

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"runtime/debug"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
@@ -24,19 +26,23 @@ type refresh struct {
 	catalog  bool
 	have     *policy.Zone // nil if nothing is served yet
 	notifier netip.Addr   // who announced a change, if anyone
+	lease    *budget.Lease
 }
 
-// run asks the primaries in turn until one has something newer. It returns the steps that record the result.
-func (r *refresh) run(ctx context.Context) []change.Fetch {
+// run asks the primaries in turn until one has something newer. It returns the steps that record the result,
+// or budget.ErrBusy.
+func (r *refresh) run(ctx context.Context) ([]change.Fetch, error) {
 	var problems []string
 	current := false
 	for _, primary := range r.primaries() {
 		steps, err := r.from(ctx, primary)
 		switch {
+		case errors.Is(err, budget.ErrBusy):
+			return nil, err
 		case err != nil:
 			problems = append(problems, fmt.Sprintf("%s: %v", primary, err))
 		case steps != nil:
-			return steps
+			return steps, nil
 		default:
 			current = true
 		}
@@ -45,7 +51,7 @@ func (r *refresh) run(ctx context.Context) []change.Fetch {
 	if !current {
 		last.Problem = strings.Join(problems, "; ")
 	}
-	return []change.Fetch{last}
+	return []change.Fetch{last}, nil
 }
 
 // primaries puts the sender of a NOTIFY first (RFC 1996 section 3.11).
@@ -62,7 +68,13 @@ func (r *refresh) primaries() []netip.AddrPort {
 }
 
 // from refreshes from one primary. It returns no steps if the zone is up to date.
-func (r *refresh) from(ctx context.Context, primary netip.AddrPort) ([]change.Fetch, error) {
+func (r *refresh) from(ctx context.Context, primary netip.AddrPort) (steps []change.Fetch, err error) {
+	defer func() {
+		if v := recover(); v != nil { // or the same response would end each new leader in turn
+			r.Log.Error("a zone transfer panicked", "zone", r.Zone.String(), "panic", v, "stack", string(debug.Stack()))
+			steps, err = nil, errors.New("its response caused an internal error; see the leader's log")
+		}
+	}()
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	c, serial, err := r.greet(ctx, primary)
@@ -80,8 +92,8 @@ func (r *refresh) from(ctx context.Context, primary netip.AddrPort) ([]change.Fe
 	if !r.afresh() {
 		since = r.have
 	}
-	steps, err := r.transfer(c, primary, since)
-	if err != nil && since != nil {
+	steps, err = r.transfer(c, primary, since)
+	if err != nil && since != nil && !errors.Is(err, budget.ErrBusy) {
 		r.Log.Info("IXFR failed; trying AXFR", "zone", r.Zone.String(), "primary", primary, "error", err)
 		c.close()
 		if c, err = r.dial(ctx, primary, r.source.TLS, c.key); err != nil {
@@ -141,12 +153,15 @@ func (r *refresh) wants(serial uint32) (bool, error) {
 }
 
 func (r *refresh) transfer(c *conn, primary netip.AddrPort, since *policy.Zone) ([]change.Fetch, error) {
-	t := transfer{conn: c, zone: r.Zone, limit: r.source.RecordLimit()}
+	r.lease.Reset()
+	t := transfer{conn: c, zone: r.Zone, limit: r.source.RecordLimit(), lease: r.lease}
 	if r.catalog {
 		t.limit = policy.MaxFetchedRecords // maxRecords is for its members
 	}
 	z, err := t.run(since)
-	r.Count(t.incremental || err != nil && since != nil, err)
+	if !errors.Is(err, budget.ErrBusy) {
+		r.Count(t.incremental || err != nil && since != nil, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ type rig struct {
 	ahead, skew atomic.Int64 // of the state's clock and of the wall clock
 }
 
-func newRig(t *testing.T) *rig {
+func newRig(t *testing.T, options ...func(*Fetcher)) *rig {
 	r, s := &rig{t: t}, policy.NewState()
 	s.Feature = policy.FeatureLevel
 	s.TSIGKeys.Set(keyName.Key(), policy.TSIGKey{Name: keyName})
@@ -57,6 +57,9 @@ func newRig(t *testing.T) *rig {
 		Secret: func(name string) (string, error) { return string(r.State().Secrets.Ref(name).Sealed), nil },
 		Check:  func(netip.AddrPort) error { return nil },
 		Count:  func(bool, error) { r.transfers.Add(1) },
+	}
+	for _, set := range options {
+		set(r.Fetcher)
 	}
 	var running sync.WaitGroup
 	running.Go(func() { r.Run(t.Context()) })

@@ -3,11 +3,21 @@ package secondary
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+)
+
+const maxEmpty = 1000 // messages without records in one transfer
+
+// A transfer that others are waiting for must deliver paceBytes in each paceWindow.
+const (
+	paceBytes  = 1 << 20
+	paceWindow = 30 * time.Second
 )
 
 // transfer reads one AXFR or IXFR.
@@ -15,10 +25,15 @@ type transfer struct {
 	conn  *conn
 	zone  policy.Name
 	limit int // of records
+	lease *budget.Lease
 
 	unread         []zonefile.WireRecord
 	records, bytes int
 	incremental    bool
+	empty          int // messages without records
+	cost           zonefile.Cost
+	pacedAt        time.Time // when the current window began
+	pacedBytes     int       // bytes at that time
 }
 
 // run returns the primary's version of the zone. If have is not nil, it asks only for the changes since then.
@@ -69,11 +84,19 @@ func (t *transfer) tooLarge() error {
 	return fmt.Errorf("the zone is over the limit of %d records (maxRecords) or %d MiB", t.limit, zonefile.DefaultBytes>>20)
 }
 
+// overBudget leaves the limit out of the message, because it varies and each new message is written to the log.
+func overBudget(err error) error {
+	if e, ok := errors.AsType[*budget.LimitError](err); ok {
+		return fmt.Errorf("the zone is over the limit of what the leader can spare of its %d MiB of memory; give every node more", e.Memory>>20)
+	}
+	return err
+}
+
 // next returns the next record. It skips records outside the zone, as BIND does.
 func (t *transfer) next() (rr zonefile.WireRecord, err error) {
 	for {
 		for len(t.unread) == 0 {
-			if t.unread, _, err = t.conn.receive(messageTimeout); err != nil {
+			if err := t.receive(); err != nil {
 				return rr, err
 			}
 		}
@@ -82,10 +105,30 @@ func (t *transfer) next() (rr zonefile.WireRecord, err error) {
 		if t.records > t.limit+1 || t.bytes > zonefile.DefaultBytes { // the SOA record comes twice
 			return rr, t.tooLarge()
 		}
-		if rr.Name.Under(t.zone) {
-			return rr, nil
+		if !rr.Name.Under(t.zone) {
+			continue
+		}
+		if err := t.lease.Grow(t.cost.Of(rr.Name, len(rr.Data))); err != nil {
+			return rr, overBudget(err)
+		}
+		return rr, nil
+	}
+}
+
+// receive reads the next message.
+func (t *transfer) receive() (err error) {
+	switch now := time.Now(); {
+	case !t.lease.Blocking(), t.pacedAt.IsZero(), t.bytes-t.pacedBytes >= paceBytes:
+		t.pacedAt, t.pacedBytes = now, t.bytes
+	case now.Sub(t.pacedAt) > paceWindow:
+		return fmt.Errorf("the primary sent less than %d MiB in %v while other large transfers were waiting", paceBytes>>20, paceWindow)
+	}
+	if t.unread, _, err = t.conn.receive(messageTimeout); err == nil && len(t.unread) == 0 {
+		if t.empty++; t.empty > maxEmpty {
+			return errors.New("the primary keeps sending messages without records")
 		}
 	}
+	return err
 }
 
 // whole reads the rest of a full transfer, from rr on.
