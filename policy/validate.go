@@ -26,32 +26,41 @@ func jsonOf(v any) string {
 }
 
 // Validate checks a document by itself: each object, and that what one names
-// is there. All mistakes come at once, by JSON pointer.
+// is there. Up to MaxProblems mistakes come at once, by JSON pointer.
 func (c *Config) Validate() error { return c.ValidateAt(FeatureLevel) }
 
 // ValidateAt is like Validate, but applies the rules of a feature level.
 func (c *Config) ValidateAt(level int) error {
 	var p Problems
-	regions := index(&p, "/regions", c.Regions, func(r Region) string { return r.Name }, CheckLabel)
-	monitors := index(&p, "/monitors", c.Monitors, func(m Monitor) string { return m.Name }, CheckLabel)
-	pools := index(&p, "/pools", c.Pools, func(o Pool) string { return o.Name }, CheckLabel)
-	index(&p, "/safetyRules", c.SafetyRules, func(r SafetyRule) string { return r.Name }, CheckLabel)
-	for i := range c.Regions {
-		c.Regions[i].validate(fmt.Sprintf("/regions/%d", i), &p)
+	if level < FeatureCodes { // the stored refusal depends on the whole list
+		c.validate(level, &p)
+	} else {
+		p = Collect(func(p *Problems) { c.validate(level, p) })
 	}
-	index(&p, "/providers", c.Providers, func(o Provider) string { return o.Name }, CheckLabel)
+	return p.Err("the configuration is not valid")
+}
+
+func (c *Config) validate(level int, p *Problems) {
+	regions := index(p, "/regions", c.Regions, func(r Region) string { return r.Name }, CheckLabel)
+	monitors := index(p, "/monitors", c.Monitors, func(m Monitor) string { return m.Name }, CheckLabel)
+	pools := index(p, "/pools", c.Pools, func(o Pool) string { return o.Name }, CheckLabel)
+	index(p, "/safetyRules", c.SafetyRules, func(r SafetyRule) string { return r.Name }, CheckLabel)
+	for i := range c.Regions {
+		c.Regions[i].validate(fmt.Sprintf("/regions/%d", i), p)
+	}
+	index(p, "/providers", c.Providers, func(o Provider) string { return o.Name }, CheckLabel)
 	for i := range c.Providers {
-		c.Providers[i].validate(fmt.Sprintf("/providers/%d", i), c.Regions, &p)
+		c.Providers[i].validate(fmt.Sprintf("/providers/%d", i), c.Regions, p)
 	}
 	for i := range c.Monitors {
-		c.Monitors[i].validate(fmt.Sprintf("/monitors/%d", i), &p)
+		c.Monitors[i].validate(fmt.Sprintf("/monitors/%d", i), p)
 	}
 	for i := range c.Pools {
-		c.Pools[i].validate(fmt.Sprintf("/pools/%d", i), regions, monitors, c.Regions, c.Monitors, &p)
+		c.Pools[i].validate(fmt.Sprintf("/pools/%d", i), regions, monitors, c.Regions, c.Monitors, p)
 	}
-	c.targetRates(monitors, &p)
+	c.targetRates(monitors, p)
 	owners := map[Name]string{}
-	trees := newTrees(c, pools, monitors, &p)
+	trees := newTrees(c, pools, monitors, p)
 	for i := range c.Services {
 		at := fmt.Sprintf("/services/%d", i)
 		s := &c.Services[i]
@@ -68,31 +77,30 @@ func (c *Config) ValidateAt(level int) error {
 		p.Add("/safetyRules", "there are %d safety rules; %d are the most", n, MaxSafetyRules)
 	}
 	for i := range c.SafetyRules {
-		c.SafetyRules[i].validate(fmt.Sprintf("/safetyRules/%d", i), c, owners, &p)
+		c.SafetyRules[i].validate(fmt.Sprintf("/safetyRules/%d", i), c, owners, p)
 	}
-	index(&p, "/places", c.Places, func(o PlaceOverride) string { return o.ID() }, func(string) error { return nil })
+	index(p, "/places", c.Places, func(o PlaceOverride) string { return o.ID() }, func(string) error { return nil })
 	for i := range c.Places {
-		c.Places[i].validate(fmt.Sprintf("/places/%d", i), &p)
+		c.Places[i].validate(fmt.Sprintf("/places/%d", i), p)
 	}
-	c.validateTransfers(&p)
-	c.validateSecondaryZones(&p)
-	c.validateSigning(&p)
-	index(&p, "/notifications", c.Notifications, func(r Receiver) string { return r.Name }, CheckLabel)
+	c.validateTransfers(p)
+	c.validateSecondaryZones(p)
+	c.validateSigning(p)
+	index(p, "/notifications", c.Notifications, func(r Receiver) string { return r.Name }, CheckLabel)
 	if n := len(c.Notifications); n > MaxReceivers {
 		p.Add("/notifications", "there are %d receivers; %d are the most", n, MaxReceivers)
 	}
-	index(&p, "/reviewRules", c.ReviewRules, func(r ReviewRule) string { return r.Name }, CheckLabel)
+	index(p, "/reviewRules", c.ReviewRules, func(r ReviewRule) string { return r.Name }, CheckLabel)
 	if n := len(c.ReviewRules); n > MaxReviewRules {
 		p.Add("/reviewRules", "there are %d review rules; %d are the most", n, MaxReviewRules)
 	}
 	for i := range c.ReviewRules {
-		c.ReviewRules[i].validate(level, &p, fmt.Sprintf("/reviewRules/%d", i))
+		c.ReviewRules[i].validate(level, p, fmt.Sprintf("/reviewRules/%d", i))
 	}
 	for i := range c.Notifications {
-		c.Notifications[i].validate(fmt.Sprintf("/notifications/%d", i), regions, owners, &p)
+		c.Notifications[i].validate(fmt.Sprintf("/notifications/%d", i), regions, owners, p)
 	}
-	c.validateDrills(&p)
-	return p.Err("the configuration is not valid")
+	c.validateDrills(p)
 }
 
 func index[T any](p *Problems, at string, list []T, name func(T) string, check func(string) error) map[string]int {

@@ -123,17 +123,19 @@ func (f Freeze) validate(at string, p *Problems) {
 
 // targets refuses targets that no endpoint of the document is in.
 func (c *Config) targets(at string, list []string, p *Problems) {
+	seen := map[string]bool{}
 	for i, id := range list {
 		pointer := fmt.Sprintf("%s/%d", at, i)
 		t, err := ParseTarget(id)
 		switch {
 		case err != nil:
 			p.Add(pointer, "%v", err)
-		case slices.Contains(list[:i], id):
+		case seen[id]:
 			p.Add(pointer, "%s is there twice", id)
 		case !c.has(t):
 			p.Add(pointer, "there is no endpoint in %s", strings.TrimSpace(id))
 		}
+		seen[id] = true
 	}
 }
 

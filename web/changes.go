@@ -88,12 +88,11 @@ type parsedChanges struct {
 func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges, change.Change, error) {
 	var in changesRequest
 	data, err := readJSON(c, document.MaxSize, &in)
-	var p policy.Problems
-	state := s.cfg.Node.State()
-	r := &changesReader{problems: &p, objects: state.IDs.Len(), state: state}
+	r := newChangesReader(c, s.cfg.Node.State())
 	var batch change.Batch
 	if err == nil {
-		batch = r.read(in)
+		var p policy.Problems
+		batch, p = r.read(in)
 		err = document.Locate(data, "", p.Err("the changes are not valid"))
 	}
 	var ch change.Change
@@ -146,11 +145,25 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 type changesReader struct {
 	problems *policy.Problems
 	objects  int           // in the configuration that there is, endpoints among them
-	state    *policy.State // for warnings only
+	state    *policy.State // for warnings and for screen
 	warnings []string
+	tally    *zonefile.Tally // of all zones and edits
+	earlier  []changeItem
 }
 
-func (r *changesReader) read(in changesRequest) (b change.Batch) {
+func newChangesReader(c *gin.Context, state *policy.State) *changesReader {
+	return &changesReader{objects: state.IDs.Len(), state: state, tally: newTally(c)}
+}
+
+func (r *changesReader) read(in changesRequest) (b change.Batch, problems policy.Problems) {
+	problems = policy.Collect(func(p *policy.Problems) {
+		r.problems = p
+		b = r.batch(in)
+	})
+	return b, problems
+}
+
+func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 	p := r.problems
 	if len(in.Reason) > maxReason {
 		p.Add("/reason", "the reason is too long (%d bytes); the limit is %d", len(in.Reason), maxReason)
@@ -167,6 +180,10 @@ func (r *changesReader) read(in changesRequest) (b change.Batch) {
 		return b
 	}
 	for i, item := range in.Changes {
+		if r.tally.Full() {
+			break // the change that filled it has a problem
+		}
+		r.earlier = in.Changes[:i]
 		at := fmt.Sprintf("/changes/%d", i)
 		keys := item.keys()
 		if len(keys) != 1 {
@@ -259,6 +276,9 @@ func (r *changesReader) edit(at string, in *api.ZoneEdit) change.Body {
 		out := change.Update{Op: change.Op(u.Op), Name: r.owner(at, e.Zone, u.Name)}
 		out.Type, out.Data = r.records(at, u.Type, u.Records)
 		checkLengths(at, out, p)
+		if !chargeRecords(at, r.tally, out.Name, out.Data, p) {
+			return e
+		}
 		switch wanted := out.Op == change.Add || out.Op == change.Replace; {
 		case u.Ttl != nil:
 			out.TTL = *u.Ttl
@@ -273,7 +293,7 @@ func (r *changesReader) edit(at string, in *api.ZoneEdit) change.Body {
 	if len(*p) == before {
 		for _, m := range e.Check() {
 			m.Pointer = at + m.Pointer
-			*p = append(*p, m)
+			p.Append(m)
 		}
 	}
 	return e
@@ -318,16 +338,16 @@ func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
 		p.Add(at, "a zone needs exactly one of text or rrsets")
 	} else if in.Text != "" {
 		var err error
-		z, warnings, err = zonefile.Parse(strings.NewReader(in.Text), apex, "", zonefile.Limits{})
+		z, warnings, err = zonefile.Parse(strings.NewReader(in.Text), apex, "", zonefile.Limits{Tally: r.tally})
 		var refusal *policy.Error
 		if errors.As(err, &refusal) {
 			for _, m := range refusal.Problems { // their lines are those of the text
 				m.Pointer = at + "/text"
-				*p = append(*p, m)
+				p.Append(m)
 			}
 		}
 	} else {
-		z, warnings = buildZone(at, apex, in.Rrsets, p)
+		z, warnings = buildZone(at, apex, in.Rrsets, r.tally, p)
 	}
 	for _, w := range putWarnings(r.state, z, warnings) {
 		r.warnings = append(r.warnings, fmt.Sprintf("%s: %s", apex, w))
@@ -341,24 +361,28 @@ func (r *changesReader) object(at string, in *oneObject) change.Body {
 		r.problems.Add(at, "putObject needs exactly one object, keyed by its kind (pool: {...}); found %d", len(in.kinds))
 	}
 	var refusal *policy.Error
-	if errors.As(document.CheckObjects(&c), &refusal) {
+	if errors.As(cmp.Or(document.CheckObjects(&c), r.screen(&c)), &refusal) {
 		for _, m := range refusal.Problems {
 			if len(in.kinds) == 1 { // "/pools/0/x" of the document of it alone
 				m.Pointer = at + "/" + in.kinds[0].Name + strings.TrimPrefix(m.Pointer, "/"+in.kinds[0].List+"/0")
 			}
-			*r.problems = append(*r.problems, m)
+			r.problems.Append(m)
 		}
 	}
 	return change.PutObject{Config: c, Force: in.force}
 }
 
 func (r *changesReader) config(at string, in *configPut) change.Body {
-	for _, err := range []error{checkAlone(&in.Document, in.Merge), document.CheckObjects(&in.Document)} {
+	alone := checkAlone(&in.Document, in.Merge)
+	if alone == nil && in.Merge {
+		alone = r.screen(&in.Document)
+	}
+	for _, err := range []error{alone, document.CheckObjects(&in.Document)} {
 		var refusal *policy.Error
 		if errors.As(err, &refusal) {
 			for _, m := range refusal.Problems {
 				m.Pointer = at + "/document" + m.Pointer
-				*r.problems = append(*r.problems, m)
+				r.problems.Append(m)
 			}
 		}
 	}

@@ -50,6 +50,9 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	if err == nil {
 		err = document.Locate(data, "", checkAlone(doc, params.Merge))
 	}
+	if err == nil && params.Merge {
+		err = document.Locate(data, "", screen(doc, s.cfg.Node.State().Config))
+	}
 	var ch change.Change
 	if err == nil {
 		ch, err = s.envelope(c, params.IfMatch, params.IdempotencyKey, sum(data))
@@ -104,7 +107,7 @@ func readDocument(c *gin.Context) (doc *policy.Config, data []byte, err error) {
 		err = checkJSON(data)
 	}
 	if err == nil {
-		doc, err = document.Decode(data, "")
+		doc, err = document.DecodeWithin(data, "", budgetOf(c).charge)
 	}
 	return doc, data, err
 }
@@ -151,7 +154,10 @@ func checkAlone(doc *policy.Config, merge bool) error {
 	if !merge {
 		return doc.Validate()
 	}
-	var p policy.Problems
+	return policy.Collect(func(p *policy.Problems) { checkUnique(doc, p) }).Err("the configuration is not valid")
+}
+
+func checkUnique(doc *policy.Config, p *policy.Problems) {
 	for _, k := range policy.ObjectKinds {
 		seen := map[string]int{}
 		for i, name := range k.Names(doc) {
@@ -162,7 +168,6 @@ func checkAlone(doc *policy.Config, merge bool) error {
 			}
 		}
 	}
-	return p.Err("the configuration is not valid")
 }
 
 // locate turns the pointers of a refusal, which are into the whole
@@ -172,7 +177,12 @@ func locate(err error, data []byte, doc *policy.Config, before *policy.State, me
 	if !ok || len(refusal.Problems) == 0 {
 		return err
 	}
-	move := movePointers(whole(before, doc, merge), doc)
+	return document.Locate(data, "", moveProblems(refusal, whole(before, doc, merge), doc))
+}
+
+// moveProblems returns a copy of a refusal of one configuration, with pointers into another.
+func moveProblems(refusal *policy.Error, from, to *policy.Config) *policy.Error {
+	move := movePointers(from, to)
 	moved := *refusal
 	moved.Problems = slices.Clone(refusal.Problems)
 	for i := range moved.Problems {
@@ -182,7 +192,7 @@ func locate(err error, data []byte, doc *policy.Config, before *policy.State, me
 			p.Message = elsewhere + ", which is not in this document: " + p.Message
 		}
 	}
-	return document.Locate(data, "", &moved)
+	return &moved
 }
 
 // whole is the configuration that a document would make, by itself or merged into that of a state. It is a copy, and large.

@@ -49,7 +49,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	if err == nil && (in.RollKeys != nil || in.Unsign != nil) {
 		body, err = s.signingDraft(in)
 	} else if err == nil {
-		body, err = in.body(data, s.cfg.Node.State())
+		body, err = in.body(c, data, s.cfg.Node.State())
 	}
 	var ch change.Change
 	if err == nil {
@@ -57,6 +57,10 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	}
 	if err != nil {
 		s.refuse(c, err)
+		return
+	}
+	if len(body) > policy.MaxDraftSize { // $GENERATE can make a small request large
+		s.refuse(c, policy.Errorf(policy.Invalid, "the draft is too large (%d bytes); the limit is %s: make the change in parts, or without a draft", len(body), size(policy.MaxDraftSize)))
 		return
 	}
 	ch.Body = change.PutDraft{ID: id, Title: in.Title, Body: body}
@@ -94,7 +98,7 @@ func (s *server) signingDraft(in draftRequest) ([]byte, error) {
 }
 
 // body is the change that was sent, encoded.
-func (in *draftRequest) body(data []byte, state *policy.State) ([]byte, error) {
+func (in *draftRequest) body(c *gin.Context, data []byte, state *policy.State) ([]byte, error) {
 	if in.Undo != nil && in.Rollback == nil && in.Changes == nil {
 		batch, err := change.Inverse(state, *in.Undo, in.Force)
 		if err != nil {
@@ -112,8 +116,8 @@ func (in *draftRequest) body(data []byte, state *policy.State) ([]byte, error) {
 	if in.Force {
 		p.Add("/force", "force applies only to rollback and undo; for changes, set force on each change")
 	}
-	r := &changesReader{problems: &p, objects: state.IDs.Len(), state: state}
-	batch := r.read(changesRequest{Changes: in.Changes})
+	batch, found := newChangesReader(c, state).read(changesRequest{Changes: in.Changes})
+	p = append(p, found...)
 	if err := document.Locate(data, "", p.Err("the changes are not valid")); err != nil {
 		return nil, err
 	}

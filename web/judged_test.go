@@ -6,15 +6,15 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // Each change of the configuration is judged with all of it, in the log too: a thousand of them would stop everybody else's writes for minutes.
 func TestManyChangesOfALargeConfiguration(t *testing.T) {
 	read := func(n, objects int, item changeItem) policy.Problems {
-		var p policy.Problems
-		r := &changesReader{problems: &p, objects: objects}
-		r.read(changesRequest{Changes: slices.Repeat([]changeItem{item}, n)})
+		r := &changesReader{objects: objects, tally: new(zonefile.Tally)}
+		_, p := r.read(changesRequest{Changes: slices.Repeat([]changeItem{item}, n)})
 		return p
 	}
 	gone := changeItem{DeleteObject: &api.ObjectRef{Object: "pool/spare"}}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -62,7 +63,7 @@ func (m measurement) subject() string {
 func (s *server) PutLatency(c *gin.Context, params api.PutLatencyParams) {
 	var in latencyPut
 	data, err := readJSON(c, maxMeasured, &in)
-	if err != nil {
+	if err = cmp.Or(err, checkMeasuredCount(data, "/measurements", len(in.Measurements))); err != nil {
 		s.refuse(c, err)
 		return
 	}
@@ -83,11 +84,20 @@ func (s *server) PutLatency(c *gin.Context, params api.PutLatencyParams) {
 func (s *server) PutLoad(c *gin.Context, params api.PutLoadParams) {
 	var b change.PutLoad
 	data, err := readJSON(c, maxMeasured, &b)
-	if err != nil {
+	if err = cmp.Or(err, checkMeasuredCount(data, "/loads", len(b.Loads))); err != nil {
 		s.refuse(c, err)
 		return
 	}
 	s.putMeasured(c, params.IdempotencyKey, data, b)
+}
+
+// checkMeasuredCount keeps an overlong list out of the log, where every node would check each of its items.
+func checkMeasuredCount(data []byte, at string, n int) error {
+	var p policy.Problems
+	if n > change.MaxMeasured {
+		p.Add(at, "the list is too long (%d items); the limit is %d per request", n, change.MaxMeasured)
+	}
+	return document.Locate(data, "", p.Err("the request is not valid; nothing was changed"))
 }
 
 // putMeasured brings a change in. The pointers of its mistakes are those of what was sent.

@@ -99,6 +99,9 @@ func (o objects) put(c *gin.Context) {
 	if err == nil {
 		err = o.alone(document.CheckObjects(&doc))
 	}
+	if err == nil {
+		err = o.alone(screen(&doc, o.s.cfg.Node.State().Config))
+	}
 	switch on.ifNoneMatch {
 	case "", "*":
 	default:

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -73,19 +74,26 @@ type oidcProviders struct {
 	client   *oauth2.Config // remembers how the provider wants the client's secret
 }
 
-// bounded cuts off answers that are longer than any honest one.
+// bounded fails responses that are longer than any honest one, after decompression.
 type bounded struct{ http.RoundTripper }
 
 func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := b.RoundTripper.RoundTrip(r)
 	if err == nil {
-		res.Body = struct {
-			io.Reader
-			io.Closer
-		}{io.LimitReader(res.Body, maxAnswer), res.Body}
+		defer res.Body.Close()
+		var body []byte
+		if body, err = io.ReadAll(io.LimitReader(res.Body, maxAnswer+1)); len(body) > maxAnswer {
+			err = errLongAnswer
+		}
+		res.Body = io.NopCloser(bytes.NewReader(body))
 	}
-	return res, err
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
 }
+
+var errLongAnswer = errors.New("its response is over the limit of " + size(maxAnswer))
 
 // providerClient asks providers: for 10 s at most, past no proxy, and where no redirect leads.
 var providerClient = &http.Client{
@@ -103,7 +111,7 @@ func (p *oidcProviders) get(cfg *policy.OIDC, now time.Time) (*oidc.Provider, er
 	// The provider's keys are asked for by this context later on, too.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), providerClient), cfg.Issuer)
 	if err != nil {
-		return nil, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s: %v; log in with a password or a token instead", cfg.Issuer, err)
+		return nil, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
 	}
 	p.of, p.at, p.provider = cfg, now, provider
 	return provider, nil
@@ -257,13 +265,15 @@ func (s *server) whoLogsIn(ctx context.Context, f flow, code string) (session po
 	switch {
 	case errors.As(err, &refused):
 		return session, policy.Errorf(unauthenticated, "the provider rejected the authorization code: %.200s", refused.ErrorCode)
+	case errors.Is(err, errLongAnswer):
+		return session, policy.Errorf(policy.Unavailable, "cannot use the OIDC provider %s: %v; log in with a password or a token instead", cfg.Issuer, errLongAnswer)
 	case err != nil:
 		return session, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s; log in with a password or a token instead", cfg.Issuer)
 	}
 	raw, _ := got.Extra("id_token").(string)
 	id, err := provider.Verifier(&oidc.Config{ClientID: cfg.ClientID, Now: s.cfg.Now}).Verify(oidc.ClientContext(ctx, providerClient), raw)
 	if err != nil {
-		return session, policy.Errorf(unauthenticated, "the provider's ID token is not valid: %v", err)
+		return session, policy.Errorf(unauthenticated, "the provider's ID token is not valid: %.500v", err)
 	}
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(f.Nonce)) != 1 {
 		return session, policy.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (nonce)")

@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -57,7 +58,7 @@ var statuses = map[policy.Kind]struct {
 
 // refuse answers with the problem that an error is, and ends the handling of the request.
 func (s *server) refuse(c *gin.Context, err error) {
-	p, known := problemOf(err)
+	p, known := problemOf(cmp.Or(overBudget(c), err))
 	if !known {
 		s.cfg.Log.Error("a request failed", "method", c.Request.Method, "path", c.Request.URL.Path, "error", err)
 	}

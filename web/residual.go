@@ -41,7 +41,7 @@ func (s *server) PutObservations(c *gin.Context) {
 	data, media, err := readBody(c, maxObserved, mediaJSON, mediaNDJSON)
 	var list []observation
 	if err == nil {
-		list, err = readObservations(data, media)
+		list, err = readObservations(c, data, media)
 	}
 	if err != nil {
 		s.refuse(c, err)
@@ -50,6 +50,7 @@ func (s *server) PutObservations(c *gin.Context) {
 	var p policy.Problems
 	if n := len(list); n < 1 || n > policy.MaxObserveBatch {
 		p.Add("/observations", "found %d observations; send 1 to %d", n, policy.MaxObserveBatch)
+		list = nil
 	}
 	now := s.cfg.Now()
 	batch := make([]policy.Observation, len(list))
@@ -68,7 +69,7 @@ func (s *server) PutObservations(c *gin.Context) {
 }
 
 // readObservations reads a body, strictly.
-func readObservations(data []byte, media string) (list []observation, err error) {
+func readObservations(c *gin.Context, data []byte, media string) (list []observation, err error) {
 	if media == mediaJSON {
 		if err := checkJSON(data); err != nil {
 			return nil, err
@@ -76,7 +77,7 @@ func readObservations(data []byte, media string) (list []observation, err error)
 		var in struct {
 			Observations []observation `json:"observations"`
 		}
-		err = document.DecodeInto(data, "", &in)
+		err = document.DecodeIntoWithin(data, "", &in, budgetOf(c).charge)
 		return in.Observations, err
 	}
 	n := 0
@@ -88,6 +89,9 @@ func readObservations(data []byte, media string) (list []observation, err error)
 		var o observation
 		if err := checkJSON(line); err != nil {
 			return nil, policy.Errorf(badRequest, "line %d is not JSON", n)
+		}
+		if len(line) > maxSmall {
+			return nil, policy.Errorf(policy.Invalid, "line %d is too long; the limit is %s", n, size(maxSmall))
 		}
 		if err := document.DecodeInto(line, "", &o); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "line %d: %v", n, err)

@@ -86,12 +86,15 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 	}
 	sum := sha256.New()
 	body := &counter{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, backup.MaxSize), sum)}
-	from, h, err := change.ReadBackup(body, state.Feature)
+	from, h, err := change.ReadBackupWithin(body, state.Feature, budgetOf(c).charge)
 	if body.err != nil { // the reader's own error says more than what was made of it
 		var large *http.MaxBytesError
 		if err = body.err; !errors.As(err, &large) {
 			err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
 		}
+	}
+	if err == nil && h.Lock != nil && c.GetHeader("X-Passphrase") != "" {
+		err = budgetOf(c).charge(int64(h.Lock.Memory) << 10) // to derive the key
 	}
 	if err == nil {
 		err = servable(from, state)

@@ -174,8 +174,10 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 		u.TTL = *in.TTL
 		checkTTL("", u.TTL, &p)
 	}
-	u.Data = readRecords("", typ, in.Records, &p)
-	checkLengths("", u, &p)
+	p = append(p, policy.Collect(func(p *policy.Problems) {
+		u.Data = readRecords("", typ, in.Records, p)
+		checkLengths("", u, p)
+	})...)
 	if err := document.Locate(data, "", p.Err("the RRset is not valid")); err != nil {
 		s.refuse(c, err)
 		return

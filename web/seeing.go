@@ -37,9 +37,16 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 	if !ok {
 		return
 	}
+	if !s.planning(c) {
+		return
+	}
+	defer func() { <-s.plans }()
 	doc, data, err := readDocument(c)
 	if err == nil {
 		err = document.Locate(data, "", checkAlone(doc, true))
+	}
+	if err == nil {
+		err = document.Locate(data, "", screen(doc, s.cfg.Node.State().Config))
 	}
 	if err != nil {
 		s.refuse(c, err)

@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/web/routes"
 )
 
@@ -36,6 +37,7 @@ type Config struct {
 	Now      func() time.Time     // for rate limits; nil: time.Now
 	Proxies  []netip.Prefix       // reverse proxies, whose X-Forwarded-For counts
 	Version  string               // of this program, as backups name it
+	Memory   int64                // bytes that the process may use; 0: unknown
 
 	MetricsNeedToken bool             // from local requests too
 	SigningTime      func() time.Time // the clock that DNS answers are signed by; nil: Now
@@ -56,6 +58,8 @@ type server struct {
 	revoked     revokedTokens
 	largestTTLs largestTTLs
 	plans       chan struct{} // a place for each plan that may be worked out at once: each takes memory by its document
+	memory      *budget.Pool
+	inProgress  inProgress
 }
 
 var _ routes.ServerInterface = (*server)(nil)
@@ -89,6 +93,8 @@ func newServer(cfg Config) *server {
 		logins:   newLogins(cfg.Registry, cfg.Now), uses: &inUse{seen: map[string]int64{}},
 		glassReads: newLimiter(1./60, 1, cfg.Now),
 		plans:      make(chan struct{}, maxPlans),
+		memory:     budget.New(cfg.Memory),
+		inProgress: inProgress{count: map[string]int{}},
 	}
 }
 
@@ -104,7 +110,7 @@ func (s *server) engine() *gin.Engine {
 		if err := cross.Check(c.Request); err != nil {
 			s.refuse(c, policy.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
 		}
-	}, deadlines, s.authenticate, s.limitWrites, s.checkRequest, s.poll)
+	}, deadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.poll, s.limitMemory)
 	routes.RegisterHandlersWithOptions(e, s, routes.GinServerOptions{
 		BaseURL:      base,
 		ErrorHandler: func(c *gin.Context, err error, _ int) { s.refuse(c, unreadable(err)) },

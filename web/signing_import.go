@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -27,11 +28,23 @@ type keyImport struct {
 	Policy     *policy.SigningPolicy `json:"policy,omitempty"`
 }
 
+// unlockCost is the memory that the passphrase of a key backup takes. The file sets it.
+func (in *keyImport) unlockCost() int64 {
+	var file backup.ZoneKeys
+	if len(in.Files) == 1 {
+		_ = json.Unmarshal(bytes.TrimSpace(policy.PlainText([]byte(in.Files[0].Content))), &file) // other files cost nothing
+	}
+	return int64(file.Lock.Memory) << 10
+}
+
 func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneKeysParams) {
 	var in keyImport
 	s.writeSigningWarned(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
 		p, err := signingPolicy(state, z.Name, in.Policy)
 		if err != nil {
+			return nil, nil, err
+		}
+		if err := budgetOf(c).charge(in.unlockCost()); err != nil {
 			return nil, nil, err
 		}
 		im := newImporter(&in, z, state.SigningOf(z.Name.Key()))

@@ -39,7 +39,10 @@ func readBody(c *gin.Context, limit int64, taken ...string) (data []byte, media 
 	if media, err = contentType(c.Request, taken...); err != nil {
 		return nil, "", err
 	}
-	data, err = io.ReadAll(http.MaxBytesReader(c.Writer, c.Request.Body, limit))
+	if c.GetString(actorKey) == "" {
+		limit = min(limit, maxAnonymousBody)
+	}
+	data, err = io.ReadAll(chargedBody{http.MaxBytesReader(c.Writer, c.Request.Body, limit), budgetOf(c)})
 	var large *http.MaxBytesError
 	if err != nil && !errors.As(err, &large) {
 		err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
@@ -56,7 +59,7 @@ func readJSON(c *gin.Context, limit int64, into any) ([]byte, error) {
 	if err := checkJSON(data); err != nil {
 		return nil, err
 	}
-	return data, document.DecodeInto(data, "", into)
+	return data, document.DecodeIntoWithin(data, "", into, budgetOf(c).charge)
 }
 
 // checkJSON refuses what is not JSON, saying where it stops being so.
@@ -150,6 +153,9 @@ func entityTag(rev uint64) string { return `"` + strconv.FormatUint(rev, 10) + `
 // try brings a change in; a refusal is an error too. size is that of the body:
 // a big one goes in in pieces and may take longer.
 func (s *server) try(c *gin.Context, ch change.Change, size int) (policy.Outcome, error) {
+	if err := overBudget(c); err != nil { // the change may be incomplete
+		return policy.Outcome{}, err
+	}
 	if len(ch.Override) > 0 {
 		if err := change.AdmitOverride(s.cfg.Node.State()); err != nil {
 			return policy.Outcome{}, err

@@ -170,7 +170,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 func readZoneText(c *gin.Context, apex policy.Name) (z *policy.Zone, warnings []policy.Problem, content []byte, length int, err error) {
 	h := sha256.New()
 	body := &counter{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, maxZone), h)}
-	z, warnings, err = zonefile.Parse(body, apex, "", zonefile.Limits{Bytes: maxZone})
+	z, warnings, err = zonefile.Parse(body, apex, "", zonefile.Limits{Bytes: maxZone, Tally: newTally(c)})
 	if body.err != nil { // the reader's own error says more than what the parser made of it
 		var large *http.MaxBytesError
 		if err = body.err; !errors.As(err, &large) {
@@ -203,22 +203,42 @@ func readZoneJSON(c *gin.Context, apex policy.Name) (*policy.Zone, []policy.Prob
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	var p policy.Problems
-	if n, err := policy.ParseName(in.Name); in.Name != "" && (err != nil || n != apex) {
-		p.Add("/name", "the path names zone %s, but the body names %s", apex, in.Name)
-	}
-	z, warnings := buildZone("", apex, in.Rrsets, &p)
+	var z *policy.Zone
+	var warnings []policy.Problem
+	p := policy.Collect(func(p *policy.Problems) {
+		if n, err := policy.ParseName(in.Name); in.Name != "" && (err != nil || n != apex) {
+			p.Add("/name", "the path names zone %s, but the body names %s", apex, in.Name)
+		}
+		z, warnings = buildZone("", apex, in.Rrsets, newTally(c), p)
+	})
 	return z, warnings, sum(data), document.Locate(data, "", p.Err("the zone is not valid"))
 }
 
+// newTally makes the limits of zone files count for a whole request, and charges their records to its budget.
+func newTally(c *gin.Context) *zonefile.Tally { return &zonefile.Tally{Charge: budgetOf(c).charge} }
+
+// chargeRecords charges for records that were sent as JSON, and reports whether they fit.
+func chargeRecords(at string, tally *zonefile.Tally, owner policy.Name, records [][]byte, p *policy.Problems) bool {
+	for _, data := range records {
+		if err := tally.Add(owner, len(data)); err != nil {
+			p.Add(at, "%v", err)
+			return false
+		}
+	}
+	return true
+}
+
 // buildZone makes a zone of RRsets and checks it; at is the pointer to what has them.
-func buildZone(at string, apex policy.Name, sets []api.RRset, p *policy.Problems) (*policy.Zone, []policy.Problem) {
+func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Tally, p *policy.Problems) (*policy.Zone, []policy.Problem) {
 	before := len(*p)
 	z := policy.NewZone(apex)
 	seen := map[string]bool{}
 	for i, rr := range sets {
 		at := fmt.Sprintf("%s/rrsets/%d", at, i)
 		name, set := readRRset(at, rr, p)
+		if !chargeRecords(at, tally, name, set.Data, p) {
+			return z, nil
+		}
 		key := fmt.Sprintf("%s %d", name, set.Type)
 		if seen[key] {
 			p.Add(at, "the %s records of %s appear twice; combine them into one RRset", rr.Type, rr.Name)
@@ -236,7 +256,7 @@ func buildZone(at string, apex policy.Name, sets []api.RRset, p *policy.Problems
 	if len(*p) == before {
 		for _, m := range mistakes {
 			m.Pointer = at + m.Pointer
-			*p = append(*p, m)
+			p.Append(m)
 		}
 	}
 	return z, warnings

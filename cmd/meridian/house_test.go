@@ -61,6 +61,7 @@ var may = map[string][]string{
 	"policy/health":             {"policy", "policy/geo"}, // which vantages are near
 	"policy/geo":                {"policy", "policy/prefetch"},
 	"policy/prefetch":           {},
+	"policy/budget":             {},
 	"policy/geo/gen":            {"policy/geo"},
 	"policy/steer":              {"policy", "policy/geo"},
 	"policy/safety":             {"policy", "policy/health", "policy/steer"},
@@ -92,7 +93,7 @@ var may = map[string][]string{
 	"web/api":                   {},
 	"web/api/gen":               {},
 	"web/routes":                {"web/api"},
-	"web":                       {"policy", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/routes", "policy/wording", "policy/rollover", "policy/dnskey", "policy/keyfile"},
+	"web":                       {"policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/routes", "policy/wording", "policy/rollover", "policy/dnskey", "policy/keyfile"},
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
@@ -110,7 +111,7 @@ var may = map[string][]string{
 	"cmd/meridian/node/cadence": {},
 
 	"cmd/meridian/node/crashloop": {},
-	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/change", "policy/wording", "policy/zonefile", "dnsserver/tsig"},
+	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/wording", "policy/zonefile", "dnsserver/tsig"},
 }
 
 // bans are imports of others' packages that a room must not have, each with the reason.

@@ -163,6 +163,12 @@ func (c *counter) Write(p []byte) (int, error) {
 
 // ReadBackup reads a backup, unless it is damaged, or of a feature level above the one given.
 func ReadBackup(in io.Reader, level int) (*policy.State, backup.Header, error) {
+	return ReadBackupWithin(in, level, nil)
+}
+
+// ReadBackupWithin is like ReadBackup, but first gives charge, if set, an estimate of the memory that each part will take.
+// It stops at the first error from charge, and returns it.
+func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (*policy.State, backup.Header, error) {
 	r, err := backup.NewReader(in)
 	if err != nil {
 		return nil, backup.Header{}, err
@@ -171,8 +177,13 @@ func ReadBackup(in io.Reader, level int) (*policy.State, backup.Header, error) {
 	if r.Feature > level {
 		return nil, r.Header, policy.Errorf(policy.Conflict, "the backup is of a cluster at feature level %d, and this one is at %d: upgrade every node, and then run meridian cluster upgrade", r.Feature, level)
 	}
-	s, err := ReadState(r)
-	if _, end := io.Copy(io.Discard, r); end != nil { // a damaged file, which explains whatever was wrong before
+	var content, frames io.Reader = r, r
+	if charge != nil {
+		charged := &chargedReader{in: r, charge: charge}
+		content, frames = charged, newMeteredState(charged, charged.take)
+	}
+	s, err := ReadState(frames)
+	if _, end := io.Copy(io.Discard, content); end != nil { // a damaged file, which explains whatever was wrong before
 		return nil, r.Header, end
 	}
 	if err == nil {

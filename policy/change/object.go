@@ -124,15 +124,21 @@ func (d *making) referred(object string, err error) error {
 		return err
 	}
 	c := d.Config()
+	problems, incomplete := refusal.Problems, policy.Problems(refusal.Problems).Incomplete()
+	if incomplete {
+		problems = problems[:len(problems)-1]
+	}
 	var by []string
-	for _, p := range refusal.Problems {
+	for _, p := range problems {
 		if who := describe(c, p.Pointer); !slices.Contains(by, who) {
 			by = append(by, who)
 		}
 	}
 	const most = 10
 	text := strings.Join(by[:min(len(by), most)], ", ")
-	if len(by) > most {
+	if incomplete {
+		text += " and possibly others"
+	} else if len(by) > most {
 		text += fmt.Sprintf(" and %d more", len(by)-most)
 	}
 	return policy.Errorf(policy.Conflict, "%s is in use: %s refer to it; change them first", object, text)

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web"
 )
 
 // assignmentRequest is an agent's question what it has to probe.
@@ -110,7 +111,8 @@ func servePages(ctx context.Context, l net.Listener, registry *prometheus.Regist
 		fmt.Fprintln(w, "ready")
 	})
 	pages.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry}))
-	server := &http.Server{Handler: pages, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute}
+	server := &http.Server{Handler: pages, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10}
+	web.LimitConns(server, web.ConnLimit(), registry)
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	if err := server.Serve(l); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("the status pages: %w", err)

@@ -36,9 +36,10 @@ func (n *Node) openSocket() net.Listener {
 func (n *Node) serveAPI(ctx context.Context) error {
 	handler := web.New(web.Config{
 		Node: n, Local: n.glass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
-		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime,
+		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
 	})
 	server := web.NewServer(handler)
+	web.LimitConns(server, web.ConnLimit(), n.registry)
 	stop := context.AfterFunc(ctx, func() {
 		limit, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 		defer cancel()

@@ -1,0 +1,164 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/budget"
+)
+
+const (
+	budgetKey  = "budget" // in gin's context
+	budgetWait = 20 * time.Second
+
+	bodyCopies = 6       // of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
+	objectCost = 1 << 10 // to list or compare one object of the configuration
+	draftCost  = 32      // to try one byte of a draft
+
+	maxAnonymousBody = 16 << 10
+	// Requests that are too small for the memory budget are limited by their number.
+	maxUploads          = 1024 // with a body, per token or session
+	maxAnonymous        = 512
+	maxAnonymousPerPeer = 128
+)
+
+// copiesConfig lists the routes that take memory in proportion to the configuration, and are not limited as plans.
+var copiesConfig = map[string]bool{
+	"GET /config": true, "GET /revisions/:revision": true, "GET /revisions/:revision/config": true,
+	"POST /revisions/:revision/rollback": true, "GET /drafts/:id": true, "POST /backup": true,
+}
+
+// requestBudget is one request's part of the node's memory budget.
+type requestBudget struct {
+	ctx   context.Context
+	lease *budget.Lease
+	err   error // the first refusal; it replaces whatever a parser makes of it
+}
+
+func budgetOf(c *gin.Context) *requestBudget { return c.MustGet(budgetKey).(*requestBudget) }
+
+// overBudget returns why a request ran out of budget, or nil.
+func overBudget(c *gin.Context) error {
+	if b, ok := c.Get(budgetKey); ok {
+		return b.(*requestBudget).err
+	}
+	return nil
+}
+
+// charge adds to the memory that the request uses. It waits if other requests hold the budget.
+func (b *requestBudget) charge(n int64) error { return b.grow(b.lease.Grow, n) }
+
+func (b *requestBudget) grow(grow func(int64) error, n int64) error {
+	if b.err != nil {
+		return b.err
+	}
+	err := grow(n)
+	if errors.Is(err, budget.ErrBusy) {
+		ctx, cancel := context.WithTimeout(b.ctx, budgetWait)
+		defer cancel()
+		if b.lease.Wait(ctx) != nil {
+			b.err = policy.Errorf(policy.TooMany, "this node is busy with other large requests; retry or use another node")
+			return b.err
+		}
+		err = grow(n)
+	}
+	if err != nil {
+		b.err = policy.Errorf(tooLarge, "the request is %v; send it in smaller parts, or give every node more memory", err)
+	}
+	return b.err
+}
+
+// chargedBody charges for a body as it arrives, so that a client cannot hold memory just by announcing a length.
+type chargedBody struct {
+	io.Reader
+	budget *requestBudget
+}
+
+func (b chargedBody) Read(p []byte) (int, error) {
+	n, err := b.Reader.Read(p)
+	if refusal := b.budget.charge(bodyCopies * int64(n)); refusal != nil {
+		return 0, refusal
+	}
+	return n, err
+}
+
+// limitMemory gives a request its budget, and holds that until the response has been written.
+func (s *server) limitMemory(c *gin.Context) {
+	b := &requestBudget{ctx: c.Request.Context(), lease: s.memory.Lease()}
+	defer b.lease.Release()
+	c.Set(budgetKey, b)
+	if route := routeOf(c); copiesConfig[route] {
+		state := s.cfg.Node.State()
+		cost := state.IDs.Len() * objectCost
+		if draft, ok := state.Drafts.Get(c.Param("id")); ok {
+			cost += len(draft.Body) * draftCost
+		}
+		if err := b.grow(b.lease.Share, int64(cost)); err != nil {
+			s.refuse(c, err)
+		}
+	}
+	c.Next()
+}
+
+// limitConcurrency bounds the requests in progress that are anonymous or have a body. HTTP/2 multiplies what the limit
+// on connections allows by a hundred.
+func (s *server) limitConcurrency(c *gin.Context) {
+	admit := func(key string, limit int) bool {
+		if s.inProgress.enter(key, limit) {
+			return true
+		}
+		s.refuse(c, policy.Errorf(policy.TooMany, "too many concurrent requests (the limit is %d); retry when some have finished", limit))
+		return false
+	}
+	switch actor := c.GetString(actorKey); {
+	case actor != "":
+		markAuthenticated(c.Request.Context())
+		if c.Request.ContentLength == 0 || !admit(actor, maxUploads) {
+			return
+		}
+		defer s.inProgress.leave(actor)
+	case c.FullPath() == "/healthz", c.FullPath() == "/readyz", c.FullPath() == "/metrics":
+		return
+	default:
+		from := "peer/" + peer(c.Request)
+		if !admit(from, maxAnonymousPerPeer) {
+			return
+		}
+		defer s.inProgress.leave(from)
+		if !admit("", maxAnonymous) {
+			return
+		}
+		defer s.inProgress.leave("")
+	}
+	c.Next()
+}
+
+// inProgress counts requests by key.
+type inProgress struct {
+	mu    sync.Mutex
+	count map[string]int
+}
+
+func (p *inProgress) enter(key string, limit int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.count[key] >= limit {
+		return false
+	}
+	p.count[key]++
+	return true
+}
+
+func (p *inProgress) leave(key string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.count[key]--; p.count[key] == 0 {
+		delete(p.count, key)
+	}
+}

@@ -1,0 +1,190 @@
+package web_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// limited is a loaded rig on a node with so much memory and so many connections.
+func limited(t *testing.T, memory int64, conns int) *rig {
+	r := loaded(t)
+	h := web.New(web.Config{Node: r.node, Log: slog.New(slog.DiscardHandler), Memory: memory, Now: func() time.Time { return webtest.Start }})
+	s := httptest.NewUnstartedServer(h)
+	s.Config = web.NewServer(h)
+	web.LimitConns(s.Config, conns, prometheus.NewRegistry())
+	s.Start()
+	t.Cleanup(s.Close)
+	r.url = s.URL
+	return r
+}
+
+func repeated(n int, format string) string {
+	items := make([]string, n)
+	for i := range items {
+		items[i] = strings.ReplaceAll(format, "#", fmt.Sprint(i))
+	}
+	return strings.Join(items, ",")
+}
+
+const zoneHead = "@ 60 SOA ns admin 1 3600 600 86400 60\n@ 60 NS ns\n"
+
+func putZones(n int, text string) string {
+	quoted, _ := json.Marshal(zoneHead + text)
+	return `{"changes":[` + repeated(n, `{"putZone":{"zone":"z#.example","text":`+string(quoted)+`}}`) + `]}`
+}
+
+func TestRequestsOverTheMemoryBudgetAreRefused(t *testing.T) {
+	r := limited(t, 32<<20, 100)
+	before := r.node.State()
+	generate := "$GENERATE 1-2000 h$ 60 TXT " + strings.Repeat(strings.Repeat("x", 250)+" ", 8) + "\n"
+	deep := strings.Repeat("a.", 110) + "h#.example.com"
+	pools := `{"pools":[` + repeated(50_000, "{}") + `]}`
+	for _, test := range []struct{ method, path, media, body string }{
+		{"PUT", "/config?dryRun=true", "application/json", pools},
+		{"PUT", "/config?merge=true", "application/yaml", "pools: [" + repeated(100_000, "a") + "]"},
+		{"POST", "/explain?name=example.com", "application/json", pools},
+		{"PUT", "/pools/a", "application/json", `{"name":"a","endpoints":[` + repeated(50_000, "{}") + `]}`},
+		{"PUT", "/zones/example.org", "text/dns", zoneHead + generate},
+		{"PUT", "/zones/example.com", "application/json", `{"rrsets":[` + repeated(500, `{"name":"`+deep+`","type":"A","ttl":1,"records":["192.0.2.1"]}`) + `]}`},
+		{"POST", "/changes", "application/json", `{"changes":[{"editZone":{"zone":"example.com","updates":[` +
+			repeated(500, `{"op":"add","name":"`+deep+`","type":"A","ttl":1,"records":["192.0.2.1"]}`) + `]}}]}`},
+		{"POST", "/changes/plan", "application/json", putZones(2, generate)},
+		{"POST", "/drafts", "application/json", `{"title":"t",` + putZones(2, generate)[1:]},
+	} {
+		a := r.raw(test.method, "/api/v1"+test.path, test.body, "Content-Type", test.media, "Authorization", "Bearer "+webtest.Token)
+		if p := a.refused(413, "too-large"); !strings.Contains(p.Detail, "of its 32 MiB") {
+			t.Errorf("%s: %s", test.path, p.Detail)
+		}
+	}
+	if r.node.State() != before {
+		t.Error("a refused request changed the state")
+	}
+	r.drain(`{"target":"region/us-east","action":"drain","reason":"small requests still work"}`).is(201)
+}
+
+func TestGenerateCountsPerRequest(t *testing.T) {
+	body := strings.Replace(putZones(3, "$GENERATE 1-65536 h$ 60 A 192.0.2.1\n"), "1-65536", "1-2", 1)
+	p := loaded(t).send("POST", "/changes/plan", body).refused(422, "invalid")
+	if len(p.Problems) != 1 || p.Problems[0].Pointer != "/changes/1/putZone/text" {
+		t.Errorf("%+v", p.Problems)
+	}
+}
+
+func TestHopelessRequestsStayOutOfTheLog(t *testing.T) {
+	r := loaded(t)
+	before := r.node.State()
+	doc := `{"pools":[` + repeated(3000, `{"name":"p#"}`) + `]}`
+	for _, test := range []struct{ method, path, body string }{
+		{"PUT", "/config", doc},
+		{"PUT", "/config?merge=true", doc},
+		{"POST", "/changes", `{"changes":[{"config":{"merge":true,"document":` + doc + `}}]}`},
+		{"PUT", "/pools/a", `{"name":"a","endpoints":[` + repeated(3000, "{}") + `]}`},
+		{"PUT", "/zones/example.com", `{"rrsets":[` + repeated(3000, "{}") + `]}`},
+		{"PUT", "/zones/example.com/rrsets/a.example.com/A", `{"ttl":1,"records":[` + repeated(3000, `"x"`) + `]}`},
+		{"PUT", "/load", `{"loads":[` + repeated(20_000, "{}") + `]}`},
+	} {
+		p := r.raw(test.method, "/api/v1"+test.path, test.body, "Content-Type", "application/json", "Authorization", "Bearer "+webtest.Token).refused(422, "invalid")
+		if n := len(p.Problems); n == 0 || n > policy.MaxProblems+1 || p.Problems[0].Line != 1 || r.node.State() != before {
+			t.Fatalf("%s: %d problems, and the log is at %d after %d", test.path, n, r.node.State().Index, before.Index)
+		}
+	}
+
+	// References to an earlier part of the batch are not errors.
+	pools := repeated(policy.MaxProblems+1, `{"name":"p#","region":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}`)
+	r.send("POST", "/changes", `{"changes":[{"putObject":{"region":{"name":"new"}}},{"config":{"merge":true,"document":{"pools":[`+pools+`]}}}]}`).is(200)
+	p := r.call("DELETE", "/regions/new", "").refused(409, "conflict")
+	if !strings.Contains(p.Detail, "and possibly others") {
+		t.Errorf("Apply collected every problem: %s", p.Detail)
+	}
+}
+
+// keptConn is an HTTP/1.1 connection that stays open between requests.
+type keptConn struct {
+	net.Conn
+	in *bufio.Reader
+}
+
+func (r *rig) connect() keptConn {
+	c, err := net.Dial("tcp", strings.TrimPrefix(r.url, "http://"))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.t.Cleanup(func() { c.Close() })
+	_ = c.SetDeadline(time.Now().Add(time.Minute))
+	return keptConn{c, bufio.NewReader(c)}
+}
+
+// get returns the status of a response, or 0 if the connection is closed. It leaves an event stream open.
+func (c keptConn) get(path, token string) int {
+	fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n\r\n", path, token)
+	res, err := http.ReadResponse(c.in, nil)
+	if err != nil {
+		return 0
+	}
+	if !strings.HasSuffix(path, "/events") {
+		_, _ = io.Copy(io.Discard, res.Body)
+	}
+	return res.StatusCode
+}
+
+func TestAnonymousConnectionsAreClosedFirst(t *testing.T) {
+	r := limited(t, 0, 4)
+	known := r.connect()
+	known.get("/api/v1/zones", webtest.Token)
+	var flood []keptConn
+	for range 20 {
+		c := r.connect()
+		if flood = append(flood, c); c.get("/healthz", "") != 200 {
+			t.Fatal("a new connection was not served")
+		}
+	}
+	open := 0
+	for _, c := range flood {
+		if c.get("/healthz", "") != 0 {
+			open++
+		}
+	}
+	if status := known.get("/api/v1/zones", webtest.Token); open != 3 || status != 200 {
+		t.Errorf("%d anonymous connections are open, and the authenticated one gets %d", open, status)
+	}
+}
+
+func TestBusyConnectionsAreKept(t *testing.T) {
+	r := limited(t, 0, 2)
+	for i, want := range []int{200, 200, 0} {
+		if got := r.connect().get("/api/v1/events", webtest.Token); got != want {
+			t.Errorf("stream %d: status %d, want %d", i, got, want)
+		}
+	}
+}
+
+func TestAnonymousUploadsAreLimited(t *testing.T) {
+	r := limited(t, 0, 1000)
+	for i := range 129 {
+		c := r.connect()
+		fmt.Fprint(c, "POST /api/v1/session HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 10\r\nExpect: 100-continue\r\n\r\n")
+		want := http.StatusContinue
+		if i == 128 {
+			want = http.StatusTooManyRequests
+		}
+		if res, err := http.ReadResponse(c.in, nil); err != nil || res.StatusCode != want {
+			t.Fatalf("upload %d: %v, %v", i, res, err)
+		}
+	}
+	r.call("GET", "/zones", "").is(200)
+}

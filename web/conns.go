@@ -1,0 +1,146 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// maxConns leaves room for every event stream and long poll, and bounds the memory of connections.
+const maxConns = 10_000
+
+// ConnLimit is how many connections the API may hold: a quarter of the descriptor limit, so that DNS, probes, Raft and
+// files keep the rest.
+func ConnLimit() int { return int(min(maxConns, descriptorLimit()/4)) }
+
+type connKey struct{}
+
+// connLimiter closes connections that are over the limit.
+type connLimiter struct {
+	limit   int
+	dropped prometheus.Counter
+
+	mu      sync.Mutex
+	conns   map[net.Conn]*trackedConn
+	clients map[string]*int // connections by peer
+	clock   uint64
+}
+
+type trackedConn struct {
+	authenticated atomic.Bool
+	client        string
+	siblings      *int // connections of the same client
+	idle          bool
+	since         uint64
+}
+
+// LimitConns makes a server hold at most limit TCP connections. At the limit, a new connection displaces one that has
+// not authenticated, or else an idle one; failing that, it is closed. Unix sockets are exempt, so that break-glass
+// access always works.
+func LimitConns(srv *http.Server, limit int, registry prometheus.Registerer) {
+	l := &connLimiter{limit: limit, conns: map[net.Conn]*trackedConn{}, clients: map[string]*int{}, dropped: prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "meridian_api_connections_dropped_total", Help: "API connections closed because the node was at its limit.",
+	})}
+	registry.MustRegister(l.dropped, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "meridian_api_connections", Help: "Open TCP connections to the API.",
+	}, func() float64 {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return float64(len(l.conns))
+	}))
+	next := srv.ConnContext
+	srv.ConnState = l.changed
+	srv.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		if next != nil {
+			ctx = next(ctx, c)
+		}
+		if c.LocalAddr().Network() == "unix" {
+			return ctx
+		}
+		tracked, surplus := l.add(c)
+		if surplus != nil {
+			l.dropped.Inc()
+			if t, ok := surplus.(*tls.Conn); ok {
+				surplus = t.NetConn() // sending the closing alert could block the accept loop
+			}
+			surplus.Close()
+		}
+		return context.WithValue(ctx, connKey{}, tracked)
+	}
+}
+
+// markAuthenticated records that a request's connection has carried valid credentials.
+func markAuthenticated(ctx context.Context) {
+	if c, ok := ctx.Value(connKey{}).(*trackedConn); ok {
+		c.authenticated.Store(true)
+	}
+}
+
+// add tracks a new connection, and returns the one to close, if any.
+func (l *connLimiter) add(c net.Conn) (_ *trackedConn, surplus net.Conn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.clock++
+	t := &trackedConn{client: peer(&http.Request{RemoteAddr: c.RemoteAddr().String()}), since: l.clock}
+	if len(l.conns) >= l.limit {
+		if surplus = l.victim(); surplus == nil {
+			return t, c
+		}
+		l.remove(surplus)
+	}
+	t.siblings = cmp.Or(l.clients[t.client], new(int))
+	*t.siblings++
+	l.conns[c], l.clients[t.client] = t, t.siblings
+	return t, surplus
+}
+
+// victim picks the connection that is missed least, or nil if all are serving authenticated requests.
+func (l *connLimiter) victim() (conn net.Conn) {
+	var worst *trackedConn
+	for c, t := range l.conns {
+		if (t.idle || !t.authenticated.Load()) && (worst == nil || t.closesBefore(worst)) {
+			conn, worst = c, t
+		}
+	}
+	return conn
+}
+
+// closesBefore prefers the client with the most connections, so that a flood displaces only itself.
+func (t *trackedConn) closesBefore(other *trackedConn) bool {
+	switch {
+	case t.authenticated.Load() != other.authenticated.Load():
+		return other.authenticated.Load()
+	case *t.siblings != *other.siblings:
+		return *t.siblings > *other.siblings
+	case t.idle != other.idle:
+		return t.idle
+	}
+	return t.since < other.since
+}
+
+func (l *connLimiter) changed(c net.Conn, state http.ConnState) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch t := l.conns[c]; {
+	case t == nil:
+	case state == http.StateClosed, state == http.StateHijacked:
+		l.remove(c)
+	default:
+		l.clock++
+		t.idle, t.since = state == http.StateIdle, l.clock
+	}
+}
+
+func (l *connLimiter) remove(c net.Conn) {
+	t := l.conns[c]
+	delete(l.conns, c)
+	if *t.siblings--; *t.siblings == 0 {
+		delete(l.clients, t.client)
+	}
+}

@@ -1,0 +1,68 @@
+package web
+
+import (
+	"errors"
+	"maps"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/document"
+)
+
+// screen refuses a document that has more errors than can be listed once it is merged into base. Every node would
+// otherwise store and check all of it, now and at each replay. Documents with fewer errors are left to change.Apply.
+// The error's pointers are into doc.
+func screen(doc *policy.Config, base func() *policy.Config) error {
+	if hopeless(doc.Validate()) == nil { // alone, it also has an error for each reference to base
+		return nil
+	}
+	merged := document.Merge(base(), doc)
+	refusal := hopeless(merged.Validate())
+	if refusal == nil {
+		return nil
+	}
+	return moveProblems(refusal, merged, doc)
+}
+
+// screen screens a part of a batch against the configuration that the earlier parts leave.
+func (r *changesReader) screen(doc *policy.Config) error {
+	return screen(doc, func() *policy.Config {
+		base, objects := r.state.Config(), map[string]map[string]any{}
+		for _, k := range policy.ObjectKinds {
+			objects[k.Name] = maps.Collect(k.In(base))
+		}
+		for _, item := range r.earlier {
+			var put policy.Config
+			switch {
+			case item.Config != nil:
+				put = item.Config.Document
+			case item.PutObject != nil:
+				put = item.PutObject.config()
+			case item.DeleteObject != nil:
+				kind, name, _ := strings.Cut(item.DeleteObject.Object, "/")
+				delete(objects[kind], name)
+			}
+			for _, k := range policy.ObjectKinds {
+				if item.Config != nil && !item.Config.Merge {
+					clear(objects[k.Name])
+				}
+				maps.Insert(objects[k.Name], k.In(&put))
+			}
+		}
+		base = new(policy.Config)
+		for _, k := range policy.ObjectKinds {
+			for _, object := range objects[k.Name] {
+				k.Add(base, object)
+			}
+		}
+		return base
+	})
+}
+
+// hopeless returns err if its list of problems is incomplete, and nil otherwise.
+func hopeless(err error) *policy.Error {
+	if e, ok := errors.AsType[*policy.Error](err); ok && policy.Problems(e.Problems).Incomplete() {
+		return e
+	}
+	return nil
+}
