@@ -31,13 +31,19 @@ func (s *Server) notify(ctx context.Context, to policy.Secondary, zone policy.Na
 		err = fmt.Errorf("it answers %s; check that it has the zone and accepts NOTIFY from node %s", dns.RcodeToString[response.Rcode], s.cfg.Node)
 	}
 	if err != nil {
+		s.failures.WithLabelValues("notify").Inc()
 		return fmt.Errorf("NOTIFY failed: %w", err)
 	}
 	return nil
 }
 
 // Serial asks a secondary which version of a zone it serves. It asks as resolvers do, and with the key if refused.
-func (s *Server) Serial(ctx context.Context, of policy.Secondary, zone policy.Name) (uint32, error) {
+func (s *Server) Serial(ctx context.Context, of policy.Secondary, zone policy.Name) (_ uint32, err error) {
+	defer func() {
+		if err != nil {
+			s.failures.WithLabelValues("soa").Inc()
+		}
+	}()
 	m := new(dns.Msg).SetQuestion(zone.FQDN(), dns.TypeSOA).SetEdns0(1232, false)
 	m.RecursionDesired = false
 	response, err := s.exchange(ctx, policy.Secondary{Address: of.Address}, m)
@@ -49,6 +55,11 @@ func (s *Server) Serial(ctx context.Context, of policy.Secondary, zone policy.Na
 			response = signed
 		}
 	}
+	return serialIn(response)
+}
+
+// serialIn returns the serial in a response to an SOA query.
+func serialIn(response *dns.Msg) (uint32, error) {
 	for _, rr := range response.Answer {
 		if soa, ok := rr.(*dns.SOA); ok && response.Authoritative && strings.EqualFold(soa.Hdr.Name, response.Question[0].Name) {
 			return soa.Serial, nil

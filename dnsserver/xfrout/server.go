@@ -54,6 +54,7 @@ type Server struct {
 	slots     chan struct{} // one for each running transfer
 	cores     cores
 	requests  *prometheus.CounterVec
+	failures  *prometheus.CounterVec
 	refusedAt atomic.Int64 // Unix time of the last refusal that was logged
 
 	mu      sync.Mutex
@@ -69,7 +70,7 @@ type Server struct {
 // New makes a server. It sends no NOTIFY until Run.
 func New(cfg Config) *Server {
 	return &Server{
-		cfg: cfg, slots: make(chan struct{}, maxTransfers), cores: make(cores, max(1, runtime.GOMAXPROCS(0)/2)), requests: newRequestCounter(),
+		cfg: cfg, slots: make(chan struct{}, maxTransfers), cores: make(cores, max(1, runtime.GOMAXPROCS(0)/2)), requests: newRequestCounter(), failures: newFailureCounter(),
 		peers: map[netip.AddrPort]*peer{}, watches: map[policy.Name][]*watch{}, sent: map[policy.Name]map[netip.Addr]policy.SentTransfer{},
 		followed: policy.NewState(), withdrawn: map[policy.Name]map[record]withdrawal{},
 	}

@@ -123,15 +123,26 @@ func newRequestCounter() *prometheus.CounterVec {
 	return requests
 }
 
+func newFailureCounter() *prometheus.CounterVec {
+	failures := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "meridian_transfer_query_failures_total", Help: "NOTIFY messages and SOA queries to secondaries that failed.",
+	}, []string{"type"})
+	failures.WithLabelValues("notify")
+	failures.WithLabelValues("soa")
+	return failures
+}
+
 // Describe implements prometheus.Collector.
 func (s *Server) Describe(ch chan<- *prometheus.Desc) {
 	s.requests.Describe(ch)
+	s.failures.Describe(ch)
 	ch <- lagDesc
 }
 
 // Collect implements prometheus.Collector.
 func (s *Server) Collect(ch chan<- prometheus.Metric) {
 	s.requests.Collect(ch)
+	s.failures.Collect(ch)
 	s.mu.Lock()
 	zones := slices.Collect(maps.Keys(s.watches))
 	s.mu.Unlock()

@@ -1,10 +1,12 @@
 package externaldns
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"mime"
 	"net/http"
@@ -15,6 +17,7 @@ const (
 	media       = "application/external.dns.webhook+json"
 	contentType = media + ";version=1" // ExternalDNS compares this byte for byte
 	maxBody     = 32 << 20
+	maxValues   = maxBody / 16 // a tiny value decodes to forty times its size
 )
 
 // Cluster is the REST API. Paths are below /api/v1.
@@ -89,11 +92,11 @@ func (p *Provider) list(w http.ResponseWriter, r *http.Request) {
 // adjust also drops names outside the managed zones, which another provider may serve.
 func (p *Provider) adjust(w http.ResponseWriter, r *http.Request) {
 	var wanted []record
+	p.mu.Lock() // first, so that only one body is in memory
+	defer p.mu.Unlock()
 	if !decode(w, r, &wanted) {
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	adjusted := []record{}
 	for _, r := range wanted {
 		if r = r.adjusted(); p.mirror.zoneFor(r.Name) != nil {
@@ -105,11 +108,11 @@ func (p *Provider) adjust(w http.ResponseWriter, r *http.Request) {
 
 func (p *Provider) write(w http.ResponseWriter, r *http.Request) {
 	var changes plan
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if !decode(w, r, &changes) {
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	list := changes.byName()
 	if err := p.apply(context.WithoutCancel(r.Context()), list, intentOf(list)); err != nil {
 		p.fail(w, err)
@@ -128,7 +131,14 @@ func decode(w http.ResponseWriter, r *http.Request, into any) bool {
 		http.Error(w, "Content-Type must be "+contentType, http.StatusUnsupportedMediaType)
 		return false
 	}
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(into); err != nil {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	if err == nil && bytes.Count(body, []byte(",")) > maxValues {
+		err = fmt.Errorf("it has more than %d values", maxValues)
+	}
+	if err == nil {
+		err = json.Unmarshal(body, into)
+	}
+	if err != nil {
 		http.Error(w, fmt.Sprintf("the body must be JSON of up to %d MiB: %v", maxBody>>20, err), http.StatusBadRequest)
 		return false
 	}

@@ -36,6 +36,7 @@ type delegator struct {
 	port   string   // of nameservers; a seam
 	signed bool     // the zone is served with signatures
 	rrsigs bool     // ask for signatures
+	failed func()   // is told of each query that no server answers; may be nil
 }
 
 // Delegation asks the parent of a zone how it delegates it, and the servers there whether they serve it.
@@ -49,7 +50,7 @@ func (n *Node) Delegation(ctx context.Context, zone policy.Name, resolver netip.
 		return policy.Delegation{}, policy.Errorf(policy.TooMany, "the limit of %d concurrent delegation checks is reached; try again", maxDelegations)
 	}
 	defer n.delegations.Add(-1)
-	d := delegator{guard: probes.Guard{Allow: n.cfg.Probing.Allow, Own: ownPorts(n.cfg)}, port: "53", system: systemResolvers()}
+	d := delegator{guard: probes.Guard{Allow: n.cfg.Probing.Allow, Own: ownPorts(n.cfg)}, port: "53", system: systemResolvers(), failed: n.lookups.failures.Inc}
 	signing := n.State().SigningOf(zone.Key())
 	d.signed = signing != nil || n.State().Presigned(z)
 	out := d.look(ctx, z, resolver)
@@ -299,6 +300,9 @@ func (d *delegator) ask(ctx context.Context, servers []string, check, recurse bo
 		if err == nil {
 			return m, nil
 		}
+	}
+	if d.failed != nil {
+		d.failed()
 	}
 	return nil, err
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -34,7 +35,8 @@ const (
 
 // lookups resolves host names for as long as nodes ask for them, each when its TTL ends.
 type lookups struct {
-	ask func(ctx context.Context, name string, typ uint16) (*dns.Msg, error)
+	ask      func(ctx context.Context, name string, typ uint16) (*dns.Msg, error)
+	failures prometheus.Counter // also of the node's other queries to resolvers and parents
 
 	mu      sync.Mutex
 	names   map[policy.Name]*lookup
@@ -53,8 +55,11 @@ type lookup struct {
 }
 
 func newLookups(resolvers []string) *lookups {
-	d := delegator{system: resolvers}
-	return &lookups{names: map[policy.Name]*lookup{}, ask: func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
+	failures := prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "meridian_lookup_failures_total", Help: "Queries for host names, delegations and DNSSEC records that got no usable response.",
+	})
+	d := delegator{system: resolvers, failed: failures.Inc}
+	return &lookups{failures: failures, names: map[policy.Name]*lookup{}, ask: func(ctx context.Context, name string, typ uint16) (*dns.Msg, error) {
 		via := d.system
 		if len(via) == 0 {
 			via = systemResolvers()

@@ -9,9 +9,12 @@ import (
 
 // registerMetrics shows what an operator is paged by. Each is read at the scrape.
 func (n *Node) registerMetrics() {
+	n.registry.MustRegister(n.lookups.failures)
 	gauge := func(name, help string, read func() float64) {
 		n.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "meridian", Subsystem: "node", Name: name, Help: help}, read))
 	}
+	gauge("memory_available_bytes", "Memory that this process may use, by its cgroup, its data limit or the machine; 0 if unknown.",
+		func() float64 { return float64(n.opts.Memory) })
 	gauge("leaderless_seconds", "Time since this node last had a leader; 0 while it has one. Without a leader DNS is still served, but writes and expiries wait.",
 		func() float64 { return n.leaderless().Seconds() })
 	gauge("published_index", "Raft index of the state that queries are answered from.", func() float64 {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -17,8 +19,13 @@ const silence = 10 * time.Second
 
 func (n *Node) newNotifier() *notify.Notifier {
 	allow := slices.Concat(n.cfg.Probing.Allow, n.cfg.Notifications.Allow)
+	failures := prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "meridian_webhook_failures_total", Help: "Failed attempts to send a notification, or to call a drill's or switchover's webhook.",
+	})
+	n.registry.MustRegister(failures)
 	return notify.New(notify.Config{
-		Node: n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: ownPorts(n.cfg)}.Check,
+		Failed: failures.Inc,
+		Node:   n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: ownPorts(n.cfg)}.Check,
 		Note: func(ctx context.Context, upto map[string]uint64) error {
 			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: upto}})
 			return err

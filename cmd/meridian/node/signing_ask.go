@@ -47,6 +47,13 @@ func newKeyAsker(cfg Config, p policy.SigningPolicy) *keyAsker {
 	return &keyAsker{delegator{guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, system: resolvers, port: "53"}, p}
 }
 
+// keyAsker is like newKeyAsker, but counts failures in the node's metrics.
+func (n *Node) keyAsker(p policy.SigningPolicy) *keyAsker {
+	k := newKeyAsker(n.cfg, p)
+	k.failed = n.lookups.failures.Inc
+	return k
+}
+
 // parent asks every server of the parent for the zone's DS records.
 func (k *keyAsker) parent(ctx context.Context) *policy.ParentView {
 	zone, servers, err := k.findParent(ctx)

@@ -140,7 +140,7 @@ func (i *signingInspector) signersBehind(ctx context.Context, z *policy.Zone, s 
 	case s.Standby && len(s.Policy.OtherSigners) == 0:
 		return nil
 	}
-	return newKeyAsker(i.node.cfg, s.Policy).lacking(ctx, wantedNS(z), keys)
+	return i.node.keyAsker(s.Policy).lacking(ctx, wantedNS(z), keys)
 }
 
 func (i *signingInspector) parent(ctx context.Context, state *policy.State, s *policy.Signing) *policy.ParentView {
@@ -149,7 +149,7 @@ func (i *signingInspector) parent(ctx context.Context, state *policy.State, s *p
 	case settings.None:
 		return &policy.ParentView{}
 	case own == nil || len(settings.Servers) > 0:
-		return newKeyAsker(i.node.cfg, s.Policy).parent(ctx)
+		return i.node.keyAsker(s.Policy).parent(ctx)
 	}
 	set := rollover.DSIn(own, s.Zone)
 	answer := policy.ParentAnswer{Server: "this cluster", DS: set.Data, TTL: set.TTL}

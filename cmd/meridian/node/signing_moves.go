@@ -71,7 +71,7 @@ func signedOnly(answers []keyAnswer, match func(rrsig []byte) bool) (servers []s
 func (n *Node) ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string {
 	ctx, cancel := context.WithTimeout(ctx, 3*roundWithin)
 	defer cancel()
-	answers, _ := newKeyAsker(n.cfg, s.Policy).delegatedSignatures(ctx, dns.TypeSOA, dns.TypeDNSKEY)
+	answers, _ := n.keyAsker(s.Policy).delegatedSignatures(ctx, dns.TypeSOA, dns.TypeDNSKEY)
 	return signedOnly(answers, func(rrsig []byte) bool {
 		return len(rrsig) >= rrsigTagAt+2 && slices.Contains(tags, binary.BigEndian.Uint16(rrsig[rrsigTagAt:]))
 	})
@@ -88,7 +88,7 @@ func (i *signingInspector) holdForDelegation(ctx context.Context, state *policy.
 			ours = strings.Split(names, ", ")
 		}
 	}
-	if answers, ok := newKeyAsker(i.node.cfg, s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
+	if answers, ok := i.node.keyAsker(s.Policy).delegatedSignatures(ctx, dns.TypeSOA); ok {
 		own := append(i.soaSignatures(state, s), i.soaSignatures(i.node.State(), s)...) // the serial may have changed meanwhile
 		ours = ownServers(answers, own, ours)
 	}

@@ -24,6 +24,7 @@ import (
 const (
 	checkEvery     = time.Second
 	requestTimeout = 30 * time.Second
+	maxProblem     = 2000 // characters
 )
 
 // Node is what a Manager needs from its node.
@@ -53,8 +54,8 @@ type Manager struct {
 
 // New reads the files that a valid Config names.
 func New(c *Config, node Node) (*Manager, error) {
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment}
-	m := &Manager{node: node, want: c.wanted(), http: &http.Client{Transport: transport, Timeout: requestTimeout}}
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxResponseHeaderBytes: maxHeader}
+	m := &Manager{node: node, want: c.wanted(), http: &http.Client{Transport: boundedTransport{transport}, Timeout: requestTimeout}}
 	if c.Email != "" {
 		m.account.Contact = []string{"mailto:" + c.Email}
 	}
@@ -158,6 +159,9 @@ func (m *Manager) due(stored policy.Certificate, now int64) bool {
 func (m *Manager) report(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if err != nil && len(err.Error()) > maxProblem { // it may quote the CA, and is shown as a warning
+		err = fmt.Errorf("%.*v…", maxProblem, err)
+	}
 	if err != nil && (m.problem == nil || m.problem.Error() != err.Error()) {
 		m.node.Log.Warn("cannot get a certificate from ACME; will retry", "names", m.want.Names, "error", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -25,7 +26,13 @@ const (
 )
 
 // order gets a certificate and puts it into result.
-func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCertificate) error {
+func (m *Manager) order(ctx context.Context, c *claim, result *change.FinishCertificate) (err error) {
+	defer func() {
+		if v := recover(); v != nil { // or the same response would end each node in turn
+			m.node.Log.Error("an ACME order panicked", "panic", v, "stack", string(debug.Stack()))
+			err = errors.New("the CA's response caused an internal error; see the node's log")
+		}
+	}()
 	defer m.http.CloseIdleConnections()
 	client, err := m.login(ctx)
 	if err != nil {
@@ -87,6 +94,9 @@ func backoff(attempt int, _ *http.Request, res *http.Response) time.Duration {
 // prove answers an order's challenges. All proofs are published first, because a name and its wildcard share one
 // record set, which the CA's resolver may cache.
 func (m *Manager) prove(ctx context.Context, c *claim, client *acme.Client, order *acme.Order) error {
+	if len(order.AuthzURLs) > len(m.want.Names) { // each would add a proof to the state
+		return fmt.Errorf("the CA asks for %d proofs, but the order has %d names", len(order.AuthzURLs), len(m.want.Names))
+	}
 	var pending []*acme.Challenge
 	zones := map[policy.Name]bool{}
 	for _, url := range order.AuthzURLs {

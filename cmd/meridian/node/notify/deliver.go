@@ -36,6 +36,11 @@ const (
 	noteEvery = 2 * time.Second
 )
 
+const (
+	maxReply = 64 << 10 // bytes of a reply's headers, and of its body that are read
+	maxCause = 500      // characters of an error
+)
+
 // Lead delivers, as the leader's duty, until ctx ends.
 func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 	type running struct {
@@ -283,6 +288,11 @@ func (n *Notifier) persist(ctx context.Context, r *policy.Receiver, m message) b
 
 // send makes one attempt. Its error has neither a URL nor a credential in it.
 func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (code int, after time.Duration, err error) {
+	defer func() {
+		if err != nil && n.cfg.Failed != nil {
+			n.cfg.Failed()
+		}
+	}()
 	ctx, cancel := context.WithTimeout(ctx, attempt)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url, bytes.NewReader(m.body))
@@ -305,10 +315,13 @@ func (n *Notifier) send(ctx context.Context, r *policy.Receiver, m message) (cod
 		if errors.As(err, &u) { // which has the URL in it
 			err = u.Err
 		}
+		if len(err.Error()) > maxCause { // it may quote the reply, and is kept with the delivery
+			err = fmt.Errorf("%.*v…", maxCause, err)
+		}
 		return 0, 0, err
 	}
 	defer res.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10))
+	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, maxReply))
 	after = retryAfter(res.Header.Get("Retry-After"), time.Now())
 	if res.StatusCode/100 != 2 {
 		return res.StatusCode, after, fmt.Errorf("it returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
@@ -341,7 +354,7 @@ func (n *Notifier) client(plain bool) *http.Client {
 		return n.cfg.Check(to)
 	}}
 	return &http.Client{
-		Transport:     &http.Transport{DialContext: d.DialContext, TLSHandshakeTimeout: attempt, ForceAttemptHTTP2: true},
+		Transport:     &http.Transport{DialContext: d.DialContext, TLSHandshakeTimeout: attempt, MaxResponseHeaderBytes: maxReply, ForceAttemptHTTP2: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }

@@ -28,6 +28,7 @@ type Config struct {
 	Incidents func(ctx context.Context, receiver string, keys []string) error
 	Allow     []netip.Prefix // hosts to which plain HTTP may go
 	Log       *slog.Logger
+	Failed    func() // is told of each request that fails; may be nil
 }
 
 // Notifier derives notices on every node, and delivers them on the one that leads.

@@ -1,0 +1,34 @@
+package acme
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+)
+
+// Limits on each response of the CA. The library reads most responses without any.
+const (
+	maxHeader = 64 << 10
+	maxBody   = 1 << 20 // after decompression
+)
+
+// boundedTransport fails a response whose body is too long.
+type boundedTransport struct{ *http.Transport }
+
+func (t boundedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	res, err := t.Transport.RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxBody+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(body) > maxBody {
+		return nil, fmt.Errorf("the response is over the limit of %d MiB", maxBody>>20)
+	}
+	res.Body = io.NopCloser(bytes.NewReader(body))
+	return res, nil
+}
