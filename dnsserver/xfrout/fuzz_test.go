@@ -1,0 +1,60 @@
+package xfrout
+
+import (
+	"io"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/dnsserver/tsig"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// datagram is a secondary that sends one reply.
+type datagram struct {
+	net.Conn
+	reply []byte
+}
+
+func (d *datagram) Write(p []byte) (int, error) { return len(p), nil }
+func (d *datagram) SetDeadline(time.Time) error { return nil }
+
+func (d *datagram) Read(p []byte) (int, error) {
+	n := copy(p, d.reply)
+	if d.reply = nil; n == 0 {
+		return 0, io.EOF
+	}
+	return n, nil
+}
+
+// FuzzReply reads replies to NOTIFY and SOA queries.
+func FuzzReply(f *testing.F) {
+	key := &tsig.Key{Name: policy.MustName("key"), Algorithm: "hmac-sha256", Secrets: [][]byte{[]byte("secret")}}
+	query := new(dns.Msg).SetQuestion("example.org.", dns.TypeSOA)
+	query.Id = 1
+	for _, rcode := range []int{dns.RcodeSuccess, dns.RcodeNotAuth} {
+		m := new(dns.Msg).SetRcode(query, rcode).SetEdns0(1232, false)
+		m.Authoritative, m.Compress = true, true
+		m.Answer = []dns.RR{&dns.SOA{Hdr: dns.RR_Header{Name: "example.org.", Rrtype: dns.TypeSOA, Class: dns.ClassINET}, Ns: ".", Mbox: ".", Serial: 7}}
+		packed, err := m.Pack()
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(packed)
+		packed, _ = tsig.Sign(packed, key, time.Unix(0, 0))
+		f.Add(packed)
+	}
+	f.Fuzz(func(t *testing.T, reply []byte) {
+		for _, key := range []*tsig.Key{nil, key} {
+			response, err := roundTrip(&datagram{reply: reply}, query, key)
+			if err != nil {
+				continue
+			}
+			if _, err := serialIn(response); err == nil && key != nil {
+				t.Error("took a serial without a valid signature")
+			}
+		}
+	})
+}
