@@ -30,10 +30,11 @@ type controlRequest struct {
 	Share     *int             `json:"share"`
 	Ramp      *policy.RampPlan `json:"ramp"`
 	Override  []string         `json:"override"`
+	GiveWay   bool             `json:"giveWay"`
 }
 
 func (r *controlRequest) body() change.PutControl {
-	return change.PutControl{Target: policy.PlainTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp}
+	return change.PutControl{Target: policy.PlainTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp, GiveWay: r.GiveWay}
 }
 
 func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {

@@ -64,7 +64,7 @@ func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 		return
 	}
 	s.note(c, "drain of "+in.Target+": "+in.Reason)
-	made, err := s.cfg.Local.Drain(c.Request.Context(), policy.Control{Target: in.Target, Reason: in.Reason, Actor: c.GetString(actorKey)}, in.ExpiresIn)
+	made, err := s.cfg.Local.Drain(c.Request.Context(), policy.Control{Target: in.Target, Reason: in.Reason, GiveWay: in.GiveWay, Actor: c.GetString(actorKey)}, in.ExpiresIn)
 	if err != nil {
 		s.note(c, "refused: "+err.Error())
 		s.refuse(c, err)

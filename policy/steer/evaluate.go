@@ -75,6 +75,8 @@ type Result struct {
 	Need policy.Duration
 	// Fallback says which members that are down were admitted, because nothing else was left at the tier.
 	Fallback Fallback
+	// GaveWay says that drains gave way, because nothing else works.
+	GaveWay bool
 	// Split says that some clients get aliases and others addresses. Shares then has these two lists, and each client must
 	// keep to one of them for every type. If the addresses lack the kind, their list is empty and Picks add up to less than 1.
 	Split bool
@@ -87,6 +89,8 @@ func (r *Result) Text() string {
 	switch {
 	case r.Declined:
 		return "nothing: this node has no leader, no cluster manager confirms a primary, and the pool has unconfirmed: refuse"
+	case r.GaveWay:
+		return "drained endpoints, because nothing else works and their drain gives way"
 	case r.Fallback != NoFallback && r.Tier == BelowMin:
 		return "endpoints that are still marked down but pass their probes, because no others are available"
 	}
@@ -199,7 +203,7 @@ func (e *evaluation) alive(k policy.AnswerKind) bool {
 
 func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	e.trace = trace
-	r := Result{Tier: e.tier, Fallback: e.admits, Together: e.only != nil}
+	r := Result{Tier: e.tier, Fallback: e.admits, GaveWay: e.yields, Together: e.only != nil}
 	r.Shares, r.Need = e.branch(e.tree.Root, k)
 	if r.Shares = scaled(r.Shares); e.class.Shed != nil {
 		r.Shares = scaled(pruned(r.Shares, 1))

@@ -40,14 +40,16 @@ func fallback(s *policy.State, h *policy.Health, need int, by Beside) Fallback {
 type pass struct {
 	tier   Tier
 	admits Fallback // members of this rank or a better one do not count as down
+	yields bool     // drains that give way do so
 }
 
 var (
 	allPasses = []pass{
-		{Available, NoFallback}, {Unjudged, NoFallback}, {BelowMin, NoFallback}, {BelowMin, Passing}, {BelowMin, PassingElsewhere},
-		{LastResort, NoFallback}, {Drained, NoFallback}, {Drained, PassingElsewhere}, {DrainedDown, NoFallback},
+		{tier: Available}, {tier: Unjudged}, {tier: BelowMin}, {tier: BelowMin, admits: Passing}, {tier: BelowMin, admits: PassingElsewhere},
+		{tier: BelowMin, yields: true}, {tier: BelowMin, admits: PassingElsewhere, yields: true},
+		{tier: LastResort}, {tier: Drained}, {tier: Drained, admits: PassingElsewhere}, {tier: DrainedDown},
 	}
-	plainPasses = slices.DeleteFunc(slices.Clone(allPasses), func(p pass) bool { return p.admits != NoFallback })
+	plainPasses = slices.DeleteFunc(slices.Clone(allPasses), func(p pass) bool { return p.admits != NoFallback || p.yields })
 )
 
 // passes lists the attempts that can succeed, in order.
@@ -56,6 +58,11 @@ func (t *Tree) passes() []pass {
 		return allPasses
 	}
 	return plainPasses
+}
+
+// drained reports whether a drain keeps a member out in the pass.
+func (p pass) drained(m *Member) bool {
+	return m.Drained != "" && !p.tier.drained() && !(p.yields && m.GivesWay)
 }
 
 // down reports whether a member counts as down in the pass.

@@ -29,7 +29,7 @@ func (e *evaluation) choose(n *Node, want func(*Member) bool) []int {
 	for i := range p.Members {
 		m := &p.Members[i]
 		down := e.down(m) && !(panics && p.keeps(m))
-		if !want(m) || !e.tier.drained() && m.Drained != "" || !e.tier.asIfHealthy() && down || e.tier == Available && m.Pending || m.stale(e.good) {
+		if !want(m) || e.drained(m) || !e.tier.asIfHealthy() && down || e.tier == Available && m.Pending || m.stale(e.good) {
 			continue
 		}
 		up = up || m.Status == policy.Up
@@ -65,7 +65,7 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need po
 		shares = append(shares, Share{Name: p.Members[i].ID, Part: parts[j] * (1 - shed) * kept, Pool: p, Member: i})
 	}
 	for i := range p.Members {
-		if m := &p.Members[i]; e.gives(m, k) && (m.Drained == "" || e.tier.drained()) {
+		if m := &p.Members[i]; e.gives(m, k) && !e.drained(m) {
 			need = sooner(need, m.need())
 		}
 	}

@@ -40,11 +40,12 @@ type Member struct {
 
 // Remarks are the texts about a member. Most members have the same ones.
 type Remarks struct {
-	Why     string // why Status is what it is, when that is not the verdict
-	Drained string // the control that drains it, or ""
-	Forced  string // the control that says what Status is, or ""
-	Shared  string // the control that says what Share is, or ""
-	Role    string // that a majority sees it in: policy.RolePrimary, RoleReplica or ""
+	Why      string // why Status is what it is, when that is not the verdict
+	Drained  string // the control that drains it, or ""
+	GivesWay bool   // it serves despite its drains when nothing else works
+	Forced   string // the control that says what Status is, or ""
+	Shared   string // the control that says what Share is, or ""
+	Role     string // that a majority sees it in: policy.RolePrimary, RoleReplica or ""
 }
 
 var (
@@ -277,6 +278,7 @@ func (m *Member) outage(r *Remarks, s *policy.State, spec *policy.Pool, e *polic
 // force is what controls make of a member. What is measured stays beside it.
 func (m *Member) force(r *Remarks, f policy.Force) {
 	r.Drained, m.Share, r.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
+	r.GivesWay = f.GivesWay
 	if f.Up != "" {
 		m.Status, m.Pending, r.Forced, m.Fell = policy.Up, false, f.Up, 0
 		m.Fallback = NoFallback

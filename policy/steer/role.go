@@ -63,7 +63,7 @@ func (e *evaluation) inRole(n *Node, want func(*Member) bool) []int {
 	var list []int
 	for i := range p.Members {
 		m := &p.Members[i]
-		if !want(m) || !e.tier.drained() && m.Drained != "" || !e.tier.asIfHealthy() && e.down(m) || e.tier == Available && m.Pending || m.stale(e.good) {
+		if !want(m) || e.drained(m) || !e.tier.asIfHealthy() && e.down(m) || e.tier == Available && m.Pending || m.stale(e.good) {
 			continue
 		}
 		if r := e.rank(n, m); r < worst {

@@ -122,7 +122,7 @@ func (e *evaluation) wanted(k policy.AnswerKind) string {
 func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	p := n.Pool
 	up := func(o Member) bool {
-		return e.gives(&o, k) && o.Status == policy.Up && (e.tier.drained() || o.Drained == "")
+		return e.gives(&o, k) && o.Status == policy.Up && !e.drained(&o)
 	}
 	down := e.down(m) && !p.Spares(m, k)
 	switch {
@@ -134,7 +134,7 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return lacks(k)
 	case n.follows():
 		return n.whyNotInRole(m)
-	case !e.tier.drained() && m.Drained != "":
+	case e.drained(m):
 		return "drained by control " + m.Drained
 	case !e.tier.asIfHealthy() && down && m.Why != "":
 		return "down: " + m.Why

@@ -55,7 +55,7 @@ type Tree struct {
 	// PerFamily chooses between aliases and addresses for each family by itself, as stored results do below policy.FeatureFailover.
 	PerFamily bool
 
-	aliases, fallbacks bool    // some member is an alias; some has a Fallback
+	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way
 	addresses          [2]bool // some member that is no alias has the family
 }
 
@@ -91,7 +91,7 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 			for k := range t.addresses {
 				t.addresses[k] = t.addresses[k] || m.Has[k] && !m.Alias
 			}
-			t.aliases, t.fallbacks = t.aliases || m.Alias, t.fallbacks || m.Fallback != NoFallback
+			t.aliases, t.fallbacks = t.aliases || m.Alias, t.fallbacks || m.Fallback != NoFallback || m.GivesWay
 		}
 	}
 	return t, nil

@@ -54,6 +54,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 	f.add(c, g)
 	f.addRamp(c)
 	f.glass.add(c)
+	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
 	return c
 }

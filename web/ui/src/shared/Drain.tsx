@@ -16,20 +16,23 @@ const touches = ['/controls', '/health', '/pool-health', '/safety', '/windows', 
 /** Takes a part of the world out of answers: shows whom it moves, and is disabled with the reason when a safety rule forbids it. */
 export function DrainAction({ target, services, button }: { target: string; services: string[]; button?: ButtonProps }) {
   const [expires, setExpires] = useState('2h')
+  const [giveWay, setGiveWay] = useState(false)
   const [opened, setOpened] = useState(false)
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
   const controls = useQuery(get('/controls')).data
   const rehearsal = useQuery({
-    queryKey: ['/controls', 'rehearsal', target], enabled: opened, retry: false, staleTime: 5_000,
-    queryFn: () => write('post', '/controls', { params: { query: { dryRun: true } }, body: { target, action: 'drain', reason: 'rehearsal' } }),
+    queryKey: ['/controls', 'rehearsal', target, giveWay], enabled: opened, retry: false, staleTime: 5_000,
+    queryFn: () => write('post', '/controls', { params: { query: { dryRun: true } }, body: { target, action: 'drain', reason: 'rehearsal', ...(giveWay ? { giveWay } : {}) } }),
   })
-  const make = useWrite((reason: string) => write('post', '/controls', { body: { target, action: 'drain', reason, ...(expires ? { expiresIn: expires } : {}) } } as never, { etag: controls?.etag }), touches)
+  const make = useWrite((reason: string) => write('post', '/controls', { body: { target, action: 'drain', reason, ...(giveWay ? { giveWay } : {}), ...(expires ? { expiresIn: expires } : {}) } } as never, { etag: controls?.etag }), touches)
   const there = controls?.body.items.find((c) => c.target === target && c.action === 'drain')
   const refused = there ? `Control ${there.id} already drains this target.` : outlook && !outlook.allowed ? outlook.problems.join('; ') : rehearsal.error ? rehearsal.error.message : undefined
-  const warnings = (rehearsal.data?.body as { warnings?: string[] } | undefined)?.warnings ?? []
+  const rehearsed = rehearsal.data?.body as { warnings?: string[]; outages?: string[] } | undefined
+  const outages = rehearsed?.outages ?? []
+  const warnings = (rehearsed?.warnings ?? []).filter((w) => !outages.includes(w))
   return (
-    <ConfirmAction label="Drain" title={`Drain ${targetText(target)}?`} does={(why) => ({ curl: { method: 'POST', path: '/controls', body: { target, action: 'drain', reason: why, ...(expires ? { expiresIn: expires } : {}) } }, cli: `drain ${shell(target)}${expires ? ` --for ${expires}` : ''}${because(why)}` })} needs="operator" refused={refused} onOpen={() => setOpened(true)} button={button} run={(reason) => make.mutateAsync(reason)}>
-      <Outlook {...{ services, target, warnings, expires, setExpires }} error={rehearsal.error} />
+    <ConfirmAction label="Drain" title={`Drain ${targetText(target)}?`} does={(why) => ({ curl: { method: 'POST', path: '/controls', body: { target, action: 'drain', reason: why, ...(giveWay ? { giveWay } : {}), ...(expires ? { expiresIn: expires } : {}) } }, cli: `drain ${shell(target)}${expires ? ` --for ${expires}` : ''}${giveWay ? ' --give-way' : ''}${because(why)}` })} needs="operator" refused={refused} onOpen={() => setOpened(true)} button={button} run={(reason) => make.mutateAsync(reason)}>
+      <Outlook {...{ services, target, warnings, outages, expires, setExpires, giveWay, setGiveWay }} error={rehearsal.error} />
     </ConfirmAction>
   )
 }

@@ -1,7 +1,10 @@
-import { Alert, Group, List, Select, Stack, Text } from '@mantine/core'
+import { Alert, Checkbox, Group, List, Select, Stack, Text } from '@mantine/core'
 import { useMediaQuery } from '@mantine/hooks'
+import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
+import { get } from '../api/queries'
+import { groupBy } from '../api/standing'
 import { EffectOf } from './Effect'
 import { ErrorBox } from './ErrorBox'
 import { count } from './number'
@@ -12,20 +15,26 @@ interface Props {
   target: string
   services: string[]
   warnings: string[]
+  outages: string[]
+  giveWay: boolean
+  setGiveWay: (to: boolean) => void
   error: unknown
   expires: string
   setExpires: (to: string) => void
 }
 
 /** Whom a drain would move, what is remarkable about it, and when it lifts itself. */
-export default function DrainOutlook({ target, services, warnings, error, expires, setExpires }: Props) {
+export default function DrainOutlook({ target, services, warnings, outages, error, expires, setExpires, giveWay, setGiveWay }: Props) {
   const narrow = useMediaQuery('(max-width: 48em)', false, { getInitialValueInEffect: false })
   const [unfolded, setUnfolded] = useState(false)
-  const one = (s: string) => <EffectOf key={s} service={s} assume={[`drain:${target}`]} rows={services.length > 1 ? 2 : 6} />
+  const regions = groupBy(useQuery(get('/pool-health')).data?.body.items ?? [], (g) => g.region)
+  const down = new Set([...regions].filter(([, s]) => s.count.down > 0 && s.count.up + s.count.degraded + s.count.unknown === 0).map(([name]) => name))
+  const one = (s: string) => <EffectOf key={s} service={s} down={down} assume={[`drain:${target}`]} rows={services.length > 1 ? 2 : 6} />
   const first = narrow ? 1 : 3 // so that the reason and the button stay in sight
   const others = services.length > 3 && <Text size="sm" c="dimmed" style={{ overflowWrap: 'anywhere' }}>and {count(services.length - 3)} more services: {services.slice(3, 9).join(', ')}{services.length > 9 ? ' …' : ''}</Text>
   return (
     <>
+      {outages.length > 0 && <Alert color="red" variant="light" title="Nothing else is available after this drain"><List size="sm">{outages.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
       <Text size="sm">Meridian removes these endpoints from DNS answers now. Clients keep using cached answers until the TTL expires.{!narrow && ' The overview shows when it is safe to power off.'}</Text>
       {services.slice(0, first).map(one)}
       {narrow && services.length > 1 ? (
@@ -38,6 +47,7 @@ export default function DrainOutlook({ target, services, warnings, error, expire
       {warnings.length > 0 && <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
       <ErrorBox error={error} />
       <Group><Select label="Lift automatically" size="sm" data={times.map(([value, label]) => ({ value, label }))} value={expires} onChange={(v) => setExpires(v ?? '')} allowDeselect={false} /></Group>
+      <Checkbox label="Give way if nothing else works" checked={giveWay} onChange={(e) => setGiveWay(e.currentTarget.checked)} />
     </>
   )
 }

@@ -22,7 +22,7 @@ export function countryName(code: string): string {
 }
 
 /** Whose answers change, and to what: the share of all clients, then the largest moves. */
-export function EffectTable({ effect, rows = 6 }: { effect: Schemas['Effect']; rows?: number }) {
+export function EffectTable({ effect, rows = 6, down }: { effect: Schemas['Effect']; rows?: number; down?: ReadonlySet<string> }) {
   if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>: no clients move.</Text>
   const shown = effect.moves.slice(0, rows)
   return (
@@ -34,7 +34,7 @@ export function EffectTable({ effect, rows = 6 }: { effect: Schemas['Effect']; r
           {shown.map((m) => (
             <Table.Tr key={`${m.country} ${m.from} ${m.to}`}>
               <Table.Td>{countryName(m.country)}{m.ofCountry < 0.995 && <> <Text span size="xs" c="dimmed" className="nowrap">({percent(m.ofCountry)} of them)</Text></>}</Table.Td>
-              <Table.Td className="mono nowrap">{m.from}</Table.Td><Table.Td className="mono nowrap">{m.to}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
+              <Table.Td className="mono nowrap">{m.from}</Table.Td><Table.Td className="mono nowrap">{m.to}{down?.has(m.to) && <Text span size="xs" fw={600} c="var(--m-down-text)"> (down)</Text>}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
             </Table.Tr>
           ))}
         </Table.Tbody>
@@ -45,13 +45,13 @@ export function EffectTable({ effect, rows = 6 }: { effect: Schemas['Effect']; r
 }
 
 /** What assumptions do to a service's answers. */
-export function EffectOf({ service, assume, rows }: { service: string; assume: string[]; rows?: number }) {
+export function EffectOf({ service, assume, rows, down }: { service: string; assume: string[]; rows?: number; down?: ReadonlySet<string> }) {
   const q = useQuery({ ...get('/answers', { params: { query: { service, assume } } }), retry: false })
   if (q.error) return <ErrorBox error={q.error} />
   const effect = q.data?.body.difference
   if (q.data && !effect) return <Text size="sm"><b className="mono">{service}</b>: no clients move.</Text>
   if (!effect) return <Group><Skeleton height={18} /></Group>
-  return <EffectTable effect={effect} rows={rows} />
+  return <EffectTable effect={effect} rows={rows} down={down} />
 }
 
 /** What an object that is new does not do by itself, and what it takes. */

@@ -39,6 +39,7 @@ test.each<[Partial<Control>, string]>([
   [{ window: served, overriddenBy: ['c2'] }, 'overridden by c2'],
   [{ window: closed, handovers: [{ pool: 'orders', from: 'pg1', control: 'c1', phase: 'waiting', at: at(0) }] }, 'new primary in orders'],
   [{ window: { ...served, nodes: [{ node: 'ns1', id: '1', reachable: true }] } }, 'Secondary nameservers may still return web/a'],
+  [{ window: closed, outages: ['service www has no working endpoint'] }, 'Service www has no working endpoint'],
   [{ local: true }, 'this node only'],
   [{ expiresAt: at(30) }, 'ends before'],
 ])('%j is not safe: %s', (change, why) => {

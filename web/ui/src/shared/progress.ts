@@ -32,9 +32,16 @@ export function progress(c: Control, now: number): Progress {
     case 'returning':
       return { state: 'drained', text: 'Traffic is returning', detail: `It now gets ${keeps(c)}.` }
   }
+  if (c.outages?.length) return outage(c, c.outages)
   if (drains(c)) return withSharing(c, now)
   if (c.action !== 'share') return { state: 'drained', text: c.action === 'force-up' ? 'Forced up' : 'Forced down' }
   return { state: 'drained', text: `Gets ${keeps(c)}`, detail: c.phase === 'ramping' ? `Ramping down to ${c.share}\u00a0%.` : undefined }
+}
+
+/** A control that leaves a service with no working endpoint, whatever its window says. */
+function outage(c: Control, [first = '', ...others]: string[]): Progress {
+  const detail = `${first.replace(/^s/, 'S')}.${others.length > 0 ? ' Other services are affected too.' : ''}`
+  return { state: c.gaveWay ? 'degraded' : 'down', text: drains(c) ? 'Not safe to power off' : 'A service is down', detail }
 }
 
 /** A drain says nothing about powering off while its addresses stay in use elsewhere. */
@@ -52,7 +59,7 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
   const blocked = blocker(c)
   if (blocked) return notYet(blocked)
   const ramping = c.phase === 'ramping'
-  if (!ramping && c.window.state === 'drained') return { state: 'up', text: goal }
+  if (!ramping && c.window.state === 'drained') return { state: 'up', text: goal, detail: `DNS caches have expired; traffic not measured.${c.giveWay ? ' Clients return if nothing else works.' : ''}` }
   const end = ramping ? rampEnd(c, now) : Date.parse(c.window.closesAt ?? '')
   if (Number.isNaN(end)) return notYet('Waiting for every node to apply the drain.', 'drained')
   if (c.expiresAt && !c.problem && Date.parse(c.expiresAt) <= end) return notYet('The drain ends before cached answers expire.')

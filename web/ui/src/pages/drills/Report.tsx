@@ -14,6 +14,7 @@ import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import css from './Drills.module.css'
 import { EditPlan } from './EditPlan'
+import { Outage } from './Outage'
 import { Nodes, Residual } from './ReportParts'
 import { Result } from './Result'
 import { Checks, Notes, Steps } from './Steps'
@@ -55,7 +56,8 @@ function Shown({ report }: { report: Report }) {
     <Page title={report.title} status={<Result phase={report.result} met={report.met} practice={report.practice} size="md" />} lead={<>{report.kind === 'failover' ? 'Failover report' : report.practice ? 'Practice report: no traffic moved' : 'Drill report'} · <span className="mono">{report.targets.join(', ')}</span></>}
       actions={<>{report.plan && <EditPlan name={report.plan} />}<Save url={url} type="text/html" name={`report-${report.id}.html`}>HTML</Save><Save url={url} type="text/markdown" name={`report-${report.id}.md`}>Markdown</Save><CopyAs curl={{ path: `/reports/${report.id}` }} cli={`drill report ${report.id}`} json={report} /></>}>
       <dl className="facts">
-        <div><dt>Recovery time</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>
+        {report.outage && <Outage of={report.outage} />}
+        <div><dt>{report.outage ? 'Decision to closed window' : 'Recovery time'}</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>
         <div><dt>Recovery target</dt><dd className="num">{report.rto ? recoveryText(report.rto) : 'not set'}</dd></div>
         {report.met !== undefined && <div><dt>Result</dt><dd><StatusBadge state={report.met ? 'up' : 'degraded'} word={report.met ? 'met' : 'missed'} /></dd></div>}
         {at >= 0 && <div><dt>Trend</dt><dd>{than && before ? <>{than} (<Go to="/drills/reports/$id" params={{ id: before.id }} className="mono">{before.id}</Go>)</> : 'first measured run'}</dd></div>}
@@ -64,7 +66,7 @@ function Shown({ report }: { report: Report }) {
         {report.reason && <div><dt>Reason</dt><dd>{report.reason}</dd></div>}
       </dl>
       {report.problem && <Alert variant="light" color={phaseOf(report.result).state === 'down' ? 'red' : 'yellow'} title={report.code ?? 'Did not complete'}><Text size="sm">{report.problem}</Text></Alert>}
-      {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> could not be reached, so the publish time, the end of the TTL window and the recovery time are unknown.</Text></Alert> : null}
+      {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm the removal and may have served old answers, so the publish time, the end of the TTL window and the recovery time are unknown.</Text></Alert> : null}
       {report.cut && <Alert variant="light" color="yellow" title="Report truncated"><Text size="sm">Reports are limited to 64 KiB. Some steps, checks, nodes or timeline entries are omitted.</Text></Alert>}
       {!report.practice && <Panel title="Milestones" note={failoverText(report.at)}><Times at={report.at} /></Panel>}
       <div className={css.two}>
@@ -72,6 +74,7 @@ function Shown({ report }: { report: Report }) {
           {report.steps?.length ? <Panel title="Steps" note={report.practice && 'when each step would run'}><Steps steps={report.steps} /></Panel> : null}
           {report.nodes?.length ? <Panel title="Nodes" note="when each node stopped returning the old answer"><Nodes nodes={report.nodes} at={report.at} /></Panel> : null}
           {report.residual && <Panel title="Traffic after the TTL window" note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
+          {!report.residual && report.at.closed && <Panel title="Traffic after the TTL window"><Text size="sm">Not measured: no logs were sent that cover the targets in this period.</Text></Panel>}
           {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan`}><Trend reports={of} /></Panel>}
           {report.checks?.length ? <Panel title={report.kind === 'drill' ? 'Preflight' : 'Safety rules'}><Checks checks={report.checks} /></Panel> : null}
         </div>

@@ -20,11 +20,11 @@ export function Nodes({ nodes, at }: { nodes: Node[]; at: Report['at'] }) {
     return [
       { key: 'node', title: 'Node', width: 'minmax(116px, 1fr)', sort: (n) => n.node, cell: (n) => <b className="mono">{n.node}</b> },
       { key: 'told', title: 'Status', width: '112px', cell: (n) => <StatusBadge state={n.reachable ? 'up' : 'down'} word={n.reachable ? 'reachable' : 'unreachable'} /> },
-      { key: 'published', title: 'Applied', width: '88px', align: 'right', cell: (n) => when(n.publishedAt) },
-      { key: 'last', title: 'Last served', width: 'minmax(96px, 1fr)', align: 'right', cell: (n) => when(n.lastAnswerAt, 'none') },
+      { key: 'published', title: 'Applied', width: '88px', align: 'right', cell: (n) => when(n.publishedAt, 'unknown') },
+      { key: 'last', title: 'Last served', width: 'minmax(96px, 1fr)', align: 'right', cell: (n) => when(n.lastAnswerAt, n.publishedAt ? 'none' : 'unknown') },
       ...(asked ? [
         { key: 'asked', title: 'Answered', width: '96px', align: 'right' as const, sort: (n: Node) => (n.asked ? (n.answered ?? 0) / n.asked : 2), cell: (n: Node) => n.asked ? <span className="num" style={{ color: (n.answered ?? 0) < n.asked ? 'var(--m-down-text)' : undefined }}>{n.answered ?? 0}/{n.asked}</span> : <Text span size="sm" c="dimmed">–</Text> },
-        { key: 'seen', title: 'Last seen', width: 'minmax(80px, 1fr)', align: 'right' as const, cell: (n: Node) => when(n.lastSeenAt, 'never') },
+        { key: 'seen', title: 'Last seen', width: 'minmax(80px, 1fr)', align: 'right' as const, cell: (n: Node) => when(n.lastSeenAt, n.answered ? 'never' : 'unknown') },
       ] : []),
       { key: 'ttl', title: 'TTL', width: '60px', align: 'right', cell: (n) => n.maxTTL !== undefined ? <span className="num">{n.maxTTL} s</span> : '' },
       { key: 'closed', title: 'Closed', width: 'minmax(98px, 1fr)', align: 'right', cell: (n) => when(n.closesAt) },

@@ -15,7 +15,7 @@ export function primaryTroubles(list: readonly Schemas['Primary'][]): Trouble[] 
     if (p.rivals?.length) {
       const claims = [...(p.endpoint && !p.lostAt ? [p.endpoint] : []), ...p.rivals]
       const what = claims.length > 1 ? <>Pool {pool} has {claims.length} primaries</> : <>Pool {pool} has a disputed primary</>
-      const why = claims[0] === p.endpoint ? `Writes go to ${p.endpoint}. Stop ${p.rivals.join(' and ')}.` : `${claims.join(' and ')} ${claims.length > 1 ? 'claim' : 'claims'} to be primary. Writes go to ${p.endpoint || 'one of them'}.`
+      const why = `${claims.join(' and ')} ${claims.length > 1 ? 'claim' : 'claims'} to be primary. Writes go to ${p.endpoint || 'one of them'}. ${p.advice ?? 'A promotion may be under way'}.`
       out.push({ key: `rivals/${p.pool}`, rank: 1, state: 'down', since: p.contestedAt, to, what, why })
     }
     if (h?.problem) {

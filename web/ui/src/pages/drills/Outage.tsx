@@ -1,0 +1,19 @@
+import type { Schemas } from '../../api/client'
+import { recoveryText } from './words'
+
+const measured = (duration?: string) => (duration ? recoveryText(duration) : 'not measured')
+
+/** The first facts of a failover report: how long clients were affected, and where the time went. */
+export function Outage({ of }: { of: Schemas['ReportOutage'] }) {
+  return (
+    <>
+      <div>
+        <dt>{of.recovered ? 'First failure to recovery' : 'First failure to closed window'}</dt>
+        <dd className="num">{of.total && of.atLeast && 'at least '}{measured(of.total)}</dd>
+      </div>
+      <div><dt>Detection</dt><dd className="num">{measured(of.detection)}</dd></div>
+      <div><dt>Publication</dt><dd className="num">{measured(of.publication)}</dd></div>
+      <div><dt>Caches</dt><dd className="num">{measured(of.caches)}</dd></div>
+    </>
+  )
+}
