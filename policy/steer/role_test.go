@@ -37,6 +37,8 @@ func TestRoles(t *testing.T) {
 		{"replicas", of("a up primary holds", "b up replica", "c up replica"), readers, "p/b 0.5, p/c 0.5", Available},
 		{"replicas that keep up", of("a up primary holds", "b up lagging", "c up replica"), readers, "p/c", Available},
 		{"all lag: the primary has enough to do", of("a up primary holds", "b up lagging", "c up lagging"), readers, "p/b 0.5, p/c 0.5", BelowMin},
+		{"only a hidden replica", of("a up primary holds", "b up hidden", "c down"), readers, "p/a", BelowMin},
+		{"nothing but a hidden replica", of("a down holds", "b up hidden"), readers, "p/b", BelowMin},
 		{"no replica", of("a up primary holds", "b down", "c down"), readers, "p/a", BelowMin},
 		{"no replica, and two primaries", of("a up primary", "b up primary holds"), readers, "p/b", BelowMin},
 		{"no primary", of("a down holds", "b up lagging", "c up replica"), readers, "p/c", Available},

@@ -81,6 +81,8 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 				v.Standing = &policy.Standing{Role: key}
 			case "lagging":
 				v.Standing = &policy.Standing{Role: policy.RoleReplica, Lagging: true}
+			case "hidden":
+				v.Standing = &policy.Standing{Role: policy.RoleReplica, Lagging: true, Hidden: true}
 			case "holds": // it gets the writers
 				w.s.Primaries.Set(name, policy.Primary{Endpoint: f[0]})
 			case "drained":

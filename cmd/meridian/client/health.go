@@ -47,6 +47,9 @@ func healthDetail(w io.Writer, body []byte) error {
 	if h.Why != "" {
 		fmt.Fprintf(w, "\n%s: %s\n", painted(w, string(h.Effective)), h.Why)
 	}
+	if h.Warning != "" {
+		fmt.Fprintf(w, "\nWarning: %s\n", h.Warning)
+	}
 	if r := h.Resolved; r.Name != "" {
 		if len(r.Addresses) > 0 {
 			fmt.Fprintf(w, "\n%s resolves to %s (since %s, TTL up to %d s)\n", r.Name, strings.Join(r.Addresses, ", "), r.Since.UTC().Format("Jan 2 15:04:05Z"), r.Ttl)
@@ -78,7 +81,7 @@ func healthDetail(w io.Writer, body []byte) error {
 	return nil
 }
 
-// unresolvedNames says below a list of endpoints which of their host names cannot be resolved, each once.
+// unresolvedNames says below a list of endpoints which of their host names cannot be resolved, and their warnings, each once.
 func unresolvedNames(w io.Writer, items []json.RawMessage) error {
 	var told []string
 	for _, item := range items {
@@ -89,6 +92,10 @@ func unresolvedNames(w io.Writer, items []json.RawMessage) error {
 		if r := h.Resolved; r.Problem != "" && !slices.Contains(told, r.Problem) {
 			told = append(told, r.Problem)
 			fmt.Fprintln(w, r.Problem)
+		}
+		if h.Warning != "" && !slices.Contains(told, h.Warning) {
+			told = append(told, h.Warning)
+			fmt.Fprintf(w, "Warning: %s\n", h.Warning)
 		}
 	}
 	return nil

@@ -42,7 +42,8 @@ The value comes from standard input or --file, with trailing newlines removed. O
 terminal, your input is hidden.
 
 For a monitor's ca, store the CA certificates as PEM. For clientCertificate, store the
-certificate, any intermediates and the unencrypted key.
+certificate, any intermediates and the unencrypted key. For pin, store each server's own
+certificate or public key.
 
 With --use or --to, also bind the secret as meridian secret bind does. Otherwise it keeps
 its binding.`,

@@ -43,6 +43,7 @@ type view struct {
 	snap   *snapshot.Snapshot // may be nil
 	forces policy.Forces
 	checks *checkList
+	prober *probes.Prober // may be nil
 	now    int64
 	voices func() []health.Heard // none are asked for where no endpoint is taken
 }
@@ -52,7 +53,7 @@ func (n *Node) view() *view {
 	checks := n.checks.of(s)
 	_, local := n.publisher.given()
 	return &view{
-		state: s, snap: n.publisher.snapshot(), forces: s.WithControls(local.Controls).Forces(""), checks: checks, now: max(s.Clock, time.Now().UnixNano()),
+		state: s, snap: n.publisher.snapshot(), forces: s.WithControls(local.Controls).Forces(""), checks: checks, prober: n.prober, now: max(s.Clock, time.Now().UnixNano()),
 		voices: sync.OnceValue(func() []health.Heard {
 			return slices.DeleteFunc(n.hearing.all(s, checks), func(v health.Heard) bool { m, _ := s.Members.Get(v.Vantage); return m.Absent })
 		}),
@@ -71,6 +72,9 @@ func (v *view) of(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
 	}
 	for _, at := range v.checks.of[h.Endpoint] {
 		h.Checks = append(h.Checks, v.state.HealthOf(&v.checks.checks[at], v.now))
+		if c := &v.checks.checks[at]; h.Warning == "" && followsRedirects(*c) && v.prober != nil {
+			h.Warning = v.prober.Warning(c.ID)
+		}
 	}
 	if r, ok := v.state.ResolutionOf(e); ok {
 		h.Resolved = r.Show()
@@ -237,4 +241,9 @@ func askedEvidence(p *probes.Prober, body []byte) ([]byte, error) {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the request: %v", err)
 	}
 	return json.Marshal(evidence(p, ask))
+}
+
+func followsRedirects(c policy.Check) bool {
+	m := c.Monitor
+	return m.HTTP != nil && m.HTTP.FollowRedirects > 0 || m.HTTPS != nil && m.HTTPS.FollowRedirects > 0
 }

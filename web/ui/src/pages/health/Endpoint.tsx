@@ -52,6 +52,7 @@ export default function Endpoint() {
           <CopyAs curl={{ path: `/health/${id}` }} cli={`get health ${shell(id)}`} json={e} />
         </>
       )}>
+      {e.warning && <Alert color="yellow" variant="light" title="Probes may be checking another server">{e.warning}</Alert>}
       {waits && <Alert color="yellow" variant="light" title="Waiting for an operator">Monitor <b className="mono">{waits.monitor}</b> has <span className="mono">resume: manual</span>, so this endpoint stays down until you resume it, even if its probes succeed.</Alert>}
       <Facts rows={[
         ['Effective status', <StatusBadge key="s" state={e.effective} />],

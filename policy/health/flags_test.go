@@ -1,0 +1,27 @@
+package health
+
+import (
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Older nodes would drop the flags from a verdict, so their states would diverge.
+func TestStandingFlagsNeedFeatureFailover(t *testing.T) {
+	lagging := policy.Standing{Role: policy.RoleReplica, Lagging: true}
+	hidden := lagging
+	hidden.Hidden = true
+	for seen, legacy := range map[policy.Standing]policy.Standing{hidden: lagging, {Router: true}: {Role: policy.RolePrimary}} {
+		for level, want := range map[int]policy.Standing{policy.FeatureGuards: legacy, policy.FeatureFailover: seen} {
+			s, checks, heard, rule := world(1, policy.Up)
+			s.Feature, checks[0].Monitor.MongoDB = level, &policy.MongoDBCheck{}
+			for _, h := range heard {
+				h.Opinions[0].Roles, h.Opinions[0].Standing = true, seen
+			}
+			edges := Step(s, checks, heard, rule, 1)
+			if len(edges) != 1 || *edges[0].Verdict.Standing != want {
+				t.Errorf("level %d: %+v, want %+v", level, edges, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,148 @@
+package probes
+
+import (
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"fmt"
+	"math/big"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/health"
+	"google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/probes/peertest"
+)
+
+// rsaIdentity returns a self-signed certificate with the common name www.example.com, and its key, as PEM.
+func rsaIdentity(t *testing.T, alternativeNames ...string) string {
+	t.Helper()
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "www.example.com"}, DNSNames: alternativeNames,
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})) +
+		string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
+}
+
+func wantMention(t *testing.T, s policy.Sample, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if s.OK || !strings.Contains(s.Error, part) {
+			t.Errorf("%+v, want a failure that mentions %q", s, part)
+		}
+	}
+}
+
+func peerAddress(t *testing.T) netip.AddrPort {
+	return netip.AddrPortFrom(netip.MustParseAddr(peertest.Host), uint16(peertest.Port(t)))
+}
+
+func TestOldTLSServers(t *testing.T) {
+	named, unnamed := rsaIdentity(t, "www.example.com"), rsaIdentity(t)
+	s := newSite(t, named)
+	s.write(t, "unnamed.pem", unnamed)
+	s.plain, s.secure = s.plain[:1], nil
+	servers := []struct{ config, cause string }{
+		{"ssl_protocols TLSv1.2; ssl_ciphers AES256-GCM-SHA384;", "RSA key exchange"},
+		{"ssl_protocols TLSv1; ssl_ciphers DEFAULT:@SECLEVEL=0;", "neither TLS 1.2 nor 1.3"},
+		{"ssl_certificate DIR/unnamed.pem; ssl_certificate_key DIR/unnamed.pem;", "only a common name"},
+	}
+	config := eachAddress("server { listen %v; }", s.plain)
+	for i, server := range servers {
+		s.secure = append(s.secure, peerAddress(t))
+		config += fmt.Sprintf("server { listen %v ssl; %s return 200; }", s.secure[i], server.config)
+	}
+	s.nginxWith(t, config)
+	for i, server := range servers {
+		c := webCase{policy.HTTPCheck{Host: "www.example.com"}, true, s.secure[i]}
+		wantMention(t, c.probe(t, named+unnamed), server.cause, "legacyTLS: true")
+		c.LegacyTLS = true
+		wantOK(t, c.probe(t, named+unnamed))
+		_, stranger := identity(t)
+		wantMention(t, c.probe(t, stranger), "none of the authorities")
+		c.Host = "other.test"
+		wantMention(t, c.probe(t, named+unnamed), "not valid for other.test")
+	}
+}
+
+// TestRenegotiation has Apache ask for a client certificate for one path.
+func TestRenegotiation(t *testing.T) {
+	_, pem := identity(t)
+	for _, protocol := range []string{"TLSv1.2", "all"} {
+		t.Run(protocol, func(t *testing.T) {
+			s := newSite(t, pem)
+			s.apacheWith(t, "SSLProtocol "+protocol)
+			c := webCase{policy.HTTPCheck{Host: "www.example.com", Path: "/private"}, true, s.secure[0]}
+			c.ClientCertificate = &policy.SecretRef{Secret: "ca"}
+			if protocol == "TLSv1.2" {
+				wantMention(t, c.probe(t, pem), "renegotiation", "legacyTLS: true")
+			}
+			c.LegacyTLS = true
+			wantOK(t, c.probe(t, pem))
+			if c.ClientCertificate = nil; protocol == "TLSv1.2" {
+				wantMention(t, c.probe(t, pem), "set clientCertificate")
+			}
+		})
+	}
+}
+
+// TestGRPCBehindIngress routes by name to a healthy service, a dead one, and a default one that is always healthy.
+func TestGRPCBehindIngress(t *testing.T) {
+	backend := func(status grpc_health_v1.HealthCheckResponse_ServingStatus) net.Addr {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		server, checks := grpc.NewServer(), health.NewServer()
+		checks.SetServingStatus("", status)
+		grpc_health_v1.RegisterHealthServer(server, checks)
+		go func() { _ = server.Serve(l) }()
+		t.Cleanup(server.Stop)
+		return l.Addr()
+	}
+	up, down := backend(grpc_health_v1.HealthCheckResponse_SERVING), backend(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
+	_, pem := identity(t)
+	s := newSite(t, pem)
+	listen := eachAddress("listen %v http2;", s.plain) + eachAddress("listen %v ssl http2;", s.secure)
+	s.nginxWith(t, fmt.Sprintf("server { %[1]s location / { grpc_pass %[2]v; } } server { %[1]s server_name www.example.com; location / { grpc_pass %[3]v; } }"+
+		"server { %[1]s server_name api.example.com; location / { grpc_pass %[2]v; } }", listen, up, down))
+	for i := range s.plain {
+		for _, c := range []struct {
+			check policy.GRPCCheck
+			up    bool
+		}{
+			{policy.GRPCCheck{}, true},
+			{policy.GRPCCheck{Host: "{service}"}, false},
+			{policy.GRPCCheck{TLS: true, SNI: "www.example.com"}, false},
+			{policy.GRPCCheck{TLS: true, Host: "www.example.com"}, false},
+			{policy.GRPCCheck{TLS: true, SNI: "www.example.com", Host: "api.example.com"}, true},
+		} {
+			at := s.plain[i]
+			if c.check.TLS {
+				at, c.check.CA = s.secure[i], &policy.SecretRef{Secret: "ca"}
+			}
+			to := target(t, at.String(), policy.Monitor{GRPC: &c.check})
+			to.Secret = func(string) (string, error) { return pem, nil }
+			if c.up {
+				wantOK(t, once(t, to))
+			} else {
+				wantError(t, once(t, to), "the service is NOT_SERVING")
+			}
+		}
+	}
+}
