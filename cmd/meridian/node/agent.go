@@ -95,7 +95,7 @@ func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
 		return nil, err
 	}
 	a.crashes = crashloop.New(cfg.DataDir, a.log)
-	if a.prober, a.references, err = openVantage(cfg, a.crashes, a.secret, nil, a.log, a.registry); err != nil {
+	if a.prober, a.references, err = openVantage(cfg, a.crashes, a.secret, nil, nil, a.log, a.registry); err != nil {
 		return nil, err
 	}
 	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) { return askedEvidence(a.prober, body) })
@@ -338,7 +338,8 @@ func (a *Agent) report(ctx context.Context) error {
 			return r
 		},
 		send: func(ctx context.Context, addr string, body []byte) error {
-			_, err := a.port.Call(ctx, addr, "report", body)
+			reply, err := a.port.Call(ctx, addr, "report", body)
+			a.prober.Suspect(relayedKeys(reply))
 			return err
 		},
 	}

@@ -132,7 +132,7 @@ func (n *Node) settled(ctx context.Context, index uint64) policy.Publication {
 
 // answerPeers registers what other nodes ask of this one.
 func (n *Node) answerPeers() {
-	n.port.HandleAll("report", func(_ context.Context, from string, body []byte) ([]byte, error) { return n.heardReport(from, body) })
+	n.port.HandleAll("report", func(_ context.Context, from string, body []byte) ([]byte, error) { return n.answerReport(from, body) })
 	n.port.Handle("settle", func(ctx context.Context, _ string, body []byte) ([]byte, error) {
 		var req settleRequest
 		if err := json.Unmarshal(body, &req); err != nil {
@@ -170,7 +170,7 @@ func (n *Node) heardReport(from string, body []byte) ([]byte, error) {
 	if r.Vantage != from {
 		return nil, policy.Errorf(policy.Invalid, "a report of vantage %s from node %s", r.Vantage, from)
 	}
-	n.hearing.take(r)
+	n.takeReport(r)
 	return nil, nil
 }
 

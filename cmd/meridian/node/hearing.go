@@ -32,27 +32,32 @@ func newHearing() *hearing {
 	return &hearing{last: map[string]*heard{}, fresh: make(chan struct{}, 1), missed: map[string]time.Time{}}
 }
 
-// take notes a report, unless a later one of the same process is there.
-func (h *hearing) take(r policy.Report) {
+// take notes a report, unless a later one of the same process is there. It returns the keys of the checks that
+// have started to fail since the vantage's last report.
+func (h *hearing) take(r policy.Report) (suspected []uint64) {
 	if r.Vantage == "" {
-		return // a node that has not joined yet has no voice
+		return nil // a node that has not joined yet has no voice
 	}
 	h.mu.Lock()
 	old, ok := h.last[r.Vantage]
 	if ok && old.report.Boot == r.Boot && old.report.Seq >= r.Seq {
 		h.mu.Unlock()
-		return
+		return nil
 	}
 	h.last[r.Vantage] = &heard{report: r, at: time.Now()}
 	delete(h.missed, r.Vantage)
 	h.mu.Unlock()
+	if ok {
+		suspected = health.Suspicions(&old.report, &r)
+	}
 	if ok && sameOpinions(old.report, r) {
-		return // nothing to judge anew; the judge's own tick sees to ages
+		return suspected // nothing to judge anew; the judge's own tick sees to ages
 	}
 	select {
 	case h.fresh <- struct{}{}:
 	default:
 	}
+	return suspected
 }
 
 func sameOpinions(a, b policy.Report) bool {
@@ -114,6 +119,30 @@ const silentAfter = 3 * time.Second
 func (h *hearing) silence(id string) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if d := h.quiet(id); d > silentAfter {
+		return d
+	}
+	return 0
+}
+
+// present lists, without opinions, the members that were heard within health.StandInAfter or have not had the time yet.
+func (h *hearing) present(s *policy.State) (list []health.Heard) {
+	var ignored []string
+	if s.Drills.Len() > 0 {
+		ignored = s.IgnoredVantages(time.Now().UnixNano())
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for id, m := range s.Members.All {
+		if policy.Duration(h.quiet(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
+			list = append(list, health.Heard{Vantage: id, Abstaining: h.last[id] != nil && h.last[id].report.Abstaining})
+		}
+	}
+	return list
+}
+
+// quiet returns the time since a member's last report, or since one was first expected. The caller must hold h.mu.
+func (h *hearing) quiet(id string) time.Duration {
 	since, ok := h.missed[id]
 	if v := h.last[id]; v != nil {
 		since = v.at
@@ -121,10 +150,7 @@ func (h *hearing) silence(id string) time.Duration {
 		since = time.Now()
 		h.missed[id] = since
 	}
-	if d := time.Since(since); d > silentAfter {
-		return d
-	}
-	return 0
+	return time.Since(since)
 }
 
 // lately says which of the assigned vantages were heard lately, by their places.

@@ -33,7 +33,7 @@ func (n *Node) takePart(ctx context.Context) error {
 		err = n.runStore(ctx)
 	}
 	if n.expelled() {
-		n.prober.SetChecks(nil)
+		n.updateProbes()
 		return nil
 	}
 	return err
@@ -119,7 +119,7 @@ func (n *Node) runStore(outer context.Context) error {
 // report sends this node's opinions to the others, from when it has an identity.
 func (n *Node) report(ctx context.Context) error {
 	r := reporter{
-		octets: reportOctets(n.registry), members: n.others, changed: n.prober.Changed(), take: n.hearing.take,
+		octets: reportOctets(n.registry), members: n.others, changed: n.prober.Changed(), take: n.takeReport,
 		table: func() policy.Report {
 			r := n.prober.Report()
 			r.Vantage, r.Roles = n.id(), n.State().Feature >= policy.FeatureRoles

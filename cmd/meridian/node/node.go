@@ -70,8 +70,9 @@ type Node struct {
 	hearing    *hearing
 	checks     checkCache
 	upgrade    upgrade
-	probing    *checkList // that the prober has, and as which vantage
-	probingAs  string
+	workload   workload
+	probesMu   sync.Mutex
+	suspicions suspicionRelay
 	watched    []*watched   // files that are read again when they change
 	apiCert    *certificate // nil without TLS
 	dnsCert    *certificate // likewise
@@ -214,7 +215,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	n.fetching.open(n)
 	n.answerQueries()
 	n.crashes = crashloop.New(cfg.DataDir, n.log)
-	if n.prober, n.references, err = openVantage(cfg, n.crashes, n.secret, n.probed, n.log, n.registry); err != nil {
+	if n.prober, n.references, err = openVantage(cfg, n.crashes, n.secret, n.standbys, n.probed, n.log, n.registry); err != nil {
 		return nil, err
 	}
 	n.notifier = n.newNotifier()
@@ -250,8 +251,8 @@ func (n *Node) openDNS() error {
 	return err
 }
 
-// openVantage makes what a node and an agent probe with; who is told of samples may be nobody.
-func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
+// openVantage makes what a node and an agent probe with; standbys and told may be nil.
+func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), standbys func() []policy.Check, told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",
 	}, func() float64 {
@@ -262,13 +263,15 @@ func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) 
 	}))
 	references, err = probes.NewReferences(probes.ReferencesConfig{
 		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.Answers() },
+		Standbys: func(ctx context.Context) bool { return standbys != nil && prober.AnyReplies(ctx, standbys()) },
 	})
 	if err != nil {
 		return nil, nil, err
 	}
 	prober, err = probes.New(probes.Config{
 		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, OnSample: told, Paused: crashes.Err,
-		Abstaining: references.Abstaining, Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
+		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget,
+		Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
 	})
 	return prober, references, err
 }
@@ -421,10 +424,7 @@ func (n *Node) adopt(s *policy.State) {
 		n.notifier.Saw(before, s)
 	}
 	n.cookies.take(s.Cluster.Cookies)
-	if list, id := n.checks.of(s), n.id(); list != n.probing || id != n.probingAs {
-		n.prober.SetChecks(list.mine(id))
-		n.probing, n.probingAs = list, id
-	}
+	n.updateProbes()
 	var others []string
 	for _, m := range nodesOf(s, n.id()) {
 		others = append(others, m.Cluster)

@@ -7,7 +7,7 @@ import (
 
 const pulseEvery = 100 * time.Millisecond
 
-// pulse looks at what changes with time alone: the leader, and island mode.
+// pulse looks at what changes with time alone: the leader, silent vantages and island mode.
 func (n *Node) pulse(ctx context.Context) error {
 	own := newOwnView(time.Duration(n.cfg.Cluster.Grace))
 	var near countdown
@@ -17,6 +17,7 @@ func (n *Node) pulse(ctx context.Context) error {
 		s := n.State()
 		n.watchMembers(s)
 		n.upgrade.due(s, time.Now())
+		n.updateProbes()
 		list := n.checks.of(s)
 		if near.step(s, list, n.hearing, n.leaderless() == 0, time.Now()) {
 			n.publisher.setNear(near.of)

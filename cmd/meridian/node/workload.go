@@ -1,0 +1,61 @@
+package node
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// workload tracks what a node probes: its own checks, and those for which it stands in. The zero value is ready to use.
+type workload struct {
+	mu      sync.Mutex
+	list    *checkList
+	id      string
+	heard   []health.Heard
+	standIn []int
+
+	standbys   []policy.Check
+	standbysOf [2]uint64 // epoch and configuration revision
+}
+
+// update calls set with the checks to probe if they have changed. heard comes from hearing.present.
+func (w *workload) update(list *checkList, id string, heard []health.Heard, set func([]policy.Check)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	same := list == w.list && id == w.id
+	if same && slices.EqualFunc(heard, w.heard, func(a, b health.Heard) bool { return a.Vantage == b.Vantage && a.Abstaining == b.Abstaining }) {
+		return
+	}
+	standIn := health.StandIn(list.checks, heard, list.rule(true), id)
+	if !same || !slices.Equal(standIn, w.standIn) {
+		set(health.Workload(list.checks, list.rule(true), id, standIn))
+	}
+	w.list, w.id, w.heard, w.standIn = list, id, heard, standIn
+}
+
+// standbysFor is health.Standbys with a cache.
+func (w *workload) standbysFor(s *policy.State) []policy.Check {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if of := [2]uint64{s.Epoch, s.ConfigRevision}; of != w.standbysOf {
+		w.standbys, w.standbysOf = health.Standbys(s), of
+	}
+	return w.standbys
+}
+
+// updateProbes gives the prober the checks that follow from the current state and from which vantages are missing.
+func (n *Node) updateProbes() {
+	n.probesMu.Lock() // so that an older state cannot overtake a newer one
+	defer n.probesMu.Unlock()
+	if n.expelled() {
+		n.prober.SetChecks(nil)
+		return
+	}
+	s := n.State()
+	n.workload.update(n.checks.of(s), n.id(), n.hearing.present(s), n.prober.SetChecks)
+}
+
+// standbys returns the unmonitored endpoints that the node may try in order to test its own network.
+func (n *Node) standbys() []policy.Check { return n.workload.standbysFor(n.State()) }
