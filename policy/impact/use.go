@@ -114,7 +114,7 @@ func OIDCSecret(s *policy.State) string {
 // purposeOf classifies a secret of a monitor or a secondary zone by its JSON pointer.
 func purposeOf(pointer string) string {
 	switch {
-	case strings.HasSuffix(pointer, "/ca/secret"):
+	case strings.HasSuffix(pointer, "/ca/secret"), strings.HasSuffix(pointer, "/pin/secret"):
 		return CA
 	case strings.HasSuffix(pointer, "/clientCertificate/secret"):
 		return Certificate

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -97,6 +98,8 @@ func measuredText(h api.EndpointHealth) string {
 		return text + ", claims to be primary"
 	case h.Role == policy.RolePrimary:
 		return text + ", primary"
+	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.Hidden }):
+		text += ", replica, noloadbalance"
 	case h.Role == policy.RoleReplica:
 		text += ", replica"
 		lag := policy.Duration(0)

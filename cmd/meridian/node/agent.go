@@ -95,7 +95,7 @@ func NewAgent(cfg Config, opts Options) (_ *Agent, err error) {
 		return nil, err
 	}
 	a.crashes = crashloop.New(cfg.DataDir, a.log)
-	if a.prober, a.references, err = openVantage(cfg, a.crashes, a.secret, nil, nil, a.log, a.registry); err != nil {
+	if a.prober, a.references, err = openVantage(cfg, a.crashes, a.secret, a.steeredNames, nil, nil, a.log, a.registry); err != nil {
 		return nil, err
 	}
 	a.port.Handle("evidence", func(_ context.Context, _ string, body []byte) ([]byte, error) { return askedEvidence(a.prober, body) })

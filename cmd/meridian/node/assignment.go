@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -30,6 +31,8 @@ type assignment struct {
 	Checks  []policy.Check    `json:"checks"`          // in order of ids
 	Secrets map[string]string `json:"secrets"`         // that its checks need, opened; they never touch its disk
 	Roles   bool              `json:"roles,omitempty"` // reports may tell of the roles of database servers
+
+	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
 }
 
 // assigned answers an agent.
@@ -53,6 +56,9 @@ func (n *Node) assigned(_ context.Context, from string, body []byte) ([]byte, er
 	}
 	a := assignment{
 		Digest: digest, At: s.Position(), Self: self, Nodes: nodesOf(s, ""), Checks: n.checks.of(s).mine(from), Secrets: map[string]string{}, Roles: roles,
+	}
+	if slices.ContainsFunc(a.Checks, followsRedirects) {
+		a.Steered = n.steered.of(s)
 	}
 	for i := range a.Checks {
 		for _, ref := range a.Checks[i].Monitor.Secrets() {

@@ -69,6 +69,7 @@ type Node struct {
 	events     *events
 	hearing    *hearing
 	checks     checkCache
+	steered    steeredCache
 	upgrade    upgrade
 	workload   workload
 	probesMu   sync.Mutex
@@ -215,7 +216,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 	n.fetching.open(n)
 	n.answerQueries()
 	n.crashes = crashloop.New(cfg.DataDir, n.log)
-	if n.prober, n.references, err = openVantage(cfg, n.crashes, n.secret, n.standbys, n.probed, n.log, n.registry); err != nil {
+	if n.prober, n.references, err = openVantage(cfg, n.crashes, n.secret, n.steeredNames, n.standbys, n.probed, n.log, n.registry); err != nil {
 		return nil, err
 	}
 	n.notifier = n.newNotifier()
@@ -252,7 +253,7 @@ func (n *Node) openDNS() error {
 }
 
 // openVantage makes what a node and an agent probe with; standbys and told may be nil.
-func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), standbys func() []policy.Check, told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
+func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) (string, error), steered func() *policy.SteeredNames, standbys func() []policy.Check, told func(check string, s policy.Sample, before, after policy.Opinion), log *slog.Logger, registry *prometheus.Registry) (prober *probes.Prober, references *probes.References, err error) {
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_crash_loop", Help: "1 while probes and incoming transfers are paused because the process kept crashing soon after it started.",
 	}, func() float64 {
@@ -269,7 +270,7 @@ func openVantage(cfg Config, crashes *crashloop.Guard, secret func(name string) 
 		return nil, nil, err
 	}
 	prober, err = probes.New(probes.Config{
-		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, OnSample: told, Paused: crashes.Err,
+		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: ownPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: told, Paused: crashes.Err,
 		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget,
 		Resolver: proberResolver(cfg.Probing.Resolvers), Log: log, Registry: registry,
 	})
