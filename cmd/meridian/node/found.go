@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -127,7 +128,7 @@ func (n *Node) empty() error {
 		return err
 	}
 	for _, f := range list {
-		if !slices.Contains([]string{journalDir, historyDir, windowFile, glassTokenFile, actsFile, temporaryFile, policy.SocketName, "lost+found"}, f.Name()) { // what a start makes, whatever comes of it
+		if !slices.Contains([]string{journalDir, historyDir, windowFile, glassTokenFile, actsFile, temporaryFile, crashloop.File, policy.SocketName, "lost+found"}, f.Name()) { // what a start makes, whatever comes of it
 			return policy.Errorf(policy.Conflict, "bootstrap: true needs an empty data directory, but %s contains %s; move it away to start a new cluster, or restore the whole directory to keep the old one", n.cfg.DataDir, f.Name())
 		}
 	}
