@@ -3,6 +3,7 @@ import { Fields } from '../fields/Fields'
 import { More } from '../fields/layout'
 import { Name } from '../fields/Name'
 import { type FieldSpec, type Spec, type VariantSpec, has, keysIn, under } from '../fields/spec'
+import { detectionText } from '../model/detection'
 import { type Json, isObject, objectOf, only, valueAt } from '../model/json'
 import { checks } from './checks'
 
@@ -15,6 +16,7 @@ const timing: Spec[] = [
   { key: 'interval', label: 'Interval', type: 'duration', hint: '10s', help: '200ms to 1h' },
   { key: 'timeout', label: 'Timeout', type: 'duration', hint: 'Half the interval, up to 5s' },
   { key: 'fall', label: 'Failures until down', type: 'number', hint: '3' },
+  { key: 'confirm', label: 'Confirm failures every', type: 'duration', hint: 'Off', help: 'After a first failure, all vantages probe this often. Keep it long enough to ride out a restart.' },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
 ]
 
@@ -82,6 +84,7 @@ export function MonitorFields({ at, compact }: { at: string; compact?: boolean }
         <Fields at={at} specs={[type]} />
         <Fields at={`${at}/${kind}`} specs={main} />
       </div>
+      {probed && <p className="edit-note">{detectionText(monitor)}</p>}
       {probed && <More label={compact ? 'Monitor options' : 'Timing'} at={at} specs={timing}>{compact && options}</More>}
       {!(compact && probed) && options}
     </>
