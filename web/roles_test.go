@@ -33,7 +33,7 @@ func grant(t *testing.T, s *server, token, role string, life time.Duration) {
 }
 
 // ofAccess are reads that viewers may not make, and writes that they may: those of their own sessions.
-var ofAccess = map[string]bool{"GET /tokens": true, "GET /users": true, "GET /audit/node": true, "GET /access/oidc": true, "DELETE /session": true, "PUT /session/password": true}
+var ofAccess = map[string]bool{"GET /tokens": true, "GET /users": true, "GET /audit/node": true, "GET /access/oidc": true, "GET /secret-access": true, "DELETE /session": true, "PUT /session/password": true}
 
 // TestEveryRouteHasARule goes by the router: a new route that nobody thought of fails here, and is
 // nobody's in production. Each role is held against each route (S-12).

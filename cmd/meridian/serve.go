@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
@@ -24,8 +25,8 @@ func serveCommand() *cobra.Command {
 the cluster. It serves the API and the web UI at api.listen.
 
 Start the first node with cluster.bootstrap: true and an empty data directory. Its admin
-token comes from MERIDIAN_TOKEN. If that is unset, the node generates one, prints it once
-and saves it as admin.token (mode 0600) in the data directory.
+token comes from MERIDIAN_TOKEN. If that is unset, the node generates one and saves it as
+admin.token (mode 0600) in the data directory. It prints the token only on a terminal.
 
   node: ns1
   region: us-east
@@ -72,7 +73,7 @@ binary and configuration file, and takes over once it is serving.`,
 			go tendHeap(heapCtx, memory) // before the state loads
 			version, _ := buildVersion()
 			options := node.Options{
-				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log,
+				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Terminal: term.IsTerminal(int(os.Stdout.Fd())),
 				Notify:  func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
 				Sockets: sockets, Before: before, Succession: succession(),
 				Answers: func(sockets []*os.File) {

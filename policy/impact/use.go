@@ -19,7 +19,7 @@ const (
 	Notification = "notification" // a receiver's credential or signing key
 	Drill        = "drill"        // signs a drill's webhook
 	Certificate  = "certificate"  // a TLS client certificate with its key
-	CA           = "ca"           // trusted certificates, which are never sent
+	CA           = "ca"           // trusted or pinned certificates, which are never sent
 	OIDC         = "oidc"         // the OIDC client secret
 )
 

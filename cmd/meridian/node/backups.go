@@ -69,6 +69,7 @@ type backups struct {
 	state         func() *policy.State
 	open          func(name string, sealed []byte) ([]byte, error)
 	log           *slog.Logger
+	audit         func(policy.Act) error // the node's own log: a schedule would push changes out of the cluster's
 
 	mu     sync.Mutex
 	newest time.Time // that is there; zero: none
@@ -151,6 +152,10 @@ func (b *backups) write(s *policy.State, now time.Time) error {
 		if err := backup.CheckPassphrase(how.Passphrase); err != nil {
 			return fmt.Errorf("backup.passphraseFile: %w", err)
 		}
+	}
+	act := policy.Act{At: now.UTC(), Kind: policy.ActBackup, Actor: "node/" + b.node, Call: "schedule", Text: how.Describe(b.path(now))}
+	if err := b.audit(act); err != nil {
+		b.log.Error("a backup is in no audit log", "file", b.path(now), "error", err)
 	}
 	begun := filepath.Join(b.cfg.Dir, b.node+".new")
 	f, err := os.OpenFile(begun, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)

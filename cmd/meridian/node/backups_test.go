@@ -20,7 +20,7 @@ func scheduled(t *testing.T, cfg Backup) *backups {
 	cfg.defaults()
 	s := stateWith(1)
 	s.Feature = policy.FeatureLevel
-	return &backups{cfg: cfg, node: "ns1", state: func() *policy.State { return s }, log: quiet()}
+	return &backups{cfg: cfg, node: "ns1", state: func() *policy.State { return s }, log: quiet(), audit: (&acts{dir: t.TempDir()}).Note}
 }
 
 func files(t *testing.T, dir string) (names []string) {
@@ -111,5 +111,14 @@ func TestBackupsFail(t *testing.T) {
 	b.look(now.Add(25 * time.Hour))
 	if w := b.warnings(); len(w) != 1 || !strings.Contains(w[0], "the newest is from 2026-01-02T03:05:05Z") {
 		t.Errorf("%q", w)
+	}
+}
+
+func TestScheduledBackupsAreInTheNodesAuditLog(t *testing.T) {
+	b, log := scheduled(t, Backup{}), &acts{dir: t.TempDir()}
+	b.audit = log.Note
+	b.look(time.Now())
+	if list, err := log.Acts(); err != nil || len(list) != 1 || list[0].Kind != policy.ActBackup {
+		t.Errorf("the log has %+v (%v)", list, err)
 	}
 }

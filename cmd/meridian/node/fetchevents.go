@@ -70,7 +70,9 @@ func (e *events) tellFetched(old, next *policy.State) {
 	}
 	if transferred {
 		for _, o := range impact.Overrides(old, next) {
-			tell(next.ZoneFor(o.Name).Name, o.String())
+			if z := next.ZoneFor(o.Name); z != nil {
+				tell(z.Name, o.String())
+			}
 		}
 		for _, h := range newlyHidden(old, next) {
 			tell(h.Zone, snapshot.HiddenWarnings([]policy.HiddenSet{h})[0])

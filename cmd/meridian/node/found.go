@@ -108,7 +108,11 @@ func (n *Node) found() (*change.Change, error) {
 	}
 	n.assume(identity)
 	if n.opts.Token == "" && n.opts.Notify != nil {
-		n.opts.Notify(fmt.Sprintf("admin token (kept in %s): %s", n.keeper.path(tokenFile), token))
+		line := "The admin token is in " + n.keeper.path(tokenFile)
+		if n.opts.Terminal {
+			line = fmt.Sprintf("admin token (kept in %s): %s", n.keeper.path(tokenFile), token)
+		}
+		n.opts.Notify(line)
 	}
 	member := n.self()
 	member.Voter = true

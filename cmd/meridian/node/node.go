@@ -40,6 +40,8 @@ type Options struct {
 	Memory  int64  // bytes that the process may use; 0: unknown
 	Log     *slog.Logger
 	Notify  func(line string) // one line for the person who started it: the admin token at first start
+	// Terminal reports that Notify writes to a terminal. Otherwise it gets only the path of the token's file.
+	Terminal bool
 
 	Sockets    []*os.File               // for DNS, that are open already
 	Before     io.ReadWriteCloser       // the line to the process whose place this one takes; nil: there is none
@@ -220,7 +222,7 @@ func New(cfg Config, opts Options) (_ *Node, err error) {
 		return nil, err
 	}
 	n.notifier = n.newNotifier()
-	n.backups = &backups{cfg: cfg.Backup, node: cfg.Node, version: opts.Version, state: n.State, open: n.keeper.open, log: n.log}
+	n.backups = &backups{cfg: cfg.Backup, node: cfg.Node, version: opts.Version, state: n.State, open: n.keeper.open, log: n.log, audit: func(a policy.Act) error { return n.glass.Note(a) }}
 	n.handleDNS()
 	n.registerMetrics()
 	n.past = history.Open(n.keeper.path(historyDir), n.log)

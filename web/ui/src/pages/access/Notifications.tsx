@@ -114,7 +114,7 @@ function Edit({ name }: { name?: string }) {
         <Select label="Kind" data={[...kinds]} value={d.kind} onChange={(k) => set({ kind: k as Draft['kind'], url: '', secret: null })} allowDeselect={false} />
       </Group>
       {d.kind !== 'slack' && <TextInput label="URL" placeholder={d.kind === 'pagerduty' ? 'https://events.pagerduty.com/v2/enqueue' : 'https://alerts.example.com/meridian'} value={d.url} onChange={(e) => set({ url: e.currentTarget.value })} required={d.kind !== 'pagerduty'} spellCheck={false} />}
-      <Select label={secretLabel} description="Choose a stored secret. To add one, run meridian secret put." data={secrets} value={d.secret} onChange={(s) => set({ secret: s })} clearable required={needsSecret} nothingFoundMessage="No secrets" inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'None' }} />
+      <Select label={secretLabel} description="Choose a stored secret. To add one, run meridian secret set." data={secrets} value={d.secret} onChange={(s) => set({ secret: s })} clearable required={needsSecret} nothingFoundMessage="No secrets" inputWrapperOrder={['label', 'input', 'description']} clearButtonProps={{ 'aria-label': 'None' }} />
       <Group grow align="flex-start">
         <MultiSelect label="Severities" placeholder={d.severities.length ? '' : 'all'} data={['info', 'warning', 'critical']} value={d.severities} onChange={(severities) => set({ severities })} />
         <MultiSelect label="Events" placeholder={d.events.length ? '' : 'all'} data={['endpoint', 'pool', 'region', 'service', 'control', 'safety', 'member', 'leader', 'config', 'drill']} value={d.events} onChange={(events) => set({ events })} />

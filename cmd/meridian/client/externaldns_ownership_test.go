@@ -1,0 +1,82 @@
+package client
+
+import (
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+func (w *webhook) rejects(why string, records ...string) {
+	w.t.Helper()
+	before := w.node.State().Pools.Sum()
+	if said := w.write("create", http.StatusInternalServerError, records...); !strings.Contains(said, why) || w.node.State().Pools.Sum() != before {
+		w.t.Errorf("want %q and unchanged pools, got: %s", why, said)
+	}
+}
+
+// restart replaces the provider with one that has other settings, and returns its log.
+func (w *webhook) restart(token string, shared ...string) *strings.Builder {
+	conn, err := (&globals{addr: w.addr, token: token, output: "table"}).connect()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	log := new(strings.Builder)
+	provider, err := externaldns.New(w.t.Context(), webhookCluster{conn}, nil, slog.New(slog.NewTextHandler(log, nil)))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	provider.SharePools(shared)
+	w.handler = provider.Handler()
+	return log
+}
+
+func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
+	w := newWebhook(t)
+	intruder := webhookRecord("evil", "A", "192.0.2.66", "pool=web-eu")
+	w.rejects("belongs to service www.example.com", intruder)
+
+	conn, err := (&globals{addr: w.addr, token: webtest.Token, output: "table"}).connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	made, _, err := decode[api.TokenMade](read(conn.CreateToken(t.Context(), nil, api.TokenWrite{Name: "k8s", Role: "editor", Scopes: []string{"pool/*", "zone/*"}})))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.restart(made.Token)
+	w.rejects("lacks the scope service/www.example.com", webhookRecord("www", "A", "192.0.2.66", "pool=web-eu"))
+
+	log := w.restart(webtest.Token, "web-eu")
+	if w.write("create", http.StatusNoContent, intruder); !strings.Contains(log.String(), "changes the answers of service www.example.com") {
+		t.Errorf("no warning in:\n%s", log)
+	}
+}
+
+func TestWebhookKeepsNamesOutOfEachOthersPools(t *testing.T) {
+	w := newWebhook(t)
+	at := func(name, target string) string { return webhookRecord(name, "A", target, "pool=shop") }
+	move := func(from, to string, status int, names ...string) {
+		t.Helper()
+		var old, now []string
+		for _, name := range names {
+			old, now = append(old, at(name, from)), append(now, at(name, to))
+		}
+		w.call(http.MethodPost, "/records", `{"updateOld":[`+strings.Join(old, ",")+`],"updateNew":[`+strings.Join(now, ",")+`]}`, status)
+	}
+	w.write("create", http.StatusNoContent, at("shop", "192.0.2.7"), at("store", "192.0.2.7"))
+	w.operator("apply -f -", "services: [{name: front.example.com, steer: {pool: shop}}]")
+	w.rejects("belongs to shop.example.com", at("evil", "192.0.2.66"))
+
+	// Sharing an endpoint gives a name no say in the pool.
+	w.write("create", http.StatusNoContent, at("guest", "192.0.2.7"))
+	move("192.0.2.7", "192.0.2.66", http.StatusInternalServerError, "guest")
+	move("192.0.2.7", "192.0.2.8", http.StatusInternalServerError, "store")
+	move("192.0.2.7", "192.0.2.8", http.StatusNoContent, "shop", "store")
+	move("192.0.2.7", "192.0.2.8", http.StatusNoContent, "guest")
+	move("192.0.2.8", "192.0.2.9", http.StatusNoContent, "guest", "shop", "store")
+}

@@ -1,0 +1,380 @@
+package change
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/impact"
+)
+
+// merged is the change that merges a YAML document.
+func merged(t *testing.T, text string) PutConfig {
+	t.Helper()
+	var c policy.Config
+	if err := document.DecodeInto([]byte(text), "", &c); err != nil {
+		t.Fatal(err)
+	}
+	return PutConfig{Config: c, Merge: true}
+}
+
+// withSecrets has pools web-a and web-named, whose monitors send the secret db.
+func withSecrets(t *testing.T, level int) *machine {
+	m := started(t).level(level)
+	for _, secret := range []string{"db", "hook", "ca", "key", "oidc"} {
+		m.ok(PutSecret{policy.Secret{Name: secret, Sealed: []byte{1}}})
+	}
+	m.ok(merged(t, `
+monitors:
+  - {name: login, http: {port: 8008, authorization: {secret: db}, roles: {primary: /p, replica: /r}}}
+  - {name: roles, http: {roles: {primary: /p, replica: /r}}}
+  - {name: trusting, https: {ca: {secret: ca}}}
+  - {name: mutual, tls: {clientCertificate: {secret: key}}}
+pools:
+  - {name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10}]}
+  - {name: web-named, monitor: login, endpoints: [{name: a, hostname: static.example.com}]}`))
+	return m
+}
+
+func (m *machine) fork() *machine { return &machine{t: m.t, s: m.s, index: m.index} }
+
+func withinScopes(b Body, scopes ...string) Change {
+	return Change{Actor: "ci", Scopes: scopes, Body: b}
+}
+
+func replaceSet(owner string, typ uint16, data []byte) EditZone {
+	return EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name(owner), typ, 60, [][]byte{data}}}}
+}
+
+func oidcWith(secret string, roles ...policy.OIDCRole) PutOIDC {
+	return PutOIDC{&policy.OIDC{
+		Issuer: "https://id.example.com", ClientID: "m", ClientSecret: &policy.SecretRef{Secret: secret}, RedirectURL: "https://gtm.example.com/auth/oidc/callback",
+		Roles: append(roles, policy.OIDCRole{Group: "admins", Role: policy.RoleAdmin}),
+	}}
+}
+
+func TestScopedCallersNeedAGrantToSendASecret(t *testing.T) {
+	const endpoint = "endpoints: [{name: a, address: 192.0.2.10}]"
+	for _, test := range []struct{ secret, pool string }{
+		{"db", "name: web-b, monitor: login, " + endpoint},
+		{"db", "name: web-b, endpoints: [{name: a, address: 192.0.2.10, monitor: login}]"},
+		{"db", "name: web-b, monitors: {all: [web, login]}, " + endpoint},
+		{"db", "name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.66}]"},
+		{"db", "name: web-a, monitor: login, endpoints: [{name: a, hostname: evil.example.net}]"},
+		{"db", "name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10, probe: {port: 9}}]"},
+		{"db", "name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10, probe: {address: 192.0.2.66}}]"},
+		{"db", "name: web-a, monitor: login, onDrain: switchover, switchover: {patroni: {port: 9}}, " + endpoint},
+		{"key", "name: web-b, monitor: mutual, " + endpoint},
+		{"hook", "name: web-b, monitor: roles, onDrain: switchover, switchover: {patroni: {authorization: {secret: hook}}}, " + endpoint},
+		{"hook", "name: web-b, monitor: roles, onDrain: switchover, switchover: {webhook: {url: 'https://x.example', secret: {secret: hook}}}, " + endpoint},
+		{"", "name: web-a, monitor: login, endpoints: [{name: renamed, address: 192.0.2.10, weight: 5}]"},
+		{"", "name: web-a, monitor: web, endpoints: [{name: a, address: 192.0.2.66}]"},
+		{"", "name: web-b, monitor: trusting, " + endpoint},
+	} {
+		t.Run(test.pool, func(t *testing.T) {
+			m, put := withSecrets(t, policy.FeatureGrants), merged(t, "pools: [{"+test.pool+"}]")
+			for _, b := range []Body{put, PutObject{Config: put.Config}, Batch{[]Part{{Body: put}}}} {
+				if test.secret == "" {
+					m.fork().accepted(withinScopes(b, "pool/web-*"))
+					continue
+				}
+				m.refused(policy.Forbidden, "needs the scope secret/"+test.secret, withinScopes(b, "pool/web-*", "secret/other"))
+				m.fork().accepted(withinScopes(b, "pool/web-*", "secret/"+test.secret))
+				withSecrets(t, policy.FeatureGuards).accepted(withinScopes(b, "pool/web-*"))
+			}
+		})
+	}
+}
+
+func TestPinnedCertificatesNeedNoGrant(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGrants)
+	m.ok(merged(t, "monitors: [{name: pinned, mysql: {user: u, pin: {secret: ca}}}]"))
+	m.accepted(withinScopes(merged(t, "pools: [{name: web-b, monitor: pinned, endpoints: [{name: a, address: 192.0.2.10}]}]"), "pool/web-*"))
+}
+
+func TestTheBodyOfASignedHookNeedsAGrant(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGrants)
+	hook := func(body string) Body {
+		return merged(t, `pools: [{name: web-b, monitor: roles, endpoints: [{name: a, address: 192.0.2.10}], onDrain: switchover,
+  switchover: {webhook: {url: 'https://x.example', secret: {secret: hook}, body: '`+body+`'}}}]`)
+	}
+	m.ok(hook(`{"pool":"web-b"}`))
+	m.refused(policy.Forbidden, "secret/hook", withinScopes(hook(`{"pool":"orders"}`), "pool/web-*"))
+}
+
+func TestRecordsAndServicesCannotRedirectASecret(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGrants)
+	elsewhere := []byte(name("elsewhere.example"))
+	for _, b := range []Body{
+		replaceSet("static.example.com", policy.TypeA, []byte{192, 0, 2, 66}),
+		replaceSet("static.example.com", policy.TypeNS, elsewhere),
+		PutZone{zone(t, "example.com", "*.example.com CNAME")},
+		PutZone{zone(t, "static.example.com", "static.example.com AAAA")},
+		Batch{[]Part{{Body: PutZone{zone(t, "example.com")}}, {Body: serviceAt("*.example.com")}}},
+	} {
+		m.refused(policy.Forbidden, "needs the scope secret/db", withinScopes(b, "zone/*", "service/*"))
+	}
+	m.accepted(withinScopes(replaceSet("other.example.com", policy.TypeA, []byte{192, 0, 2, 66}), "zone/*"))
+}
+
+func TestBindingsHoldOnEveryPath(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGrants).people()
+	moved := merged(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 203.0.113.66}]}]")
+	draft := m.drafted("anna", moved)
+	outside := m.fork()
+	revision := outside.ok(moved).Revision
+	outside.ok(merged(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10}]}]"))
+
+	binding := &policy.SecretBinding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24:8008"}}
+	m.refuse(policy.Conflict, "pool/web-named (probe to static.example.com:8008)", BindSecret{"db", binding})
+	binding.Destinations = append(binding.Destinations, "*.example.com")
+	m.ok(BindSecret{"db", binding})
+	m.ok(PutSecret{policy.Secret{Name: "db", Sealed: []byte{2}}}) // a new value keeps the binding
+	m.s = roundTrip(t, m.s)
+
+	for _, b := range []Body{
+		moved, PublishDraft{draft}, StartCanary{ID: draft, Nodes: []string{"ns1"}, For: policy.MinCanary}.on(m),
+		PutDraft{Title: "again", Body: encoded(t, Batch{[]Part{{Body: moved}}})},
+		merged(t, "monitors: [{name: login, http: {port: 8008, authorization: {secret: db}}, target: {address: 203.0.113.66}}]"),
+		merged(t, "monitors: [{name: login, http: {port: 80, authorization: {secret: db}}}]"),
+		merged(t, "monitors: [{name: web, redis: {role: observe, sentinels: {master: m, addresses: [203.0.113.66], password: {secret: db}}}}]"),
+		merged(t, "notifications: [{name: n, alertmanager: {url: 'https://a.example.com', authorization: {secret: db}}}]"),
+		merged(t, "drillPlans: [{name: p, steps: [{name: s, parallel: [{name: w, wait: 1s}, {name: h, webhook: {url: 'https://a.example.com', secret: {secret: db}}}]}]}]"),
+		merged(t, "secondaryZones: [{name: example.org, primaries: [192.0.2.1], tls: {clientCertificate: {secret: db}}}]"),
+		merged(t, "secondaryZones: [{name: static.example.com, primaries: [203.0.113.66]}]"),
+		replaceSet("static.example.com", policy.TypeA, []byte{203, 0, 113, 66}),
+	} {
+		m.refuse(policy.Forbidden, "the binding of secret db does not allow", b)
+	}
+	outside.ok(BindSecret{"db", binding})
+	outside.refuse(policy.Forbidden, "the binding of secret db", Rollback{Revision: revision})
+
+	m.ok(replaceSet("static.example.com", policy.TypeA, []byte{192, 0, 2, 7}))
+	m.refused(policy.Forbidden, "", withinScopes(BindSecret{Name: "db"}, "secret/db"))
+	m.ok(BindSecret{Name: "db"})
+	m.ok(moved)
+}
+
+func TestOIDCSecretServesOnlyOIDC(t *testing.T) {
+	receiver := func(url string) Body {
+		return merged(t, "notifications: [{name: n, alertmanager: {url: '"+url+"', authorization: {secret: oidc}}}]")
+	}
+	m := withSecrets(t, policy.FeatureGrants)
+	m.refuse(policy.Conflict, "must serve nothing else", oidcWith("db"))
+	m.ok(oidcWith("oidc"))
+	m.refuse(policy.Forbidden, "is the OIDC client secret", receiver("https://a.example"))
+
+	old := withSecrets(t, policy.FeatureGuards)
+	old.ok(oidcWith("oidc"))
+	old.ok(receiver("https://a.example"))
+	old.level(policy.FeatureGrants).ok(region("new", 1)) // what is configured stays valid
+	old.ok(oidcWith("oidc", policy.OIDCRole{Group: "all", Role: policy.RoleViewer}))
+	old.refuse(policy.Forbidden, "is the OIDC client secret", receiver("https://b.example"))
+}
+
+func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGuards)
+	token := func(id, role string, scopes ...string) PutToken {
+		return PutToken{Token: policy.Token{ID: id, Name: id, Hash: make([]byte, 32), Role: role, Scopes: scopes}}
+	}
+	full := []string{"pool/web-a"}
+	for i := 1; i < policy.MaxScopes; i++ {
+		full = append(full, fmt.Sprint("pool/p", i))
+	}
+	web := policy.Scopes{"pool/web-*"}
+	session := policy.Session{ID: strings.Repeat("a", 64), Subject: "anna@example.com", Role: policy.RoleEditor, Scopes: web}
+	for _, b := range []Body{
+		token("web", "editor", web...), token("other", "editor", "pool/us"), token("operator", "operator", web...), token("all", "editor"), token("full", "editor", full...),
+		PutUser{policy.User{Name: "anna", Password: []byte{1}, Role: policy.RoleEditor, Scopes: web}},
+		oidcWith("oidc", policy.OIDCRole{Group: "web", Role: policy.RoleEditor, Limits: web}), PutSession{session},
+	} {
+		m.ok(b)
+	}
+	early := token("early", "editor", "secret/db")
+	m.refuse(policy.Invalid, `"secret/db"`, early)
+	if err := Proposable(m.s, early); err == nil {
+		t.Error("a secret scope can be proposed below its feature level")
+	}
+	backup := saves(t, m.s, Backup{})
+	restored := founded(t)
+	restored.ok(backup)
+
+	m.level(policy.FeatureGrants)
+	for _, s := range []*policy.State{m.s, restored.s} {
+		mustList(t, "token", s.Tokens.Ref("web").Scopes, "pool/web-*", "secret/db")
+		mustList(t, "user", s.Users.Ref("anna").Scopes, "pool/web-*", "secret/db")
+		mustList(t, "OIDC role", s.Cluster.OIDC.Roles[0].Limits, "pool/web-*", "secret/db")
+		mustList(t, "another team", s.Tokens.Ref("other").Scopes, "pool/us")
+		mustList(t, "operator", s.Tokens.Ref("operator").Scopes, "pool/web-*")
+		mustList(t, "unscoped", s.Tokens.Ref("all").Scopes)
+	}
+	mustList(t, "session", m.s.Sessions.Ref(session.ID).Scopes, "pool/web-*", "secret/db")
+	saves(t, m.s, Backup{}) // the token with 101 scopes is still valid
+
+	holders := func(secret string) (names []string) {
+		for _, h := range impact.Holders(m.s, *m.s.Secrets.Ref(secret), nil, m.s.Clock) {
+			names = append(names, h.Kind+"/"+h.Name)
+		}
+		return names
+	}
+	mustList(t, "holders of db", holders("db"), "token/", "token/all", "token/full", "token/web", "user/anna", "oidc/web", "oidc/admins")
+	mustList(t, "holders of hook", holders("hook"), "token/", "token/all", "oidc/admins")
+	mustList(t, "holders of the OIDC secret", holders("oidc"), "token/", "oidc/admins")
+}
+
+func TestRestoreKeepsBindings(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGrants)
+	unbound := saves(t, m.s, Backup{})
+	m.ok(PutSecret{policy.Secret{Name: "hook", Sealed: []byte{2}, Binding: &policy.SecretBinding{Uses: []string{"drill"}}}})
+	resealed := m.s.Clone()
+	Reseal(resealed, Credentials(resealed))
+	fresh := founded(t)
+	fresh.ok(saves(t, resealed, Backup{}))
+	m.ok(unbound)
+	if fresh.s.Secrets.Ref("hook").Binding == nil || m.s.Secrets.Ref("hook").Binding == nil {
+		t.Error("a restore lost the binding")
+	}
+}
+
+func TestSecretOfAHookCannotBeDeleted(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGrants)
+	m.ok(merged(t, "drillPlans: [{name: p, steps: [{name: h, webhook: {url: 'https://a.example', secret: {secret: hook}}}]}]"))
+	m.refuse(policy.Conflict, "drill-plan/p", DeleteSecret{"hook"})
+}
+
+func TestReviewRulesCoverEveryKind(t *testing.T) {
+	rule := func(kind string) Body { return merged(t, "reviewRules: [{name: r, kinds: ["+kind+"]}]") }
+	signed := secured(t, "example.org").people()
+	signed.refuse(policy.Invalid, `"notification"`, rule("notification"))
+	signed.level(policy.FeatureGrants)
+	for _, k := range policy.ObjectKinds {
+		signed.fork().ok(rule(k.ID))
+	}
+	for _, test := range []struct {
+		kind string
+		body Body
+	}{
+		{"notification", merged(t, "notifications: [{name: n, webhook: {url: 'https://a.example'}}]")},
+		{"drill-plan", merged(t, "drillPlans: [{name: p, evacuate: [region/us]}]")},
+		{"review-rule", merged(t, "reviewRules: [{name: other, kinds: [pool]}]")},
+		{"secondary-zone", secondaryOf("example.net", false)},
+		{"zone-transfer", merged(t, "zoneTransfers: [{name: x, zones: [example.com], allow: [192.0.2.1]}]")},
+		{"signing-policy", merged(t, "signingPolicies: [{name: example.com}]")},
+		{"key-rollover", RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)}},
+		{"key-rollover", UnsignZone{Zone: name("example.org")}},
+	} {
+		m := signed.fork()
+		m.ok(rule(test.kind))
+		m.refuse(policy.Unsafe, "review rule", test.body)
+		m.ok(region("free", 1))
+		if batchable[KindOf(test.body)] {
+			test.body = Batch{[]Part{{Body: test.body}}}
+		}
+		id := m.accepted(Change{Actor: "anna", Body: PutDraft{Title: "a change", Body: encoded(t, test.body)}}).Made
+		m.accepted(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
+		m.ok(PublishDraft{id})
+	}
+}
+
+func wantWarning(t *testing.T, o policy.Outcome, fragment string) {
+	t.Helper()
+	if !slices.ContainsFunc(o.Warnings, func(w string) bool { return strings.Contains(w, fragment) }) {
+		t.Errorf("no warning has %q: %q", fragment, o.Warnings)
+	}
+}
+
+func TestOverridingAServiceNeedsItsScope(t *testing.T) {
+	m := started(t).level(policy.FeatureGrants)
+	m.ok(merged(t, "{pools: [{name: pay, endpoints: [{name: a, address: 192.0.2.10}]}], services: [{name: pay.example.com, names: [pay.shop.example.com], steer: {pool: pay}}]}"))
+	elsewhere := []byte(name("elsewhere.example"))
+	delegation := replaceSet("shop.example.com", policy.TypeNS, elsewhere)
+	for _, b := range []Body{
+		delegation, Batch{[]Part{{Body: delegation}}},
+		replaceSet("pay.shop.example.com", policy.TypeNS, elsewhere),
+		replaceSet("shop.example.com", policy.TypeDNAME, elsewhere),
+		replaceSet("pay.shop.example.com", policy.TypeAAAA, netip.MustParseAddr("2001:db8::66").AsSlice()),
+		PutZone{zone(t, "example.com", "shop.example.com NS")},
+		PutZone{zone(t, "shop.example.com", "pay.shop.example.com NS")},
+	} {
+		m.refused(policy.Forbidden, "needs the scope service/pay.shop.example.com", withinScopes(b, "zone/*"))
+		wantWarning(t, m.fork().accepted(withinScopes(b, "zone/*", "service/*.shop.example.com")), "service pay.example.com")
+		wantWarning(t, m.fork().ok(b), "service pay.example.com")
+	}
+	for _, b := range []Body{
+		replaceSet("other.example.com", policy.TypeNS, elsewhere),
+		replaceSet("below.pay.shop.example.com", policy.TypeNS, elsewhere),
+		replaceSet("pay.shop.example.com", policy.TypeTXT, []byte("\x01x")),
+		PutZone{zone(t, "shop.example.com")},
+	} {
+		mustList(t, "warnings", m.fork().accepted(withinScopes(b, "zone/*")).Warnings)
+	}
+	wantWarning(t, m.fork().ok(secondaryOf("shop.example.com", false)), "whose primary can hide it")
+
+	// Deleting a child zone uncovers its delegation.
+	m.ok(PutZone{zone(t, "shop.example.com")})
+	m.accepted(withinScopes(delegation, "zone/*"))
+	m.refused(policy.Forbidden, "needs the scope", withinScopes(DeleteZone{name("shop.example.com")}, "zone/*"))
+	m.ok(DeleteZone{name("shop.example.com")})
+	m.refused(policy.Forbidden, "needs the scope", withinScopes(replaceSet("shop.example.com", policy.TypeNS, []byte(name("evil.example"))), "zone/*"))
+	wantWarning(t, m.ok(serviceAt("new.shop.example.com")), "hide service new.shop.example.com")
+}
+
+func TestUpdateCannotHideAService(t *testing.T) {
+	for _, script := range []string{"add pay.shop NS", "add shop NS", "add shop DNAME"} {
+		m := granted(t, "subtree:example.com")
+		m.ok(serviceAt("pay.shop.example.com"))
+		m.fork().ok(m.dynamic(script))
+		m.level(policy.FeatureGrants).ok(m.dynamic("add other NS"))
+		mustEqual(t, script, AnswerTo(m.do(Change{Body: m.dynamic(script)})).Rcode, 5)
+	}
+}
+
+func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
+	members := []string{"customer.example", "mail.example.com", "shop.example.com", "away.example.com", "deep.away.example.com"}
+	start := func(level int) *machine {
+		m := started(t).level(level).people()
+		m.ok(PutZone{zone(t, "example.com", "away.example.com NS")})
+		m.ok(secondaryOf("catalog.example", true))
+		m.catalogChange(members)
+		return m
+	}
+	awaiting := func(m *machine) (zones []string) {
+		for _, a := range m.fetchedZone("catalog.example").Awaiting {
+			zones = append(zones, a.Zone.String())
+			mustEqual(t, "a held member is fetched", m.s.Fetched.Has(a.Zone.Key()), false)
+		}
+		return zones
+	}
+	old := start(policy.FeatureGuards)
+	old.level(policy.FeatureGrants).catalogChange(members)
+	mustList(t, "held among existing members", awaiting(old))
+
+	m := start(policy.FeatureGrants)
+	mustList(t, "held", awaiting(m), "mail.example.com", "shop.example.com")
+	admit := AdmitMember{name("catalog.example"), name("mail.example.com")}
+	reviewed := m.fork()
+	reviewed.ok(merged(t, "reviewRules: [{name: r, kinds: [zone]}]"))
+	reviewed.refuse(policy.Unsafe, "review rule r", admit)
+	m.ok(admit)
+	m.refuse(policy.NotFound, "not waiting", admit)
+	m.catalogChange(members)
+	mustList(t, "held after an approval", awaiting(m), "shop.example.com")
+
+	m.ok(replaceSet("shop.example.com", policy.TypeNS, []byte(name("ns.example"))))
+	mustEqual(t, "reread after a delegation", m.fetchedZone("catalog.example").Pending, true)
+	m.catalogChange(members)
+	mustEqual(t, "fetched zones", m.s.Fetched.Len(), 1+len(members))
+}
+
+func TestOIDCEditsAreNotAuditedAtOlderLevels(t *testing.T) {
+	m := withSecrets(t, policy.FeatureGuards)
+	m.ok(oidcWith("oidc"))
+	e, err := m.s.Audit.Ref(policy.AuditKey(m.s.AuditHead.Seq)).Decode()
+	if err != nil || e.Kind != "oidc.put" || e.Object != "" || len(e.Edits) > 0 {
+		t.Errorf("the entry is %+v (%v)", e, err)
+	}
+}

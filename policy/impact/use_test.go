@@ -1,0 +1,38 @@
+package impact
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// A reference that Uses does not know would escape scopes and bindings.
+func TestEverySecretReferenceIsKnown(t *testing.T) {
+	known := []string{
+		"AlertmanagerReceiver.Authorization", "CassandraCheck.Password", "DatabaseCheck.Password", "DatabaseCheck.Pin", "DrillWebhook.Secret", "HTTPCheck.Authorization",
+		"PagerDutyReceiver.RoutingKey", "PatroniSwitchover.Authorization", "PrimaryTLS.CA", "PrimaryTLS.ClientCertificate", "RedisCheck.Password",
+		"Sentinels.Password", "SlackReceiver.URL", "TLSTrust.CA", "TLSTrust.ClientCertificate", "WebhookReceiver.Secret",
+	}
+	var found []string
+	seen := map[reflect.Type]bool{}
+	var walk func(typ reflect.Type, field string)
+	walk = func(typ reflect.Type, field string) {
+		switch kind := typ.Kind(); {
+		case typ == reflect.TypeFor[policy.SecretRef]():
+			found = append(found, field)
+		case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map:
+			walk(typ.Elem(), field)
+		case kind == reflect.Struct && !seen[typ]:
+			seen[typ] = true
+			for f := range typ.Fields() {
+				walk(f.Type, typ.Name()+"."+f.Name)
+			}
+		}
+	}
+	walk(reflect.TypeFor[policy.Config](), "")
+	if slices.Sort(found); !slices.Equal(found, known) {
+		t.Errorf("the configuration has the references %q; make sure that Uses finds their destinations, and list them here", found)
+	}
+}
