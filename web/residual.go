@@ -158,7 +158,7 @@ func (s *server) GetResidual(c *gin.Context, params api.GetResidualParams) {
 	}
 	found := s.cfg.Node.Residual(c.Request.Context(), q)
 	out := api.ResidualList{
-		Since: shown(q.Since), Endpoints: append([]string{}, endpoints...), Total: len(found.Items), Missing: append([]string{}, found.Missing...),
+		Since: shown(q.Since), Endpoints: append([]string{}, endpoints...), Total: len(found.Items), Measured: found.Measured, Missing: append([]string{}, found.Missing...),
 	}
 	out.Items = renderResiduals(found.Items[:min(len(found.Items), maxResidual)], q.Since)
 	s.render(c, http.StatusOK, out)

@@ -31,6 +31,9 @@ func (n *Node) tellDepartures() []departureTold {
 	latest, now := n.left.latest(), time.Now()
 	list := make([]departureTold, 0, len(latest))
 	for _, e := range latest {
+		if e.missed(n.traffic.began) {
+			continue
+		}
 		d := departureTold{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
 			Left: now.Sub(e.left), TTL: e.ttl, ToGo: e.until.Add(time.Duration(policy.WindowSlack)).Sub(now),
@@ -47,6 +50,13 @@ func (n *Node) tellDepartures() []departureTold {
 		list = append(list, d)
 	}
 	return list
+}
+
+// missed reports whether a removal was decided well before this process started, and this process never returned the
+// endpoint. The time of the departure then only bounds when the process before stopped, which may have been long ago.
+func (e *departed) missed(started time.Time) bool {
+	const restart = 5 * time.Second // the bound is close enough within it
+	return e.by != "" && e.decided != 0 && e.last.IsZero() && e.left.After(started) && started.Sub(time.Unix(0, e.decided)) > restart
 }
 
 // Departures asks every node what left its answers of late, and joins what was one decision.

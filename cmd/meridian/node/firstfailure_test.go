@@ -48,6 +48,17 @@ func TestLeaderlessPeriods(t *testing.T) {
 	}
 }
 
+func TestRestartIsNoTimeOfPublication(t *testing.T) {
+	started := time.Unix(1000, 0)
+	e := departed{cause: policy.LeftVerdict, by: "check/us/a@web", decided: started.Add(-time.Minute).UnixNano(), left: started.Add(time.Second)}
+	if !e.missed(started) {
+		t.Error("the restart counts as the node's removal")
+	}
+	if e.last = e.left; e.missed(started) {
+		t.Error("answers after the restart do not count")
+	}
+}
+
 func TestOutagesHeadProblems(t *testing.T) {
 	var a policy.Amiss
 	a.Warn("a warning")
