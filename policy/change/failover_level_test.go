@@ -1,0 +1,32 @@
+package change
+
+import (
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// What secondaries get is part of the state, so it changes only with the feature level.
+func TestSecondariesGetWaitingEndpointsFromLevel12(t *testing.T) {
+	for level, want := range map[int]string{policy.FeatureGuards: "1/90", policy.FeatureFailover: "2/90"} {
+		m := started(t).level(level).transfer(policy.ZoneTransfer{FollowHealth: true})
+		m.ok(steeredAs(t, "steer: {failover: [{pool: us}, {pool: eu}]}"))
+		down := verdictsOf(policy.Down, "eu/a", "eu/b", "eu/c", "us/a")
+		down.Edges[0].Waits = policy.WaitsForPenalty
+		m.ok(down)
+		m.tick(nil)
+		if got := m.transferred(); got != want {
+			t.Errorf("level %d: %q, want %q", level, got, want)
+		}
+	}
+}
+
+func TestUnconfirmedNeedsLevel12(t *testing.T) {
+	c := policy.Config{Pools: []policy.Pool{{Name: "db", Unconfirmed: policy.UnconfirmedRefuse}}}
+	s := started(t).level(policy.FeatureGuards).s
+	for _, b := range []Body{PutConfig{Config: c}, PutObject{Config: c}} {
+		if Proposable(s, b) == nil {
+			t.Errorf("%s is proposable at level %d", KindOf(b), s.Feature)
+		}
+	}
+}

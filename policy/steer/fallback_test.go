@@ -1,0 +1,50 @@
+package steer
+
+import (
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// waiting marks the verdict on an endpoint as down only for its flap penalty.
+func (w *world) waiting(endpoint string) *world {
+	v, _ := w.s.Verdicts.Get(endpoint + "@m")
+	v.Waits = policy.WaitsForPenalty
+	w.s.Verdicts.Set(v.Check, v)
+	return w
+}
+
+func TestPenaltyComesBeforeFailure(t *testing.T) {
+	two := func(us, eu string) *world {
+		return newWorld().pool("us", "us", 0, us).pool("eu", "eu", 0, eu).pool("sorry", "ap", 0, "a down").waiting("eu/a")
+	}
+	tree := failover(pool("us"), pool("eu"))
+	panics := func(endpoints ...string) *world {
+		w := newWorld().pool("us", "us", 0, endpoints...).waiting("us/b")
+		o, _ := w.s.Pools.Get("us")
+		o.Spec.PanicThreshold = 50
+		w.s.Pools.Set("us", o)
+		return w
+	}
+	for name, c := range map[string]struct {
+		w    *world
+		svc  policy.Service
+		want string
+	}{
+		"before a dead region":    {two("a down", "a down"), policy.Service{Steer: tree}, "eu/a"},
+		"after what is available": {two("a up", "a down"), policy.Service{Steer: failover(pool("eu"), pool("us"))}, "us/a"},
+		"before nodata":           {two("a down", "a down"), policy.Service{Steer: tree, LastResort: &policy.LastResort{Mode: policy.ResortNoData}}, "eu/a"},
+		"within a last resort":    {two("a down", "a down"), policy.Service{Steer: pool("us").Steering, LastResort: &policy.LastResort{Steering: failover(pool("sorry"), pool("eu"))}}, "eu/a"},
+		"not while it is drained": {two("a down", "a down drained"), policy.Service{Steer: tree}, "us/a"},
+		"among the drained":       {two("a down drained", "a down drained"), policy.Service{Steer: tree}, "eu/a"},
+		"for readers": {
+			newWorld().pool("db", "us", 0, "a down", "b down replica").waiting("db/b"),
+			policy.Service{Steer: policy.Steering{Pool: "db", Role: policy.RoleReplica}}, "db/b",
+		},
+		"it ends a panic": {panics("a up", "b down", "c down"), policy.Service{Steer: pool("us").Steering}, "us/a 1/2, us/b 1/2"},
+	} {
+		if got := shares(c.w.treeOf(t, &c.svc).Evaluate(policy.IPv4, Class{}, true, nil)); !close2(got, expect(t, c.want)) {
+			t.Errorf("%s: %q, want %q", name, text(got), c.want)
+		}
+	}
+}
