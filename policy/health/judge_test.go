@@ -250,7 +250,7 @@ func TestJudgeProperties(t *testing.T) {
 			v, changed = Judge(prev, c, poll(votes), Rule{Reachable: true}, now)
 			up, down := strings.Count(votes, "u"), strings.Count(votes, "d")
 			agrees := map[policy.Status]bool{policy.Up: up > down && up+down > n/2, policy.Down: down > up && up+down > n/2}
-			if changed != (v.Status != prev.Status || v.Revision != prev.Revision || v.Ramp != prev.Ramp) {
+			if changed != (v.Status != prev.Status || v.Revision != prev.Revision || v.Ramp != prev.Ramp || v.Waits != prev.Waits) {
 				t.Fatalf("changed is %v from %+v to %+v", changed, prev, v)
 			}
 			if v.Ramp < 10 || v.Ramp > 100 || v.Ramp%10 != 0 {

@@ -84,6 +84,9 @@ func (i *island) leave(s *policy.State, list *checkList, voices []health.Heard, 
 		if v.Status != policy.Down && i.down[c.ID] && own != policy.Up {
 			left[c.ID] = true
 		}
+		if others == policy.Unknown && v.Status == policy.Up {
+			others = policy.Up // their reports may not reach this node, but the leader's verdict does
+		}
 		if v.Status == policy.Down || left[c.ID] {
 			i.rank(c, v, own, others, s.Clock)
 		}
