@@ -29,7 +29,8 @@ type ReferencesConfig struct {
 	Standbys func(context.Context) bool
 	Log      *slog.Logger // nil: no log
 
-	Rand func() float64 // seam: in [0, 1); nil: math/rand/v2
+	Rand func() float64                                                       // seam: in [0, 1); nil: math/rand/v2
+	Dial func(ctx context.Context, network, address string) (net.Conn, error) // seam; nil: the network
 }
 
 // References tells a vantage whose network is cut from targets that are down. It
@@ -67,6 +68,9 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 		cfg.Rand = mathrand.Float64
 	}
 	r := &References{cfg: cfg, dial: (&net.Dialer{KeepAlive: -1}).DialContext, trying: make(chan struct{}, 1)}
+	if cfg.Dial != nil {
+		r.dial = cfg.Dial
+	}
 	var problems policy.Problems
 	for _, t := range cfg.Targets {
 		address, ok := strings.CutPrefix(t, "tcp://")

@@ -51,6 +51,9 @@ func askAll[T any](ctx context.Context, n *Node, members []policy.Member, within
 
 // call asks another member something, as JSON.
 func (n *Node) call(ctx context.Context, addr, name string, in, out any) error {
+	if n.simulated != nil {
+		return n.simulated(ctx, addr, name, in, out)
+	}
 	return callJSON(ctx, n.port, addr, name, in, out)
 }
 

@@ -115,7 +115,7 @@ func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
 // settled waits for this node alone.
 func (n *Node) settled(ctx context.Context, index uint64) policy.Publication {
 	p := policy.Publication{Reachable: true}
-	if store := n.store.Load(); store == nil || store.Held() || n.expelled() { // nobody is to wait for that
+	if store := n.store.Load(); n.simulated == nil && (store == nil || store.Held() || n.expelled()) { // nobody is to wait for that
 		p.Error = "it is behind the others and catching up"
 		return p
 	}

@@ -5,15 +5,17 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore"
 )
 
 // watchLeader notes who leads, and tells of a change.
 func (n *Node) watchLeader() {
-	store := n.store.Load()
-	if store == nil {
-		return
+	if store := n.store.Load(); store != nil {
+		n.noteLeader(store.Status())
 	}
-	st := store.Status()
+}
+
+func (n *Node) noteLeader(st raftstore.Status) {
 	n.leaderMu.Lock()
 	defer n.leaderMu.Unlock()
 	if st.Leader != "" {

@@ -126,6 +126,8 @@ type Node struct {
 	trouble  atomic.Pointer[string]
 
 	wall func() time.Time // time.Now, but for tests
+	// simulated replaces calls to other members in a simulation, which has no Raft. It is nil in production.
+	simulated func(ctx context.Context, addr, name string, in, out any) error
 
 	leaderMu sync.Mutex
 	leaderAt time.Time // when a leader was last known

@@ -28,19 +28,21 @@ import (
 //	MERIDIAN_SIM_SEED  the first seed; 1 if it is not set
 //	MERIDIAN_SIM_LOG   a directory for the logs of what failed
 func TestSimulation(t *testing.T) {
-	number := func(name string, otherwise int) int {
-		if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
-			return n
-		}
-		return otherwise
-	}
-	first := number("MERIDIAN_SIM_SEED", 1)
-	for seed := first; seed < first+number("MERIDIAN_SIM", 50); seed++ {
+	first := simSetting("MERIDIAN_SIM_SEED", 1)
+	for seed := first; seed < first+simSetting("MERIDIAN_SIM", 50); seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { simulate(t, uint64(seed)) })
 		})
 	}
+}
+
+// simSetting reads a number from the environment.
+func simSetting(name string, otherwise int) int {
+	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
+		return n
+	}
+	return otherwise
 }
 
 func simulate(t *testing.T, seed uint64) {
@@ -57,7 +59,7 @@ func simulate(t *testing.T, seed uint64) {
 		if !t.Failed() {
 			return
 		}
-		t.Logf("again: MERIDIAN_SIM_SEED=%d MERIDIAN_SIM=1 go test -count 20 -failfast -run TestSimulation ./cmd/meridian/node\n%s", seed, strings.Join(steps, "\n"))
+		t.Logf("again: MERIDIAN_SIM_SEED=%d MERIDIAN_SIM=1 go test -count 20 -failfast -run 'TestSimulation$' ./cmd/meridian/node\n%s", seed, strings.Join(steps, "\n"))
 		if dir != "" {
 			if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("seed-%d.log", seed)), kept.Bytes(), 0o600); err != nil {
 				t.Error(err)
