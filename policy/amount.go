@@ -1,9 +1,10 @@
 package policy
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Percent is a share in whole percent, which a document writes as "50%". 0 is none given.
@@ -20,7 +21,7 @@ func (p *Percent) UnmarshalText(text []byte) error {
 	digits, sign := strings.CutSuffix(string(text), "%")
 	n, err := strconv.ParseInt(digits, 10, 32)
 	if !sign || err != nil {
-		return fmt.Errorf("%q is not a share; write whole percent, as in 50%%", text)
+		return message.Errorf("%q is not a valid share; use a whole percentage, such as 50%%", text)
 	}
 	*p = Percent(n)
 	return nil
@@ -34,7 +35,7 @@ func (p Percent) Reached(part, whole int) bool { return whole > 0 && part*100 >=
 
 func (p Percent) validate(at, what string, problems *Problems) {
 	if p < 1 || p > 100 {
-		problems.Add(at, "%s of %v is not within 1%% to 100%%", what, p)
+		problems.Add(at, "%s must be between 1%% and 100%%, not %v", what, p)
 	}
 }
 
@@ -76,14 +77,14 @@ func (a *Amount) UnmarshalText(text []byte) error {
 			return err
 		}
 		if share == 0 { // which is not the same as none given
-			return fmt.Errorf("a share of 0%% is not within 1%% to 100%%; leave it out for the default")
+			return message.Errorf("a share must be between 1%% and 100%%, not 0%%; omit it to use the default")
 		}
 		*a = Amount{Share: share}
 		return nil
 	}
 	n, err := strconv.ParseInt(string(text), 10, 32)
 	if err != nil {
-		return fmt.Errorf("%q is neither a number nor a share; write 2, or whole percent, as in 50%%", text)
+		return message.Errorf("%q is not a number or a share; use a number (2) or a whole percentage (50%%)", text)
 	}
 	*a = Amount{Count: int(n)}
 	return nil
@@ -99,6 +100,6 @@ func (a Amount) validate(at, name string, n int, p *Problems) {
 		return
 	}
 	if a.Count < 0 || a.Count > n {
-		p.Add(at, "%s of %d is not within 0 to the pool's %d endpoints", name, a.Count, n)
+		p.Add(at, "%s must be between 0 and the pool's %d endpoints, not %d", name, n, a.Count)
 	}
 }

@@ -14,7 +14,7 @@ func TestAmount(t *testing.T) {
 		err  string
 	}{
 		{`2`, 4, 2, ""}, {`"2"`, 4, 2, ""}, {`0`, 4, 1, ""}, {`"50%"`, 4, 2, ""}, {`"50%"`, 5, 3, ""}, {`"1%"`, 4, 1, ""}, {`"100%"`, 7, 7, ""},
-		{`"34%"`, 3, 2, ""}, {`"0%"`, 4, 0, "0% is not within 1% to 100%"}, {`"5.5%"`, 4, 0, "is not a share"}, {`"half"`, 4, 0, "neither a number nor a share"}, {`0.5`, 4, 0, "neither"},
+		{`"34%"`, 3, 2, ""}, {`"0%"`, 4, 0, "a share must be between 1% and 100%, not 0%; omit it to use the default"}, {`"5.5%"`, 4, 0, "is not a valid share"}, {`"half"`, 4, 0, "not a number or a share"}, {`0.5`, 4, 0, `" is not a number or a share; use a number (2) or a whole percentage (50%)`},
 	} {
 		var a Amount
 		err := json.Unmarshal([]byte(c.text), &a)

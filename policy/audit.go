@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -37,6 +38,7 @@ type AuditRecord struct {
 	Seq   uint64          `json:"seq"`
 	Hash  string          `json:"hash"` // ChainHash of the hash of the entry before and Entry
 	Entry json.RawMessage `json:"entry"`
+	Note  string          `json:"note,omitempty"` // explains a refusal, from FeatureCodes; no hash covers it
 }
 
 // ChainHash is the hash of an entry of the audit that comes after another: SHA-256, in
@@ -62,7 +64,9 @@ type AuditEntry struct {
 	Reason   string      `json:"reason,omitempty"`   // that was given
 	Override []string    `json:"override,omitempty"` // safety rules that the change was let break, by name
 	Revision uint64      `json:"revision,omitempty"` // that was made; 0: none
-	Refused  string      `json:"refused,omitempty"`  // why nothing changed
+	Refused  string      `json:"refused,omitempty"`  // why nothing changed; from FeatureCodes, only the kind and the broken rules
+	Code     string      `json:"code,omitempty"`     // the kind of refusal, from FeatureCodes
+	Note     string      `json:"-"`                  // AuditRecord.Note
 	Edits    []AuditEdit `json:"edits,omitempty"`
 	Omitted  int         `json:"omitted,omitempty"` // edits that were too large to keep
 	Missed   int         `json:"missed,omitempty"`  // refusals before it that have no entry: there were too many
@@ -100,7 +104,23 @@ func AuditKey(seq uint64) string { return fmt.Sprintf("%016x", seq) }
 // Decode reads an entry.
 func (r AuditRecord) Decode() (e AuditEntry, err error) {
 	err = json.Unmarshal(r.Entry, &e)
+	e.Note = r.Note
 	return e, err
+}
+
+// Refusal returns the explanation of a refusal, or "" if the change was made.
+func (e AuditEntry) Refusal() string {
+	if e.Refused == "" {
+		return ""
+	}
+	return cmp.Or(e.Note, e.Refused)
+}
+
+func clipRefusal(text string) string {
+	if len(text) > MaxAuditRefusal {
+		return strings.ToValidUTF8(text[:MaxAuditRefusal], "") + "…"
+	}
+	return text
 }
 
 // Record adds an entry to the audit, and forgets the oldest ones beyond the bounds.
@@ -121,9 +141,7 @@ func (s *State) Record(e AuditEntry) {
 			return
 		}
 		head.Refused++
-		if len(e.Refused) > MaxAuditRefusal {
-			e.Refused = strings.ToValidUTF8(e.Refused[:MaxAuditRefusal], "") + "…"
-		}
+		e.Refused, e.Note = clipRefusal(e.Refused), clipRefusal(e.Note)
 	}
 	e.Missed, head.Missed = head.Missed, 0
 	head.Seq++
@@ -132,7 +150,7 @@ func (s *State) Record(e AuditEntry) {
 	if err != nil {
 		panic("policy: an entry of the audit that cannot be encoded: " + err.Error()) // strings, numbers and valid JSON
 	}
-	r := AuditRecord{Seq: e.Seq, Hash: ChainHash(head.Hash, entry), Entry: entry}
+	r := AuditRecord{Seq: e.Seq, Hash: ChainHash(head.Hash, entry), Entry: entry, Note: e.Note}
 	head.Hash = r.Hash
 	head.Size += len(entry)
 	s.Audit.Set(AuditKey(e.Seq), r)
@@ -164,9 +182,9 @@ func (r AuditRecord) Check(before string) (AuditEntry, error) {
 	e, err := r.Decode()
 	switch {
 	case ChainHash(before, r.Entry) != r.Hash:
-		return e, Errorf(Conflict, "entry %d is not as it was written: its hash does not fit", r.Seq)
+		return e, Errorf(Conflict, "entry %d was altered: its hash does not match", r.Seq)
 	case err != nil || e.Seq != r.Seq:
-		return e, Errorf(Conflict, "entry %d is not as it was written: it says that it is entry %d", r.Seq, e.Seq)
+		return e, Errorf(Conflict, "entry %d was altered: it claims to be entry %d", r.Seq, e.Seq)
 	}
 	return e, nil
 }

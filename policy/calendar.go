@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // TimeWindow is a span of time by the clock of UTC: every week on some days from one hour to another, which may be past
@@ -59,7 +61,7 @@ func clockOf(text string) (time.Duration, error) {
 	}
 	t, err := time.Parse("15:04", text)
 	if err != nil || len(text) != 5 {
-		return 0, fmt.Errorf("%q is no time of day; write 22:00 (UTC)", text)
+		return 0, message.Errorf("%q is not a time of day; use the form 22:00 (UTC)", text)
 	}
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute, nil
 }
@@ -67,7 +69,7 @@ func clockOf(text string) (time.Duration, error) {
 // ValidateWindows notes what is wrong with a list of windows.
 func ValidateWindows(p *Problems, at string, list []TimeWindow) {
 	if len(list) > MaxWindows {
-		p.Add(at, "there are %d windows; %d are the most", len(list), MaxWindows)
+		p.Add(at, "there are %d windows; the limit is %d", len(list), MaxWindows)
 	}
 	for i, w := range list {
 		w.validate(p, fmt.Sprintf("%s/%d", at, i))
@@ -77,30 +79,30 @@ func ValidateWindows(p *Problems, at string, list []TimeWindow) {
 func (w TimeWindow) validate(p *Problems, at string) {
 	for i, d := range w.Days {
 		if !slices.Contains(Weekdays, d) {
-			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is no day; %s are", d, strings.Join(Weekdays, ", "))
+			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is not a day; use one of %s", d, strings.Join(Weekdays, ", "))
 		}
 	}
 	if from, err := time.Parse(time.RFC3339, w.From); err == nil {
 		to, err := time.Parse(time.RFC3339, w.To)
 		switch {
 		case err != nil:
-			p.Add(at+"/to", "%q is no instant like the window's beginning; write 2026-12-24T00:00:00Z", w.To)
+			p.Add(at+"/to", "%q must be a timestamp, like the window's start; use the form 2026-12-24T00:00:00Z", w.To)
 		case !from.Before(to):
-			p.Add(at+"/to", "the window ends at %s, which is not after %s", w.To, w.From)
+			p.Add(at+"/to", "the window's end (%s) must be after its start (%s)", w.To, w.From)
 		case len(w.Days) > 0:
-			p.Add(at+"/days", "days go with times of day, and this window is once")
+			p.Add(at+"/days", "days apply only to windows with times of day, not to one-time windows")
 		}
 		return
 	}
 	from, err := clockOf(w.From)
 	if err != nil {
-		p.Add(at+"/from", "%v, or an instant (2026-12-24T00:00:00Z)", err)
+		p.Add(at+"/from", "%v, or a timestamp (2026-12-24T00:00:00Z)", err)
 		return
 	}
 	to, err := clockOf(w.To)
 	if err != nil {
 		p.Add(at+"/to", "%v", err)
 	} else if from == to {
-		p.Add(at+"/to", "the window ends when it begins; for a whole day write from: \"00:00\", to: \"24:00\"")
+		p.Add(at+"/to", `the window starts and ends at the same time; for a whole day, use from: "00:00", to: "24:00"`)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // What a service's options are made of. Each has a short form in documents, one
@@ -63,7 +65,7 @@ func (l *LastResort) UnmarshalText(text []byte) error {
 		l.Mode = m
 		return nil
 	}
-	return fmt.Errorf("lastResort %q is not known; %s, %s, %s and a branch such as {pool: NAME} are", text, ResortAll, ResortLastGood, ResortNoData)
+	return message.Errorf("unknown lastResort %q; use %s, %s, %s or a branch such as {pool: NAME}", text, ResortAll, ResortLastGood, ResortNoData)
 }
 
 // UnmarshalJSON reads either form.
@@ -101,7 +103,7 @@ func (s Sticky) WithDefaults() Sticky {
 // UnmarshalText reads "client".
 func (s *Sticky) UnmarshalText(text []byte) error {
 	if string(text) != StickyClient {
-		return fmt.Errorf("sticky %q is not known; %s is, and {ipv4: 24, ipv6: 56} with the lengths of prefixes that count as one client", text, StickyClient)
+		return message.Errorf("unknown sticky value %q; use %s, or the prefix lengths that count as one client, such as {ipv4: 24, ipv6: 56}", text, StickyClient)
 	}
 	*s = Sticky{}
 	return nil

@@ -1,17 +1,18 @@
 package policy
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // conditionForms are the ways to write a condition.
 const conditionForms = "down:TARGET, load:pool/NAME>90, load:region/NAME>90, latency:region/NAME>250ms or signal:NAME"
 
-// Condition says what is wrong by a condition, "" when nothing is: what canaries, ramps and drills are paused or
+// ConditionText says what is wrong by a condition, if anything is: what canaries, ramps and drills are paused or
 // ended by. A condition is one of
 //
 //   - down:region/NAME, down:pool/NAME, down:endpoint/POOL/NAME and so on: more than half of its endpoints are down;
@@ -20,7 +21,7 @@ const conditionForms = "down:TARGET, load:pool/NAME>90, load:region/NAME>90, lat
 //   - signal:NAME: it is not up, or stale.
 //
 // It goes by what the state holds and by nothing else. An error says that it cannot be told.
-func (s *State) Condition(text string, now int64) (problem string, err error) {
+func (s *State) ConditionText(text string, now int64) (problem message.Text, err error) {
 	kind, rest, _ := strings.Cut(text, ":")
 	switch kind {
 	case "signal":
@@ -37,26 +38,41 @@ func (s *State) Condition(text string, now int64) (problem string, err error) {
 		}
 		return s.latencyCondition(text, subject, bound)
 	}
-	return "", Errorf(Invalid, "%q is no condition; write %s", text, conditionForms)
+	return problem, Errorf(Invalid, "%q is not a valid condition; use %s", text, conditionForms)
 }
 
-func (s *State) signalCondition(name string, now int64) (problem string, err error) {
+// Condition is like ConditionText, but returns a string.
+func (s *State) Condition(text string, now int64) (problem string, err error) {
+	t, err := s.ConditionText(text, now)
+	return t.String(), err
+}
+
+// Violation is like ConditionText, but a condition that cannot be evaluated is a problem too.
+func (s *State) Violation(text string, now int64) message.Text {
+	problem, err := s.ConditionText(text, now)
+	if err != nil {
+		return message.Coded("condition-unknown", "cannot evaluate %s: %s", text, err)
+	}
+	return problem
+}
+
+func (s *State) signalCondition(name string, now int64) (problem message.Text, err error) {
 	v, given := s.Signals.Get(name)
 	switch {
 	case !given:
-		return "", Errorf(NotFound, "the signal %q was never given", name)
+		return problem, Errorf(NotFound, "signal %q has never been set", name)
 	case v.Status != Up:
-		return "the signal " + name + " is " + v.Status.String(), nil
+		return message.Coded("signal-not-up", "the signal %s is %s", name, v.Status), nil
 	case v.Stale || v.Due() <= now:
-		return "the signal " + name + " is stale", nil
+		return message.Coded("signal-stale", "the signal %s is stale", name), nil
 	}
-	return "", nil
+	return problem, nil
 }
 
-func (s *State) downCondition(id string) (problem string, err error) {
+func (s *State) downCondition(id string) (problem message.Text, err error) {
 	t, err := ParseTarget(id)
 	if err != nil {
-		return "", err
+		return problem, err
 	}
 	all, down := 0, 0
 	for pool, e := range s.Covered(t) {
@@ -71,17 +87,17 @@ func (s *State) downCondition(id string) (problem string, err error) {
 	}
 	switch {
 	case all == 0:
-		return "", Errorf(NotFound, "there is no endpoint in %s", id)
+		return problem, Errorf(NotFound, "there is no endpoint in %s", id)
 	case down*2 > all:
-		return fmt.Sprintf("%d of %d endpoints of %s are down", down, all, id), nil
+		return message.Coded("endpoints-down", "%d of %d endpoints of %s are down", down, all, id), nil
 	}
-	return "", nil
+	return problem, nil
 }
 
-func (s *State) loadCondition(text, id, bound string) (problem string, err error) {
+func (s *State) loadCondition(text, id, bound string) (problem message.Text, err error) {
 	most, err := strconv.ParseFloat(bound, 64)
 	if err != nil || !(most > 0 && most <= 1000) {
-		return "", Errorf(Invalid, "%q is no condition: %q is no percentage from above 0 to 1000; write load:pool/NAME>90", text, bound)
+		return problem, Errorf(Invalid, "%q is not a valid condition: %q must be a percentage above 0 and at most 1000, as in load:pool/NAME>90", text, bound)
 	}
 	var capacity *Capacity
 	var load float64
@@ -100,42 +116,42 @@ func (s *State) loadCondition(text, id, bound string) (problem string, err error
 			load, known = s.RegionLoad(t.Name)
 		}
 	default:
-		return "", Errorf(Invalid, "%q is no condition: pools and regions have a capacity; write load:pool/NAME>90 or load:region/NAME>90", text)
+		return problem, Errorf(Invalid, "%q is not a valid condition: only pools and regions have a capacity; use load:pool/NAME>90 or load:region/NAME>90", text)
 	}
 	switch {
 	case !exists:
-		return "", Errorf(NotFound, "there is no %s", id)
+		return problem, Errorf(NotFound, "there is no %s", id)
 	case capacity == nil:
-		return "", Errorf(NotFound, "%s has no capacity, so its load is no percentage of it", id)
+		return problem, Errorf(NotFound, "%s has no capacity set, so its load cannot be given as a percentage", id)
 	case !known:
-		return "", Errorf(NotFound, "the load of %s is not known; nobody has told it lately", id)
+		return problem, Errorf(NotFound, "the load of %s is unknown: there is no recent report", id)
 	}
 	if part := 100 * load / capacity.Limit; part > most {
-		return fmt.Sprintf("the load of %s is %.0f %% of its capacity", id, part), nil
+		return message.Coded("load-high", "the load of %s is %.0f %% of its capacity", id, part), nil
 	}
-	return "", nil
+	return problem, nil
 }
 
-func (s *State) latencyCondition(text, id, bound string) (problem string, err error) {
+func (s *State) latencyCondition(text, id, bound string) (problem message.Text, err error) {
 	most, err := time.ParseDuration(bound)
 	if err != nil || most <= 0 || most > MaxMs*time.Millisecond {
-		return "", Errorf(Invalid, "%q is no condition: %q is no time from above 0 to %v; write latency:region/NAME>250ms", text, bound, MaxMs*time.Millisecond)
+		return problem, Errorf(Invalid, "%q is not a valid condition: %q must be a duration above 0 and at most %v, as in latency:region/NAME>250ms", text, bound, MaxMs*time.Millisecond)
 	}
 	t, _ := ParseTarget(id)
 	switch {
 	case t.Kind != "region":
-		return "", Errorf(Invalid, "%q is no condition: round trips are measured to regions; write latency:region/NAME>250ms", text)
+		return problem, Errorf(Invalid, "%q is not a valid condition: latency is measured only for regions; use latency:region/NAME>250ms", text)
 	case s.Region(t.Name) == nil:
-		return "", Errorf(NotFound, "there is no %s", id)
+		return problem, Errorf(NotFound, "there is no %s", id)
 	}
 	ms, known := s.Median(t.Name)
 	if !known {
-		return "", Errorf(NotFound, "no round trip to %s is known; nobody has told one lately", id)
+		return problem, Errorf(NotFound, "the latency to %s is unknown: there is no recent measurement", id)
 	}
 	if ms > float64(most)/float64(time.Millisecond) {
-		return fmt.Sprintf("the median round trip to %s is %.0f ms", id, ms), nil
+		return message.Coded("latency-high", "the median round trip to %s is %.0f ms", id, ms), nil
 	}
-	return "", nil
+	return problem, nil
 }
 
 // ConditionFeature is the feature level that a condition needs.

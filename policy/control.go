@@ -1,5 +1,7 @@
 package policy
 
+import "reflect"
+
 // Action is what a control does.
 type Action string
 
@@ -38,18 +40,19 @@ const (
 
 // Control is a forced state on part of the world.
 type Control struct {
-	ID        string `json:"id"`
-	Target    string `json:"target"` // as ParseTarget reads it
-	Action    Action `json:"action"`
-	Reason    string `json:"reason"`
-	Actor     string `json:"actor"`
-	CreatedAt int64  `json:"createdAt"`           // State clock, nanoseconds; near Unix time
-	StartsAt  int64  `json:"startsAt,omitempty"`  // State clock; 0 at once
-	ExpiresAt int64  `json:"expiresAt,omitempty"` // State clock; 0 never
-	Phase     Phase  `json:"phase,omitempty"`
-	Problem   string `json:"problem,omitempty"` // why it is refused, paused or on its way back
-	Source    Source `json:"source,omitempty"`
-	Drill     string `json:"drill,omitempty"` // id of the drill that made it
+	ID        string  `json:"id"`
+	Target    string  `json:"target"` // as ParseTarget reads it
+	Action    Action  `json:"action"`
+	Reason    string  `json:"reason"`
+	Actor     string  `json:"actor"`
+	CreatedAt int64   `json:"createdAt"`           // State clock, nanoseconds; near Unix time
+	StartsAt  int64   `json:"startsAt,omitempty"`  // State clock; 0 at once
+	ExpiresAt int64   `json:"expiresAt,omitempty"` // State clock; 0 never
+	Phase     Phase   `json:"phase,omitempty"`
+	Problem   string  `json:"problem,omitempty"` // why it is refused, paused or on its way back
+	Why       *Reason `json:"why,omitempty"`     // from FeatureCodes
+	Source    Source  `json:"source,omitempty"`
+	Drill     string  `json:"drill,omitempty"` // id of the drill that made it
 	// Override are the safety rules that it was let break, by name.
 	Override []string `json:"override,omitempty"`
 	Share    int      `json:"share,omitempty"` // of the action share: percent of its usual clients that the target keeps
@@ -75,7 +78,7 @@ func (c *Control) Acts() bool {
 
 // At says whether a control is where another is: on the same step, for the same reason.
 func (c *Control) At(o Control) bool {
-	return c.Phase == o.Phase && c.Problem == o.Problem && c.Ramp == o.Ramp
+	return c.Phase == o.Phase && c.Ramp == o.Ramp && reflect.DeepEqual(c.Why, o.Why) && c.Decision().Problem == o.Decision().Problem
 }
 
 // OnItsWay says whether the control has steps to go.

@@ -36,7 +36,7 @@ func (d *DownWhen) validate(at string, p *Problems) {
 	case d == nil:
 		return
 	case *d == DownWhen{}:
-		p.Add(at, "downWhen says nothing; write the share of the endpoints, as in {az: 50%%, region: 60%%}, or leave it out")
+		p.Add(at, "downWhen is empty; set a share of endpoints, such as {az: 50%%, region: 60%%}, or remove it")
 	}
 	if d.AZ != 0 {
 		d.AZ.validate(at+"/az", "downWhen", p)
@@ -52,10 +52,10 @@ func (o *Provider) validate(at string, regions []Region, p *Problems) {
 		used = used || regions[i].Provider == o.Name
 	}
 	if o.Name != "" && !used {
-		p.Add(at+"/name", "no region has the provider %q; name it in a region, or remove it here", o.Name)
+		p.Add(at+"/name", "no region uses provider %q; set it on a region, or remove it here", o.Name)
 	}
 	if o.DownWhen == 0 {
-		p.Add(at+"/downWhen", "provider %q says nothing; write the share of its endpoints that must be down, as in downWhen: 70%%", o.Name)
+		p.Add(at+"/downWhen", "provider %q has no settings; set the share of its endpoints that must be down, such as downWhen: 70%%", o.Name)
 	} else {
 		o.DownWhen.validate(at+"/downWhen", "downWhen", p)
 	}

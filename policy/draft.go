@@ -62,6 +62,7 @@ type Canary struct {
 	AbortWhen []string `json:"abortWhen,omitempty"` // "down:pool/web-eu", "signal:slo"
 	State     string   `json:"state"`
 	Problem   string   `json:"problem,omitempty"` // why it was aborted
+	Why       *Reason  `json:"why,omitempty"`     // from FeatureCodes
 	// TTLs is the largest TTL of what the draft changes, by zone name, for DNSSEC to wait for. From FeatureGuards.
 	TTLs map[string]uint32 `json:"ttls,omitempty"`
 }
@@ -173,14 +174,14 @@ func (r ReviewRule) validate(level int, p *Problems, at string) {
 		kinds = slices.Concat(kinds, LaterReviewKinds)
 	}
 	if len(r.Kinds) == 0 {
-		p.Add(at+"/kinds", "a review rule is for some kinds of object: %s", strings.Join(kinds, ", "))
+		p.Add(at+"/kinds", "a review rule needs at least one object kind: %s", strings.Join(kinds, ", "))
 	}
 	for i, k := range r.Kinds {
 		if !slices.Contains(kinds, k) {
-			p.Add(fmt.Sprintf("%s/kinds/%d", at, i), "%q is not a kind of object; %s are", k, strings.Join(kinds, ", "))
+			p.Add(fmt.Sprintf("%s/kinds/%d", at, i), "%q is not an object kind; use one of %s", k, strings.Join(kinds, ", "))
 		}
 	}
 	if r.Approvals < 0 || r.Approvals > MaxApprovals {
-		p.Add(at+"/approvals", "%d approvals are not within 1 to %d", r.Approvals, MaxApprovals)
+		p.Add(at+"/approvals", "the number of approvals must be between 1 and %d, not %d", MaxApprovals, r.Approvals)
 	}
 }

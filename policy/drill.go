@@ -124,6 +124,7 @@ type Drill struct {
 	Checks    []DrillCheck   `json:"checks,omitempty"` // of its preflight
 	Code      string         `json:"code,omitempty"`   // why it did not end well
 	Problem   string         `json:"problem,omitempty"`
+	Why       *Reason        `json:"why,omitempty"` // from FeatureCodes
 	Timeline  []DrillNote    `json:"timeline,omitempty"`
 	Vantages  []string       `json:"vantages,omitempty"` // whose reports it has ignored now
 	Silent    []string       `json:"silent,omitempty"`   // nodes that it has not answer now
@@ -145,6 +146,7 @@ type DrillStepRun struct {
 	Approvals []DrillApproved `json:"approvedBy,omitempty"`
 	Code      int             `json:"code,omitempty"` // HTTP status of a webhook's last answer
 	Problem   string          `json:"problem,omitempty"`
+	Why       *Reason         `json:"why,omitempty"`   // from FeatureCodes
 	Nodes     []string        `json:"nodes,omitempty"` // that cannot be asked
 	Restored  bool            `json:"restored,omitempty"`
 	Returning bool            `json:"returning,omitempty"` // it is being restored, in steps
@@ -184,9 +186,10 @@ type DrillApproved struct {
 
 // DrillCheck is what preflight says of one thing.
 type DrillCheck struct {
-	Name   string `json:"name"`   // "capacity", and the reason code if it fails
-	Result string `json:"result"` // CheckOK, CheckWarn or CheckFail
-	Text   string `json:"text"`
+	Name   string  `json:"name"`   // "capacity", and the reason code if it fails
+	Result string  `json:"result"` // CheckOK, CheckWarn or CheckFail
+	Text   string  `json:"text"`
+	Why    *Reason `json:"why,omitempty"` // from FeatureCodes
 }
 
 // The results of a check.
@@ -198,9 +201,10 @@ const (
 
 // DrillNote is an entry of a timeline.
 type DrillNote struct {
-	At    int64  `json:"at"` // State's clock
-	Phase string `json:"phase"`
-	Text  string `json:"text"`
+	At    int64   `json:"at"` // State's clock
+	Phase string  `json:"phase"`
+	Text  string  `json:"text"`
+	Why   *Reason `json:"why,omitempty"` // from FeatureCodes
 }
 
 // Over says whether a run has ended.

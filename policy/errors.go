@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Kind says what sort of refusal an Error is. The web package maps each kind
@@ -36,6 +38,10 @@ type Problem struct {
 	Rule string `json:"rule,omitempty"`
 	// Message names the cause, both values in a conflict, and what to do.
 	Message string `json:"message"`
+	// Code identifies a problem that programs act on. Most have none.
+	Code string `json:"code,omitempty"`
+
+	text message.Text // Message with its legacy wording, if it has one
 }
 
 // String is the problem as one line: file:line:column: pointer: message.
@@ -64,6 +70,10 @@ type Error struct {
 	Kind     Kind      `json:"kind"`
 	Message  string    `json:"message"`
 	Problems []Problem `json:"problems,omitempty"`
+	Code     string    `json:"code,omitempty"`  // of a refusal that programs act on
+	Cause    string    `json:"cause,omitempty"` // of a batch: the message of the change that was refused
+
+	text message.Text // Message with its legacy wording, if it has one
 }
 
 func (e *Error) Error() string {
@@ -82,7 +92,7 @@ func (e *Error) Error() string {
 
 // Errorf makes an Error of a kind.
 func Errorf(kind Kind, format string, args ...any) *Error {
-	return &Error{Kind: kind, Message: fmt.Sprintf(format, args...)}
+	return NewError(kind, message.Sprintf(format, args...))
 }
 
 // KindOf is the kind of an error, or "" when it is not a refusal of ours.
@@ -99,13 +109,13 @@ type Problems []Problem
 
 // Add notes a mistake at a JSON pointer.
 func (p *Problems) Add(pointer, format string, args ...any) {
-	p.Append(Problem{Pointer: pointer, Message: fmt.Sprintf(format, args...)})
+	p.Append(Problem{Pointer: pointer}.WithText(message.Sprintf(format, args...)))
 }
 
 // Err is nil without problems, and an Invalid error listing all of them otherwise.
-func (p Problems) Err(message string) error {
+func (p Problems) Err(summary string) error {
 	if len(p) == 0 {
 		return nil
 	}
-	return &Error{Kind: Invalid, Message: message, Problems: p}
+	return NewError(Invalid, message.Constant(summary), p...)
 }

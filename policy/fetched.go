@@ -16,6 +16,7 @@ type Fetched struct {
 	Transferred int64           `json:"transferred,omitempty"`
 	Refreshed   int64           `json:"refreshed,omitempty"` // when a primary last confirmed the serial
 	Problem     string          `json:"problem,omitempty"`   // why the last refresh failed
+	Why         *Reason         `json:"why,omitempty"`       // from FeatureCodes
 	Failing     int64           `json:"failing,omitempty"`   // since when
 	Blocked     bool            `json:"blocked,omitempty"`   // it now arrives signed, but has services
 

@@ -1,12 +1,13 @@
 package policy
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // The phases of a Handover.
@@ -18,15 +19,16 @@ const (
 
 // Handover is a pool whose primary is drained, until another one is the primary or the drain is lifted. Writers stay meanwhile.
 type Handover struct {
-	From    string `json:"from"`              // the primary
-	To      string `json:"to,omitempty"`      // who was asked for
-	Control string `json:"control"`           // that drains it
-	Phase   string `json:"phase"`             // of the above
-	At      int64  `json:"at"`                // State's clock when the phase began
-	Until   int64  `json:"until,omitempty"`   // State's clock when it ends at the latest
-	Problem string `json:"problem,omitempty"` // why no switchover came about
-	Call    string `json:"call,omitempty"`    // of the switchover: who makes it, once
-	Told    bool   `json:"told,omitempty"`    // that it has been waiting for long
+	From    string  `json:"from"`              // the primary
+	To      string  `json:"to,omitempty"`      // who was asked for
+	Control string  `json:"control"`           // that drains it
+	Phase   string  `json:"phase"`             // of the above
+	At      int64   `json:"at"`                // State's clock when the phase began
+	Until   int64   `json:"until,omitempty"`   // State's clock when it ends at the latest
+	Problem string  `json:"problem,omitempty"` // why no switchover came about
+	Why     *Reason `json:"why,omitempty"`     // from FeatureCodes
+	Call    string  `json:"call,omitempty"`    // of the switchover: who makes it, once
+	Told    bool    `json:"told,omitempty"`    // that it has been waiting for long
 }
 
 const (
@@ -135,14 +137,17 @@ func (s *State) nextHandover(f Forces, ttls func() map[string]Seconds, pool *Poo
 	if h.Phase == HandoverLowering && now >= h.Until && call != "" {
 		to, why := s.Successor(pool, nil)
 		if h.At = now; to == "" {
-			h.Phase, h.Until, h.Problem = HandoverWaiting, 0, "nobody can take over: "+strings.Join(why, ", ")
+			h.Phase, h.Until = HandoverWaiting, 0
+			h.Problem, h.Why = s.Explain(message.Coded("no-successor", "no replica can take over: %s", message.Raw(strings.Join(why, ", "))))
 		} else {
 			h.Phase, h.To, h.Call, h.Until = HandoverSwitching, to, call, now+int64(pool.Switchover.Lasts())
 		}
 	}
 	if h.Phase == HandoverSwitching && now >= h.Until {
 		h.Phase, h.At, h.Until, h.Call = HandoverWaiting, now, 0, ""
-		h.Problem = cmp.Or(h.Problem, "no other primary was seen within "+pool.Switchover.Lasts().String()+" of the switchover")
+		if h.Problem == "" {
+			h.Problem, h.Why = s.Explain(message.Coded("switchover-timeout", "no new primary appeared within %s of the switchover", pool.Switchover.Lasts()))
+		}
 	}
 	if h.Phase == HandoverWaiting && now-h.At >= int64(tellAfter) {
 		h.Told = true
@@ -162,7 +167,7 @@ func (s *State) WritersStay(control string) (list []string) {
 		if o.Spec.OnDrain == DrainSwitchover {
 			until = "a switchover has promoted another server"
 		}
-		list = append(list, fmt.Sprintf("writers of pool %s stay with its primary %s until %s", name, is.Endpoint, until))
+		list = append(list, fmt.Sprintf("writes to pool %s keep going to its primary %s until %s", name, is.Endpoint, until))
 	}
 	return list
 }

@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/net/idna"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // aLabels is for names that people type: what browsers ask for them (UTS 46, without the deviations of IDNA 2003).
@@ -34,7 +36,7 @@ func ASCIIName(text string) (string, error) {
 		}
 		a, err := aLabels.ToASCII(l)
 		if err != nil || a == "" {
-			return "", fmt.Errorf("name %q: the label %q is no international name (IDNA); write its A-label, if it has one (xn--...)", text, l)
+			return "", message.Errorf("name %q: label %q is not a valid internationalized name (IDNA); use its A-label (xn--...) if it has one", text, l)
 		}
 		labels[i] = a
 	}

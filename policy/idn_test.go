@@ -17,8 +17,8 @@ func TestInternationalNames(t *testing.T) {
 		"xn--mnchen-3ya":        "xn--mnchen-3ya",
 		`m\195\188nchen`:        `m\195\188nchen`,
 		"bad\xfc.example":       `name "bad\xfc.example" is not UTF-8 text`,
-		"ü ü.example":           `the label "ü ü" is no international name`,
-		"_ü.example":            `the label "_ü" is no international name`,
+		"ü ü.example":           `label "ü ü" is not a valid internationalized name`,
+		"_ü.example":            `label "_ü" is not a valid internationalized name`,
 	} {
 		n, err := ParseName(in)
 		got := n.String()

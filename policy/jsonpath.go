@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // PathStep is one step of a JSON path: into the member of an object that has a
@@ -30,7 +32,7 @@ func ParseJSONPath(text string) ([]PathStep, error) {
 			return nil, fmt.Errorf("JSON path %q: %w", text, err)
 		}
 		if steps = append(steps, step); len(steps) > MaxPathSteps {
-			return nil, fmt.Errorf("a JSON path has %d steps at most", MaxPathSteps)
+			return nil, message.Errorf("a JSON path can have at most %d steps", MaxPathSteps)
 		}
 		rest = after
 	}
@@ -44,7 +46,7 @@ func pathStep(s string) (step PathStep, rest string, err error) {
 			end = len(name)
 		}
 		if name, rest = name[:end], name[end:]; name == "" || strings.ContainsAny(name, `*"'] `) {
-			return step, "", fmt.Errorf("after the dot there must be a name; write others in quotes and brackets ([\"a b\"])")
+			return step, "", message.Errorf(`expected a name after the dot; put names with special characters in quotes and brackets (["a b"])`)
 		}
 		return PathStep{Name: &name}, rest, nil
 	}
@@ -55,14 +57,14 @@ func pathStep(s string) (step PathStep, rest string, err error) {
 	if q := inner[:1]; q == `"` || q == "'" {
 		name, rest, ok := strings.Cut(inner[1:], q+"]")
 		if !ok || strings.Contains(name, `\`) {
-			return step, "", fmt.Errorf("the name in %q does not end, or has a backslash in it", s)
+			return step, "", message.Errorf("the name in %q has no closing quote, or contains a backslash", s)
 		}
 		return PathStep{Name: &name}, rest, nil
 	}
 	digits, rest, ok := strings.Cut(inner, "]")
 	n, err := strconv.ParseUint(digits, 10, 31)
 	if !ok || err != nil {
-		return step, "", fmt.Errorf("in brackets there must be a number from 0 or a name in quotes, not %q", digits)
+		return step, "", message.Errorf("brackets must contain an index (0 or more) or a quoted name, not %q", digits)
 	}
 	return PathStep{Index: int(n)}, rest, nil
 }

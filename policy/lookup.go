@@ -1,6 +1,10 @@
 package policy
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/meridian-gtm/meridian/policy/message"
+)
 
 // Lookup finds the owner that answers for a name in a zone's tree of owners:
 // the name's own, or the wildcard of its closest encloser (RFC 4592 section
@@ -53,13 +57,13 @@ func (s *State) follow(n Name) (trail, error) {
 	for range maxAliases {
 		z := s.ZoneFor(n)
 		if z == nil {
-			return trail{name: n, ttl: ttl, away: fmt.Errorf("no zone here holds %s", n)}, nil
+			return trail{name: n, ttl: ttl, away: message.Errorf("%s is not in any hosted zone", n)}, nil
 		}
 		failed.fetched = failed.fetched || s.Fetched.Has(z.Name.Key())
 		o, at, hidden := Lookup(z.Owners, z.Name, n)
 		switch {
 		case hidden && o.Find(TypeNS) != nil && at != z.Name:
-			return trail{name: n, ttl: ttl, away: fmt.Errorf("%s is delegated away at %s", n, at)}, nil
+			return trail{name: n, ttl: ttl, away: message.Errorf("%s is delegated to other servers at %s", n, at)}, nil
 		case hidden:
 			return failed, fmt.Errorf("%s is below the DNAME at %s, which flatten does not follow", n, at)
 		case o == nil:
@@ -75,7 +79,7 @@ func (s *State) follow(n Name) (trail, error) {
 		ttl = min(ttl, alias.TTL)
 		n = DataName(alias.Data[0])
 	}
-	return failed, fmt.Errorf("more than %d CNAMEs in a row lead on from it", maxAliases)
+	return failed, message.Errorf("its CNAME chain has more than %d links", maxAliases)
 }
 
 // AwaitsPrimary reports whether a host name has no addresses, and the primary of a secondary zone has a say in that.
@@ -108,7 +112,7 @@ func (s *State) Flatten(n Name) (sets [2]RRset, err error) {
 	case !ok:
 		return sets, fmt.Errorf("%w, and the vantages have not resolved it yet", t.away)
 	case len(r.Addresses) == 0:
-		return sets, fmt.Errorf("%w, and %s", t.away, r.Trouble())
+		return sets, message.Errorf("%w, and %s", t.away, r.trouble())
 	}
 	return [2]RRset{r.set(IPv4, t.ttl), r.set(IPv6, t.ttl)}, nil
 }

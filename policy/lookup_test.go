@@ -87,12 +87,12 @@ func TestFlatten(t *testing.T) {
 		"far.example.com":   "A 200",
 		"x.w.example.com":   "A 200",
 		"text.example.com":  "text.example.com has neither A nor AAAA records in the zone example.com",
-		"loop.example.com":  "more than 16 CNAMEs in a row",
-		"out.example.com":   "no zone here holds www.example.org",
-		"x.cut.example.com": "x.cut.example.com is delegated away at cut.example.com",
+		"loop.example.com":  "more than 16 links",
+		"out.example.com":   "www.example.org is not in any hosted zone",
+		"x.cut.example.com": "x.cut.example.com is delegated to other servers at cut.example.com",
 		"x.d.example.com":   "below the DNAME at d.example.com",
 		"none.example.com":  "the zone example.com has no none.example.com",
-		"example.org":       "no zone here holds example.org",
+		"example.org":       "example.org is not in any hosted zone",
 	} {
 		sets, err := s.Flatten(MustName(n))
 		var got []string

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Bounds on what is measured.
@@ -148,13 +150,13 @@ func Loadable(id string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is nothing that has a load; write endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
+	return message.Errorf("%q cannot have a load; use endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
 }
 
 // Measurable checks a round trip in milliseconds.
 func Measurable(ms float64) error {
 	if !(ms > 0 && ms <= MaxMs) {
-		return fmt.Errorf("a round trip of %v ms is not above 0 and at most %d ms", ms, MaxMs)
+		return message.Errorf("a round-trip time must be above 0 and at most %d ms, not %v ms", MaxMs, ms)
 	}
 	return nil
 }
@@ -162,7 +164,7 @@ func Measurable(ms float64) error {
 // Bearable checks the value of a load.
 func Bearable(v float64) error {
 	if !(v >= 0 && v <= MaxLoad) || math.IsInf(v, 0) {
-		return fmt.Errorf("a load of %v is not within 0 to %g", v, float64(MaxLoad))
+		return message.Errorf("a load must be between 0 and %g, not %v", float64(MaxLoad), v)
 	}
 	return nil
 }
@@ -193,7 +195,7 @@ const subjects = "write a network (192.0.2.0/24, 2001:db8::/48), country/DE or a
 func ParseSubject(text string) (Subject, error) {
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
 	case "":
-		return Subject{}, fmt.Errorf("%q names no clients; %s", text, subjects)
+		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjects)
 	case "country":
 		code := strings.ToUpper(rest)
 		if len(code) != 2 || code[0] < 'A' || code[0] > 'Z' || code[1] < 'A' || code[1] > 'Z' {
@@ -210,13 +212,13 @@ func ParseSubject(text string) (Subject, error) {
 	p, err := netip.ParsePrefix(text)
 	if err != nil {
 		if a, err := netip.ParseAddr(text); err == nil && a.Zone() == "" {
-			return Subject{}, fmt.Errorf("%q is an address without a length; write the network, as in %s", text, netip.PrefixFrom(a, a.BitLen()))
+			return Subject{}, message.Errorf("%q has no prefix length; use a network, such as %s", text, netip.PrefixFrom(a, a.BitLen()))
 		}
-		return Subject{}, fmt.Errorf("%q names no clients; %s", text, subjects)
+		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjects)
 	}
 	if a := p.Addr(); a.Is4In6() {
 		if p.Bits() < 96 {
-			return Subject{}, fmt.Errorf("%q is IPv4 inside IPv6 and more; write the IPv4 network, as in %s", text, netip.PrefixFrom(a.Unmap(), 24).Masked())
+			return Subject{}, message.Errorf("%q mixes IPv4-mapped and other IPv6 addresses; use the IPv4 network, such as %s", text, netip.PrefixFrom(a.Unmap(), 24).Masked())
 		}
 		p = netip.PrefixFrom(a.Unmap(), p.Bits()-96)
 	}

@@ -26,8 +26,8 @@ func TestParseSubject(t *testing.T) {
 		}
 	}
 	for in, fragment := range map[string]string{
-		"": "names no clients", "/": "names no clients", "DE": "names no clients", "192.0.2.0/33": "names no clients", "fe80::1%eth0/64": "names no clients",
-		"192.0.2.1": "as in 192.0.2.1/32", "2001:db8::1": "as in 2001:db8::1/128", "::ffff:192.0.2.0/64": "write the IPv4 network, as in 192.0.2.0/24",
+		"": "does not identify any clients", "/": "does not identify any clients", "DE": "does not identify any clients", "192.0.2.0/33": "does not identify any clients", "fe80::1%eth0/64": "does not identify any clients",
+		"192.0.2.1": "as 192.0.2.1/32", "2001:db8::1": "as 2001:db8::1/128", "::ffff:192.0.2.0/64": "addresses; use the IPv4 network, such as 192.0.2.0/24",
 		"country/": "two letters", "country/DEU": "two letters", "country/D1": "two letters", "country/DE/BE": "two letters", "country/é": "two letters",
 		"asn/": "write its number", "asn/0": "write its number", "asn/4294967296": "write its number", "asn/AS64500": "write its number", "asn/-1": "write its number", "asn/+1": "write its number",
 	} {

@@ -111,7 +111,7 @@ func sentinelPlace(address string) (host string, port int, err error) {
 			return "", 0, Errorf(Invalid, "%q is not an address; write HOST or HOST:PORT", address)
 		}
 		if port, err = strconv.Atoi(text); err != nil || port < 1 || port > 65535 {
-			return "", 0, Errorf(Invalid, "port %q of %q is not within 1 to 65535; write HOST or HOST:PORT", text, address)
+			return "", 0, Errorf(Invalid, "port %q in %q must be between 1 and 65535; use HOST or HOST:PORT", text, address)
 		}
 	}
 	if _, err := netip.ParseAddr(host); err == nil {

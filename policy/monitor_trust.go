@@ -37,7 +37,7 @@ func (m *Monitor) Trust() TLSTrust {
 func (t TLSTrust) withoutTLS(at, instead string, p *Problems) {
 	for _, s := range t.secrets() {
 		if s.ref != nil {
-			p.Add(at+"/"+s.key, "%s is for TLS; %s", s.key, instead)
+			p.Add(at+"/"+s.key, "%s applies only to TLS; %s", s.key, instead)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package policy
 import (
 	"fmt"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Name is an absolute DNS name in lower-case, uncompressed wire form
@@ -39,7 +41,7 @@ func ParseName(text string) (Name, error) {
 			return fmt.Errorf("name %q has an empty label", text)
 		}
 		if n > 63 {
-			return fmt.Errorf("name %q has a label of %d octets; 63 is the most", text, n)
+			return message.Errorf("name %q has a label of %d bytes; the limit is 63", text, n)
 		}
 		wire[start] = byte(n)
 		start = len(wire)
@@ -78,7 +80,7 @@ func ParseName(text string) (Name, error) {
 		}
 	}
 	if len(wire) > MaxName {
-		return "", fmt.Errorf("name %q is %d octets long; %d is the most", text, len(wire), MaxName)
+		return "", message.Errorf("name %q is %d bytes long; the limit is %d", text, len(wire), MaxName)
 	}
 	return Name(wire), nil
 }

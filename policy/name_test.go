@@ -86,13 +86,13 @@ func TestParseNameForms(t *testing.T) {
 		".a":                             "empty label",
 		"a..b":                           "empty label",
 		"a..":                            "empty label",
-		label + "a.example":              "a label of 64 octets; 63 is the most",
+		label + "a.example":              "a label of 64 bytes; the limit is 63",
 		`a\`:                             "ends in a backslash",
 		`\256`:                           "an escape over 255",
 		`a\25`:                           "an escape of fewer than three digits",
 		`a\1b.example`:                   "an escape of fewer than three digits",
-		long + strings.Repeat("b", 62):   "is 256 octets long; 255 is the most",
-		strings.Repeat("a.", 127) + "aa": "octets long; 255 is the most",
+		long + strings.Repeat("b", 62):   "is 256 bytes long; the limit is 255",
+		strings.Repeat("a.", 127) + "aa": "bytes long; the limit is 255",
 	} {
 		if n, err := ParseName(in); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("ParseName(%q) = %q, %v; want an error with %q", in, n, err, want)

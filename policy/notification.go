@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Receiver is somebody who is notified of what happens: exactly one of webhook, slack, pagerduty and alertmanager.
@@ -198,14 +200,14 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[Name]s
 		}
 	}
 	if n != 1 {
-		p.Add(at, "a receiver is exactly one of webhook, slack, pagerduty and alertmanager; this one is %d of them", n)
+		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty or alertmanager; found %d", n)
 	}
 	if r.Name == "deliveries" { // it has its own path
 		p.Add(at+"/name", "a receiver cannot be called deliveries")
 	}
 	if where, text := r.URL(); where != "" {
 		if err := CheckReceiverURL(text); err != nil {
-			p.Add(at+where, "%v", err)
+			p.addSyntax(at+where, "%v", err)
 		}
 	}
 	for pointer, ref := range r.Secrets() {
@@ -245,7 +247,7 @@ func CheckReceiverURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Host == "" || len(text) > 2048:
-		return fmt.Errorf("it is not a URL of at most 2048 octets (https://alerts.example.com/meridian)")
+		return message.Errorf("expected a URL of at most 2048 bytes, such as https://alerts.example.com/meridian")
 	case u.Scheme != "https" && u.Scheme != "http":
 		return fmt.Errorf("the URL has to begin with https:// (or http://, to hosts that the node's notifications.allow lists)")
 	case u.User != nil:
@@ -269,17 +271,17 @@ func (r *Receiver) Warnings() (list []string) {
 	place := ""
 	switch {
 	case r.Webhook != nil:
-		place = "have it check the signature by webhook.secret instead"
+		place = "verify the signature with webhook.secret instead"
 	case r.PagerDuty != nil:
-		place = "the key's place is pagerduty.routingKey"
+		place = "put the key in pagerduty.routingKey"
 	case r.Alertmanager != nil:
-		place = "its place is alertmanager.authorization"
+		place = "put it in alertmanager.authorization"
 	}
 	for _, pair := range strings.FieldsFunc(u.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(pair, "=")
 		words := strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })
 		if value != "" && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(credentials, w) }) {
-			list = append(list, fmt.Sprintf("receiver %s: %q in its URL looks like a credential, which everybody sees who reads the configuration; a credential is kept as a secret (meridian secret set) and named: %s", r.Name, name, place))
+			list = append(list, fmt.Sprintf("receiver %s: %q in its URL looks like a credential, and anyone who can read the configuration can see it; store it as a secret (meridian secret set) and refer to it by name: %s", r.Name, name, place))
 		}
 	}
 	return list

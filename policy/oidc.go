@@ -51,9 +51,9 @@ func (o *OIDC) CheckAt(level int) error {
 		u, err := url.Parse(text)
 		switch {
 		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.RawQuery != "":
-			p.Add(at, "%q is not the URL of a provider or a callback; write https://id.example.com", text)
+			p.addSyntax(at, "%q is not the URL of a provider or a callback; write https://id.example.com", text)
 		case u.Scheme == "http" && !loopback(u.Hostname()), u.Scheme != "http" && u.Scheme != "https":
-			p.Add(at, "%q is not https; plain http may be on loopback only", text)
+			p.addSyntax(at, "%q must use https; plain http is allowed only on loopback", text)
 		}
 	}
 	address("/issuer", o.Issuer)
@@ -62,26 +62,26 @@ func (o *OIDC) CheckAt(level int) error {
 		p.Add("/redirectURL", "%q does not end in /auth/oidc/callback, as in https://gtm.example.com/api/v1/auth/oidc/callback", o.RedirectURL)
 	}
 	if o.ClientID == "" || len(o.ClientID) > 255 {
-		p.Add("/clientID", "the client's id is missing, or over 255 octets")
+		p.Add("/clientID", "the client ID is missing or longer than 255 bytes")
 	}
 	if len(o.Roles) == 0 || len(o.Roles) > 100 {
-		p.Add("/roles", "there are %d roles; 1 to 100 may be, and without one nobody could log in", len(o.Roles))
+		p.Add("/roles", "found %d role mappings; between 1 and 100 are required, because nobody can log in without one", len(o.Roles))
 	}
 	for i, r := range o.Roles {
 		at := fmt.Sprintf("/roles/%d", i)
 		if (r.Group == "") == (r.Email == "") {
-			p.Add(at, "it is for one of a group and an e-mail address (group, email)")
+			p.Add(at, "set exactly one of group or email")
 		}
 		if err := CheckRole(r.Role); err != nil || r.Role == RoleNode {
-			p.Add(at+"/role", "%q is no role for people; viewer, operator, editor and admin are", r.Role)
+			p.Add(at+"/role", "%q is not a user role; use viewer, operator, editor or admin", r.Role)
 		} else if err := CheckScopesAt(level, r.Role, r.Limits); err != nil {
 			p.Add(at+"/limits", "%v", err)
 		}
 		if r.Limits != nil && len(r.Limits) == 0 {
-			p.Add(at+"/limits", "the list is empty; name what may be changed, or leave limits out to limit nothing")
+			p.Add(at+"/limits", "the list is empty; list the objects that may be changed, or omit limits to allow all")
 		}
 		if r.Email != "" && !strings.Contains(r.Email, "@") {
-			p.Add(at+"/email", "%q is no e-mail address", r.Email)
+			p.Add(at+"/email", "%q is not an email address", r.Email)
 		}
 	}
 	for i, d := range o.Domains {
@@ -89,7 +89,7 @@ func (o *OIDC) CheckAt(level int) error {
 			p.Add(fmt.Sprintf("/domains/%d", i), "%q is not a domain; write example.com", d)
 		}
 	}
-	return p.Err("the log-in by OIDC is not valid")
+	return p.Err("the OIDC settings are not valid")
 }
 
 func loopback(host string) bool {

@@ -2,6 +2,8 @@ package policy
 
 import (
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Place is a point on the globe: a latitude and longitude in degrees, the
@@ -38,29 +40,29 @@ func (p *Place) validate(at string, problems *Problems) {
 	if p.IATA != "" {
 		ways++
 		if _, ok := airports[strings.ToUpper(p.IATA)]; !ok {
-			problems.Add(at+"/iata", "airport code %q is not known; write lat and lon instead", p.IATA)
+			problems.addCoded(message.UnknownAirport, at+"/iata", "unknown airport code %q; use lat and lon instead", p.IATA)
 		}
 	}
 	if p.Cloud != "" {
 		ways++
 		if _, ok := cloudRegions[strings.ToLower(p.Cloud)]; !ok {
-			problems.Add(at+"/cloud", "cloud region %q is not known (they are written provider/region, as in aws/us-east-1); write lat and lon instead", p.Cloud)
+			problems.Add(at+"/cloud", "unknown cloud region %q; use the form provider/region (aws/us-east-1), or lat and lon", p.Cloud)
 		}
 	}
 	if p.Lat != nil || p.Lon != nil {
 		ways++
 		if p.Lat == nil || p.Lon == nil {
-			problems.Add(at, "lat and lon go together")
+			problems.Add(at, "set both lat and lon")
 		} else {
 			if !(*p.Lat >= -90 && *p.Lat <= 90) {
-				problems.Add(at+"/lat", "latitude %v is not within -90 to 90", *p.Lat)
+				problems.Add(at+"/lat", "latitude must be between -90 and 90, not %v", *p.Lat)
 			}
 			if !(*p.Lon >= -180 && *p.Lon <= 180) {
-				problems.Add(at+"/lon", "longitude %v is not within -180 to 180", *p.Lon)
+				problems.Add(at+"/lon", "longitude must be between -180 and 180, not %v", *p.Lon)
 			}
 		}
 	}
 	if ways != 1 {
-		problems.Add(at, "a place is one of iata, cloud, or lat with lon")
+		problems.Add(at, "a place needs exactly one of iata, cloud, or lat and lon")
 	}
 }

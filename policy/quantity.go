@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Duration is a span of time that a document writes as "500ms", "30s", "2h", "90d" or as an integer of seconds.
@@ -69,7 +71,7 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 	}
 	v := time.Duration(d)
 	if v < 0 || v%time.Second != 0 || v/time.Second > MaxTTL {
-		return fmt.Errorf("%q is not a TTL; whole seconds from 0 to %d are", text, MaxTTL)
+		return message.Errorf("%q is not a valid TTL; use whole seconds from 0 to %d", text, MaxTTL)
 	}
 	*s = Seconds(v / time.Second)
 	return nil

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // The ways vantages may agree.
@@ -85,7 +87,7 @@ func (q Quorum) validate(at string, p *Problems) {
 	case "", AgreeMajority, AgreeAll, AgreeAny:
 	default:
 		if n, err := strconv.Atoi(q.Agree); err != nil || n < 1 || n > 100 {
-			p.Add(at, "quorum %q is not known; majority, all, any and a number from 1 to 100 are, and {agree: majority, providers: 2, continents: 2}", q.Agree)
+			p.Add(at, "unknown quorum %q; use majority, all, any, a number from 1 to 100, or a mapping such as {agree: majority, providers: 2, continents: 2}", q.Agree)
 		}
 	}
 	for _, part := range []struct {
@@ -93,7 +95,7 @@ func (q Quorum) validate(at string, p *Problems) {
 		n    int
 	}{{"regions", q.Regions}, {"providers", q.Providers}, {"continents", q.Continents}} {
 		if part.n < 0 || part.n > 20 {
-			p.Add(at+"/"+part.name, "%s of %d is not within 0 to 20", part.name, part.n)
+			p.Add(at+"/"+part.name, "%s must be between 0 and 20, not %d", part.name, part.n)
 		}
 	}
 }
@@ -116,7 +118,7 @@ func (v *VantageRule) UnmarshalText(text []byte) error {
 	case "sameRegion":
 		*v = VantageRule{SameRegion: true}
 	default:
-		return fmt.Errorf("vantages %q is not known; all, sameRegion and a mapping such as {nearest: 3, others: 2} are", text)
+		return message.Errorf("unknown vantages value %q; use all, sameRegion or a mapping such as {nearest: 3, others: 2}", text)
 	}
 	return nil
 }
@@ -141,10 +143,10 @@ func (v VantageRule) MarshalJSON() ([]byte, error) {
 
 func (v VantageRule) validate(at string, p *Problems) {
 	if v.Nearest < 0 || v.Nearest > 100 {
-		p.Add(at+"/nearest", "nearest of %d is not within 0 to 100", v.Nearest)
+		p.Add(at+"/nearest", "nearest must be between 0 and 100, not %d", v.Nearest)
 	}
 	if v.Others < 0 || v.Others > 100 {
-		p.Add(at+"/others", "others of %d is not within 0 to 100", v.Others)
+		p.Add(at+"/others", "others must be between 0 and 100, not %d", v.Others)
 	}
 }
 
@@ -183,7 +185,7 @@ func (m *MonitorSet) validate(at string, monitors map[string]int, p *Problems) {
 		}
 	}
 	if ways != 1 {
-		p.Add(at, "monitors are one of all: [...], any: [...], and atLeast: N with of: [...]")
+		p.Add(at, "monitors needs exactly one of all: [...], any: [...], or atLeast: N with of: [...]")
 		return
 	}
 	names, need := m.Names()
@@ -191,11 +193,11 @@ func (m *MonitorSet) validate(at string, monitors map[string]int, p *Problems) {
 	if len(m.All)+len(m.Any) == 0 {
 		key = "of"
 		if need < 1 || need > len(names) {
-			p.Add(at+"/atLeast", "atLeast of %d is not within 1 to the %d monitors", need, len(names))
+			p.Add(at+"/atLeast", "atLeast must be between 1 and the number of monitors (%d), not %d", len(names), need)
 		}
 	}
 	if len(names) > MaxMonitors {
-		p.Add(at+"/"+key, "there are %d monitors; %d are the most", len(names), MaxMonitors)
+		p.Add(at+"/"+key, "there are %d monitors; the limit is %d", len(names), MaxMonitors)
 	}
 	seen := map[string]bool{}
 	for i, n := range names {

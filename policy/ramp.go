@@ -1,10 +1,10 @@
 package policy
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Bounds on ramps.
@@ -59,36 +59,36 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	var r Ramp
 	switch {
 	case kept >= 100:
-		return nil, Errorf(Invalid, "a ramp to 100 %% goes nowhere; leave it out")
+		return nil, Errorf(Invalid, "a ramp to 100 %% changes nothing; remove it")
 	case (p.Over != 0) == (len(p.Steps) > 0):
 		return nil, Errorf(Invalid, `a ramp is either {"over": "10m"} or {"steps": [75, 50, 25, 0], "every": "2m"}`)
 	case p.Over != 0 && p.Every != 0:
-		return nil, Errorf(Invalid, "every is between steps; with over it is worked out")
+		return nil, Errorf(Invalid, "every applies only to steps; with over, the interval is calculated")
 	case p.Over < 0 || p.Over > MaxRampOver:
-		return nil, Errorf(Invalid, "over of %v is not within 0 to %v", p.Over, MaxRampOver)
+		return nil, Errorf(Invalid, "over must be between 0 and %v, not %v", MaxRampOver, p.Over)
 	case p.Over != 0:
 		r = Even(kept, p.Over)
 		if r.Every < MinRampEvery {
-			return nil, Errorf(Invalid, "over of %v is too short for %d steps, %v apart at the least; write %v or more", p.Over, len(r.Steps), MinRampEvery, MinRampEvery*Duration(max(1, len(r.Steps)-1)))
+			return nil, Errorf(Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", p.Over, len(r.Steps), MinRampEvery, MinRampEvery*Duration(max(1, len(r.Steps)-1)))
 		}
 	default:
 		r = Ramp{Steps: slices.Clone(p.Steps), Every: p.Every}
 		was := 100
 		for _, step := range r.Steps {
 			if step >= was || step < kept {
-				return nil, Errorf(Invalid, "the steps %v do not go down from below 100 to %d: they say what percent is kept after each", p.Steps, kept)
+				return nil, Errorf(Invalid, "steps %v must start below 100 and decrease to %d; each is the percentage kept after that step", p.Steps, kept)
 			}
 			was = step
 		}
 		if was != kept {
-			return nil, Errorf(Invalid, "the steps %v end at %d, not at %d where this goes; add it", p.Steps, was, kept)
+			return nil, Errorf(Invalid, "steps %v end at %d; add the final value, %d", p.Steps, was, kept)
 		}
 		if r.Every < MinRampEvery || r.Every > MaxRampEvery {
-			return nil, Errorf(Invalid, "every of %v is not within %v to %v", r.Every, MinRampEvery, MaxRampEvery)
+			return nil, Errorf(Invalid, "every must be between %v and %v, not %v", MinRampEvery, MaxRampEvery, r.Every)
 		}
 	}
 	if len(p.PauseWhen) > MaxConditions || len(p.BackWhen) > MaxConditions {
-		return nil, Errorf(Invalid, "a ramp has %d conditions of a kind at the most", MaxConditions)
+		return nil, Errorf(Invalid, "a ramp can have at most %d conditions of each kind", MaxConditions)
 	}
 	r.PauseWhen, r.BackWhen = p.PauseWhen, p.BackWhen
 	return &r, nil
@@ -116,27 +116,29 @@ func (s *State) Step(c Control, now int64) (next Control, gone bool) {
 	switch {
 	case back == bad:
 		r.Done, r.At, r.Unsafe = r.Done-1, now, false
-		next.Phase, next.Problem = Returning, problem
+		next.Phase = Returning
+		next.Problem, next.Why = s.Explain(problem)
 		return next, r.Done <= 0
 	case back == unclear && held == fine:
 		why = problem
 		fallthrough
 	case held != fine:
-		if c.Phase == Paused && !r.Unsafe && sameCondition(c.Problem, why) {
+		if c.Phase == Paused && !r.Unsafe && s.pausedBy(c, why) {
 			return c, false
 		}
 		r.Unsafe = false
-		next.Phase, next.Problem = Paused, why
+		next.Phase = Paused
+		next.Problem, next.Why = s.Explain(why)
 		return next, false
 	case c.Phase == Paused && !r.Unsafe: // it goes on a step's time later: what cleared may come back
 		r.At = now
-		next.Phase, next.Problem = Ramping, ""
+		next.Phase, next.Problem, next.Why = Ramping, "", nil
 		return next, false
 	case !due:
 		return c, false
 	}
 	r.Done, r.At, r.Unsafe = r.Done+1, now, false
-	next.Phase, next.Problem = Ramping, ""
+	next.Phase, next.Problem, next.Why = Ramping, "", nil
 	if r.Done >= len(r.Steps) {
 		next.Phase = InForce
 	}
@@ -152,24 +154,27 @@ const (
 )
 
 // troubles says whether any condition of a list holds, and which. What cannot be told is no reason to go back.
-func (s *State) troubles(list []string, name string, now int64) (worst trouble, text string) {
+func (s *State) troubles(list []string, name string, now int64) (worst trouble, text message.Text) {
 	for _, condition := range list {
-		problem, err := s.Condition(condition, now)
+		problem, err := s.ConditionText(condition, now)
 		is := fine
 		switch {
 		case err != nil:
-			is, problem = unclear, err.Error()
-		case problem != "":
+			is, problem = unclear, message.Of(err)
+		case !problem.Empty():
 			is = bad
 		}
 		if is > worst {
-			worst, text = is, fmt.Sprintf("%s (%s %s)", problem, name, condition)
+			worst, text = is, message.Coded("ramp-condition", "%s (%s %s)", problem, name, condition)
 		}
 	}
 	return worst, text
 }
 
-// sameCondition says whether two problems are of one condition, whatever its numbers are now.
-func sameCondition(a, b string) bool {
-	return a[strings.LastIndexByte(a, '(')+1:] == b[strings.LastIndexByte(b, '(')+1:]
+// pausedBy reports whether the condition in why is the one that paused c, whatever its numbers are now.
+func (s *State) pausedBy(c Control, why message.Text) bool {
+	if s.Feature < FeatureCodes {
+		return message.LegacySameCondition(c.Problem, why.Legacy())
+	}
+	return c.Why != nil && slices.Equal(c.Why.Args, why.Reason().Args)
 }

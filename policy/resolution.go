@@ -1,10 +1,11 @@
 package policy
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Bounds on host names outside the zones here.
@@ -27,13 +28,15 @@ type Resolution struct {
 }
 
 // Trouble says that the name cannot be resolved, since when and why, and what is answered; "" when it can be.
-func (r *Resolution) Trouble() string {
+func (r *Resolution) Trouble() string { return r.trouble().String() }
+
+func (r *Resolution) trouble() (text message.Text) {
 	if r.Failing == 0 {
-		return ""
+		return text
 	}
-	text := fmt.Sprintf("%s cannot be resolved since %s: %s", r.Name, time.Unix(0, r.Failing).UTC().Format(time.RFC3339), r.Error)
+	text = message.Sprintf("%s has failed to resolve since %s: %s", r.Name, time.Unix(0, r.Failing).UTC().Format(time.RFC3339), r.Error)
 	if len(r.Addresses) > 0 {
-		text += "; its last addresses stay"
+		text = message.Sprintf("%s; its last addresses stay", text)
 	}
 	return text
 }

@@ -29,12 +29,12 @@ func TestFlattenOutside(t *testing.T) {
 		level            int
 		host, want, wait string // wait is the name that the vantages resolve
 	}{
-		{FeatureRestore, "db.example.net", "no zone here holds db.example.net", "db.example.net"},
+		{FeatureRestore, "db.example.net", "db.example.net is not in any hosted zone", "db.example.net"},
 		{FeatureRoles, "db.example.net", "A 250 2, AAAA 250 1", "db.example.net"},
 		{FeatureRoles, "out.example.com", "A 200 2, AAAA 200 1", "db.example.net"},
 		{FeatureRoles, "a.cut.example.com", "A 250 1", "a.cut.example.com"},
-		{FeatureRoles, "b.cut.example.com", "b.cut.example.com is delegated away at cut.example.com, and the vantages have not resolved it yet", "b.cut.example.com"},
-		{FeatureRoles, "gone.example.net", "no zone here holds gone.example.net, and gone.example.net cannot be resolved since 1970-01-01T01:00:00Z: NXDOMAIN", "gone.example.net"},
+		{FeatureRoles, "b.cut.example.com", "b.cut.example.com is delegated to other servers at cut.example.com, and the vantages have not resolved it yet", "b.cut.example.com"},
+		{FeatureRoles, "gone.example.net", "gone.example.net is not in any hosted zone, and gone.example.net has failed to resolve since 1970-01-01T01:00:00Z: NXDOMAIN", "gone.example.net"},
 		{FeatureRoles, "none.example.com", "none.example.com has neither A nor AAAA records in the zone example.com", ""},
 	} {
 		s.Feature = c.level

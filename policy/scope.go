@@ -33,9 +33,9 @@ func CheckScopesAt(level int, role string, scopes Scopes) error {
 	case len(scopes) == 0:
 		return nil
 	case role != RoleOperator && role != RoleEditor:
-		return Errorf(Invalid, "scopes limit what operators and editors may change; the role %s has none", role)
+		return Errorf(Invalid, "scopes apply only to operators and editors, not to the %s role", role)
 	case counted > MaxScopes:
-		return Errorf(Invalid, "there are %d scopes; %d are the most", counted, MaxScopes)
+		return Errorf(Invalid, "there are %d scopes; the limit is %d", counted, MaxScopes)
 	}
 	for _, s := range scopes {
 		if _, err := parseScope(level, s); err != nil {
@@ -69,7 +69,7 @@ func parseScope(level int, text string) (s scope, err error) {
 		rest, below := strings.CutPrefix(pattern, "*.")
 		s.below = below
 		if s.name, err = ParseName(rest); err != nil || rest == "" || strings.Contains(rest, "*") {
-			return s, Errorf(Invalid, "the scope %q does not name a %s; write %s/www.example.com, %s/*.example.com for what is below it, or %s/*", text, kind, kind, kind, kind)
+			return s, Errorf(Invalid, "scope %q does not name a %s; use %s/www.example.com, %s/*.example.com for its subdomains, or %s/*", text, kind, kind, kind, kind)
 		}
 	case kind == "region" || kind == "pool" || kind == "secret" && level >= FeatureGrants:
 		if s.every {
@@ -77,12 +77,12 @@ func parseScope(level int, text string) (s scope, err error) {
 		}
 		s.label, s.begin = strings.CutSuffix(pattern, "*")
 		if err := CheckLabel(s.label); err != nil {
-			return s, Errorf(Invalid, "the scope %q does not name a %s: %v; write %s/NAME, %s/BEGINNING*, or %s/*", text, kind, err, kind, kind, kind)
+			return s, Errorf(Invalid, "scope %q does not name a %s: %v; use %s/NAME, %s/PREFIX*, or %s/*", text, kind, err, kind, kind, kind)
 		}
 	case level >= FeatureGrants:
 		return s, Errorf(Invalid, "%q is not a scope; write zone/NAME, service/NAME, region/NAME, pool/NAME or secret/NAME", text)
 	default:
-		return s, Errorf(Invalid, "the scope %q is none; write zone/NAME, service/NAME, region/NAME or pool/NAME", text)
+		return s, Errorf(Invalid, "%q is not a valid scope; use zone/NAME, service/NAME, region/NAME or pool/NAME", text)
 	}
 	return s, nil
 }

@@ -61,11 +61,11 @@ func (m Member) Check() error {
 	}
 	for _, addr := range append([]string{m.Cluster, m.API}, m.DNS...) {
 		if len(addr) > 300 || strings.ContainsFunc(addr, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return Errorf(Invalid, "the member's address %.40q is no address", addr)
+			return Errorf(Invalid, "the member's address %.40q is not valid", addr)
 		}
 	}
 	if m.Agent && !strings.Contains(m.Cluster, ":") {
-		return Errorf(Invalid, "the agent's cluster port %q is no address and port", m.Cluster)
+		return Errorf(Invalid, "the agent's cluster port %q is not a valid address and port", m.Cluster)
 	}
 	if m.Absent && !m.Agent {
 		return Errorf(Invalid, "node %s cannot be absent: only agents are left out of the count of votes", m.Node)

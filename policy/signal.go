@@ -49,7 +49,7 @@ func (s Signal) Validate(p *Problems) {
 		p.Add("/name", "%v", err)
 	}
 	if s.Status != Up && s.Status != Down {
-		p.Add("/status", "the status of a signal is up or down; one that is not given again becomes stale by itself")
+		p.Add("/status", "a signal's status must be up or down; it goes stale automatically unless it is refreshed")
 	}
 	line(p, "/reason", "the reason", s.Reason, MaxSignalReason)
 	between(p, "/maxAge", "a maximum age", s.MaxAge, MinSignalAge, MaxSignalAge)
@@ -99,11 +99,11 @@ func (m *Monitor) validateSignal(at string, p *Problems) {
 		{"quorum", !m.Quorum.IsZero()}, {"vantages", !m.Vantages.IsZero()}, {"target", m.Target != nil},
 	} {
 		if k.is {
-			p.Add(at+"/"+k.key, "%s has no place beside signal: nobody probes, the signal is given", k.key)
+			p.Add(at+"/"+k.key, "%s cannot be used with signal: a signal is reported, not probed", k.key)
 		}
 	}
 	if m.Exclusive {
-		p.Add(at+"/exclusive", "exclusive has no place beside signal: it says the same of every endpoint of a pool, so that all would be rivals")
+		p.Add(at+"/exclusive", "exclusive cannot be used with signal: a signal gives every endpoint in a pool the same status, so they would all conflict")
 	}
 }
 

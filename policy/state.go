@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Header is the part of State that is not a collection.
@@ -36,6 +38,11 @@ type Outcome struct {
 	Warnings []string `json:"warnings,omitempty"`
 	Refused  *Error   `json:"refused,omitempty"` // then nothing changed
 	Replayed bool     `json:"replayed,omitempty"`
+
+	Codes    []WarningCode `json:"codes,omitempty"`    // of the warnings that have one
+	Unhashed bool          `json:"unhashed,omitempty"` // only Decision is hashed; from FeatureCodes
+
+	formatted []message.Text // warnings with their legacy wording
 }
 
 // Staged is a big write on its way in, in chunks.
@@ -138,6 +145,9 @@ func NewState() *State {
 			return mix(hashBytes(key) + z.Rev + mix(z.Owners.Sum()+uint64(z.ID)))
 		}),
 		IDs: NewTree(hashID), Staged: NewTree(hashStaged), Latencies: NewTree(hashLatency), Audit: NewTree(hashAudit), Arrivals: NewTree(hashArrival),
+
+		Requests: decisionTree[Outcome](), Updates: decisionTree[UpdateAnswer](), Controls: decisionTree[Control](), Drafts: decisionTree[Draft](),
+		Drills: decisionTree[Drill](), Handovers: decisionTree[Handover](), Fetched: decisionTree[Fetched](),
 	}
 	for _, t := range Tables {
 		t.start(s)

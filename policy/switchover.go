@@ -59,34 +59,34 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []Monito
 	switch o.OnDrain {
 	case "", DrainWait, DrainSwitchover, DrainRefuse:
 	default:
-		p.Add(at+"/onDrain", "onDrain %q is not known; %s, %s and %s are", o.OnDrain, DrainWait, DrainSwitchover, DrainRefuse)
+		p.Add(at+"/onDrain", "unknown onDrain value %q; use %s, %s or %s", o.OnDrain, DrainWait, DrainSwitchover, DrainRefuse)
 		return
 	}
 	if o.OnDrain != "" && !o.seen(monitors, list, (*Monitor).SeesRoles) {
-		p.Add(at+"/onDrain", "onDrain is about the pool's primary, and no monitor of pool %q looks at roles; write role: observe at its monitor (postgres, mysql, redis), or roles (http, https)", o.Name)
+		p.Add(at+"/onDrain", "onDrain applies to the primary, but no monitor of pool %q detects roles; set role: observe (postgres, mysql, redis) or roles (http, https) on its monitor", o.Name)
 	}
 	w := o.Switchover
 	if w == nil {
 		if o.OnDrain == DrainSwitchover {
-			p.Add(at+"/onDrain", "onDrain: switchover needs to know how: add switchover: {patroni: {}} or switchover: {webhook: {url: ...}}")
+			p.Add(at+"/onDrain", "onDrain: switchover needs a method; add switchover: {patroni: {}} or switchover: {webhook: {url: ...}}")
 		}
 		return
 	}
 	at += "/switchover"
 	switch {
 	case o.OnDrain != DrainSwitchover:
-		p.Add(at, "switchover says how, and onDrain: switchover when; add that, or take this out")
+		p.Add(at, "switchover has no effect without onDrain: switchover; add that, or remove switchover")
 	case (w.Patroni == nil) == (w.Webhook == nil):
-		p.Add(at, "a switchover is made by exactly one of patroni and webhook")
+		p.Add(at, "switchover needs exactly one of patroni or webhook")
 	case w.Webhook != nil:
 		w.Webhook.validate(at+"/webhook", p)
 	case !o.seen(monitors, list, func(m *Monitor) bool { return m.HTTP != nil || m.HTTPS != nil }):
-		p.Add(at+"/patroni", "Patroni's REST API is spoken to as an http or https monitor of the pool does, and pool %q has none; add one with roles: {primary: /primary, replica: /replica}", o.Name)
+		p.Add(at+"/patroni", "calls to Patroni use the settings of the pool's http or https monitor, but pool %q has none; add one with roles: {primary: /primary, replica: /replica}", o.Name)
 	case w.Patroni.Port != 0:
 		port(p, at+"/patroni/port", w.Patroni.Port)
 	}
 	if w.Timeout != 0 && (w.Timeout < minSwitchover || w.Timeout > maxSwitchover) {
-		p.Add(at+"/timeout", "timeout of %v is not within %v to %v", w.Timeout, minSwitchover, maxSwitchover)
+		p.Add(at+"/timeout", "timeout must be between %v and %v, not %v", minSwitchover, maxSwitchover, w.Timeout)
 	}
 }
 

@@ -34,7 +34,7 @@ func ParseTarget(id string) (Target, error) {
 		return t, Errorf(Invalid, "%q is not a target; write %s", id, TargetForms)
 	}
 	if !whole {
-		return t, Errorf(Invalid, "%q is not a whole target; write %s", id, TargetForms)
+		return t, Errorf(Invalid, "target %q is incomplete; use %s", id, TargetForms)
 	}
 	return t, nil
 }

@@ -58,7 +58,7 @@ func Permits(role, least string) bool {
 // CheckRole says whether there is such a role.
 func CheckRole(role string) error {
 	if !slices.Contains(Roles, role) {
-		return Errorf(Invalid, "%q is not a role; %s are", role, strings.Join(Roles, ", "))
+		return Errorf(Invalid, "%q is not a role; use one of %s", role, strings.Join(Roles, ", "))
 	}
 	return nil
 }

@@ -90,7 +90,8 @@ func (g UpdateGrant) hasType(typ uint16) bool {
 
 // UpdateAnswer is how a dynamic update was answered. It is kept for as long as the request could be replayed.
 type UpdateAnswer struct {
-	Index  uint64 `json:"index"` // of the change
-	Rcode  int    `json:"rcode,omitempty"`
-	Reason string `json:"reason,omitempty"`
+	Index  uint64  `json:"index"` // of the change
+	Rcode  int     `json:"rcode,omitempty"`
+	Reason string  `json:"reason,omitempty"`
+	Why    *Reason `json:"why,omitempty"` // from FeatureCodes
 }

@@ -60,15 +60,15 @@ func (s *State) CheckSession(x Session) error {
 		}
 	case x.Token != "":
 		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode {
-			return Errorf(NotFound, "there is no token %q, or it has expired or lets nobody log in", x.Token)
+			return Errorf(NotFound, "token %q does not exist, has expired or cannot be used to log in", x.Token)
 		}
 	case x.Subject != "":
 		if s.Cluster.OIDC == nil {
-			return Errorf(NotFound, "there is no log-in by OIDC any more")
+			return Errorf(NotFound, "OIDC login is no longer configured")
 		}
 		return CheckScopesAt(s.Feature, x.Role, x.Scopes)
 	default:
-		return Errorf(Invalid, "a session of nobody")
+		return Errorf(Invalid, "the session has no owner")
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Bounds on configuration, so that no document makes the compiler or the probes run away (S-10).
@@ -74,7 +76,7 @@ func (c *Config) validate(level int, p *Problems) {
 		}
 	}
 	if n := len(c.SafetyRules); n > MaxSafetyRules {
-		p.Add("/safetyRules", "there are %d safety rules; %d are the most", n, MaxSafetyRules)
+		p.Add("/safetyRules", "there are %d safety rules; the limit is %d", n, MaxSafetyRules)
 	}
 	for i := range c.SafetyRules {
 		c.SafetyRules[i].validate(fmt.Sprintf("/safetyRules/%d", i), c, owners, p)
@@ -88,11 +90,11 @@ func (c *Config) validate(level int, p *Problems) {
 	c.validateSigning(p)
 	index(p, "/notifications", c.Notifications, func(r Receiver) string { return r.Name }, CheckLabel)
 	if n := len(c.Notifications); n > MaxReceivers {
-		p.Add("/notifications", "there are %d receivers; %d are the most", n, MaxReceivers)
+		p.Add("/notifications", "there are %d receivers; the limit is %d", n, MaxReceivers)
 	}
 	index(p, "/reviewRules", c.ReviewRules, func(r ReviewRule) string { return r.Name }, CheckLabel)
 	if n := len(c.ReviewRules); n > MaxReviewRules {
-		p.Add("/reviewRules", "there are %d review rules; %d are the most", n, MaxReviewRules)
+		p.Add("/reviewRules", "there are %d review rules; the limit is %d", n, MaxReviewRules)
 	}
 	for i := range c.ReviewRules {
 		c.ReviewRules[i].validate(level, p, fmt.Sprintf("/reviewRules/%d", i))
@@ -110,7 +112,7 @@ func index[T any](p *Problems, at string, list []T, name func(T) string, check f
 		if err := check(n); err != nil {
 			p.Add(fmt.Sprintf("%s/%d/name", at, i), "%v", err)
 		} else if j, ok := m[n]; ok {
-			p.Add(fmt.Sprintf("%s/%d/name", at, i), "%q is the name of %s/%d already", n, at, j)
+			p.Add(fmt.Sprintf("%s/%d/name", at, i), "the name %q is already used by %s/%d", n, at, j)
 		}
 		m[n] = i
 	}
@@ -124,14 +126,14 @@ func CheckLabel(s string) error {
 		return fmt.Errorf("a name is missing")
 	}
 	if len(s) > 63 {
-		return fmt.Errorf("name %q has %d characters; 63 is the most", s, len(s))
+		return message.Errorf("name %q has %d characters; the limit is 63", s, len(s))
 	}
 	for i, r := range s {
 		switch {
 		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9':
 		case i > 0 && strings.ContainsRune(".-_", r):
 		default:
-			return fmt.Errorf("name %q has %q in it; letters, digits, dots, dashes and underscores may be, the first a letter or digit", s, r)
+			return message.Errorf("name %q contains %q; use only letters, digits, dots, dashes and underscores, and start with a letter or digit", s, r)
 		}
 	}
 	return nil
@@ -147,7 +149,7 @@ func (r *Region) validate(at string, p *Problems) {
 		}
 	}
 	if r.Continent != "" && !slices.Contains(continents, r.Continent) {
-		p.Add(at+"/continent", "%q is not a continent; %s are", r.Continent, strings.Join(continents, ", "))
+		p.Add(at+"/continent", "%q is not a continent; use one of %s", r.Continent, strings.Join(continents, ", "))
 	}
 	for i, az := range r.AZs {
 		if err := CheckLabel(az); err != nil {
@@ -160,7 +162,7 @@ func (r *Region) validate(at string, p *Problems) {
 
 func between(p *Problems, at, what string, v, low, high Duration) {
 	if v < low || v > high {
-		p.Add(at, "%s of %v is not within %v to %v", what, v, low, high)
+		p.Add(at, "%s must be between %v and %v, not %v", what, low, high, v)
 	}
 }
 
@@ -169,7 +171,7 @@ func (m *Monitor) validate(at string, p *Problems) {
 	between(p, at+"/holdDown", "a hold-down", m.HoldDown, 0, Duration(24*time.Hour))
 	between(p, at+"/ramp", "a ramp", m.Ramp, 0, Duration(24*time.Hour))
 	if m.Resume != "" && m.Resume != Manual && m.Resume != "auto" {
-		p.Add(at+"/resume", "resume %q is not known; auto and manual are", m.Resume)
+		p.Add(at+"/resume", "unknown resume value %q; use auto or manual", m.Resume)
 	}
 	if m.Signal != nil {
 		m.validateSignal(at, p)
@@ -187,10 +189,10 @@ func (m *Monitor) validateProbes(at string, p *Problems) {
 		p.Add(at+"/timeout", "the timeout of %v is longer than the interval of %v", d.Timeout, d.Interval)
 	}
 	if d.Fall < 1 || d.Fall > 100 {
-		p.Add(at+"/fall", "a fall of %d is not within 1 to 100", m.Fall)
+		p.Add(at+"/fall", "fall must be between 1 and 100, not %d", m.Fall)
 	}
 	if d.Rise < 1 || d.Rise > 100 {
-		p.Add(at+"/rise", "a rise of %d is not within 1 to 100", m.Rise)
+		p.Add(at+"/rise", "rise must be between 1 and 100, not %d", m.Rise)
 	}
 	d.Quorum.validate(at+"/quorum", p)
 	d.Vantages.validate(at+"/vantages", p)
@@ -201,6 +203,6 @@ func (m *Monitor) validateProbes(at string, p *Problems) {
 
 func port(p *Problems, at string, n int) {
 	if n < 1 || n > 65535 {
-		p.Add(at, "port %d is not within 1 to 65535", n)
+		p.Add(at, "port must be between 1 and 65535, not %d", n)
 	}
 }

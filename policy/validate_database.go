@@ -12,7 +12,7 @@ import (
 func (c *DatabaseCheck) validate(at, _ string, p *Problems) {
 	portOr(p, at, c.Port)
 	if c.User == "" {
-		p.Add(at+"/user", "the user to log in as is missing")
+		p.Add(at+"/user", "a user name is required")
 	}
 	line(p, at+"/user", "the user", c.User, maxName)
 	line(p, at+"/database", "the database", c.Database, maxName)
@@ -32,14 +32,14 @@ func (c *RedisCheck) validate(at, _ string, p *Problems) {
 
 func (s *Sentinels) validate(at string, c *RedisCheck, p *Problems) {
 	if c.Role == "" {
-		p.Add(at, "Sentinels say who is the primary, and without a role nobody asks; set role: observe")
+		p.Add(at, "Sentinels are queried only when the monitor has a role; set role: observe")
 	}
 	if s.Master == "" {
-		p.Add(at+"/master", "the name that the Sentinels have for the server is missing: it is behind \"sentinel monitor\" in their configuration")
+		p.Add(at+"/master", `the Sentinel master name is missing; it follows "sentinel monitor" in the Sentinel configuration`)
 	}
 	line(p, at+"/master", "the name", s.Master, maxName)
 	if len(s.Addresses) == 0 || len(s.Addresses) > MaxSentinels {
-		p.Add(at+"/addresses", "there are %d addresses; name all Sentinels that watch over the server, %d at the most", len(s.Addresses), MaxSentinels)
+		p.Add(at+"/addresses", "found %d addresses; list every Sentinel that monitors the server, up to %d", len(s.Addresses), MaxSentinels)
 	}
 	seen := map[string]bool{}
 	for i, a := range s.Addresses {
@@ -51,7 +51,7 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *Problems) {
 		if err != nil {
 			p.Add(fmt.Sprintf("%s/addresses/%d", at, i), "%v", err)
 		} else if seen[place] {
-			p.Add(fmt.Sprintf("%s/addresses/%d", at, i), "%s is there twice, and would have two votes", place)
+			p.Add(fmt.Sprintf("%s/addresses/%d", at, i), "%s is listed twice and would get two votes", place)
 		}
 		seen[place] = true
 	}
@@ -64,7 +64,7 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *Problems) {
 func login(p *Problems, at, user string, password *SecretRef) {
 	line(p, at+"/user", "the user", user, maxName)
 	if user != "" && password == nil {
-		p.Add(at+"/user", "a user logs in with a password; give it password: {secret: NAME}")
+		p.Add(at+"/user", "a user needs a password; set password: {secret: NAME}")
 	}
 }
 
@@ -75,7 +75,7 @@ func session(p *Problems, at, tls, sni string, trust TLSTrust) {
 	}
 	serverName(p, at+"/sni", sni)
 	if sni != "" && tls == TLSDisable {
-		p.Add(at+"/sni", "there is no server name with tls: disable")
+		p.Add(at+"/sni", "a server name cannot be used with tls: disable")
 	}
 	if tls == TLSDisable {
 		trust.withoutTLS(at, "leave it out, or leave out tls: disable", p)
@@ -90,7 +90,7 @@ func role(p *Problems, at, role string, lag Duration) {
 	if lag != 0 {
 		between(p, at+"/maxLag", "a maxLag", lag, Duration(100*time.Millisecond), Duration(24*time.Hour))
 		if role != RoleReplica && role != RoleObserve {
-			p.Add(at+"/maxLag", "maxLag is for role: replica and role: observe")
+			p.Add(at+"/maxLag", "maxLag applies only to role: replica and role: observe")
 		}
 	}
 }
@@ -101,19 +101,19 @@ func (c *CassandraCheck) validate(at, _ string, p *Problems) {
 	portOr(p, at, c.Port)
 	login(p, at, c.User, c.Password)
 	if c.Password != nil && c.User == "" {
-		p.Add(at+"/user", "the user to log in as is missing")
+		p.Add(at+"/user", "a user name is required")
 	}
 	session(p, at, c.TLS, c.SNI, c.TLSTrust)
 	if c.Query != "" && !cqlSelect.MatchString(c.Query) {
-		p.Add(at+"/query", "the query is no SELECT, and a probe changes nothing")
+		p.Add(at+"/query", "the query must be a SELECT, because probes must not change data")
 	}
 	if len(c.Query) > maxText {
-		p.Add(at+"/query", "the query has %d octets; %d are the most", len(c.Query), maxText)
+		p.Add(at+"/query", "the query has %d bytes; the limit is %d", len(c.Query), maxText)
 	}
 	if c.Consistency != "" {
 		oneOf(p, at+"/consistency", "consistency", c.Consistency, slices.Sorted(maps.Keys(Consistencies))...)
 		if c.Query == "" {
-			p.Add(at+"/consistency", "consistency is for a query of your own: without one the node tells of itself alone")
+			p.Add(at+"/consistency", "consistency applies only to a custom query; without one, the node reports only on itself")
 		}
 	}
 }
@@ -123,6 +123,6 @@ func (c *MongoDBCheck) validate(at, _ string, p *Problems) {
 	session(p, at, c.TLS, c.SNI, c.TLSTrust)
 	role(p, at, c.withDefaults().Role, c.MaxLag)
 	if idle := Duration(15 * time.Second); c.MaxLag != 0 && c.MaxLag < idle {
-		p.Add(at+"/maxLag", "a maxLag of %v is under %v: a primary without work writes every 10 s, and until then its replicas seem to lag", c.MaxLag, idle)
+		p.Add(at+"/maxLag", "maxLag must be at least %v, not %v: an idle primary writes every 10 s, so its replicas appear to lag in between", idle, c.MaxLag)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/robfig/cron/v3"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Next is the first instant of a schedule after a time, without its jitter; false when there is none within five years.
@@ -22,11 +24,11 @@ func (d DrillSchedule) Next(after time.Time) (time.Time, bool) {
 
 func (d DrillSchedule) parse() (cron.Schedule, error) {
 	if strings.ContainsAny(d.Cron, "=@") || len(strings.Fields(d.Cron)) != 5 || len(d.Cron) > 200 {
-		return nil, fmt.Errorf("%q is not five fields; write minute, hour, day of month, month and day of week by UTC, as in \"0 9 * * 2\"", d.Cron)
+		return nil, message.Errorf(`%q needs five fields: minute, hour, day of month, month and day of week in UTC, as in "0 9 * * 2"`, d.Cron)
 	}
 	s, err := cron.ParseStandard(d.Cron)
 	if err != nil {
-		return nil, fmt.Errorf("%q cannot be read: %v; write minute, hour, day of month, month and day of week by UTC, as in \"0 9 * * 2\"", d.Cron, err)
+		return nil, message.Errorf(`cannot parse %q: %v; use minute, hour, day of month, month and day of week in UTC, as in "0 9 * * 2"`, d.Cron, err)
 	}
 	return s, nil
 }
@@ -42,7 +44,7 @@ func (d DrillSchedule) After(plan string, instant time.Time) time.Time {
 func (c *Config) validateDrills(p *Problems) {
 	index(p, "/drillPlans", c.DrillPlans, func(v DrillPlan) string { return v.Name }, CheckLabel)
 	if n := len(c.DrillPlans); n > MaxDrillPlans {
-		p.Add("/drillPlans", "there are %d drill plans; %d are the most", n, MaxDrillPlans)
+		p.Add("/drillPlans", "there are %d drill plans; the limit is %d", n, MaxDrillPlans)
 	}
 	for i := range c.DrillPlans {
 		v := planChecker{c: c, p: p, at: fmt.Sprintf("/drillPlans/%d", i)}
@@ -67,31 +69,31 @@ func (v *planChecker) plan(d *DrillPlan) {
 		}
 	}
 	if n != 1 {
-		p.Add(at, "a drill plan is exactly one of evacuate, simulate and steps; this one is %d of them", n)
+		p.Add(at, "a drill plan needs exactly one of evacuate, simulate or steps; found %d", n)
 	}
 	v.targets(at+"/evacuate", d.Evacuate)
 	if m := d.Simulate; m != nil {
 		v.simulation(at+"/simulate", m)
 	}
 	if d.LowerTTL != nil && len(d.Evacuate) == 0 {
-		p.Add(at+"/lowerTTL", "lowerTTL goes with evacuate; a failure is not announced, and steps have their own")
+		p.Add(at+"/lowerTTL", "lowerTTL applies only to evacuate; a simulated failure comes without warning, and steps use a lowerTTL step")
 	}
 	if (d.Ramp != nil || d.BackOver != 0) && len(d.Evacuate) == 0 {
-		p.Add(at, "ramp and returnOver go with evacuate; a failure comes at once, and steps have their own (ramp with drain, over with restore)")
+		p.Add(at, "ramp and returnOver apply only to evacuate; a simulated failure is immediate, and steps use ramp (on drain) and over (on restore)")
 	}
 	v.ramp(at+"/ramp", d.Ramp)
 	v.over(at+"/returnOver", d.BackOver)
 	if len(d.Steps) > 0 && d.Hold != 0 {
-		p.Add(at+"/hold", "hold goes with evacuate and simulate; among steps write one with wait")
+		p.Add(at+"/hold", "hold applies only to evacuate and simulate; with steps, add a wait step")
 	}
 	within(p, at+"/hold", "hold", d.Hold, 0, MaxDrill)
 	within(p, at+"/expires", "expires", d.Expires, Duration(time.Minute), MaxDrill)
 	within(p, at+"/rto", "rto", d.RTO, Duration(time.Second), MaxDrill)
 	if len(d.Title) > MaxComment || strings.ContainsAny(d.Title, "\r\n") {
-		p.Add(at+"/title", "a title is one line of at most %d octets", MaxComment)
+		p.Add(at+"/title", "the title must be one line of at most %d bytes", MaxComment)
 	}
 	if len(d.AbortWhen) > MaxAbortWhen {
-		p.Add(at+"/abortWhen", "there are %d conditions; %d are the most", len(d.AbortWhen), MaxAbortWhen)
+		p.Add(at+"/abortWhen", "there are %d conditions; the limit is %d", len(d.AbortWhen), MaxAbortWhen)
 	}
 	for i, text := range d.AbortWhen {
 		if err := CheckCondition(text); err != nil {
@@ -99,24 +101,24 @@ func (v *planChecker) plan(d *DrillPlan) {
 		}
 	}
 	if d.Approvals < 0 || d.Approvals > MaxApprovals {
-		p.Add(at+"/approvals", "%d approvals are not within 0 to %d", d.Approvals, MaxApprovals)
+		p.Add(at+"/approvals", "the number of approvals must be between 0 and %d, not %d", MaxApprovals, d.Approvals)
 	}
 	ValidateWindows(p, at+"/allowed", d.Allowed)
 	ValidateWindows(p, at+"/blocked", d.Blocked)
 	if s := d.Schedule; s != nil {
 		within(p, at+"/schedule/jitter", "jitter", s.Jitter, 0, MaxDrill)
 		if sched, err := s.parse(); err != nil {
-			p.Add(at+"/schedule/cron", "%v", err)
+			p.addSyntax(at+"/schedule/cron", "%v", err)
 		} else if sched.Next(time.Unix(0, 0).UTC()).IsZero() {
-			p.Add(at+"/schedule/cron", "%q never comes", s.Cron)
+			p.addSyntax(at+"/schedule/cron", "schedule %q never matches a date", s.Cron)
 		}
 	}
 	v.steps(d)
 	if n == 1 && len(*p) == 0 {
 		if need := plainLength(d); d.Expires > 0 && need >= d.Expires {
-			p.Add(at+"/expires", "the run would end by force after %v, and its waiting alone takes %v; write more", d.Expires, need)
+			p.Add(at+"/expires", "the run would expire after %v, but its waits alone take %v; allow more time", d.Expires, need)
 		} else if need >= MaxDrill {
-			p.Add(at, "its waiting alone takes %v; a run ends after %v at the most", need, MaxDrill)
+			p.Add(at, "the waits alone take %v, but a run can last at most %v", need, MaxDrill)
 		}
 	}
 }
@@ -135,14 +137,14 @@ func (v *planChecker) ramp(at string, r *RampPlan) {
 		}
 	}
 	if len(r.BackWhen) > 0 {
-		v.p.Add(at+"/backWhen", "a drill turns back as a whole: write this into abortWhen of the plan")
+		v.p.Add(at+"/backWhen", "a drill rolls back as a whole; move this to the plan's abortWhen")
 	}
 }
 
 // over checks how long a return takes.
 func (v *planChecker) over(at string, d Duration) {
 	if least := MinRampEvery * (EvenSteps - 1); d != 0 && (d < least || d > MaxRampOver) {
-		v.p.Add(at, "%v is not within %v to %v; leave it out to return at once", d, least, MaxRampOver)
+		v.p.Add(at, "%v must be between %v and %v; omit it to restore traffic immediately", d, least, MaxRampOver)
 	}
 }
 
@@ -160,7 +162,7 @@ func plainLength(d *DrillPlan) (all Duration) {
 
 func within(p *Problems, at, what string, v, least, most Duration) {
 	if v != 0 && v < least || v > most || v < 0 {
-		p.Add(at, "%s of %v is not within %v to %v", what, v, least, most)
+		p.Add(at, "%s must be between %v and %v, not %v", what, least, most, v)
 	}
 }
 
@@ -172,7 +174,7 @@ func (v *planChecker) simulation(at string, m *DrillSimulation) {
 		}
 	}
 	if n != 1 {
-		v.p.Add(at, "a drill simulates exactly one of down, vantage and nameserver; this one %d of them", n)
+		v.p.Add(at, "simulate needs exactly one of down, vantage or nameserver; found %d", n)
 	}
 	v.targets(at+"/down", m.Down)
 	v.node(at+"/vantage", m.Vantage)
@@ -190,7 +192,7 @@ func (v *planChecker) node(at, label string) {
 
 func (v *planChecker) targets(at string, list []string) {
 	if len(list) > MaxDrillTargets {
-		v.p.Add(at, "there are %d targets; %d are the most", len(list), MaxDrillTargets)
+		v.p.Add(at, "there are %d targets; the limit is %d", len(list), MaxDrillTargets)
 	}
 	seen := map[string]bool{}
 	for i, id := range list {
@@ -200,9 +202,9 @@ func (v *planChecker) targets(at string, list []string) {
 		case err != nil:
 			v.p.Add(where, "%v", err)
 		case seen[id]:
-			v.p.Add(where, "%s is there twice", id)
+			v.p.Add(where, "%s is listed more than once", id)
 		case t.Kind == "service":
-			v.p.Add(where, "%s is a service, which a drill does not take out: its clients would have nowhere left to go; write what it is answered with, as in pool/NAME", id)
+			v.p.Add(where, "a drill cannot take out a whole service (%s), because its clients would have nowhere to go; target a part of it, such as pool/NAME", id)
 		case !v.c.covered(t):
 			v.p.Add(where, "there is no endpoint in %s", id)
 		}
@@ -239,20 +241,20 @@ func (v *planChecker) steps(d *DrillPlan) {
 			continue
 		}
 		if st.kind() != "" || st.Timeout != 0 || st.OnFailure != "" {
-			v.p.Add(at, "a step with parallel is nothing else; its parts have their own timeout and onFailure")
+			v.p.Add(at, "a parallel step cannot have other settings; set timeout and onFailure on the steps inside it")
 		}
 		for j := range st.Parallel {
 			n++
 			in := fmt.Sprintf("%s/parallel/%d", at, j)
 			if len(st.Parallel[j].Parallel) > 0 {
-				v.p.Add(in+"/parallel", "steps in parallel have no parallel steps of their own")
+				v.p.Add(in+"/parallel", "parallel steps cannot be nested")
 				continue
 			}
 			v.step(in, &st.Parallel[j])
 		}
 	}
 	if n > MaxDrillSteps {
-		v.p.Add(v.at+"/steps", "there are %d steps; %d are the most", n, MaxDrillSteps)
+		v.p.Add(v.at+"/steps", "there are %d steps; the limit is %d", n, MaxDrillSteps)
 	}
 }
 
@@ -261,30 +263,30 @@ func (v *planChecker) step(at string, st *DrillStep) {
 	if err := CheckLabel(st.Name); err != nil {
 		p.Add(at+"/name", "%v", err)
 	} else if v.names[st.Name] {
-		p.Add(at+"/name", "%q is the name of another step (or means all of them)", st.Name)
+		p.Add(at+"/name", "the step name %q is already used or reserved", st.Name)
 	}
 	if st.kind() == "" {
-		p.Add(at, "a step is exactly one of lowerTTL, drain, forceDown, ignoreVantage, silenceNode, window, restore, webhook, approvals, waitFor, wait and parallel")
+		p.Add(at, "a step needs exactly one of lowerTTL, drain, forceDown, ignoreVantage, silenceNode, window, restore, webhook, approvals, waitFor, wait or parallel")
 	}
 	v.targets(at+"/lowerTTL", st.LowerTTL)
 	v.targets(at+"/drain", st.Drain)
 	v.targets(at+"/forceDown", st.ForceDown)
 	if st.Ramp != nil && len(st.Drain) == 0 {
-		p.Add(at+"/ramp", "a ramp goes with drain")
+		p.Add(at+"/ramp", "ramp applies only to drain")
 	}
 	if st.Over != 0 && st.Restore == "" {
-		p.Add(at+"/over", "over goes with restore; a drain goes in steps by its ramp")
+		p.Add(at+"/over", "over applies only to restore; use ramp for a gradual drain")
 	}
 	v.ramp(at+"/ramp", st.Ramp)
 	v.over(at+"/over", st.Over)
 	v.node(at+"/ignoreVantage", st.IgnoreVantage)
 	v.node(at+"/silenceNode", st.SilenceNode)
 	if st.Restore != "" && !v.names[st.Restore] {
-		p.Add(at+"/restore", "there is no step %q before this one; write the name of one, or all", st.Restore)
+		p.Add(at+"/restore", "no earlier step is named %q; use the name of an earlier step, or all", st.Restore)
 	}
 	v.names[st.Name] = true
 	if st.ApprovalsNeeded < 0 || st.ApprovalsNeeded > MaxApprovals {
-		p.Add(at+"/approvals", "%d approvals are not within 1 to %d", st.ApprovalsNeeded, MaxApprovals)
+		p.Add(at+"/approvals", "the number of approvals must be between 1 and %d, not %d", MaxApprovals, st.ApprovalsNeeded)
 	}
 	if st.WaitFor != "" {
 		if err := CheckWaitFor(st.WaitFor); err != nil {
@@ -301,7 +303,7 @@ func (v *planChecker) step(at string, st *DrillStep) {
 
 func (w *DrillWebhook) validate(at string, p *Problems) {
 	if err := CheckReceiverURL(w.URL); err != nil {
-		p.Add(at+"/url", "%v", err)
+		p.addSyntax(at+"/url", "%v", err)
 	}
 	if w.Secret != nil {
 		if err := CheckLabel(w.Secret.Secret); err != nil {
@@ -309,7 +311,7 @@ func (w *DrillWebhook) validate(at string, p *Problems) {
 		}
 	}
 	if len(w.Body) > MaxDrillWebhook || w.Body != "" && !json.Valid([]byte(w.Body)) {
-		p.Add(at+"/body", "it is not JSON of at most %d octets", MaxDrillWebhook)
+		p.Add(at+"/body", "expected JSON of at most %d bytes", MaxDrillWebhook)
 	}
 }
 
@@ -350,5 +352,5 @@ func CheckWaitFor(text string) error {
 	if name, ok := strings.CutPrefix(text, "signal:"); ok {
 		return CheckLabel(name)
 	}
-	return fmt.Errorf("%q cannot be waited for; write up:pool/NAME, up:region/NAME, up:endpoint/POOL/NAME, or signal:NAME", text)
+	return message.Errorf("cannot wait for %q; use up:pool/NAME, up:region/NAME, up:endpoint/POOL/NAME or signal:NAME", text)
 }

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Bounds on the text in monitors, in octets.
@@ -22,18 +24,18 @@ func (m *Monitor) validateKind(at string, p *Problems) {
 		k.spec.validate(at+"/"+k.key, k.key, p)
 	}
 	if len(set) != 1 {
-		p.Add(at, "a monitor is exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec and signal; this one is %d of them", len(set))
+		p.Add(at, "a monitor needs exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found %d", len(set))
 	}
 	m.validateTLS(at, p)
 	d := m.WithDefaults()
 	d.validateConfirm(at, p)
 	for _, k := range set {
 		if c, ok := k.spec.(*HTTPCheck); ok && c.MaxLatency > d.Timeout {
-			p.Add(at+"/"+k.key+"/maxLatency", "the maxLatency of %v is longer than the timeout of %v, which ends the probe", c.MaxLatency, d.Timeout)
+			p.Add(at+"/"+k.key+"/maxLatency", "maxLatency (%v) cannot be longer than the probe's timeout (%v)", c.MaxLatency, d.Timeout)
 		}
 	}
 	if m.Exclusive && m.observes() {
-		p.Add(at+"/exclusive", "an exclusive monitor lets one endpoint be up, and this one finds every role up; send writers there by a branch with role: primary")
+		p.Add(at+"/exclusive", "exclusive allows only one endpoint to be up, but this monitor accepts every role; use a branch with role: primary for writes")
 	}
 	for pointer, ref := range m.Secrets() {
 		if err := CheckLabel(ref.Secret); err != nil {
@@ -52,7 +54,7 @@ func portOr(p *Problems, at string, n int) {
 // line checks a text that ends up in one line of a protocol.
 func line(p *Problems, at, what, s string, most int) {
 	if len(s) > most {
-		p.Add(at, "%s has %d octets; %d are the most", what, len(s), most)
+		p.Add(at, "%s has %d bytes; the limit is %d", what, len(s), most)
 	}
 	if strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 		p.Add(at, "%s has a control character in it", what)
@@ -70,15 +72,15 @@ func serverName(p *Problems, at, s string) {
 func oneOf(p *Problems, at, what, v string, of ...string) {
 	if !slices.Contains(of, v) {
 		last := len(of) - 1
-		p.Add(at, "%s %q is not known; %s and %s are", what, v, strings.Join(of[:last], ", "), of[last])
+		p.Add(at, "unknown %s %q; use %s or %s", what, v, strings.Join(of[:last], ", "), of[last])
 	}
 }
 
 func pattern(p *Problems, at, s string) {
 	if len(s) > maxPattern {
-		p.Add(at, "the regular expression has %d octets; %d are the most", len(s), maxPattern)
+		p.Add(at, "the regular expression has %d bytes; the limit is %d", len(s), maxPattern)
 	} else if _, err := regexp.Compile(s); err != nil {
-		p.Add(at, "%v", err)
+		p.addSyntax(at, "%v", err)
 	}
 }
 
@@ -93,16 +95,16 @@ func (c *HTTPCheck) validate(at, key string, p *Problems) {
 	for i, s := range c.Status {
 		switch {
 		case s.low < 100 || s.high > 599:
-			p.Add(fmt.Sprintf("%s/status/%d", at, i), "status %s is not within 100 to 599", s)
+			p.Add(fmt.Sprintf("%s/status/%d", at, i), "status must be between 100 and 599, not %s", s)
 		case s.low > s.high:
 			p.Add(fmt.Sprintf("%s/status/%d", at, i), "status %s ends before it begins", s)
 		}
 	}
 	if len(c.Status) > 64 {
-		p.Add(at+"/status", "there are %d statuses; 64 are the most: write ranges", len(c.Status))
+		p.Add(at+"/status", "there are %d statuses; the limit is 64, so use ranges", len(c.Status))
 	}
 	if key == "http" && (c.SNI != "" || c.Insecure) {
-		p.Add(at, "sni and insecure are for https")
+		p.Add(at, "sni and insecure apply only to https")
 	}
 	if key == "http" {
 		c.withoutTLS(at, "make it https", p)
@@ -112,31 +114,31 @@ func (c *HTTPCheck) validate(at, key string, p *Problems) {
 	for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
 		at := at + "/headers/" + token(name)
 		if !headerName.MatchString(name) {
-			p.Add(at, "%q is not the name of a header", name)
+			p.Add(at, "%q is not a valid header name", name)
 		}
 		pattern(p, at, c.Headers[name])
 	}
 	if len(c.Headers) > MaxRequestHeaders {
-		p.Add(at+"/headers", "there are %d headers; %d are the most", len(c.Headers), MaxRequestHeaders)
+		p.Add(at+"/headers", "there are %d headers; the limit is %d", len(c.Headers), MaxRequestHeaders)
 	}
 	c.validateRoles(at, p)
 	if c.Body != nil {
 		c.Body.validate(at+"/body", p)
 		if c.Method == "HEAD" {
-			p.Add(at+"/body", "an answer to HEAD has no body")
+			p.Add(at+"/body", "a HEAD response has no body")
 		}
 	}
 	if c.MaxLatency < 0 {
-		p.Add(at+"/maxLatency", "a maxLatency of %v is not above 0", c.MaxLatency)
+		p.Add(at+"/maxLatency", "maxLatency must be above 0, not %v", c.MaxLatency)
 	}
 	if c.FollowRedirects < 0 || c.FollowRedirects > MaxRedirects {
-		p.Add(at+"/followRedirects", "%d redirects are not within 0 to %d", c.FollowRedirects, MaxRedirects)
+		p.Add(at+"/followRedirects", "the number of redirects must be between 0 and %d, not %d", MaxRedirects, c.FollowRedirects)
 	}
 }
 
 func urlPath(p *Problems, at, path string) {
 	if !strings.HasPrefix(path, "/") || strings.ContainsAny(path, " \r\n\t") {
-		p.Add(at, "path %q does not start with / or has white space in it", path)
+		p.Add(at, "path %q must start with / and contain no whitespace", path)
 	}
 }
 
@@ -147,7 +149,7 @@ func (c *HTTPCheck) validateRoles(at string, p *Problems) {
 	}
 	for _, k := range [][2]string{{"primary", c.Roles.Primary}, {"replica", c.Roles.Replica}} {
 		if k[1] == "" {
-			p.Add(at+"/roles/"+k[0], "the path that tells a %s is missing; Patroni has %s: /%s", k[0], k[0], k[0])
+			p.Add(at+"/roles/"+k[0], "the path that identifies a %s is missing; for Patroni, use %s: /%s", k[0], k[0], k[0])
 			continue
 		}
 		urlPath(p, at+"/roles/"+k[0], k[1])
@@ -159,7 +161,7 @@ func (c *HTTPCheck) validateRoles(at string, p *Problems) {
 		{"path", c.Path != ""}, {"method", c.Method != ""}, {"headers", c.Headers != nil}, {"body", c.Body != nil}, {"followRedirects", c.FollowRedirects != 0},
 	} {
 		if k.is {
-			p.Add(at+"/"+k.key, "roles have paths of their own, and the statuses tell the role; leave %s out", k.key)
+			p.Add(at+"/"+k.key, "with roles, each role has its own path and the status decides; remove %s", k.key)
 		}
 	}
 }
@@ -172,20 +174,20 @@ var notSent = []struct{ name, why string }{
 	{"host", "use host"},
 	{"authorization", "use authorization, which keeps the value secret"},
 	{"proxy-", "probes use no proxy"},
-	{"cookie", "a document does not hold credentials"},
-	{"content-length", "it follows from requestBody"},
-	{"transfer-encoding", "it follows from requestBody"},
+	{"cookie", "credentials do not belong in the configuration"},
+	{"content-length", "it is derived from requestBody"},
+	{"transfer-encoding", "it is derived from requestBody"},
 	{"connection", "each probe has a connection of its own"},
 	{"keep-alive", "each probe has a connection of its own"},
 	{"upgrade", "use version"},
 	{"te", "no trailers are read"},
 	{"trailer", "no trailers are sent"},
 	{"expect", "the body is sent at once"},
-	{"user-agent", "those who are probed must be able to tell by whom"},
-	{"metadata", "it opens clouds' metadata services"},
-	{"metadata-", "it opens clouds' metadata services"},
-	{"x-google-metadata-", "it opens clouds' metadata services"},
-	{"x-aws-", "it opens clouds' metadata services"},
+	{"user-agent", "targets must be able to identify the prober"},
+	{"metadata", "it gives access to cloud metadata services"},
+	{"metadata-", "it gives access to cloud metadata services"},
+	{"x-google-metadata-", "it gives access to cloud metadata services"},
+	{"x-aws-", "it gives access to cloud metadata services"},
 }
 
 func (c *HTTPCheck) validateRequest(at string, p *Problems) {
@@ -196,19 +198,19 @@ func (c *HTTPCheck) validateRequest(at string, p *Problems) {
 		oneOf(p, at+"/method", "method", c.Method, "GET", "HEAD", "POST", "OPTIONS")
 	}
 	if c.RequestBody != "" && c.Method != "POST" {
-		p.Add(at+"/requestBody", "a body goes with method: POST")
+		p.Add(at+"/requestBody", "a request body requires method: POST")
 	}
 	if n := len(c.RequestBody); n > MaxRequestBody {
-		p.Add(at+"/requestBody", "the body has %d octets; %d are the most", n, MaxRequestBody)
+		p.Add(at+"/requestBody", "the body has %d bytes; the limit is %d", n, MaxRequestBody)
 	}
 	if n := len(c.RequestHeaders); n > MaxRequestHeaders {
-		p.Add(at+"/requestHeaders", "there are %d headers; %d are the most", n, MaxRequestHeaders)
+		p.Add(at+"/requestHeaders", "there are %d headers; the limit is %d", n, MaxRequestHeaders)
 	}
 	seen := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.RequestHeaders)) {
 		at, lower := at+"/requestHeaders/"+token(name), strings.ToLower(name)
 		if !headerName.MatchString(name) {
-			p.Add(at, "%q is not the name of a header", name)
+			p.Add(at, "%q is not a valid header name", name)
 		}
 		if other, ok := seen[lower]; ok {
 			p.Add(at, "%s and %s are the same header", name, other)
@@ -216,7 +218,7 @@ func (c *HTTPCheck) validateRequest(at string, p *Problems) {
 		seen[lower] = name
 		for _, h := range notSent {
 			if lower == h.name || strings.HasSuffix(h.name, "-") && strings.HasPrefix(lower, h.name) {
-				p.Add(at, "%s cannot be set: %s", name, h.why)
+				p.Add(at, "%s cannot be set: %s", name, message.Constant(h.why))
 				break
 			}
 		}
@@ -226,22 +228,22 @@ func (c *HTTPCheck) validateRequest(at string, p *Problems) {
 
 func (c *BodyCheck) validate(at string, p *Problems) {
 	if c.Contains == "" && c.Matches == "" && c.JSON == nil {
-		p.Add(at, "it wants nothing; give it contains, matches or json")
+		p.Add(at, "the body check is empty; set contains, matches or json")
 	}
 	if len(c.Contains) > maxText {
-		p.Add(at+"/contains", "the text has %d octets; %d are the most", len(c.Contains), maxText)
+		p.Add(at+"/contains", "the text has %d bytes; the limit is %d", len(c.Contains), maxText)
 	}
 	pattern(p, at+"/matches", c.Matches)
 	if c.JSON == nil {
 		return
 	}
 	if len(c.JSON.Path) > maxText {
-		p.Add(at+"/json/path", "the path has %d octets; %d are the most", len(c.JSON.Path), maxText)
+		p.Add(at+"/json/path", "the path has %d bytes; the limit is %d", len(c.JSON.Path), maxText)
 	} else if _, err := ParseJSONPath(c.JSON.Path); err != nil {
 		p.Add(at+"/json/path", "%v", err)
 	}
 	if len(c.JSON.Equals) > maxText {
-		p.Add(at+"/json/equals", "the text has %d octets; %d are the most", len(c.JSON.Equals), maxText)
+		p.Add(at+"/json/equals", "the text has %d bytes; the limit is %d", len(c.JSON.Equals), maxText)
 	}
 }
 
@@ -256,14 +258,14 @@ func (c *TLSCheck) validate(at, _ string, p *Problems) {
 	portOr(p, at, c.Port)
 	serverName(p, at+"/sni", c.SNI)
 	if c.MinDaysLeft < 0 || c.MinDaysLeft > 3650 {
-		p.Add(at+"/minDaysLeft", "%d days are not within 0 to 3650", c.MinDaysLeft)
+		p.Add(at+"/minDaysLeft", "the number of days must be between 0 and 3650, not %d", c.MinDaysLeft)
 	}
 	if len(c.ALPN) > 8 {
-		p.Add(at+"/alpn", "there are %d protocols; 8 are the most", len(c.ALPN))
+		p.Add(at+"/alpn", "there are %d protocols; the limit is 8", len(c.ALPN))
 	}
 	for i, a := range c.ALPN {
 		if a == "" || len(a) > 32 {
-			p.Add(fmt.Sprintf("%s/alpn/%d", at, i), "%q is not the name of a protocol: it has 1 to 32 characters", a)
+			p.Add(fmt.Sprintf("%s/alpn/%d", at, i), "protocol name %q must have 1 to 32 characters", a)
 		}
 	}
 }
@@ -276,7 +278,7 @@ func (c *DNSCheck) validate(at, _ string, p *Problems) {
 		oneOf(p, at+"/protocol", "protocol", c.Protocol, "udp", "tcp")
 	}
 	if c.Name == "" {
-		p.Add(at+"/name", "the name to ask for is missing")
+		p.Add(at+"/name", "the name to query is missing")
 	} else if _, err := ParseName(strings.ReplaceAll(c.Name, "{service}", "service.example")); err != nil {
 		p.Add(at+"/name", "%v", err)
 	}
@@ -287,7 +289,7 @@ func (c *DNSCheck) validate(at, _ string, p *Problems) {
 		oneOf(p, fmt.Sprintf("%s/rcode/%d", at, i), "response code", r, DNSRCodes...)
 	}
 	if len(c.Answers) > MaxRecords {
-		p.Add(at+"/answers", "there are %d answers; %d are the most", len(c.Answers), MaxRecords)
+		p.Add(at+"/answers", "there are %d answers; the limit is %d", len(c.Answers), MaxRecords)
 	}
 	for i, a := range c.Answers {
 		line(p, fmt.Sprintf("%s/answers/%d", at, i), "the answer", a, 1024)
@@ -302,7 +304,7 @@ func (c *GRPCCheck) validate(at, _ string, p *Problems) {
 	line(p, at+"/service", "the service", c.Service, maxName)
 	serverName(p, at+"/sni", c.SNI)
 	if !c.TLS && (c.SNI != "" || c.Insecure) {
-		p.Add(at, "sni and insecure are for tls: true")
+		p.Add(at, "sni and insecure require tls: true")
 	}
 	if !c.TLS {
 		c.withoutTLS(at, "set tls: true", p)
@@ -312,7 +314,7 @@ func (c *GRPCCheck) validate(at, _ string, p *Problems) {
 func (c *UDPCheck) validate(at, _ string, p *Problems) {
 	port(p, at+"/port", c.Port)
 	if (c.Send == "") == (c.SendHex == "") {
-		p.Add(at, "exactly one of send and sendHex says what is sent")
+		p.Add(at, "set exactly one of send or sendHex")
 	}
 	wants := 0
 	for _, s := range []string{c.Expect, c.ExpectHex, c.Matches} {
@@ -321,7 +323,7 @@ func (c *UDPCheck) validate(at, _ string, p *Problems) {
 		}
 	}
 	if wants != 1 {
-		p.Add(at, "exactly one of expect, expectHex and matches says what the answer must have in it; there are %d", wants)
+		p.Add(at, "set exactly one of expect, expectHex or matches; found %d", wants)
 	}
 	datagram(p, at+"/send", c.Send, false)
 	datagram(p, at+"/sendHex", c.SendHex, true)
@@ -335,13 +337,13 @@ func datagram(p *Problems, at, s string, digits bool) {
 	n := len(s)
 	if digits {
 		if _, err := hex.DecodeString(s); err != nil {
-			p.Add(at, "it is not an even number of hexadecimal digits")
+			p.Add(at, "expected an even number of hexadecimal digits")
 			return
 		}
 		n /= 2
 	}
 	if n > 1024 {
-		p.Add(at, "it is %d octets; 1024 are the most", n)
+		p.Add(at, "it is %d bytes; the limit is 1024", n)
 	}
 }
 
@@ -354,11 +356,11 @@ func (c *ExecCheck) validate(at, _ string, p *Problems) {
 		p.Add(at+"/command/0", "%v", err)
 	}
 	if len(c.Command) > 32 {
-		p.Add(at+"/command", "the command has %d words; 32 are the most", len(c.Command))
+		p.Add(at+"/command", "the command has %d words; the limit is 32", len(c.Command))
 	}
 	for i, a := range c.Command {
 		if len(a) > 1024 || strings.Contains(a, "\x00") {
-			p.Add(fmt.Sprintf("%s/command/%d", at, i), "an argument has at most 1024 octets, and no NUL in it")
+			p.Add(fmt.Sprintf("%s/command/%d", at, i), "an argument can have at most 1024 bytes and no NUL")
 		}
 	}
 }

@@ -15,7 +15,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 		}
 	}
 	if o.Monitor != "" && o.Monitors != nil {
-		p.Add(at+"/monitors", "pool %q has both monitor (%s) and monitors; it takes one of them", o.Name, o.Monitor)
+		p.Add(at+"/monitors", "pool %q has both monitor (%s) and monitors; use only one", o.Name, o.Monitor)
 	}
 	o.Monitors.validate(at+"/monitors", monitors, p)
 	for i := range o.Endpoints {
@@ -24,7 +24,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 			p.Add(at+"/monitor", "there is no monitor %q", e.Monitor)
 		}
 		if e.Monitor != "" && e.Monitors != nil {
-			p.Add(at+"/monitors", "endpoint %q has both monitor (%s) and monitors; it takes one of them", e.Name, e.Monitor)
+			p.Add(at+"/monitors", "endpoint %q has both monitor (%s) and monitors; use only one", e.Name, e.Monitor)
 		}
 		e.Monitors.validate(at+"/monitors", monitors, p)
 	}
@@ -34,16 +34,16 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 		}
 	}
 	if len(o.Endpoints) == 0 {
-		p.Add(at+"/endpoints", "pool %q has no endpoint", o.Name)
+		p.Add(at+"/endpoints", "pool %q needs at least one endpoint", o.Name)
 	}
 	if len(o.Endpoints) > MaxEndpoints {
-		p.Add(at+"/endpoints", "pool %q has %d endpoints; %d is the most", o.Name, len(o.Endpoints), MaxEndpoints)
+		p.Add(at+"/endpoints", "pool %q has %d endpoints; the limit is %d", o.Name, len(o.Endpoints), MaxEndpoints)
 	}
 	o.MinAvailable.validate(at+"/minAvailable", "minAvailable", len(o.Endpoints), p)
 	if o.PanicThreshold != 0 {
 		o.PanicThreshold.validate(at+"/panicThreshold", "panicThreshold", p)
 		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool { return o.SetOf(&e) != nil }) {
-			p.Add(at+"/panicThreshold", "pool %q has no monitor, so nothing is ever removed from it; give it one, or take panicThreshold out", o.Name)
+			p.Add(at+"/panicThreshold", "panicThreshold has no effect because pool %q has no monitor; add a monitor, or remove panicThreshold", o.Name)
 		}
 	}
 	o.Capacity.validate(at+"/capacity", p)
@@ -61,13 +61,13 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 		if err := CheckLabel(e.Name); err != nil {
 			p.Add(at+"/name", "%v", err)
 		} else if names[e.Name] {
-			p.Add(at+"/name", "%q is the name of an earlier endpoint of pool %q", e.Name, o.Name)
+			p.Add(at+"/name", "pool %q already has an endpoint named %q", o.Name, e.Name)
 		}
 		names[e.Name] = true
 		e.validate(at, o, regions, list, p)
 		for _, a := range e.Addrs() {
 			if other, ok := addrs[a]; ok {
-				p.Add(at, "address %s is endpoint %q's already", a, other)
+				p.Add(at, "address %s is already used by endpoint %q", a, other)
 			}
 			addrs[a] = e.Name
 		}
@@ -78,31 +78,31 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	addrs := e.Addrs()
 	switch {
 	case e.Hostname != "" && len(addrs) > 0:
-		p.Add(at, "endpoint %q has both a hostname (%s) and an address (%s); it takes one of them", e.Name, e.Hostname, addrs[0])
+		p.Add(at, "endpoint %q has both a hostname (%s) and an address (%s); use only one", e.Name, e.Hostname, addrs[0])
 	case e.Hostname == "" && len(addrs) == 0 && len(e.Records) == 0:
-		p.Add(at, "endpoint %q has no address, no hostname and no records", e.Name)
+		p.Add(at, "endpoint %q needs an address, a hostname or records", e.Name)
 	case e.Hostname == "" && len(addrs) == 0 && pool.SetOf(e) != nil && (e.Probe == nil || !e.Probe.Address.IsValid()):
-		p.Add(at, "endpoint %q has only records, so its monitor has nowhere to probe; give it probe: {address: ...}, or put it in a pool without a monitor", e.Name)
+		p.Add(at, "endpoint %q has only records, so there is no address to probe; set probe: {address: ...}, or move it to a pool without a monitor", e.Name)
 	}
 	switch {
 	case e.Resolve != "" && e.Resolve != "flatten":
-		p.Add(at+"/resolve", "resolve %q is not known; flatten is, and without it a hostname is answered as a CNAME", e.Resolve)
+		p.Add(at+"/resolve", "unknown resolve value %q; use flatten, or omit it to return the hostname as a CNAME", e.Resolve)
 	case e.Resolve != "" && e.Hostname == "":
-		p.Add(at+"/resolve", "resolve says how to answer a hostname, and endpoint %q has none", e.Name)
+		p.Add(at+"/resolve", "resolve applies only to a hostname, and endpoint %q has none", e.Name)
 	}
 	e.validateRecords(at+"/records", p)
 	for _, a := range addrs {
 		switch {
 		case !a.IsValid() || a.Zone() != "":
-			p.Add(at, "address %q cannot stand in an A or AAAA record", a)
+			p.Add(at, "address %q is not valid in an A or AAAA record", a)
 		case a.Is4In6():
 			p.Add(at, "address %s is IPv4 written as IPv6; write %s", a, a.Unmap())
 		case a.IsUnspecified() || a.IsMulticast():
-			p.Add(at, "address %s is no host's address", a)
+			p.Add(at, "%s is not a host address", a)
 		}
 	}
 	if w := e.WeightOr1(); w < 0 || w > MaxWeight {
-		p.Add(at+"/weight", "weight %d is not within 0 to %d", w, MaxWeight)
+		p.Add(at+"/weight", "weight must be between 0 and %d, not %d", MaxWeight, w)
 	}
 	name := e.RegionOr(pool)
 	i, ok := regions[name]
@@ -124,20 +124,20 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 // which is the business of policy/zonefile where a document comes in.
 func (e *Endpoint) validateRecords(at string, p *Problems) {
 	if e.Alias() && len(e.Records) > 0 {
-		p.Add(at, "endpoint %q has a hostname, which is answered as a CNAME, and a CNAME stands alone (RFC 2181 section 10.1); write resolve: flatten, or take the records out", e.Name)
+		p.Add(at, "the hostname of endpoint %q is returned as a CNAME, which cannot coexist with other records (RFC 2181 section 10.1); set resolve: flatten, or remove the records", e.Name)
 	}
 	for _, key := range slices.Sorted(maps.Keys(e.Records)) {
 		_, known := recordKind(key)
 		n := len(e.Records[key])
 		switch at := at + "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key); {
 		case key == "A" || key == "AAAA":
-			p.Add(at, "an endpoint's addresses are written as address or addresses, not as %s records", key)
+			p.Add(at, "use address or addresses for an endpoint, not %s records", key)
 		case key == "CNAME":
-			p.Add(at, "an endpoint's CNAME is written as hostname")
+			p.Add(at, "use hostname for an endpoint's CNAME")
 		case !known:
-			p.Add(at, "%q records cannot be steered; MX, TXT, SRV, SVCB and HTTPS can", key)
+			p.Add(at, "%q records cannot be steered; use MX, TXT, SRV, SVCB or HTTPS", key)
 		case n < 1 || n > MaxRecords:
-			p.Add(at, "there are %d %s records; 1 to %d may be", n, key, MaxRecords)
+			p.Add(at, "there are %d %s records; the allowed range is 1 to %d", n, key, MaxRecords)
 		}
 	}
 }

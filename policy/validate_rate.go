@@ -92,7 +92,7 @@ func (c *Config) targetRates(monitors map[string]int, p *Problems) {
 					rates[host] += 1 / time.Duration(m.Interval).Seconds()
 					if rates[host] > MaxTargetRate && !told[host] {
 						told[host] = true
-						p.Add(fmt.Sprintf("/pools/%d/endpoints/%d", i, j), "with this endpoint each vantage would probe %s more than %d times a second; probe less often, or by fewer monitors", host, MaxTargetRate)
+						p.Add(fmt.Sprintf("/pools/%d/endpoints/%d", i, j), "with this endpoint, each vantage would probe %s more than %d times a second; use a longer interval or fewer monitors", host, MaxTargetRate)
 					}
 				}
 			}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 func (r *SafetyRule) validate(at string, c *Config, owners map[Name]string, p *Problems) {
@@ -12,31 +14,31 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[Name]string, p *P
 		p.Add(at+"/service", "there is no service %s", r.Service)
 	}
 	if r.AtLeast == nil && r.AtMost == nil && len(r.NeverTogether) == 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 {
-		p.Add(at+"/atLeast", "a safety rule says what must stay, as in atLeast: {regions: 1}, or what may not happen: atMost, neverTogether, gate, minBetween or freeze")
+		p.Add(at+"/atLeast", "a safety rule needs at least one of atLeast (such as {regions: 1}), atMost, neverTogether, gate, minBetween or freeze")
 	}
 	r.validateAtLeast(at, p)
 	if a := r.AtMost; a != nil {
 		if a.Drained < 1 {
-			p.Add(at+"/atMost/drained", "%d drained at once is not 1 or more; to let nothing be drained, use a gate", a.Drained)
+			p.Add(at+"/atMost/drained", "the number drained at once must be at least 1, not %d; to block all drains, use a gate", a.Drained)
 		}
 		if a.Of != "" {
 			oneOf(p, at+"/atMost/of", "of", a.Of, "region", "provider", "az", "pool")
 		}
 	}
 	if n := len(r.NeverTogether); n == 1 {
-		p.Add(at+"/neverTogether", "it takes two or more targets to be drained together")
+		p.Add(at+"/neverTogether", "neverTogether needs at least two targets")
 	}
 	c.targets(at+"/neverTogether", r.NeverTogether, p)
 	c.targets(at+"/targets", r.Targets, p)
 	if len(r.Targets) > 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 {
-		p.Add(at+"/targets", "targets say which controls gate, minBetween and freeze are about, and the rule has none of them")
+		p.Add(at+"/targets", "targets applies only to gate, minBetween and freeze, and this rule has none of them")
 	}
 	if r.Gate != "" {
 		if err := CheckLabel(r.Gate); err != nil {
 			p.Add(at+"/gate", "%v", err)
 		}
 	} else if r.TwoPeople {
-		p.Add(at+"/twoPeople", "twoPeople is about who throws the switch, and the rule has no gate")
+		p.Add(at+"/twoPeople", "twoPeople requires a gate")
 	}
 	if r.MinBetween != 0 {
 		between(p, at+"/minBetween", "a time between changes", r.MinBetween, Duration(time.Second), MaxMinBetween)
@@ -50,16 +52,16 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[Name]string, p *P
 func (r *SafetyRule) validateAtLeast(at string, p *Problems) {
 	a := r.AtLeast
 	if r.Overall && (a == nil || r.Service != "") {
-		p.Add(at+"/overall", "overall has atLeast count what all services have together: it goes with atLeast, and without service")
+		p.Add(at+"/overall", "overall counts across all services; it requires atLeast and cannot be used with service")
 	}
 	if a == nil {
 		return
 	}
 	if a.Regions < 0 {
-		p.Add(at+"/atLeast/regions", "%d regions are not 1 or more", a.Regions)
+		p.Add(at+"/atLeast/regions", "regions must be at least 1, not %d", a.Regions)
 	}
 	if a.Providers < 0 {
-		p.Add(at+"/atLeast/providers", "%d providers are not 1 or more", a.Providers)
+		p.Add(at+"/atLeast/providers", "providers must be at least 1, not %d", a.Providers)
 	}
 	if a.Capacity != 0 {
 		a.Capacity.validate(at+"/atLeast/capacity", "a share of the capacity", p)
@@ -68,7 +70,7 @@ func (r *SafetyRule) validateAtLeast(at string, p *Problems) {
 		p.Add(at+"/atLeast", "healthy needs a minimum to count, as in atLeast: {regions: 1, healthy: true}")
 	}
 	if *a == (AtLeast{}) {
-		p.Add(at+"/atLeast", "a safety rule says what must stay: atLeast: {regions: 1} or more, providers, or capacity: 50%%")
+		p.Add(at+"/atLeast", "atLeast needs a minimum: set regions (1 or more), providers, or capacity (such as 50%%)")
 	}
 }
 
@@ -77,16 +79,16 @@ func (r *SafetyRule) validateAppliesTo(at string, p *Problems) {
 		pointer := fmt.Sprintf("%s/appliesTo/%d", at, i)
 		switch {
 		case who != ForOperator && who != ForDrill && who != ForAutomation:
-			p.Add(pointer, "%q is not known; operator, drill and automation are", who)
+			p.Add(pointer, "unknown value %q; use operator, drill or automation", who)
 		case slices.Contains(r.AppliesTo[:i], who):
-			p.Add(pointer, "%q is there twice", who)
+			p.Add(pointer, "%q is listed twice", who)
 		case who != ForAutomation:
 		case r.AtLeast == nil:
-			p.Add(pointer, "automation is bound by atLeast alone: it says what lastResort serves when too little is left. What health takes out waits for no switch and no window; make this a rule for operator and drill")
+			p.Add(pointer, "only atLeast applies to automation, where it decides what lastResort serves; failover never waits for a switch or a window, so apply this rule to operator and drill")
 		case r.Overall:
-			p.Add(pointer, "automation is bound for each service by itself, not overall: each has a lastResort of its own")
+			p.Add(pointer, "overall cannot apply to automation, because each service has its own lastResort")
 		case r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.MinBetween != 0 || len(r.Freeze) > 0:
-			p.Add(pointer, "automation is bound by atLeast alone, and this rule asks for more: make two rules of it")
+			p.Add(pointer, "only atLeast applies to automation, but this rule has other settings too; split it into two rules")
 		}
 	}
 }
@@ -96,27 +98,27 @@ func (f Freeze) validate(at string, p *Problems) {
 	to, daily2 := timeOfDay(f.To)
 	begin, errFrom := time.Parse(time.RFC3339, f.From)
 	end, errTo := time.Parse(time.RFC3339, f.To)
-	const forms = "write a moment (2026-11-27T00:00:00Z), or a time of day in UTC (22:00)"
+	forms := message.Sprintf("use a timestamp (2026-11-27T00:00:00Z) or a time of day in UTC (22:00)")
 	switch {
 	case !daily && errFrom != nil:
-		p.Add(at+"/from", "%q is no time; %s", f.From, forms)
+		p.Add(at+"/from", "%q is not a valid time; %s", f.From, forms)
 	case !daily2 && errTo != nil:
-		p.Add(at+"/to", "%q is no time; %s", f.To, forms)
+		p.Add(at+"/to", "%q is not a valid time; %s", f.To, forms)
 	case daily != daily2:
-		p.Add(at+"/to", "%s and %s: both are moments, or both are times of day", f.From, f.To)
+		p.Add(at+"/to", "%s and %s must both be timestamps, or both be times of day", f.From, f.To)
 	case daily && (from == to || from == 24*time.Hour):
-		p.Add(at+"/to", "from %s to %s is no window; a whole day is from 00:00 to 24:00", f.From, f.To)
+		p.Add(at+"/to", "the window from %s to %s is empty; for a whole day, use 00:00 to 24:00", f.From, f.To)
 	case !daily && !end.After(begin):
 		p.Add(at+"/to", "%s is not after %s", f.To, f.From)
 	}
 	if !daily && len(f.Days) > 0 {
-		p.Add(at+"/days", "days go with times of day, and %s is a moment", f.From)
+		p.Add(at+"/days", "days apply only to times of day, but %s is a timestamp", f.From)
 	}
 	for i, d := range f.Days {
 		if !slices.Contains(weekdays, d) {
-			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is no day; mon, tue, wed, thu, fri, sat and sun are", d)
+			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is not a day; use mon, tue, wed, thu, fri, sat or sun", d)
 		} else if slices.Contains(f.Days[:i], d) {
-			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is there twice", d)
+			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is listed twice", d)
 		}
 	}
 }
@@ -131,7 +133,7 @@ func (c *Config) targets(at string, list []string, p *Problems) {
 		case err != nil:
 			p.Add(pointer, "%v", err)
 		case seen[id]:
-			p.Add(pointer, "%s is there twice", id)
+			p.Add(pointer, "%s is listed more than once", id)
 		case !c.has(t):
 			p.Add(pointer, "there is no endpoint in %s", strings.TrimSpace(id))
 		}

@@ -55,7 +55,7 @@ func (t *trees) template(at, name string) extent {
 		return e
 	}
 	if i, ok := t.onPath[name]; ok {
-		t.p.Add(at, "templates lead in a circle: %s", strings.Join(append(t.path[i:len(t.path):len(t.path)], name), " -> "))
+		t.p.Add(at, "templates form a cycle: %s", strings.Join(append(t.path[i:len(t.path):len(t.path)], name), " -> "))
 		t.measured[name] = extent{1, 1}
 		return extent{1, 1}
 	}
@@ -106,37 +106,37 @@ func (t *trees) service(at string, s *Service) {
 	}
 	switch ttl := s.TTLRange(); {
 	case ttl.Max > 86400:
-		p.Add(at+"/ttl", "a TTL of %d s would keep clients on a failed region for over a day; 86400 is the most", ttl.Max)
+		p.Add(at+"/ttl", "a TTL of %d s would keep clients on a failed region for over a day; the limit is 86400", ttl.Max)
 	case !ttl.Fixed() && ttl.Min == 0:
-		p.Add(at+"/ttl", "ttl: {max, min} needs both; max is %d s, and min is missing or 0", ttl.Max)
+		p.Add(at+"/ttl", "ttl needs both max and min; max is %d s, but min is missing or 0", ttl.Max)
 	case ttl.Min > ttl.Max:
-		p.Add(at+"/ttl", "the least TTL (min) of %d s is above the most (max), %d s", ttl.Min, ttl.Max)
+		p.Add(at+"/ttl", "the minimum TTL (%d s) is above the maximum (%d s)", ttl.Min, ttl.Max)
 	}
 	if s.Families != "" && s.Families != "together" && s.Families != "independent" {
-		p.Add(at+"/families", "families %q is not known; together and independent are", s.Families)
+		p.Add(at+"/families", "unknown families value %q; use together or independent", s.Families)
 	}
 	if k := s.Sticky; k != nil {
 		if d := k.WithDefaults(); d.IPv4 < 1 || d.IPv4 > 32 || d.IPv6 < 1 || d.IPv6 > 128 {
-			p.Add(at+"/sticky", "the prefixes of sticky, /%d and /%d, are not within 1 to 32 for IPv4 and 1 to 128 for IPv6", d.IPv4, d.IPv6)
+			p.Add(at+"/sticky", "sticky prefixes must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /%d and /%d", d.IPv4, d.IPv6)
 		}
 		if s.Answers > 1 {
-			p.Add(at, "sticky keeps a client at one endpoint, and answers: %d gives it several; take one of them out", s.Answers)
+			p.Add(at, "sticky keeps a client on one endpoint, but answers: %d returns several; remove one of the two settings", s.Answers)
 		}
 	}
 	if s.Answers < 0 || s.Answers > MaxAnswers {
-		p.Add(at+"/answers", "answers of %d is not within 1 to %d", s.Answers, MaxAnswers)
+		p.Add(at+"/answers", "answers must be between 1 and %d, not %d", MaxAnswers, s.Answers)
 	}
 	t.branch(at+"/steer", &s.Steer, 1)
 	t.resort(at+"/lastResort", s.LastResort, 1)
 	if s.LastResort != nil && s.Steer.LastResort != nil {
-		p.Add(at+"/lastResort", "lastResort stands at the service and at its topmost branch, which is the same; take one of them out")
+		p.Add(at+"/lastResort", "lastResort is set on both the service and its top branch; remove one")
 	}
 	e := t.extent(at+"/steer", &s.Steer)
 	if e.depth > MaxDepth {
 		p.Add(at+"/steer", "the steering tree is more than %d branches deep", MaxDepth)
 	}
 	if e.branches > MaxBranches {
-		p.Add(at+"/steer", "the steering tree has more than %d branches, its templates put in", MaxBranches)
+		p.Add(at+"/steer", "the steering tree has more than %d branches with its templates expanded", MaxBranches)
 	}
 }
 
@@ -160,16 +160,16 @@ func (t *trees) branch(at string, s *Steering, depth int) {
 		}
 	}
 	if set != 1 {
-		p.Add(at, "a branch is exactly one of %s; this one is %d of them", kindNames(), set)
+		p.Add(at, "a branch needs exactly one of %s; found %d", kindNames(), set)
 		return
 	}
 	kind, children := s.Kind()
 	if kind != "geo" && (s.Default != nil || s.Fence) {
-		p.Add(at, "default and fence belong to geo, not to %s", kind)
+		p.Add(at, "default and fence apply only to geo, not to %s", kind)
 	}
 	t.resort(at+"/lastResort", s.LastResort, depth)
 	if kind != "pool" && s.Role != "" {
-		p.Add(at+"/role", "role says whom of a pool a branch serves; it belongs beside pool, not to %s", kind)
+		p.Add(at+"/role", "role applies only to a pool branch, not to %s", kind)
 	}
 	switch kind {
 	case "pool":
@@ -179,7 +179,7 @@ func (t *trees) branch(at string, s *Steering, depth int) {
 			t.role(at+"/role", s.Role, &t.c.Pools[i])
 		}
 		if s.MinAvailable != 0 {
-			p.Add(at+"/minAvailable", "a pool's minAvailable belongs to the pool itself")
+			p.Add(at+"/minAvailable", "set minAvailable on the pool, not on its branch")
 		}
 		return
 	case "template":
@@ -187,15 +187,15 @@ func (t *trees) branch(at string, s *Steering, depth int) {
 			p.Add(at+"/template", "there is no template %q", s.Template)
 		}
 		if s.MinAvailable != 0 {
-			p.Add(at+"/minAvailable", "minAvailable belongs to the template's own branches")
+			p.Add(at+"/minAvailable", "set minAvailable on the branches inside the template")
 		}
 		return
 	}
 	if len(children) == 0 || len(children) > MaxChildren {
-		p.Add(at+"/"+kind, "%s has %d branches; 1 to %d may be", kind, len(children), MaxChildren)
+		p.Add(at+"/"+kind, "%s has %d branches; the allowed range is 1 to %d", kind, len(children), MaxChildren)
 	}
 	if s.MinAvailable < 0 || s.MinAvailable > len(children) {
-		p.Add(at+"/minAvailable", "minAvailable of %d is not within 0 to the %d branches", s.MinAvailable, len(children))
+		p.Add(at+"/minAvailable", "minAvailable must be between 0 and the number of branches (%d), not %d", len(children), s.MinAvailable)
 	}
 	if len(children) >= longList && s.Default == nil {
 		list, found := soundList{&children[0], len(children), depth, kind}, len(*p)
@@ -214,7 +214,7 @@ func (t *trees) branch(at string, s *Steering, depth int) {
 		}
 		t.options(at, kind, c)
 		if c.To != nil {
-			p.Add(at+"/to", "a child under \"to\" is for documents; here its keys stand beside the branch's own")
+			p.Add(at+"/to", `"to" is allowed only in documents; here, put its keys directly on the branch`)
 			continue
 		}
 		t.branch(at, &c.Steering, depth+1)
@@ -224,12 +224,12 @@ func (t *trees) branch(at string, s *Steering, depth int) {
 // role checks whether what a branch wants of a pool can be known.
 func (t *trees) role(at, role string, pool *Pool) {
 	if role != RolePrimary && role != RoleReplica {
-		t.p.Add(at, "role %q is not known; %s (for writers) and %s (for readers) are", role, RolePrimary, RoleReplica)
+		t.p.Add(at, "unknown role %q; use %s (for writes) or %s (for reads)", role, RolePrimary, RoleReplica)
 		return
 	}
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; !t.sees(role, pool, e) {
-			t.p.Add(at, "role %s takes a monitor that tells every role, and endpoint %q of pool %q has none; write role: observe at its monitor (postgres, mysql, redis), or roles (http, https)", role, e.Name, pool.Name)
+			t.p.Add(at, "role %s needs a monitor that detects roles, but endpoint %q of pool %q has none; set role: observe (postgres, mysql, redis) or roles (http, https) on its monitor", role, e.Name, pool.Name)
 			return
 		}
 	}
@@ -248,19 +248,19 @@ func (t *trees) sees(role string, pool *Pool, e *Endpoint) bool {
 func (t *trees) options(at, parent string, c *Branch) {
 	p := t.p
 	if w := c.WeightOr1(); w < 0 || w > MaxWeight {
-		p.Add(at+"/weight", "weight %d is not within 0 to %d", w, MaxWeight)
+		p.Add(at+"/weight", "weight must be between 0 and %d, not %d", MaxWeight, w)
 	}
 	if c.Weight != nil && (parent == "failover" || parent == "geo") {
-		p.Add(at+"/weight", "a branch of %s has no weight: its order decides", parent)
+		p.Add(at+"/weight", "branches of %s are chosen by order and cannot have a weight", parent)
 	}
 	if c.Bias < -99 || c.Bias > 99 {
-		p.Add(at+"/bias", "bias %d is not within -99 to 99", c.Bias)
+		p.Add(at+"/bias", "bias must be between -99 and 99, not %d", c.Bias)
 	}
 	if parent != "nearest" && parent != "latency" && (c.Bias != 0 || c.Place != nil) {
-		p.Add(at, "bias and place are for branches of nearest and latency, not of %s", parent)
+		p.Add(at, "bias and place apply only under nearest and latency, not under %s", parent)
 	}
 	if parent != "geo" && c.Match != nil {
-		p.Add(at+"/match", "match is for branches of geo, not of %s", parent)
+		p.Add(at+"/match", "match applies only under geo, not under %s", parent)
 	}
 	c.Place.validate(at+"/place", p)
 }
@@ -288,10 +288,10 @@ func (t *trees) aliasAlone(at string, s *Service) {
 		}
 	}
 	if alias != "" && records != "" {
-		t.p.Add(at, "service %s has %s, a hostname that is answered as a CNAME, and %s, which has records; a CNAME stands alone (RFC 2181 section 10.1): write resolve: flatten at the hostname, or take the records out", s.ID(), alias, records)
+		t.p.Add(at, "service %s mixes %s (a hostname, returned as a CNAME) with %s (which has records); a CNAME cannot coexist with other records (RFC 2181 section 10.1): set resolve: flatten on the hostname, or remove the records", s.ID(), alias, records)
 	}
 	if alias != "" && s.Answers > 1 {
-		t.p.Add(at+"/answers", "service %s gives %d endpoints in one answer, and %s is a hostname that is answered as a CNAME, which stands alone; write resolve: flatten at it, or answers: 1", s.ID(), s.Answers, alias)
+		t.p.Add(at+"/answers", "service %s returns %d endpoints per answer, but %s is returned as a CNAME, which must be the only record; set resolve: flatten on it, or answers: 1", s.ID(), s.Answers, alias)
 	}
 }
 

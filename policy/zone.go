@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // The RR types that Meridian itself treats specially (IANA DNS parameters).
@@ -111,11 +113,11 @@ func (z *Zone) check(name Name, set RRset) error {
 		return fmt.Errorf("%s is not in the zone %s", name, z.Name)
 	}
 	if set.TTL > MaxTTL {
-		return fmt.Errorf("%s has a TTL of %d; %d is the most (RFC 2181 section 8)", name, set.TTL, MaxTTL)
+		return message.Errorf("%s has a TTL of %d; the limit is %d (RFC 2181 section 8)", name, set.TTL, MaxTTL)
 	}
 	for _, d := range set.Data {
 		if len(d) > MaxData {
-			return fmt.Errorf("%s has a record of %d octets; %d is the most", name, len(d), MaxData)
+			return message.Errorf("%s has a record of %d bytes; the limit is %d", name, len(d), MaxData)
 		}
 	}
 	return nil

@@ -231,9 +231,9 @@ func TestZoneSetRefuses(t *testing.T) {
 		name string
 		set  RRset
 	}{
-		"is not in the zone":  {"example.org", RRset{Type: TypeA, Data: [][]byte{{1, 2, 3, 4}}}},
-		"TTL of 2147483648":   {"a.example", RRset{Type: TypeA, TTL: 1 << 31, Data: [][]byte{{1, 2, 3, 4}}}},
-		"record of 65536 oct": {"a.example", RRset{Type: TypeTXT, Data: [][]byte{make([]byte, 65536)}}},
+		"is not in the zone":                  {"example.org", RRset{Type: TypeA, Data: [][]byte{{1, 2, 3, 4}}}},
+		"TTL of 2147483648":                   {"a.example", RRset{Type: TypeA, TTL: 1 << 31, Data: [][]byte{{1, 2, 3, 4}}}},
+		"record of 65536 bytes; the limit is": {"a.example", RRset{Type: TypeTXT, Data: [][]byte{make([]byte, 65536)}}},
 	} {
 		if err := z.Set(MustName(set.name), set.set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Set: %v, want an error with %q", err, want)

@@ -41,6 +41,7 @@ func (e *unknownError) Unwrap() error { return e.cause }
 // without one is then not tried again. Bodies over 256 KiB go in chunks, and
 // then WriteTimeout is for each.
 func (s *Store) Propose(ctx context.Context, c change.Change) (policy.Outcome, error) {
+	c.Syntax = change.CheckSyntax(c.Body)
 	e, err := newEntry(c)
 	if err != nil {
 		return policy.Outcome{}, err

@@ -115,8 +115,8 @@ func (s *server) auditEntry(state *policy.State, r policy.AuditRecord, e policy.
 	summary := s.summarize(state, e, after)
 	shown := api.AuditEntry{
 		Seq: e.Seq, Index: e.Index, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), From: e.From, Request: request,
-		Kind: e.Kind, Object: e.Object, Reason: summary.reason, Override: e.Override, Revision: e.Revision, Refused: s.display(e.Refused),
-		Omitted: e.Omitted, Missed: e.Missed, Hash: r.Hash, Edits: []api.Edit{},
+		Kind: e.Kind, Object: e.Object, Reason: summary.reason, Override: e.Override, Revision: e.Revision, Refused: s.display(e.Refusal()),
+		Code: e.Code, Omitted: e.Omitted, Missed: e.Missed, Hash: r.Hash, Edits: []api.Edit{},
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
 	}
 	for _, edit := range e.Edits {

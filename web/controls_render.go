@@ -10,7 +10,7 @@ import (
 func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	a := api.Control{
 		Id: v.ID, Target: v.Target, Action: string(v.Action), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
-		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Override: v.Override, GiveWay: v.GiveWay, Window: renderWindow(w),
+		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Code: v.Why.GetCode(), Override: v.Override, GiveWay: v.GiveWay, Window: renderWindow(w),
 	}
 	if v.Local() { // it is answered by when the call that made it returns
 		a.Local, a.Window = true, api.Window{State: api.WindowStateDraining, PublishedAt: a.CreatedAt, Nodes: []api.NodeWindow{}}

@@ -5,17 +5,15 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// display prepares a stored message for people: plain wording, and names in place of token IDs.
+// display prepares a stored message for people: it puts names in place of token IDs.
 // Never use it on text that users wrote, or on the audit export, which is hashed.
 func (s *server) display(text string) string {
-	if text == "" {
-		return ""
-	}
-	return s.withNames(wording.Plain(text))
+	return s.withNames(text)
 }
 
 func (s *server) displayAll(texts []string) []string {
@@ -28,24 +26,24 @@ func (s *server) displayAll(texts []string) []string {
 
 // displayProblem prepares a refusal. Token IDs stay if the caller is not logged in, or is managing tokens.
 func (s *server) displayProblem(c *gin.Context, p *api.Problem) {
-	display := s.display
 	if callerOf(c).actor == "" || strings.HasPrefix(c.FullPath(), base+"/tokens") {
-		display = wording.Plain
+		return
 	}
-	p.Detail = display(p.Detail)
+	p.Detail = s.display(p.Detail)
 	for i := range p.Problems {
-		p.Problems[i].Message = display(p.Problems[i].Message)
+		p.Problems[i].Message = s.display(p.Problems[i].Message)
 	}
 }
 
 // displayWarnings prepares the warnings of a response in place. Handlers collect them from many sources.
 func (s *server) displayWarnings(response any) {
 	var warnings []string
+	var codes []api.WarningCode
 	switch r := response.(type) {
 	case api.WriteResult:
-		warnings = r.Warnings
+		warnings, codes = r.Warnings, r.WarningCodes
 	case api.ChangesResult:
-		warnings = r.Warnings
+		warnings, codes = r.Warnings, r.WarningCodes
 	case api.ControlCreated:
 		warnings = r.Warnings
 	case api.ControlRehearsal:
@@ -53,7 +51,26 @@ func (s *server) displayWarnings(response any) {
 	case api.SignalWritten:
 		warnings = r.Warnings
 	case plan:
-		warnings = r.Warnings
+		warnings, codes = r.Warnings, r.WarningCodes
 	}
 	copy(warnings, s.displayAll(warnings))
+	for i := range codes {
+		codes[i].Message = s.display(codes[i].Message)
+	}
+}
+
+// warningCodes lists the warnings that have a code, even if the outcome comes from an older leader.
+func warningCodes(out policy.Outcome) (list []api.WarningCode) {
+	for _, w := range out.Codes {
+		list = append(list, api.WarningCode(w))
+	}
+	if len(list) > 0 {
+		return list
+	}
+	for _, w := range out.Warnings {
+		if code := message.LegacyCode(w); code != "" {
+			list = append(list, api.WarningCode{Code: code, Message: w})
+		}
+	}
+	return list
 }

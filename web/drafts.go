@@ -157,7 +157,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 		if err == nil {
 			shown.Fits = true
 		} else if p, known := problemOf(err); known {
-			shown.Problem = s.display(p.Detail)
+			shown.Problem, shown.Code = s.display(p.Detail), p.Code
 			next, _ = change.Drafted(state, v) // what it would change if everybody agreed
 		}
 		if next != nil {
@@ -297,7 +297,7 @@ func (s *server) renderDraft(v policy.Draft) api.Draft {
 		shown.Canary = &api.Canary{
 			Nodes: k.Nodes, Actor: k.Actor, ActorName: s.actorName(k.Actor),
 			StartedAt: clockTime(k.StartedAt), EndsAt: clockTime(k.EndsAt), Hold: k.Hold, AbortWhen: k.AbortWhen,
-			State: api.CanaryState(k.State), Problem: s.display(k.Problem),
+			State: api.CanaryState(k.State), Problem: s.display(k.Problem), Code: k.Why.GetCode(),
 		}
 	}
 	return shown

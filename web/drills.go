@@ -137,6 +137,7 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 		v := api.DrillStepRun{
 			Name: st.Name, Kind: api.DrillStepRunKind(st.Kind), Text: stepText(st), Group: st.Group, Phase: st.Phase, State: api.DrillStepRunState(cmp.Or(st.State, "waiting")),
 			StartedAt: clockTime(st.StartedAt), EndedAt: clockTime(st.EndedAt), Controls: st.Controls, Code: st.Code, Unreachable: st.Nodes, Problem: s.display(st.Problem),
+			ProblemCode: st.Why.GetCode(), Approvals: st.ApprovalsNeeded,
 		}
 		if st.State == policy.StepRunning {
 			v.Until = clockTime(st.Until)

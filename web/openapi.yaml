@@ -3081,6 +3081,7 @@ components:
         status: {type: integer, description: The HTTP status.}
         detail: {type: string, description: The cause and what to do.}
         kind: {type: string, description: The kind of error; see the table at the top., examples: [stale]}
+        code: {type: string, description: 'A stable code for `detail`: the kind, or a more specific one such as `needs-force` or `needs-review`.', examples: [needs-force]}
         problems: {type: array, description: Every validation error found., items: {$ref: '#/components/schemas/Mistake'}}
         request: {type: string, description: 'For a write whose outcome is unknown: the Idempotency-Key to retry it with.'}
       examples: [{"type": "urn:meridian:problem:stale", "title": "Based on an older revision", "status": 412, "detail": "pool \"web-eu\" is at revision 18 now; the change was based on 17: read it again and redo the change", "kind": "stale"}]
@@ -3095,7 +3096,16 @@ components:
         column: {type: integer, description: Counted from 1. Absent if unknown.}
         rule: {type: string, description: 'The safety rule that was broken, if any. Use this name in an override.', examples: [keep-two]}
         message: {type: string, description: 'The cause, and what to do.'}
+        code: {type: string, description: 'A stable code for `message`: the kind of error, or a more specific one such as `syntax`.', examples: [syntax]}
       examples: [{"pointer": "/pools/0/region", "line": 7, "column": 13, "message": "there is no region \"mars\""}]
+    WarningCode:
+      type: object
+      description: A warning that programs can act on.
+      required: [code, message]
+      properties:
+        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback` or `control-back`.'}
+        message: {type: string, description: 'The text, as in `warnings`.'}
+      examples: [{"code": "control-back", "message": "the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}]
     Publication:
       type: object
       description: When a node started serving a change.
@@ -3116,6 +3126,7 @@ components:
         revision: {type: integer, format: uint64, description: 'The new revision, or the existing one if nothing changed.'}
         index: {type: integer, format: uint64, description: The Raft index of the write.}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
+        warningCodes: {type: array, description: The warnings that have a code., items: {$ref: '#/components/schemas/WarningCode'}}
         nodes: {type: array, description: The progress of each node., items: {$ref: '#/components/schemas/Publication'}}
         unpublished: {type: array, description: The nodes that have not yet published the change and written it to disk., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}
@@ -3548,6 +3559,7 @@ components:
         revision: {type: integer, format: uint64, description: 'The configuration''s revision after the write. For a dry run, the revision that the plan is based on.'}
         index: {type: integer, format: uint64, description: 'The Raft index of the write. For a dry run, the index that the plan is based on.'}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
+        warningCodes: {type: array, description: The warnings that have a code., items: {$ref: '#/components/schemas/WarningCode'}}
         nodes: {type: array, description: The progress of each node. Absent for a dry run., items: {$ref: '#/components/schemas/Publication'}}
         unpublished: {type: array, description: The nodes that have not published the change yet. Absent for a dry run., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}
@@ -4417,6 +4429,7 @@ components:
         expiresAt: {type: string, format: date-time, description: When answers stop unless a refresh succeeds. Absent if they never do.}
         signaturesExpireAt: {type: string, format: date-time, description: 'When the first signature expires, if the zone is served with the signatures of its primary.'}
         problem: {type: string, description: Why the last refresh failed.}
+        code: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [refresh-failed]}
         failingSince: {type: string, format: date-time, description: When refreshes began to fail.}
         hidden: {type: array, items: {$ref: '#/components/schemas/HiddenRRset'}, description: The records that services hide.}
         memberOf: {type: string, description: The catalog that lists this zone.}
@@ -4633,6 +4646,7 @@ components:
         at: {type: string, format: date-time, description: When this phase started.}
         until: {type: string, format: date-time, description: 'The deadline, if any.'}
         problem: {type: string, description: Why the switchover did not happen.}
+        code: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [no-successor]}
       examples: [{"pool": "orders", "from": "pg1", "control": "c17", "phase": "waiting", "at": "2026-01-02T03:04:05Z"}]
     DrillWebhook:
       type: object
@@ -4661,6 +4675,7 @@ components:
         name: {type: string, description: 'The check name. If the check fails, this becomes the run''s `code`.', examples: [capacity]}
         result: {type: string, enum: [ok, warn, fail], description: The result. fail ends the run.}
         text: {type: string, description: A readable explanation.}
+        code: {type: string, description: 'A stable code for `text`. Absent if that was stored below feature level 12.', examples: [passed]}
       examples: [{"name": "quorum", "result": "ok", "text": "3 of 3 voters are reachable"}]
     Preflight:
       type: object
@@ -4680,6 +4695,7 @@ components:
         at: {type: string, format: date-time, description: The timestamp.}
         phase: {type: string, description: The run's phase at that time.}
         text: {type: string, description: What happened.}
+        code: {type: string, description: 'A stable code for `text`. Absent if that was stored below feature level 12.', examples: [drained]}
       examples: [{"at": "2026-01-02T03:04:05Z", "phase": "draining", "text": "drain: drained region/us-east"}]
     DrillStepRun:
       type: object
@@ -4697,10 +4713,12 @@ components:
         until: {type: string, format: date-time, description: 'When the step will finish or time out, if known.'}
         controls: {type: array, items: {type: string}, description: 'The IDs of the step''s controls, including those already lifted by a restore.'}
         approvedBy: {type: array, items: {type: string}, description: Who approved it.}
+        approvals: {type: integer, description: How many approvals the step needs.}
         approvedByNames: {type: array, items: {type: string}, description: 'The same list as `approvedBy`, with token names in place of token IDs.'}
         code: {type: integer, description: 'The HTTP status returned by the webhook, if any.'}
         unreachable: {type: array, items: {type: string}, description: Nodes that were unreachable when the TTL window closed. They may still serve old answers.}
         problem: {type: string, description: Why it failed.}
+        problemCode: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [timeout]}
       examples: [{"name": "drain", "kind": "drain", "group": 2, "phase": "draining", "state": "done"}]
     Drill:
       type: object
@@ -4915,6 +4933,7 @@ components:
         abortWhen: {type: array, description: The conditions that abort the canary., items: {type: string}}
         state: {type: string, enum: [running, passed, aborted], description: The current state.}
         problem: {type: string, description: Why it was aborted.}
+        code: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [signal-not-up]}
     Draft:
       type: object
       description: A proposed change.
@@ -4942,6 +4961,7 @@ components:
         draft: {$ref: '#/components/schemas/Draft'}
         fits: {type: boolean, description: Whether the draft can be published now.}
         problem: {type: string, description: Why the draft cannot be published.}
+        code: {type: string, description: 'A stable code for `problem`, as in an error.', examples: [needs-review]}
         changes: {type: array, description: 'Up to 1,000 differences. If there are more, deletions come first.', items: {$ref: '#/components/schemas/Edit'}}
         more: {type: integer, description: The number of differences not listed in `changes`.}
         effects: {type: array, description: The effect on clients' answers., items: {$ref: '#/components/schemas/Effect'}}
@@ -5186,6 +5206,7 @@ components:
             paused: held until the cause in `problem` clears.
             returning: being lifted in steps.
         problem: {type: string, description: 'Why the control was rejected, paused or reversed, or why it is still active after expiring.'}
+        code: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [step-refused]}
         override: {type: array, items: {type: string}, description: The safety rules that were overridden., examples: [[keep-two]]}
         local: {type: boolean, description: 'This is a break-glass drain, active only on this node.', default: false}
         giveWay: {type: boolean, description: The drain gives way when nothing else works.}
@@ -5570,6 +5591,7 @@ components:
         override: {type: array, description: The safety rules that were overridden., items: {type: string}, examples: [[keep-two]]}
         revision: {type: integer, format: uint64, description: 'The revision created, if any.', examples: [17]}
         refused: {type: string, description: Why the change was rejected. Absent if it was applied.}
+        code: {type: string, description: 'A stable code for `refused`. Absent if that was stored below feature level 12.', examples: [unsafe]}
         edits: {type: array, description: 'Up to 100 edits, field by field.', items: {$ref: '#/components/schemas/Edit'}}
         more: {type: integer, description: The number of entries not listed.}
         omitted: {type: integer, description: The number of changed objects left out because the change was too large.}

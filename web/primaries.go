@@ -45,7 +45,7 @@ func (s *server) handovers(state *policy.State, control string) (list []api.Hand
 }
 
 func (s *server) renderHandover(pool string, h policy.Handover) api.Handover {
-	v := api.Handover{Pool: pool, From: h.From, To: h.To, Control: h.Control, Phase: api.HandoverPhase(h.Phase), At: time.Unix(0, h.At).UTC(), Problem: s.display(h.Problem)}
+	v := api.Handover{Pool: pool, From: h.From, To: h.To, Control: h.Control, Phase: api.HandoverPhase(h.Phase), At: time.Unix(0, h.At).UTC(), Problem: s.display(h.Problem), Code: h.Why.GetCode()}
 	if h.Until != 0 {
 		v.Until = time.Unix(0, h.Until).UTC()
 	}

@@ -94,10 +94,10 @@ func problemOf(err error) (p api.Problem, known bool) {
 	entry := statuses[refusal.Kind]
 	p = api.Problem{
 		Type: "urn:meridian:problem:" + string(refusal.Kind), Title: entry.title, Status: entry.status,
-		Detail: refusal.Message, Kind: string(refusal.Kind),
+		Detail: refusal.Message, Kind: string(refusal.Kind), Code: cmp.Or(refusal.GetCode(), string(refusal.Kind)),
 	}
 	for _, m := range refusal.Problems {
-		p.Problems = append(p.Problems, api.Mistake{Pointer: m.Pointer, File: m.File, Line: m.Line, Column: m.Column, Rule: m.Rule, Message: m.Message})
+		p.Problems = append(p.Problems, api.Mistake{Pointer: m.Pointer, File: m.File, Line: m.Line, Column: m.Column, Rule: m.Rule, Message: m.Message, Code: cmp.Or(m.Code, p.Kind)})
 	}
 	return p, known
 }

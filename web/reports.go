@@ -109,7 +109,7 @@ func renderOutage(o drill.Outage) *api.ReportOutage {
 func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 	list := []api.DrillCheck{}
 	for _, k := range checks {
-		list = append(list, api.DrillCheck{Name: k.Name, Result: api.DrillCheckResult(k.Result), Text: s.display(k.Text)})
+		list = append(list, api.DrillCheck{Name: k.Name, Result: api.DrillCheckResult(k.Result), Text: s.display(k.Text), Code: k.Why.GetCode()})
 	}
 	return list
 }
@@ -117,7 +117,7 @@ func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 func (s *server) renderNotes(notes []policy.DrillNote) []api.DrillNote {
 	list := []api.DrillNote{}
 	for _, n := range notes {
-		list = append(list, api.DrillNote{At: clockTime(n.At), Phase: n.Phase, Text: s.display(n.Text)})
+		list = append(list, api.DrillNote{At: clockTime(n.At), Phase: n.Phase, Text: s.display(n.Text), Code: n.Why.GetCode()})
 	}
 	return list
 }

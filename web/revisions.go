@@ -14,8 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -142,14 +142,14 @@ func (s *server) wouldForced(ch change.Change, forced change.Body) (*policy.Stat
 		if next, out, err = s.would(ch); err != nil {
 			return next, out, unsafe
 		}
-		out.Warnings = append(slices.Clone(out.Warnings), needsForce(unsafe))
+		out.Warn(needsForce(unsafe))
 	}
 	return next, out, err
 }
 
-// needsForce is the warning of a dry run that only succeeded with force. The CLI matches its prefix.
-func needsForce(refusal *policy.Error) string {
-	return "it is refused as it is: " + wording.Plain(refusal.Message)
+// needsForce is the warning of a dry run that only succeeded with force.
+func needsForce(refusal *policy.Error) message.Text {
+	return message.Coded(message.NeedsForce, "%s", refusal.Message)
 }
 
 // foreseen answers with what a change would do that made next of the state.
@@ -171,7 +171,7 @@ func (s *server) foresee(state, next *policy.State, out policy.Outcome, rev uint
 	}
 	r := plan{ConfigResult: api.ConfigResult{
 		DryRun: true, Revision: rev, Index: state.Index,
-		Warnings: append(append([]string{}, out.Warnings...), draft.Warnings()...),
+		Warnings: append(append([]string{}, out.Warnings...), draft.Warnings()...), WarningCodes: warningCodes(out),
 	}, Effects: []snapshot.Effect{}}
 	now, err := s.cfg.Node.Draft(state) // what this node answers by may be a canary or a drill
 	if err != nil {

@@ -58,7 +58,7 @@ func TestARollbackOver100ChangesBringsBackEveryOctet(t *testing.T) {
 		t.Errorf("the plan: %+v", plan)
 	}
 	unforced := into[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", rev), "").is(200)) // to look needs no force
-	if len(unforced.Changes) != len(plan.Changes) || !strings.Contains(strings.Join(unforced.Warnings, "\n"), "it is refused as it is: this would delete") {
+	if len(unforced.Changes) != len(plan.Changes) || !strings.Contains(strings.Join(unforced.Warnings, "\n"), "this would delete") {
 		t.Errorf("the plan without force: %+v", unforced)
 	}
 	r.call("POST", fmt.Sprintf("/revisions/%d/rollback", rev), "").refused(409, "unsafe")

@@ -114,7 +114,7 @@ func (s *server) viewSecondaries(state *policy.State) secondaryView {
 
 func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 	out := api.SecondaryStatus{
-		Name: f.Zone.String(), State: v.word(f), Pending: f.Pending, Problem: f.Problem, FailingSince: clockTime(f.Failing),
+		Name: f.Zone.String(), State: v.word(f), Pending: f.Pending, Problem: f.Problem, Code: f.Why.GetCode(), FailingSince: clockTime(f.Failing),
 		TransferredAt: clockTime(f.Transferred), RefreshedAt: clockTime(f.Refreshed), Hidden: v.hidden[f.Zone],
 		Catalog: v.state.IsCatalog(f.Zone), Members: v.members[f.Zone], Hold: f.Hold, Held: v.held[f.Zone],
 		MoreAwaiting: f.MoreAwaiting, Overridden: impact.Warnings(v.cuts[f.Zone]),

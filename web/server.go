@@ -21,6 +21,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/routes"
 )
 
@@ -131,7 +132,7 @@ func (s *server) engine() *gin.Engine {
 			s.uiPage(c)
 			return
 		}
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is nothing at %s; see %s/docs for the API reference", c.Request.URL.Path, base))
+		s.refuse(c, policy.Errorf(policy.NotFound, "there is nothing at %s; see %s/docs for the API reference", c.Request.URL.Path, base).WithCode(message.NoRoute))
 	})
 	e.NoMethod(func(c *gin.Context) {
 		s.refuse(c, policy.Errorf(methodNotAllowed, "%s does not support %s; use %s", c.Request.URL.Path, c.Request.Method, c.Writer.Header().Get("Allow")))

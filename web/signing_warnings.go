@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,6 +21,11 @@ func keysNotServed(zone policy.Name) string {
 		"to publish another signer's keys, run meridian zone key add-foreign %[1]s FILE", zone)
 }
 
+// withoutSignatureWarning removes the warning that is wrong where Meridian signs. A position may precede it.
+func withoutSignatureWarning(list []string, zone policy.Name) []string {
+	return slices.DeleteFunc(list, func(w string) bool { return strings.HasSuffix(w, zonefile.SignatureWarning(zone)) })
+}
+
 // putWarnings is what to say of a zone's new data. found comes from reading that data, which cannot tell whether
 // Meridian signs the zone. z is nil if it could not be read.
 func putWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (list []string) {
@@ -29,7 +35,7 @@ func putWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (
 	if z == nil || !before.Signings.Has(z.Name.Key()) {
 		return list
 	}
-	list = slices.DeleteFunc(list, zonefile.IsSignatureWarning)
+	list = withoutSignatureWarning(list, z.Name)
 	var known keySet
 	if old, ok := before.Zones.Get(z.Name.Key()); ok && old.Owner(z.Name) != nil {
 		for _, set := range slices.Concat(old.Owner(z.Name).RRsets, before.ServedApex(old)) {
@@ -50,7 +56,7 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 	if signing == nil {
 		return list
 	}
-	list = slices.DeleteFunc(list, zonefile.IsSignatureWarning)
+	list = withoutSignatureWarning(list, edit.Zone)
 	var ttl uint32
 	var keys bool
 	for _, u := range edit.Updates {

@@ -1,17 +1,17 @@
 package web
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -67,7 +67,7 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 	next, out, err := attempt(force)
 	if unsafe := new(policy.Error); !force && errors.As(err, &unsafe) && unsafe.Kind == policy.Unsafe {
 		next, out, err = attempt(true)
-		out.Warnings = append(slices.Clip(out.Warnings), needsForce(unsafe))
+		out.Warn(needsForce(unsafe))
 	}
 	if err != nil {
 		s.refuse(c, err)
@@ -76,15 +76,13 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 	s.foreseen(c, state, next, out, state.Revision)
 }
 
-var batchPrefix = regexp.MustCompile(`^change \d+ of \d+ \(\S+\) is refused, so none is made: `)
-
 // unbatched removes references to the parts of a batch that the caller did not write.
 func unbatched(err error) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	shown := &policy.Error{Kind: refusal.Kind, Message: batchPrefix.ReplaceAllString(refusal.Message, "")}
+	shown := &policy.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
 	for _, p := range refusal.Problems {
 		if p.Message != shown.Message {
 			p.Pointer = ""

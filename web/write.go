@@ -190,7 +190,7 @@ func (s *server) settle(c *gin.Context, out policy.Outcome) api.WriteResult {
 func written(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
 	r := api.WriteResult{
 		Revision: out.Revision, Index: out.Index, Replayed: out.Replayed,
-		Warnings: append([]string{}, out.Warnings...), Nodes: renderPublications(nodes), Unpublished: []string{},
+		Warnings: append([]string{}, out.Warnings...), WarningCodes: warningCodes(out), Nodes: renderPublications(nodes), Unpublished: []string{},
 	}
 	for _, n := range nodes {
 		if !n.Done() {

@@ -57,6 +57,7 @@ func packages(t *testing.T) []pkg {
 // not here may not exist: a new one needs a row, and two users.
 var may = map[string][]string{
 	"policy":                    {},
+	"policy/message":            {}, // any package may import it
 	"policy/wording":            {"policy"},
 	"policy/health":             {"policy", "policy/geo"}, // which vantages are near
 	"policy/geo":                {"policy", "policy/prefetch"},
@@ -149,7 +150,7 @@ func TestHouseImports(t *testing.T) {
 			continue
 		}
 		for _, i := range p.Imports {
-			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && !slices.Contains(allowed, own) {
+			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && own != "policy/message" && !slices.Contains(allowed, own) {
 				t.Errorf("%s must not import %s", p.room(), own)
 			}
 			for _, b := range bans {

@@ -84,7 +84,7 @@ func (w *Writer) Close() error {
 }
 
 // errDamaged is said of a file that is not as it was written.
-var errDamaged = policy.Errorf(policy.Invalid, "the backup is damaged, or was cut off: its checksum does not fit; take another one")
+var errDamaged = policy.Errorf(policy.Invalid, "the backup is damaged or truncated: its checksum does not match; use another backup")
 
 // summed reads a file up to the checksum at its end, and holds that against what it has read.
 type summed struct {
@@ -119,7 +119,7 @@ func open(in io.Reader) (*bufio.Reader, Header, error) {
 		case errors.Is(err, errDamaged) && len(first) == 0:
 			err = policy.Errorf(policy.Invalid, "the file is empty, or too short for a backup")
 		case err == nil || errors.Is(err, io.EOF) || errors.Is(err, errDamaged):
-			err = policy.Errorf(policy.Invalid, "this is no backup of Meridian, which meridian backup writes")
+			err = policy.Errorf(policy.Invalid, "this file is not a Meridian backup; create one with meridian backup")
 		}
 		return nil, h, err
 	}
@@ -161,7 +161,7 @@ func NewReader(in io.Reader) (*Reader, error) {
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.zip.Read(p)
 	if r.left -= int64(n); r.left < 0 {
-		return 0, policy.Errorf(policy.Invalid, "the backup holds more than %d GiB, which is the most", maxContent>>30)
+		return 0, policy.Errorf(policy.Invalid, "the backup exceeds the limit of %d GiB", maxContent>>30)
 	}
 	if err != nil && !errors.Is(err, io.EOF) && policy.KindOf(err) == "" {
 		err = errDamaged

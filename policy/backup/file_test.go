@@ -80,6 +80,6 @@ func TestDamagedFile(t *testing.T) {
 	}
 	refused("an empty file", nil, "empty")
 	refused("a short text", []byte("hello\n"), "empty, or too short")
-	refused("a text", []byte(strings.Repeat("regions:\n  - {name: us-east}\n", 10)), "no backup of Meridian")
+	refused("a text", []byte(strings.Repeat("regions:\n  - {name: us-east}\n", 10)), "not a Meridian backup; create one with")
 	refused("a file of a later version", bytes.Replace(file, []byte("BACKUP 1\n"), []byte("BACKUP 2\n"), 1), `in format "2"`)
 }

@@ -42,7 +42,7 @@ type Key struct{ aead cipher.AEAD }
 // Key is that of a passphrase.
 func (l *Lock) Key(passphrase string) (*Key, error) {
 	if len(l.Salt) != SaltSize || l.Passes < 1 || l.Passes > maxPasses || l.Memory < 1 || l.Memory > maxMemory {
-		return nil, policy.Errorf(policy.Invalid, "the backup's passphrase has other costs than this version can bear")
+		return nil, policy.Errorf(policy.Invalid, "this version does not support the backup's key derivation settings")
 	}
 	aead, err := chacha20poly1305.NewX(argon2.IDKey([]byte(passphrase), l.Salt, l.Passes, l.Memory, threads, chacha20poly1305.KeySize))
 	return &Key{aead}, err
@@ -67,7 +67,7 @@ func (k *Key) Open(name string, sealed []byte) ([]byte, error) {
 // CheckPassphrase refuses one that is soon found.
 func CheckPassphrase(text string) error {
 	if n := utf8.RuneCountInString(text); n < MinPassphrase {
-		return policy.Errorf(policy.Invalid, "the passphrase has %d characters; take %d or more, since whoever has the file can try as often as they like", n, MinPassphrase)
+		return policy.Errorf(policy.Invalid, "the passphrase has %d characters; use at least %d, because anyone with the file can make unlimited guesses", n, MinPassphrase)
 	}
 	return nil
 }

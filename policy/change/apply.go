@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // MaxRequests is how many outcomes are kept by request id: a retry within so many writes is answered, not done again.
@@ -61,7 +62,7 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 	if err == nil {
 		err = d.settleEditions(s)
 	}
-	if err != nil {
+	if err = d.heedSyntax(err); err != nil {
 		var refusal *policy.Error
 		if !errors.As(err, &refusal) {
 			refusal = policy.Errorf(policy.Invalid, "%v", err)
@@ -76,15 +77,15 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 	if outcome.Refused == nil {
 		d.warnOfDenial()
 	}
-	rememberUpdate(next, body, outcome)
+	rememberUpdate(next, body, outcome.Stored(s.Feature))
 	was := s
 	if outcome.Refused == nil && d.past != nil {
 		was = d.past
 	}
-	if omitted := audit(was, next, &c, body, outcome.Refused); omitted > 0 {
-		outcome.Warnings = append(outcome.Warnings, fmt.Sprintf("this changed %d objects, more than the history keeps (%d MiB): no rollback reaches beyond revision %d", omitted, policy.MaxAuditEdits>>20, next.Revision))
+	if omitted := audit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
+		outcome.Warn(message.Coded(message.NoRollback, "this changed %d objects, more than the history keeps (%d MiB): no rollback reaches beyond revision %d", omitted, policy.MaxAuditEdits>>20, next.Revision))
 	}
-	remember(next, outcome)
+	remember(next, outcome.Stored(s.Feature))
 	return next, outcome, nil
 }
 
@@ -143,7 +144,7 @@ func (d *making) revise() uint64 {
 // match refuses a change that was based on another revision than the current one (I-03).
 func (d *making) match(what string, current uint64) error {
 	if m := d.change.IfMatch; m != nil && *m != current {
-		return policy.Errorf(policy.Stale, "%s is at revision %d now; the change was based on %d: read it again and redo the change", what, current, *m)
+		return policy.Errorf(policy.Stale, "%s is now at revision %d, but this change is based on %d; reload it and try again", what, current, *m)
 	}
 	return nil
 }

@@ -42,12 +42,12 @@ func TestMembers(t *testing.T) {
 	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
 	m.refuse(policy.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
 	m.ok(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
-	m.refuse(policy.Conflict, "ns4 is at 192.0.2.4:7300 already", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: policy.FeatureLevel}})
+	m.refuse(policy.Conflict, "ns4 already uses 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: policy.FeatureLevel}})
 	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: policy.FeatureLevel}
 	for want, spoil := range map[string]func(*policy.Member){
 		"label":            func(a *policy.Member) { a.Node = "a\nb" },
 		"region":           func(a *policy.Member) { a.Region = "<b>" },
-		"is no address":    func(a *policy.Member) { a.Cluster = "x y:1" },
+		"is not valid":     func(a *policy.Member) { a.Cluster = "x y:1" },
 		"address and port": func(a *policy.Member) { a.Cluster = "" },
 		"a budget of -1":   func(a *policy.Member) { a.Budget = -1 },
 	} {
@@ -212,8 +212,8 @@ func TestSecrets(t *testing.T) {
 	c.Monitors[0].HTTP.Authorization = &policy.SecretRef{Secret: "token"}
 	m.refuse(policy.Invalid, `/monitors/0/http/authorization/secret: there is no secret "token"`, PutConfig{Config: c})
 	m.refuse(policy.Invalid, "a name is missing", PutSecret{})
-	m.refuse(policy.Invalid, "has 0 octets; 1 to 65536 may be", PutSecret{policy.Secret{Name: "token"}})
-	m.refuse(policy.Invalid, "has 65537 octets", PutSecret{policy.Secret{Name: "token", Sealed: make([]byte, 65537)}})
+	m.refuse(policy.Invalid, "has 0 bytes; the allowed range is 1 to 65536", PutSecret{policy.Secret{Name: "token"}})
+	m.refuse(policy.Invalid, "has 65537 bytes; the allowed range is", PutSecret{policy.Secret{Name: "token", Sealed: make([]byte, 65537)}})
 	m.ok(PutSecret{policy.Secret{Name: "token", Sealed: []byte{1}}})
 	m.ok(PutConfig{Config: c})
 	m.refuse(policy.Conflict, `monitor "web" uses the secret "token"`, DeleteSecret{"token"})

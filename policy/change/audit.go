@@ -32,10 +32,14 @@ func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (
 	if is.Revision != was.Revision {
 		e.Revision = is.Revision
 	}
-	if refused != nil {
-		e.Refused = refused.Error()
-	} else {
+	switch {
+	case refused == nil:
 		e.Edits, e.Omitted = edits(was, is)
+	case was.Feature < policy.FeatureCodes:
+		e.Refused = refused.Error()
+	default:
+		why := refused.Text().Reason()
+		e.Code, e.Refused, e.Note = why.Code, strings.Join(append([]string{why.Code}, why.Args...), " "), refused.Error()
 	}
 	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" && kind != "backup.create" {
 		return 0 // nothing happened

@@ -173,7 +173,7 @@ func TestRollbackIsRefused(t *testing.T) {
 	m.ok(PutConfig{Config: conf})
 	rev := m.s.Revision
 	m.refuse(policy.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
-	m.refuse(policy.NotFound, "cannot be brought back any more; the oldest that can is", Rollback{Revision: 0})
+	m.refuse(policy.NotFound, "the oldest available is", Rollback{Revision: 0})
 	o := m.ok(Rollback{Revision: rev})
 	if m.s.Revision != rev || len(o.Warnings) == 0 {
 		t.Fatalf("a rollback to what is made revision %d: %+v", m.s.Revision, o)
@@ -184,7 +184,7 @@ func TestRollbackIsRefused(t *testing.T) {
 		many.Regions = append(many.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
 	m.ok(PutConfig{Config: many, Merge: true})
-	m.refuse(policy.Unsafe, "need force", Rollback{Revision: rev})
+	m.refuse(policy.Unsafe, "at once requires force", Rollback{Revision: rev})
 	m.ok(Rollback{Revision: rev, Force: true})
 	// A zone goes together with what steers in it, and comes back so; alone it cannot go.
 	m.refuse(policy.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
@@ -222,7 +222,7 @@ func TestAuditOmits(t *testing.T) {
 		t.Error("nobody is told that there is no way back")
 	}
 	cut := m.s.Revision
-	m.refuse(policy.NotFound, "cannot be brought back any more; the oldest that can is", Rollback{Revision: rev})
+	m.refuse(policy.NotFound, "the oldest available is", Rollback{Revision: rev})
 	m.ok(Rollback{Revision: m.s.Revision})
 	// When what is older is forgotten, too, that stays so.
 	for range policy.MaxAudit {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Backup is what somebody wants of a backup.
@@ -121,7 +122,7 @@ func (b Backup) lock(kept *policy.State, h *backup.Header) error {
 	reseal := func(name string, sealed []byte) ([]byte, error) {
 		value, err := b.Open(name, sealed)
 		if err != nil {
-			return nil, fmt.Errorf("a backup under a passphrase has to open every credential: %w", err)
+			return nil, message.Errorf("a passphrase-protected backup must decrypt every credential: %w", err)
 		}
 		return key.Seal(name, value), nil
 	}
@@ -175,7 +176,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 	}
 	defer r.Close()
 	if r.Feature > level {
-		return nil, r.Header, policy.Errorf(policy.Conflict, "the backup is of a cluster at feature level %d, and this one is at %d: upgrade every node, and then run meridian cluster upgrade", r.Feature, level)
+		return nil, r.Header, policy.Errorf(policy.Conflict, "the backup needs feature level %d, but this cluster is at %d; upgrade every node, then run meridian cluster upgrade", r.Feature, level)
 	}
 	var content, frames io.Reader = r, r
 	if charge != nil {
@@ -190,7 +191,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 		err = sound(s, r.Feature)
 	}
 	if err != nil {
-		return nil, r.Header, policy.Errorf(policy.Invalid, "the backup is whole, and what is in it cannot be read: %v", err)
+		return nil, r.Header, policy.Errorf(policy.Invalid, "the backup is intact, but its content cannot be read: %v", err)
 	}
 	return s, r.Header, nil
 }
@@ -203,7 +204,7 @@ func sound(s *policy.State, level int) error {
 	}
 	keyed := func(kind, key, name string, well bool) error {
 		if key != name || !well {
-			return fmt.Errorf("the %s %q is not as a cluster has it", kind, key)
+			return message.Errorf("the %s %q is not valid cluster data", kind, key)
 		}
 		return nil
 	}

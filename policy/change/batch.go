@@ -40,7 +40,7 @@ func (b Batch) apply(d *making) error {
 	case n == 0:
 		return policy.Errorf(policy.Invalid, "there are no changes")
 	case n > MaxParts:
-		return policy.Errorf(policy.Invalid, "there are %d changes; %d are the most at once", n, MaxParts)
+		return policy.Errorf(policy.Invalid, "there are %d changes; the limit is %d per request", n, MaxParts)
 	}
 	if err := d.match("the state", d.base.Revision); err != nil {
 		return err
@@ -57,7 +57,7 @@ func (b Batch) apply(d *making) error {
 		part := *d
 		part.change, part.outcome = &c, &policy.Outcome{}
 		if !batchable[KindOf(p.Body)] {
-			return within(i, len(b.Parts), p.Body, policy.Errorf(policy.Invalid, "it cannot be one of several changes"))
+			return within(i, len(b.Parts), p.Body, policy.Errorf(policy.Invalid, "this change cannot be part of a batch"))
 		}
 		if err := part.make(p.Body); err != nil {
 			return within(i, len(b.Parts), p.Body, err)
@@ -65,7 +65,7 @@ func (b Batch) apply(d *making) error {
 		if k := KindOf(p.Body); k == "control.put" || k == "control.delete" {
 			drained = i
 		}
-		d.outcome.Warnings = append(d.outcome.Warnings, part.outcome.Warnings...)
+		d.outcome.WarnOf(part.outcome)
 		if part.outcome.Made != "" {
 			made = append(made, part.outcome.Made)
 		}
@@ -88,14 +88,15 @@ func within(i, n int, b Body, err error) error {
 	if e.Kind == policy.Unsupported {
 		return e
 	}
-	out := &policy.Error{Kind: e.Kind, Message: fmt.Sprintf("change %d of %d (%s) is refused, so none is made: %s", i+1, n, KindOf(b), e.Message)}
+	out := policy.Errorf(e.Kind, "change %d of %d (%s) was refused, so nothing was changed: %s", i+1, n, KindOf(b), e.Summary())
+	out.Code, out.Cause = e.Code, e.Message
 	at := fmt.Sprintf("/changes/%d", i)
 	for _, p := range e.Problems {
 		p.Pointer = at + p.Pointer
 		out.Problems = append(out.Problems, p)
 	}
 	if len(e.Problems) == 0 {
-		out.Problems = []policy.Problem{{Pointer: at, Message: e.Message}}
+		out.Problems = []policy.Problem{policy.Problem{Pointer: at, Code: e.Code}.WithText(e.Summary())}
 	}
 	return out
 }

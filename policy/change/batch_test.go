@@ -32,8 +32,8 @@ func TestBatchIsOneChange(t *testing.T) {
 		mustEqual(t, "the reason of "+id, c.Reason, want)
 	}
 	// The same again changes nothing but the controls, and is refused for what it was based on.
-	m.refuse(policy.Stale, "change 1 of 1 (zone.delete) is refused, so none is made: zone example.net is at revision", Batch{[]Part{{of(before), "", DeleteZone{name("example.net")}}}})
-	m.refused(policy.Stale, "the state is at revision", Change{IfMatch: of(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
+	m.refuse(policy.Stale, "change 1 of 1 (zone.delete) was refused, so nothing was changed: zone example.net is now at revision", Batch{[]Part{{of(before), "", DeleteZone{name("example.net")}}}})
+	m.refused(policy.Stale, "the state is now at revision", Change{IfMatch: of(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
 }
 
 func itoa(n uint64) string { return strconv.FormatUint(n, 10) }
@@ -65,7 +65,7 @@ func TestBatchIsRefusedWhole(t *testing.T) {
 	for i := range many.Parts {
 		many.Parts[i] = edit()
 	}
-	m.refuse(policy.Invalid, "10001 changes; 10000 are the most", many)
+	m.refuse(policy.Invalid, "10001 changes; the limit is 10000 per request", many)
 	for _, b := range []Body{Batch{}, CommitStaged{}, PutSecret{}, ExpireControls{}, RaiseFeature{}} {
 		_, o, err := Apply(m.s, m.index+1, Change{Body: Batch{[]Part{{nil, "", b}}}})
 		if err != nil || o.Refused == nil || o.Refused.Kind != policy.Invalid {

@@ -1,12 +1,14 @@
 package change
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // StartCanary puts a draft in use at some nodes before all others.
@@ -34,20 +36,20 @@ func (b StartCanary) apply(d *making) error {
 		return err
 	}
 	if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
-		return policy.Errorf(policy.Conflict, "the draft %s is in use at %s already", v.ID, strings.Join(v.Canary.Nodes, ", "))
+		return policy.Errorf(policy.Conflict, "draft %s is already running as a canary on %s", v.ID, strings.Join(v.Canary.Nodes, ", "))
 	}
 	var p policy.Problems
 	if b.For < policy.MinCanary || b.For > policy.MaxCanary {
-		p.Add("/for", "a canary of %v is not within %v to %v", b.For, policy.MinCanary, policy.MaxCanary)
+		p.Add("/for", "a canary must last between %v and %v, not %v", policy.MinCanary, policy.MaxCanary, b.For)
 	}
 	d.checkCanaryNodes(&p, v.ID, b.Nodes)
 	if len(b.AbortWhen) > policy.MaxAbortWhen {
-		p.Add("/abortWhen", "there are %d conditions; %d are the most", len(b.AbortWhen), policy.MaxAbortWhen)
+		p.Add("/abortWhen", "there are %d conditions; the limit is %d", len(b.AbortWhen), policy.MaxAbortWhen)
 	}
 	for i, text := range b.AbortWhen {
-		if problem, err := d.Condition(text, d.Clock); err != nil {
+		if problem, err := d.ConditionText(text, d.Clock); err != nil {
 			p.Add(fmt.Sprintf("/abortWhen/%d", i), "%v", err)
-		} else if problem != "" {
+		} else if !problem.Empty() {
 			p.Add(fmt.Sprintf("/abortWhen/%d", i), "%s already", problem)
 		}
 	}
@@ -77,7 +79,7 @@ func (d *making) checkCanaryNodes(p *policy.Problems, id string, nodes []string)
 		serving[m.Node] = serving[m.Node] || !m.Agent
 	}
 	if len(nodes) == 0 {
-		p.Add("/nodes", "a canary needs the labels of some nodes")
+		p.Add("/nodes", "a canary needs at least one node")
 	}
 	for i, n := range nodes {
 		at := fmt.Sprintf("/nodes/%d", i)
@@ -85,16 +87,16 @@ func (d *making) checkCanaryNodes(p *policy.Problems, id string, nodes []string)
 		case !serving[n]:
 			p.Add(at, "there is no node %q that answers DNS", n)
 		case slices.Contains(nodes[:i], n):
-			p.Add(at, "%q is there twice", n)
+			p.Add(at, "%q is listed twice", n)
 		}
 		for other, v := range d.Drafts.All {
 			if other != id && v.Running(n) {
-				p.Add(at, "%q has the draft %s in use", n, other)
+				p.Add(at, "%q is already running draft %s as a canary", n, other)
 			}
 		}
 	}
 	if len(nodes) > 0 && len(nodes) >= len(serving) {
-		p.Add("/nodes", "a canary at every node is none; leave some out, or publish the draft")
+		p.Add("/nodes", "a canary cannot run on every node; choose fewer nodes, or publish the draft")
 	}
 }
 
@@ -107,7 +109,7 @@ func (b EndCanary) apply(d *making) error {
 		return err
 	}
 	if v.Canary == nil || v.Canary.State != policy.CanaryRunning {
-		return policy.Errorf(policy.Conflict, "the draft %s is in use at no node", v.ID)
+		return policy.Errorf(policy.Conflict, "draft %s is not running as a canary", v.ID)
 	}
 	c := *v.Canary
 	c.State, c.Problem, c.EndsAt = policy.CanaryAborted, b.Problem, d.Clock
@@ -115,7 +117,9 @@ func (b EndCanary) apply(d *making) error {
 	case b.Passed:
 		c.State = policy.CanaryPassed
 	case b.Problem == "":
-		c.Problem = "ended by " + d.change.Actor
+		c.Problem, c.Why = d.Explain(message.Coded("operator", "ended by %s", d.change.Actor))
+	case d.Feature >= policy.FeatureCodes:
+		c.Why = cmp.Or(canaryProblem(d.State, v, d.Clock).Reason(), &policy.Reason{Code: "failed"})
 	}
 	v.Canary = &c
 	d.Drafts.Set(v.ID, v)
@@ -144,30 +148,34 @@ func tried(s *policy.State, node string) (policy.Draft, bool) {
 	return policy.Draft{}, false
 }
 
+// canaryProblem returns why a running canary must end, if it must.
+func canaryProblem(s *policy.State, v policy.Draft, now int64) message.Text {
+	for _, text := range v.Canary.AbortWhen {
+		if problem := s.Violation(text, now); !problem.Empty() {
+			return problem
+		}
+	}
+	for _, actor := range []string{v.Author, v.Canary.Actor} {
+		if !s.MayEdit(actor) {
+			return message.Coded("no-permission", "%s no longer has permission to make changes", actor)
+		}
+	}
+	if _, reject := s.Approvers(v); len(reject) > 0 {
+		return message.Coded("rejected", "%s rejected it", strings.Join(reject, ", "))
+	}
+	return message.Text{}
+}
+
 // Canary is what is to be done about a canary now, at a time of State's clock; nil: nothing.
 func (t *Trial) Canary(s *policy.State, v policy.Draft, now int64) Body {
 	if v.Closed != "" || v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return nil
 	}
-	for _, text := range v.Canary.AbortWhen {
-		problem, err := s.Condition(text, now)
-		if err != nil {
-			problem = text + " cannot be told: " + err.Error()
-		}
-		if problem != "" {
-			return EndCanary{ID: v.ID, Problem: problem}
-		}
-	}
-	for _, actor := range []string{v.Author, v.Canary.Actor} {
-		if !s.MayEdit(actor) {
-			return EndCanary{ID: v.ID, Problem: actor + " may not change anything any more"}
-		}
-	}
-	if _, reject := s.Approvers(v); len(reject) > 0 {
-		return EndCanary{ID: v.ID, Problem: strings.Join(reject, ", ") + " rejected it"}
+	if problem := canaryProblem(s, v, now); !problem.Empty() {
+		return EndCanary{ID: v.ID, Problem: problem.String()}
 	}
 	if err := t.fits(s, v); err != nil {
-		return EndCanary{ID: v.ID, Problem: "it does not fit any more: " + err.Error()}
+		return EndCanary{ID: v.ID, Problem: "it no longer applies: " + err.Error()}
 	}
 	switch {
 	case now < v.Canary.EndsAt:

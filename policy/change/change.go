@@ -19,6 +19,7 @@ type Change struct {
 	// Override names the safety rules that the change may break. The actor has to be an admin still where it is applied.
 	Override []string      // from policy.FeatureDrill
 	Scopes   policy.Scopes // what the actor may change; none: everything. Held against the body where it is applied
+	Syntax   Syntax        // set by the proposing node
 	Body     Body
 }
 
@@ -170,10 +171,10 @@ func Proposable(s *policy.State, b Body) error {
 		return nil
 	}
 	if able, behind := s.Able(); able < level {
-		return policy.Errorf(policy.Conflict, "%s needs feature level %d on every node, and %s can do no more than %d: upgrade, and then run meridian cluster upgrade",
+		return policy.Errorf(policy.Conflict, "%s needs feature level %d on every node, but %s supports only level %d; upgrade, then run meridian cluster upgrade",
 			what, level, strings.Join(behind, ", "), able)
 	}
-	return policy.Errorf(policy.Conflict, "%s needs feature level %d, and the cluster is at %d, though every node can do more: run meridian cluster upgrade", what, level, s.Feature)
+	return policy.Errorf(policy.Conflict, "%s needs feature level %d, but the cluster is at %d; every node supports a higher level, so run meridian cluster upgrade", what, level, s.Feature)
 }
 
 func memberLevel(m policy.Member) int {

@@ -56,7 +56,7 @@ func (b RaiseFeature) apply(d *making) error {
 // Upgrade raises the feature level as far as this version goes. It names the members that cannot apply that.
 func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
 	if len(f.Behind) > 0 {
-		return nil, policy.Errorf(policy.Conflict, "feature level %d needs every member, and these run an earlier version, or have started this one a moment ago: %s", policy.FeatureLevel, strings.Join(f.Behind, ", "))
+		return nil, policy.Errorf(policy.Conflict, "every member must support feature level %d, but these run an older version or have only just restarted: %s", policy.FeatureLevel, strings.Join(f.Behind, ", "))
 	}
 	return &RaiseFeature{Level: policy.FeatureLevel}, nil
 }
@@ -71,17 +71,17 @@ func (b PutMember) apply(d *making) error {
 		return policy.Errorf(policy.Invalid, "a member needs an id and a node label")
 	}
 	if d.Removed.Has(b.ID) {
-		return policy.Errorf(policy.Conflict, "member %s was removed from the cluster; its node joins again with an empty data directory, under a new id", b.ID)
+		return policy.Errorf(policy.Conflict, "member %s was removed from the cluster; to rejoin with a new ID, start it with an empty data directory", b.ID)
 	}
 	if err := b.Member.Check(); err != nil {
 		return err
 	}
 	if b.Agent && b.Feature < d.Feature {
-		return policy.Errorf(policy.Conflict, "the agent can apply feature level %d, and the cluster is at %d; upgrade it", b.Feature, d.Feature)
+		return policy.Errorf(policy.Conflict, "the agent supports feature level %d, but the cluster is at %d; upgrade the agent", b.Feature, d.Feature)
 	}
 	for _, m := range d.Members.All {
 		if b.Agent && m.ID != b.ID && m.Cluster == b.Cluster {
-			return policy.Errorf(policy.Conflict, "%s is at %s already; give the agent an address of its own (cluster.advertise)", m.Node, m.Cluster)
+			return policy.Errorf(policy.Conflict, "%s already uses %s; give the agent its own address (cluster.advertise)", m.Node, m.Cluster)
 		}
 		if m.ID != b.ID && m.Node == b.Node {
 			return policy.Errorf(policy.Conflict, "node %q is in the cluster already with id %s; remove that member first, or start this node with another label", b.Node, m.ID)
@@ -114,7 +114,7 @@ func (b PutSecret) apply(d *making) error {
 		return policy.Errorf(policy.Invalid, "%v", err)
 	}
 	if len(b.Sealed) == 0 || len(b.Sealed) > 64<<10 {
-		return policy.Errorf(policy.Invalid, "secret %q has %d octets; 1 to 65536 may be", b.Name, len(b.Sealed))
+		return policy.Errorf(policy.Invalid, "secret %q has %d bytes; the allowed range is 1 to 65536", b.Name, len(b.Sealed))
 	}
 	if err := d.match("the state", d.base.Revision); err != nil {
 		return err
@@ -148,7 +148,7 @@ func (b DeleteSecret) apply(d *making) error {
 		}
 	}
 	if o := d.Cluster.OIDC; o != nil && o.ClientSecret != nil && o.ClientSecret.Secret == b.Name {
-		return policy.Errorf(policy.Conflict, "the log-in by OIDC uses the secret %q", b.Name)
+		return policy.Errorf(policy.Conflict, "OIDC login uses the secret %q", b.Name)
 	}
 	for _, r := range d.Receivers.All {
 		for _, ref := range r.Spec.Secrets() {

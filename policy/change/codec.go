@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"slices"
 	"strings"
@@ -18,6 +20,15 @@ import (
 // for the zone and one for each RRset, so that nothing ever holds a large zone
 // twice. The last frame carries the state's hash, which ReadState checks.
 const stateMagic = "MERIDIAN STATE 1\n"
+
+// checksumTag is the tag of the frame before the last, from policy.FeatureCodes. It holds a CRC-32 of the earlier
+// frames, because the state's hash leaves out explanations.
+const checksumTag = '#'
+
+// checksum adds a frame to a running CRC-32.
+func checksum(crc uint32, tag byte, key string, value []byte) uint32 {
+	return crc32.Update(crc32.Update(crc, crc32.IEEETable, append([]byte{tag}, key...)), crc32.IEEETable, value)
+}
 
 // stagedTag is the tag of staged writes.
 const stagedTag = 'g'
@@ -73,6 +84,9 @@ func WriteState(out io.Writer, s *policy.State) error {
 			w.frame('R', string(name), policy.AppendRRset(nil, set))
 		}
 	}
+	if s.Feature >= policy.FeatureCodes {
+		w.json(checksumTag, "checksum", w.crc)
+	}
 	w.json('E', "end", s.Hash())
 	if w.err != nil {
 		return w.err
@@ -83,6 +97,7 @@ func WriteState(out io.Writer, s *policy.State) error {
 type frameWriter struct {
 	w   *bufio.Writer
 	err error
+	crc uint32
 }
 
 func (w *frameWriter) bytes(b []byte) {
@@ -92,6 +107,7 @@ func (w *frameWriter) bytes(b []byte) {
 }
 
 func (w *frameWriter) frame(tag byte, key string, value []byte) {
+	w.crc = checksum(w.crc, tag, key, value)
 	h := append(make([]byte, 0, 32+len(key)), tag)
 	h = binary.AppendUvarint(h, uint64(len(key)))
 	h = append(h, key...)
@@ -108,7 +124,10 @@ func (w *frameWriter) json(tag byte, key string, v any) {
 }
 
 // ReadState reads what WriteState wrote, to its last frame and no further, and checks the hash.
-func ReadState(in io.Reader) (*policy.State, error) {
+func ReadState(in io.Reader) (*policy.State, error) { return readState(in, true) }
+
+// readState is ReadState. Only a fuzzer, which cannot forge them, has reason not to verify the hash and the checksum.
+func readState(in io.Reader, verify bool) (*policy.State, error) {
 	r := bufio.NewReaderSize(in, 1<<16)
 	magic := make([]byte, len(stateMagic))
 	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != stateMagic {
@@ -124,12 +143,18 @@ func ReadState(in io.Reader) (*policy.State, error) {
 			zone = nil
 		}
 	}
+	var crc uint32
+	summed := false
 	for {
 		tag, key, value, err := readFrame(r)
 		if err != nil {
 			return nil, fmt.Errorf("the state is cut off or damaged: %w", err)
 		}
+		before := crc
+		crc = checksum(crc, tag, key, value)
 		switch tag {
+		case checksumTag:
+			summed = string(value) == fmt.Sprint(before)
 		case 'H':
 			err = json.Unmarshal(value, &s.Header)
 		case 'C':
@@ -156,8 +181,11 @@ func ReadState(in io.Reader) (*policy.State, error) {
 		case 'E':
 			closeZone()
 			var hash uint64
-			if err := json.Unmarshal(value, &hash); err != nil || hash != s.Hash() {
+			if err := json.Unmarshal(value, &hash); err != nil || verify && hash != s.Hash() {
 				return nil, fmt.Errorf("the state is damaged: its hash is %x, not %x", s.Hash(), hash)
+			}
+			if verify && !summed && s.Feature >= policy.FeatureCodes {
+				return nil, errors.New("the state is damaged: its checksum does not match")
 			}
 			return s, nil
 		default:

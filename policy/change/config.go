@@ -7,6 +7,7 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // PutConfig replaces the configuration document, or merges one into it by
@@ -25,7 +26,7 @@ func GuardedDeletes(n int) int { return max(10, n/5) }
 // guard refuses to delete more than GuardedDeletes of n objects without force.
 func guard(gone, n int, what string, force bool) error {
 	if limit := GuardedDeletes(n); gone > limit && !force {
-		return policy.Errorf(policy.Unsafe, "this would delete %d of %d %ss; more than %d in one change need force (--force, or ?force=true)", gone, n, what, limit)
+		return policy.Errorf(policy.Unsafe, "this would delete %d of %d %ss; deleting more than %d at once requires force (--force, or ?force=true)", gone, n, what, limit).WithCode(message.NeedsForce)
 	}
 	return nil
 }
@@ -68,11 +69,12 @@ func (d *making) put(kind policy.ObjectKind, c *policy.Config, merge, force bool
 			continue
 		}
 		if _, err := json.Marshal(v); err != nil { // a number that is none, which no log or hash can hold
-			return 0, policy.Errorf(policy.Invalid, "%s %q cannot be written down: %v", kind.Name, n, err)
+			return 0, policy.Errorf(policy.Invalid, "%s %q cannot be encoded: %v", kind.Name, n, err)
 		}
 		if keep[n] {
-			return 0, &policy.Error{Kind: policy.Invalid, Message: "the configuration is not valid", Problems: []policy.Problem{
-				{Pointer: fmt.Sprintf("/%s/%d", kind.List, len(keep)), Message: fmt.Sprintf("%s %q is there twice", kind.Name, n)}}}
+			var p policy.Problems
+			p.Add(fmt.Sprintf("/%s/%d", kind.List, len(keep)), "%s %q is there twice", kind.Name, n)
+			return 0, p.Err("the configuration is not valid")
 		}
 		keep[n] = true
 		old, _, ok := kind.Get(d.State, n)
@@ -121,7 +123,7 @@ func (d *making) checkSecrets(c *policy.Config) error {
 			if o, ok := o.(credentialed); ok {
 				for pointer, ref := range o.Secrets() {
 					if !d.Secrets.Has(ref.Secret) {
-						p.Add(fmt.Sprintf("/%s/%d%s", k.List, i, pointer), "there is no secret %q; put it first: meridian secret set %s", ref.Secret, ref.Secret)
+						p.Add(fmt.Sprintf("/%s/%d%s", k.List, i, pointer), "there is no secret %q; create it first: meridian secret set %s", ref.Secret, ref.Secret)
 					}
 				}
 			}

@@ -59,7 +59,7 @@ func TestGuardedDeletes(t *testing.T) {
 	}
 	m := started(t)
 	m.ok(PutConfig{Config: many(0, 97)}) // 100 pools, 103 endpoints
-	m.refuse(policy.Unsafe, "this would delete 21 of 100 pools; more than 20 in one change need force", PutConfig{Config: many(0, 76)})
+	m.refuse(policy.Unsafe, "this would delete 21 of 100 pools; deleting more than 20 at once requires force", PutConfig{Config: many(0, 76)})
 	// What comes in the same change does not make up for what goes.
 	m.refuse(policy.Unsafe, "this would delete 30 of 100 pools", PutConfig{Config: many(30, 200)})
 	m.ok(PutConfig{Config: many(0, 77)})
@@ -77,7 +77,7 @@ func TestGuardedDeletes(t *testing.T) {
 		c.Pools[0].Endpoints = append(c.Pools[0].Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%d", i), Address: netip.AddrFrom4([4]byte{10, 1, 0, byte(i)})})
 	}
 	m.ok(PutConfig{Config: c})
-	m.refuse(policy.Unsafe, "this would delete 60 of 66 endpoints; more than 13 in one change need force", PutConfig{Config: config("us", "eu", "ap")})
+	m.refuse(policy.Unsafe, "this would delete 60 of 66 endpoints; deleting more than 13 at once requires force", PutConfig{Config: config("us", "eu", "ap")})
 	m.refuse(policy.Unsafe, "endpoints", PutConfig{Config: policy.Config{Pools: config("us").Pools}, Merge: true})
 	m.ok(PutConfig{Config: config("us", "eu", "ap"), Force: true})
 }
@@ -127,7 +127,7 @@ func TestSafetyRulesHoldForConfigurations(t *testing.T) {
 	}
 	m.ok(PutConfig{Config: with("us", "eu", "ap")})
 	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
-	m.refuse(policy.Unsafe, `safety rule "keep" wants 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
+	m.refuse(policy.Unsafe, `safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
 	m.ok(PutConfig{Config: with("eu", "ap")})
 	m.ok(PutConfig{Config: with("us", "eu", "ap")})
 	// Who takes the rule out, or the service, may.

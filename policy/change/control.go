@@ -107,29 +107,29 @@ func (b *PutControl) check(reason string) error {
 	t, _ := policy.ParseTarget(b.Target)
 	switch {
 	case !known:
-		return policy.Errorf(policy.Invalid, "action %q is not known; drain, force-up, force-down and share are", b.Action)
+		return policy.Errorf(policy.Invalid, "unknown action %q; use drain, force-up, force-down or share", b.Action)
 	case strings.TrimSpace(reason) == "":
-		return policy.Errorf(policy.Invalid, "a %s needs a reason (--reason, or \"reason\"): whoever is on call next will want to know", b.Action)
+		return policy.Errorf(policy.Invalid, `a %s needs a reason (--reason, or "reason") for the next person on call`, b.Action)
 	case strings.ContainsFunc(reason, unicode.IsControl) || !utf8.ValidString(reason):
-		return policy.Errorf(policy.Invalid, "the reason holds a control character, or is not UTF-8; write it as one line of text")
+		return policy.Errorf(policy.Invalid, "the reason must be one line of UTF-8 text without control characters")
 	case b.ExpiresIn < 0:
 		return policy.Errorf(policy.Invalid, "expiresIn of %v is in the past", b.ExpiresIn)
 	case b.ExpiresIn > maxExpiresIn:
-		return policy.Errorf(policy.Invalid, "expiresIn of %v is more than %v; leave it out to %s until lifted", b.ExpiresIn, maxExpiresIn, b.Action)
+		return policy.Errorf(policy.Invalid, "expiresIn (%v) exceeds the limit of %v; omit it to %s until lifted", b.ExpiresIn, maxExpiresIn, b.Action)
 	case b.StartsIn < 0 || b.StartsIn > maxStartsIn:
-		return policy.Errorf(policy.Invalid, "startsIn of %v is not within 0 to %v", b.StartsIn, maxStartsIn)
+		return policy.Errorf(policy.Invalid, "startsIn must be between 0 and %v, not %v", maxStartsIn, b.StartsIn)
 	case b.Action == policy.Share && b.Share == nil:
-		return policy.Errorf(policy.Invalid, `a share needs how much the target keeps, 0 to 100 percent of its usual clients: "share": 20`)
+		return policy.Errorf(policy.Invalid, `set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`)
 	case b.Action != policy.Share && b.Share != nil:
-		return policy.Errorf(policy.Invalid, "share goes with the action share, not with %s", b.Action)
+		return policy.Errorf(policy.Invalid, "share applies only to the share action, not to %s", b.Action)
 	case b.Share != nil && (*b.Share < 0 || *b.Share > 100):
-		return policy.Errorf(policy.Invalid, "a share of %d is not within 0 to 100 percent", *b.Share)
+		return policy.Errorf(policy.Invalid, "share must be between 0 and 100 percent, not %d", *b.Share)
 	case b.Action == policy.Share && t.Kind == "service":
-		return policy.Errorf(policy.Invalid, "a service has no share: its clients have nowhere else to go; give a region, pool or endpoint of it a share")
+		return policy.Errorf(policy.Invalid, "cannot set a share on a whole service, because its clients have nowhere else to go; set it on a region, pool or endpoint")
 	case b.GiveWay && b.Action != policy.Drain:
 		return policy.Errorf(policy.Invalid, "only a drain can give way; remove giveWay from this %s", b.Action)
 	case b.Ramp != nil && b.Action != policy.Drain && b.Action != policy.Share:
-		return policy.Errorf(policy.Invalid, "a %s comes at once; drains and shares have a ramp", b.Action)
+		return policy.Errorf(policy.Invalid, "a %s takes effect immediately; only drains and shares can have a ramp", b.Action)
 	}
 	return nil
 }
@@ -226,7 +226,7 @@ func (d *making) exists(target string) error {
 	switch t.Kind {
 	case "region":
 		if d.Regions.Has(t.Name) {
-			return policy.Errorf(policy.NotFound, "%s has no endpoint in it, so there is nothing to control", target)
+			return policy.Errorf(policy.NotFound, "%s has no endpoints, so there is nothing to control", target)
 		}
 		for n := range d.Regions.All {
 			known = append(known, "region/"+n)

@@ -24,13 +24,13 @@ func TestDrain(t *testing.T) {
 		fragment string
 		change   Change
 	}{
-		{policy.Invalid, `action "stop" is not known; drain, force-up, force-down and share are`, Change{Reason: "x", Body: PutControl{Target: "region/us", Action: "stop"}}},
+		{policy.Invalid, `unknown action "stop"; use drain, force-up, force-down or share`, Change{Reason: "x", Body: PutControl{Target: "region/us", Action: "stop"}}},
 		{policy.Invalid, "a drain needs a reason", Change{Reason: "  ", Body: drain("region/us")}},
 		{policy.Invalid, "expiresIn of -1s is in the past", Change{Reason: "x", Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(-time.Second)}}},
-		{policy.Invalid, "is more than 87600h0m0s", Change{Reason: "x", Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: 1<<63 - 1}}},
+		{policy.Invalid, "87600h0m0s", Change{Reason: "x", Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: 1<<63 - 1}}},
 		{policy.Invalid, "is not a target", Change{Reason: "x", Body: drain("everything")}},
 		{policy.Invalid, "is not a target", Change{Reason: "x", Body: drain("")}}, // I-05: never all
-		{policy.Invalid, "is not a whole target", Change{Reason: "x", Body: drain("region/")}},
+		{policy.Invalid, "is incomplete; use", Change{Reason: "x", Body: drain("region/")}},
 		{policy.NotFound, "there is no region/mars; there are region/ap, region/eu, region/us", Change{Reason: "x", Body: drain("region/mars")}},
 		{policy.NotFound, "there is no pool/mars; there are pool/ap, pool/eu, pool/us", Change{Reason: "x", Body: drain("pool/mars")}},
 		{policy.NotFound, "there is no endpoint/us/z; there are pool/", Change{Reason: "x", Body: drain("endpoint/us/z")}},
@@ -44,7 +44,7 @@ func TestDrain(t *testing.T) {
 	conf := config("us", "eu", "ap")
 	conf.Regions = append(conf.Regions, policy.Region{Name: "empty"})
 	m.ok(PutConfig{Config: conf})
-	m.refuse(policy.NotFound, "region/empty has no endpoint in it", drain("region/empty"))
+	m.refuse(policy.NotFound, "region/empty has no endpoints", drain("region/empty"))
 	m.ok(DeleteControl{ID: o.Made})
 	mustEqual(t, "the number of controls", m.s.Controls.Len(), 0)
 }
@@ -89,7 +89,7 @@ func TestDrainSafetyRule(t *testing.T) {
 	c.SafetyRules = []policy.SafetyRule{{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}}
 	m.ok(PutConfig{Config: c})
 	first := m.ok(drain("region/us")).Made
-	m.refuse(policy.Unsafe, `safety rule "keep-two" wants 2 undrained regions for service www.example.com; 1 would be left (ap)`, drain("region/eu"))
+	m.refuse(policy.Unsafe, `safety rule "keep-two" requires 2 undrained regions for service www.example.com; 1 would be left (ap)`, drain("region/eu"))
 	m.ok(DeleteControl{ID: first})
 	m.ok(drain("region/eu"))
 }
@@ -163,5 +163,5 @@ func TestPlannedDrain(t *testing.T) {
 	if c.Phase != policy.Refused || !strings.Contains(c.Problem, "no undrained") {
 		t.Errorf("a drain of the last region came into force: %+v", c)
 	}
-	m.refuse(policy.Invalid, "startsIn of -1s is not within 0 to", PutControl{Target: "region/us", Action: policy.Drain, StartsIn: -1e9})
+	m.refuse(policy.Invalid, "startsIn must be between 0 and 2160h0m0s, not -1s", PutControl{Target: "region/us", Action: policy.Drain, StartsIn: -1e9})
 }

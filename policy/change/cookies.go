@@ -22,7 +22,7 @@ func (b RollCookies) apply(d *making) error {
 	}
 	if b.Step == policy.CookieLearn {
 		if b.Key.ID == "" || b.Key.ID == signing || len(b.Key.Sealed) == 0 || len(b.Key.Sealed) > 1<<10 {
-			return policy.Errorf(policy.Invalid, "a cookie key needs an id of its own, and 1 to 1024 octets; %q has %d", b.Key.ID, len(b.Key.Sealed))
+			return policy.Errorf(policy.Invalid, "a cookie key needs an id of its own, and 1 to 1024 bytes; %q has %d", b.Key.ID, len(b.Key.Sealed))
 		}
 	}
 	d.Cluster.Cookies = c.Step(b.Key, b.Due)

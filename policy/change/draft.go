@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // draftable are the kinds of change that a draft may hold.
@@ -51,7 +52,7 @@ type CloseDraft struct {
 func decodeDraft(body []byte) (Body, error) {
 	c, err := decode(body, draftable)
 	if err != nil {
-		return nil, policy.Errorf(policy.Invalid, "what the draft holds cannot be read: %v", err)
+		return nil, policy.Errorf(policy.Invalid, "cannot read the draft's content: %v", err)
 	}
 	return c.Body, nil
 }
@@ -63,7 +64,7 @@ func (d *making) openDraft(id string) (policy.Draft, error) {
 	case !ok:
 		return v, policy.Errorf(policy.NotFound, "there is no draft %q", id)
 	case v.Closed != "":
-		return v, policy.Errorf(policy.Conflict, "the draft %s was %s; make another one", id, v.Closed)
+		return v, policy.Errorf(policy.Conflict, "draft %s was %s; create a new draft", id, v.Closed)
 	}
 	return v, nil
 }
@@ -81,10 +82,10 @@ func (b PutDraft) apply(d *making) error {
 	}
 	title := strings.TrimSpace(b.Title)
 	if title == "" || len(title) > policy.MaxComment || strings.ContainsAny(title, "\r\n") {
-		return policy.Errorf(policy.Invalid, "a draft needs a title, of one line and at most %d octets", policy.MaxComment)
+		return policy.Errorf(policy.Invalid, "a draft needs a one-line title of at most %d bytes", policy.MaxComment)
 	}
 	if len(b.Body) > policy.MaxDraftSize {
-		return policy.Errorf(policy.Invalid, "the draft has %d octets; %d are the most: make the change in parts, or at once", len(b.Body), policy.MaxDraftSize)
+		return policy.Errorf(policy.Invalid, "the draft has %d bytes, but the limit is %d; split the change, or apply it directly", len(b.Body), policy.MaxDraftSize)
 	}
 	v := policy.Draft{ID: b.ID}
 	if b.ID != "" {
@@ -96,7 +97,7 @@ func (b PutDraft) apply(d *making) error {
 			return err
 		}
 		if old.Canary != nil && old.Canary.State == policy.CanaryRunning {
-			return policy.Errorf(policy.Conflict, "the draft %s is in use at %s; end its canary first", b.ID, strings.Join(old.Canary.Nodes, ", "))
+			return policy.Errorf(policy.Conflict, "draft %s is running as a canary on %s; end the canary first", b.ID, strings.Join(old.Canary.Nodes, ", "))
 		}
 	} else {
 		v.ID = fmt.Sprintf("d%d", d.Index)
@@ -109,7 +110,7 @@ func (b PutDraft) apply(d *making) error {
 		}
 	}
 	if open >= policy.MaxDrafts || size > policy.MaxDraftsSize {
-		return policy.Errorf(policy.Conflict, "there are %d drafts with %d octets; %d and %d are the most: publish or withdraw some", open, size, policy.MaxDrafts, policy.MaxDraftsSize)
+		return policy.Errorf(policy.Conflict, "there are %d drafts totaling %d bytes; the limits are %d drafts and %d bytes, so publish or withdraw some", open, size, policy.MaxDrafts, policy.MaxDraftsSize)
 	}
 	body, err := decodeDraft(b.Body)
 	if err == nil {
@@ -155,13 +156,13 @@ func (b ReviewDraft) apply(d *making) error {
 	others := slices.DeleteFunc(slices.Clone(v.Reviews), func(r policy.Review) bool { return r.Actor == d.change.Actor })
 	switch {
 	case len(b.Comment) > policy.MaxComment:
-		return policy.Errorf(policy.Invalid, "the comment has %d octets; %d are the most", len(b.Comment), policy.MaxComment)
+		return policy.Errorf(policy.Invalid, "the comment has %d bytes; the limit is %d", len(b.Comment), policy.MaxComment)
 	case b.Approve && d.change.Actor == v.Author && !slices.ContainsFunc(v.Reviews, func(r policy.Review) bool { return r.Actor == v.Author }):
-		return policy.Errorf(policy.Conflict, "%s wrote the draft %s; somebody else approves it", v.Author, v.ID)
+		return policy.Errorf(policy.Conflict, "%s wrote draft %s, so someone else must approve it", v.Author, v.ID)
 	case !b.Approve && strings.TrimSpace(b.Comment) == "":
-		return policy.Errorf(policy.Invalid, "who rejects a draft says why (comment)")
+		return policy.Errorf(policy.Invalid, "add a comment to say why you reject the draft")
 	case b.Approve && len(others) >= policy.MaxReviews:
-		return policy.Errorf(policy.Conflict, "the draft %s has %d reviews, which are the most", v.ID, policy.MaxReviews)
+		return policy.Errorf(policy.Conflict, "draft %s has reached the limit of %d reviews", v.ID, policy.MaxReviews)
 	}
 	v.Reviews = append(others, policy.Review{Actor: d.change.Actor, At: d.Clock, Approve: b.Approve, Comment: strings.TrimSpace(b.Comment)})
 	d.Drafts.Set(v.ID, v)
@@ -205,7 +206,7 @@ func (d *making) publishable(id string) (v policy.Draft, body Body, after *polic
 		return
 	}
 	if _, reject := d.State.Approvers(v); len(reject) > 0 {
-		err = policy.Errorf(policy.Conflict, "%s rejected the draft %s; change it, or have them approve it", strings.Join(reject, ", "), v.ID)
+		err = policy.Errorf(policy.Conflict, "%s rejected draft %s; update it, or ask them to approve it", strings.Join(reject, ", "), v.ID)
 		return
 	}
 	if body, err = decodeDraft(v.Body); err != nil {
@@ -225,9 +226,7 @@ func ofDraft(v policy.Draft, err error) error {
 	if !errors.As(err, &e) {
 		return err
 	}
-	moved := *e
-	moved.Message = "the draft " + v.ID + " does not fit any more: " + e.Message
-	return &moved
+	return e.WithSummary(message.Sprintf("draft %s no longer applies: %s", v.ID, e.Summary()))
 }
 
 // untouched refuses a draft when somebody has changed what it changes since it was made.
@@ -238,13 +237,13 @@ func (d *making) untouched(v policy.Draft, after *policy.State) error {
 	mine := map[string]bool{}
 	list, omitted := edits(d.base, after)
 	if omitted > 0 {
-		return policy.Errorf(policy.Stale, "the draft %s changes %d objects, and the state was changed since it was made (revision %d, now %d): put its content in again", v.ID, omitted, v.Base, d.base.Revision)
+		return policy.Errorf(policy.Stale, "draft %s changes %d objects and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, d.base.Revision)
 	}
 	for _, e := range list {
 		mine[e.ID()] = true
 	}
 	if d.base.AuditHead == nil || d.base.AuditHead.Since > v.Base {
-		return policy.Errorf(policy.Stale, "what was changed since revision %d, which the draft %s is based on, is not kept any more: put its content in again", v.Base, v.ID)
+		return policy.Errorf(policy.Stale, "draft %s is based on revision %d, which is no longer in the history; submit its content again", v.ID, v.Base)
 	}
 	return backward(d.base, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= v.Base {
@@ -252,7 +251,7 @@ func (d *making) untouched(v policy.Draft, after *policy.State) error {
 		}
 		for _, edit := range e.Edits {
 			if mine[edit.ID()] {
-				return false, policy.Errorf(policy.Stale, "%s was changed at revision %d by %s, after the draft %s was made (revision %d): look at it, and put the draft's content in again", edit.Object, e.Revision, e.Actor, v.ID, v.Base)
+				return false, policy.Errorf(policy.Stale, "%s was changed in revision %d by %s, after draft %s was created (revision %d); review that change, then submit the draft's content again", edit.Object, e.Revision, e.Actor, v.ID, v.Base)
 			}
 		}
 		return true, nil
@@ -279,7 +278,8 @@ func (d *making) closeDraft(v policy.Draft) {
 		c := *v.Canary
 		c.State, c.EndsAt = policy.CanaryPassed, d.Clock
 		if v.Closed == policy.DraftWithdrawn {
-			c.State, c.Problem = policy.CanaryAborted, "the draft was withdrawn"
+			c.State = policy.CanaryAborted
+			c.Problem, c.Why = d.Explain(message.Coded("withdrawn", "the draft was withdrawn"))
 		}
 		v.Canary = &c
 	}
@@ -298,11 +298,11 @@ func (d *making) closeDraft(v policy.Draft) {
 	}
 }
 
-func others(n int) string {
+func others(n int) message.Text {
 	if n == 1 {
-		return "1 other"
+		return message.Sprintf("1 other person")
 	}
-	return fmt.Sprintf("%d others", n)
+	return message.Sprintf("%d other people", n)
 }
 
 // reviewed refuses a change of objects that a rule wants others to approve, unless it comes from a draft that they have.
@@ -362,14 +362,14 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 		if need := o.Spec.Needed(); len(have) < need {
 			if d.restores {
 				if !slices.Contains(d.change.Override, name) {
-					overridable = append(overridable, policy.Problem{Rule: name, Message: fmt.Sprintf("the review rule %q wants %s to approve a change of %s, and a backup cannot be a draft", name, others(need), covered)})
+					overridable = append(overridable, policy.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft", name, others(need), covered)))
 				}
 				continue
 			}
 			if approved != nil {
-				return policy.Errorf(policy.Unsafe, "the review rule %q wants %s than %s to approve the draft %s, and %d may count", name, others(need), approved.Author, approved.ID, len(have))
+				return policy.Errorf(policy.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, others(need), approved.Author, approved.ID, len(have))
 			}
-			return policy.Errorf(policy.Unsafe, "the review rule %q wants %s to approve a change of %s: make a draft of it (meridian draft create)", name, others(need), covered)
+			return policy.Errorf(policy.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, others(need), covered).WithCode(message.NeedsReview)
 		}
 	}
 	if len(overridable) > 0 {
@@ -384,7 +384,7 @@ func (d *making) checkReviewRules() error {
 	for name, o := range d.ReviewRules.All {
 		old, was := d.base.ReviewRules.Get(name)
 		if known && (!was || old.Spec.Needed() != o.Spec.Needed()) && o.Spec.Needed() > n-1 {
-			return policy.Errorf(policy.Unsafe, "the review rule %q wants %s than the author to approve, and there are %d tokens and users who may change the configuration: nobody could change anything any more", name, others(o.Spec.Needed()), n)
+			return policy.Errorf(policy.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes", name, others(o.Spec.Needed()), n)
 		}
 	}
 	return nil

@@ -47,9 +47,9 @@ func TestDraftIsPublishedWhole(t *testing.T) {
 	m.refuse(policy.NotFound, "no draft", CloseDraft{"d999"})
 	// What can never be is told when the draft is made.
 	m.refuse(policy.NotFound, "no zone other.example", PutDraft{Title: "x", Body: encoded(t, Batch{[]Part{{Body: DeleteZone{name("other.example")}}}})})
-	m.refuse(policy.Invalid, "cannot be read", PutDraft{Title: "x", Body: []byte("x")})
-	m.refuse(policy.Invalid, "cannot be read", PutDraft{Title: "x", Body: encoded(t, DeleteToken{"t"})})
-	m.refuse(policy.Invalid, "needs a title", PutDraft{Body: encoded(t, Batch{})})
+	m.refuse(policy.Invalid, "draft's content", PutDraft{Title: "x", Body: []byte("x")})
+	m.refuse(policy.Invalid, "draft's content", PutDraft{Title: "x", Body: encoded(t, DeleteToken{"t"})})
+	m.refuse(policy.Invalid, "needs a one-line title", PutDraft{Body: encoded(t, Batch{})})
 	// A rollback can be a draft.
 	back := m.accepted(Change{Actor: "anna", Body: PutDraft{Title: "back", Body: encoded(t, Rollback{Revision: o.Revision - 1})}}).Made
 	m.ok(PublishDraft{back})
@@ -66,8 +66,8 @@ func TestDraftIsStale(t *testing.T) {
 	m.ok(region("elsewhere", 3))
 	other := m.drafted("bert", region("sa", 4))
 	m.ok(PublishDraft{id})
-	m.refuse(policy.Stale, "region/sa was changed at revision", PublishDraft{other})
-	m.refuse(policy.Stale, "region/sa was changed at revision", StartCanary{ID: other, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)}.on(m))
+	m.refuse(policy.Stale, "region/sa was changed in revision", PublishDraft{other})
+	m.refuse(policy.Stale, "region/sa was changed in revision", StartCanary{ID: other, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)}.on(m))
 	m.ok(PutDraft{ID: other, Title: "looked at again", Body: encoded(t, Batch{[]Part{{Body: region("sa", 4)}}})})
 	m.ok(PublishDraft{other})
 }
@@ -94,28 +94,28 @@ func TestFourEyes(t *testing.T) {
 	edit := EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}}
 	for _, b := range []Body{region("sa", 1), edit, PutZone{zone(t, "example.net")}, DeleteObject{Object: "reviewRule/four-eyes"}, Rollback{Revision: m.s.Revision - 1}, Batch{[]Part{{Body: edit}}},
 		PutConfig{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four-eyes", Kinds: []string{"place"}}}}, Merge: true}} {
-		m.refuse(policy.Unsafe, `review rule "four-eyes" wants 1 other to approve`, b)
+		m.refuse(policy.Unsafe, `review rule "four-eyes" requires 1 other person to approve`, b)
 	}
 	m.ok(PutControl{Target: "region/us", Action: policy.Drain}) // an emergency waits for nobody
 	m.ok(PutObject{Config: policy.Config{Providers: []policy.Provider{{Name: "aws", DownWhen: 70}}}})
 
 	id := m.drafted("anna", region("sa", 1))
-	m.refused(policy.Unsafe, "and 0 may count", Change{Actor: "anna", Body: PublishDraft{id}})
-	m.refused(policy.Unsafe, "and 0 may count", Change{Actor: "anna", Body: StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)}.on(m)})
-	m.refused(policy.Conflict, "somebody else approves it", Change{Actor: "anna", Body: ReviewDraft{ID: id, Approve: true}})
-	m.refused(policy.Invalid, "says why", Change{Actor: "bert", Body: ReviewDraft{ID: id}})
+	m.refused(policy.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: PublishDraft{id}})
+	m.refused(policy.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)}.on(m)})
+	m.refused(policy.Conflict, "so someone else must approve it", Change{Actor: "anna", Body: ReviewDraft{ID: id, Approve: true}})
+	m.refused(policy.Invalid, "add a comment to say why you reject the draft", Change{Actor: "bert", Body: ReviewDraft{ID: id}})
 	m.accepted(Change{Actor: "bert", Body: ReviewDraft{ID: id, Comment: "the place is wrong"}})
 	m.accepted(Change{Actor: "cleo", Body: ReviewDraft{ID: id, Approve: true}})
-	m.refused(policy.Conflict, "bert rejected the draft", Change{Actor: "anna", Body: PublishDraft{id}})
+	m.refused(policy.Conflict, "bert rejected draft", Change{Actor: "anna", Body: PublishDraft{id}})
 	m.accepted(Change{Actor: "anna", Body: PutDraft{ID: id, Title: "mended", Body: encoded(t, Batch{[]Part{{Body: region("sa", 2)}}})}})
-	m.refused(policy.Unsafe, "and 0 may count", Change{Actor: "anna", Body: PublishDraft{id}}) // what was said was said of something else
+	m.refused(policy.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: PublishDraft{id}}) // what was said was said of something else
 	v, _ := m.s.Drafts.Get(id)
 	m.refused(policy.Stale, "what is in the draft", Change{Actor: "bert", IfMatch: of(v.Version - 1), Body: ReviewDraft{ID: id, Approve: true}})
 	m.accepted(Change{Actor: "bert", IfMatch: of(v.Version), Body: ReviewDraft{ID: id, Approve: true}})
 	gone := m.s
 	m.s = m.s.Clone()
 	m.s.Tokens.Delete("bert") // who was thrown out counts no more
-	m.refused(policy.Unsafe, "and 0 may count", Change{Actor: "anna", Body: PublishDraft{id}})
+	m.refused(policy.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: PublishDraft{id}})
 	m.s = gone
 	m.accepted(Change{Actor: "anna", Body: PublishDraft{id}})
 	if !m.s.Regions.Has("sa") {

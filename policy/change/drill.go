@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // StartDrill makes a run of a plan: for an operator now, or because its schedule says so (Due).
@@ -58,14 +59,15 @@ type PutReport struct {
 
 // drillShown is what the audit keeps of a run: not each step, which its report has.
 type drillShown struct {
-	ID       string `json:"id"`
-	Plan     string `json:"plan"`
-	Phase    string `json:"phase"`
-	Actor    string `json:"actor"`
-	Reason   string `json:"reason,omitempty"`
-	Practice bool   `json:"practice,omitempty"`
-	Code     string `json:"code,omitempty"`
-	Problem  string `json:"problem,omitempty"`
+	ID       string         `json:"id"`
+	Plan     string         `json:"plan"`
+	Phase    string         `json:"phase"`
+	Actor    string         `json:"actor"`
+	Reason   string         `json:"reason,omitempty"`
+	Practice bool           `json:"practice,omitempty"`
+	Code     string         `json:"code,omitempty"`
+	Problem  string         `json:"problem,omitempty"`
+	Why      *policy.Reason `json:"why,omitempty"`
 }
 
 // missedAfter is how late a scheduled run may begin.
@@ -84,7 +86,7 @@ func (b StartDrill) apply(d *making) error {
 		Phase: policy.DrillPreflight, CreatedAt: d.Clock, PhaseAt: d.Clock, ExpiresAt: d.Clock + int64(policy.MaxDrill), Steps: o.Spec.Compile(),
 	}
 	if d.Drills.Has(r.ID) {
-		return policy.Errorf(policy.Conflict, "one drill is started by a change")
+		return policy.Errorf(policy.Conflict, "a change can start only one drill")
 	}
 	if r.Practice {
 		for i := range r.Steps {
@@ -93,29 +95,29 @@ func (b StartDrill) apply(d *making) error {
 			}
 		}
 	}
-	busy := drill.Busy(d.State, "")
-	if b.Due == 0 && busy != "" && !r.Practice {
-		return policy.Errorf(policy.Conflict, "%s; wait for its end, or abort it", busy)
+	busy := drill.BusyText(d.State, "")
+	if b.Due == 0 && !busy.Empty() && !r.Practice {
+		return policy.Errorf(policy.Conflict, "%s; wait for it to finish, or abort it", busy)
 	}
 	if b.Due == 0 && d.waiting() >= policy.MaxDrillPlans {
-		return policy.Errorf(policy.Conflict, "%d drills wait already, which are the most; abort some", policy.MaxDrillPlans)
+		return policy.Errorf(policy.Conflict, "the limit of %d waiting drills is reached; abort some", policy.MaxDrillPlans)
 	}
 	if b.Due != 0 {
 		from, known := d.Schedules.Get(b.Plan)
 		if !known || b.Due <= from || b.Due > d.Clock {
-			return policy.Errorf(policy.Conflict, "the run of %s that was due then was seen to already, or is not due", b.Plan)
+			return policy.Errorf(policy.Conflict, "this scheduled run of %s was already handled, or is not due", b.Plan)
 		}
 		d.Schedules.Set(b.Plan, b.Due)
-		code, problem := drill.Windows(&r.Plan, d.Clock)
+		code, problem := drill.WindowsText(&r.Plan, d.Clock)
 		switch {
 		case d.Clock-b.Due > missedAfter:
-			code, problem = drill.CodeMissed, fmt.Sprintf("nobody led when it was due, %v ago", time.Duration(d.Clock-b.Due).Round(time.Second))
-		case code == "" && busy != "":
+			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "the cluster had no leader when the run was due, %v ago", time.Duration(d.Clock-b.Due).Round(time.Second))
+		case code == "" && !busy.Empty():
 			code, problem = drill.CodeBusy, busy
 		}
 		if code != "" {
 			d.Drills.Set(r.ID, r)
-			r = drill.Skip(d.State, r, d.Clock, code, problem)
+			r = drill.SkipFor(d.State, r, d.Clock, code, problem)
 		}
 	}
 	d.Drills.Set(r.ID, r)
@@ -142,7 +144,7 @@ func (b StepDrill) apply(d *making) error {
 		return err
 	}
 	if r.Seq != b.Seq {
-		return policy.Errorf(policy.Stale, "the drill %s is at step %d of its way already, not %d", b.ID, r.Seq, b.Seq)
+		return policy.Errorf(policy.Stale, "drill %s has already advanced to step %d (expected %d)", b.ID, r.Seq, b.Seq)
 	}
 	move, ok := drill.Next(d.State, r, d.Clock)
 	if !ok {
@@ -158,7 +160,7 @@ func (d *making) drillRun(id string) (policy.Drill, error) {
 	case !ok:
 		return r, policy.Errorf(policy.NotFound, "there is no drill %q", id)
 	case r.Over():
-		return r, policy.Errorf(policy.Conflict, "the drill %s is over: %s", id, r.Phase)
+		return r, policy.Errorf(policy.Conflict, "drill %s has already ended: %s", id, r.Phase)
 	}
 	return r, nil
 }
@@ -185,7 +187,7 @@ func (d *making) move(was policy.Drill, m drill.Move) error {
 			d.Controls.Set(c.ID, c)
 		} else if err := d.begin(c); err != nil {
 			*d.State = *before
-			return d.move(was, drill.Refused(d.State, was, d.Clock, put.Step, err.Error()))
+			return d.move(was, drill.RefusedFor(d.State, was, d.Clock, put.Step, message.Of(err)))
 		}
 		st := &m.Run.Steps[put.Step]
 		st.Controls = append(slices.Clip(st.Controls), c.ID)
@@ -234,7 +236,7 @@ func (b SettleDrill) apply(d *making) error {
 	}
 	m, ok := drill.Settle(d.State, r, d.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem})
 	if !ok {
-		return policy.Errorf(policy.Conflict, "step %d of the drill %s does not wait for that any more", b.Step, b.ID)
+		return policy.Errorf(policy.Conflict, "step %d of drill %s is no longer waiting for this result", b.Step, b.ID)
 	}
 	return d.move(r, m)
 }
@@ -262,11 +264,11 @@ func (b AbortDrill) apply(d *making) error {
 	if err != nil {
 		return err
 	}
-	problem := "aborted by " + d.change.Actor
+	problem := message.Coded(drill.CodeOperator, "aborted by %s", d.change.Actor)
 	if why := strings.TrimSpace(d.change.Reason); why != "" {
-		problem += ": " + why
+		problem = message.Coded(drill.CodeOperator, "aborted by %s: %s", d.change.Actor, why)
 	}
-	return d.move(r, drill.Abort(d.State, r, d.Clock, problem))
+	return d.move(r, drill.AbortFor(d.State, r, d.Clock, problem))
 }
 
 func (b NoteSchedules) apply(d *making) error {
@@ -299,12 +301,12 @@ func (b PutReport) apply(d *making) error {
 		return policy.Errorf(policy.Conflict, "there is a report %q already", v.ID)
 	}
 	if text, err := json.Marshal(v); err != nil || len(text) > policy.MaxReport {
-		return policy.Errorf(policy.Invalid, "the report has %d octets; %d are the most", len(text), policy.MaxReport)
+		return policy.Errorf(policy.Invalid, "the report has %d bytes; the limit is %d", len(text), policy.MaxReport)
 	}
 	if v.Drill != "" {
 		r, ok := d.Drills.Get(v.Drill)
 		if !ok || !r.Over() {
-			return policy.Errorf(policy.Conflict, "the drill %s is not over, or not there", v.Drill)
+			return policy.Errorf(policy.Conflict, "drill %s is still running or does not exist", v.Drill)
 		}
 		r.Reported = true
 		d.Drills.Set(r.ID, r)

@@ -357,10 +357,10 @@ func TestDrillStepOnce(t *testing.T) {
 	y.at(StepDrill{ID: id, Seq: r.Seq})
 	y.refused(policy.Stale, "already", Change{Clock: y.now, Body: StepDrill{ID: id, Seq: r.Seq}})
 	y.at(SettleDrill{ID: id, Step: 0})
-	y.refused(policy.Conflict, "does not wait", Change{Clock: y.now, Body: SettleDrill{ID: id, Step: 0}})
-	y.refused(policy.Conflict, "one does at a time", Change{Clock: y.now, Body: StartDrill{Plan: "away"}})
+	y.refused(policy.Conflict, "is no longer waiting", Change{Clock: y.now, Body: SettleDrill{ID: id, Step: 0}})
+	y.refused(policy.Conflict, "one can run at a time", Change{Clock: y.now, Body: StartDrill{Plan: "away"}})
 	y.forward(5 * time.Minute)
-	y.refused(policy.Conflict, "is over", Change{Clock: y.now, Body: AbortDrill{id}})
+	y.refused(policy.Conflict, "has already ended", Change{Clock: y.now, Body: AbortDrill{id}})
 	y.ended(id, policy.DrillDone, "")
 }
 
@@ -369,9 +369,9 @@ func TestDrillApproval(t *testing.T) {
 	p.Approvals = 2
 	y := yard(t, p)
 	id := y.start("away")
-	y.refused(policy.Conflict, "waits for no approval", Change{Actor: "anna", Clock: y.now, Body: ApproveDrill{id}})
+	y.refused(policy.Conflict, "is not waiting for approval", Change{Actor: "anna", Clock: y.now, Body: ApproveDrill{id}})
 	y.lead()
-	y.refused(policy.Conflict, "somebody else", Change{Actor: "op", Clock: y.now, Body: ApproveDrill{id}})
+	y.refused(policy.Conflict, "someone else", Change{Actor: "op", Clock: y.now, Body: ApproveDrill{id}})
 	y.accepted(Change{Actor: "anna", Clock: y.now, Body: ApproveDrill{id}})
 	y.refused(policy.Conflict, "already", Change{Actor: "anna", Clock: y.now, Body: ApproveDrill{id}})
 	y.forward(10 * time.Minute)
@@ -673,14 +673,14 @@ func TestDrillsAreForgotten(t *testing.T) {
 func TestReportsAreKept(t *testing.T) {
 	y := yard(t, evacuateUS)
 	id := y.start("away")
-	y.refused(policy.Conflict, "is not over", Change{Clock: y.now, Body: PutReport{policy.EvacuationReport{ID: id, Drill: id}}})
+	y.refused(policy.Conflict, "is still running or does not exist", Change{Clock: y.now, Body: PutReport{policy.EvacuationReport{ID: id, Drill: id}}})
 	y.at(AbortDrill{id})
 	y.at(PutReport{policy.EvacuationReport{ID: id, Drill: id}})
 	if !y.run(id).Reported {
 		t.Error("the run does not know of its report")
 	}
 	y.refused(policy.Conflict, "already", Change{Clock: y.now, Body: PutReport{policy.EvacuationReport{ID: id}}})
-	y.refused(policy.Invalid, "octets", Change{Clock: y.now, Body: PutReport{policy.EvacuationReport{ID: "f1", Title: strings.Repeat("x", policy.MaxReport)}}})
+	y.refused(policy.Invalid, "bytes; the limit is", Change{Clock: y.now, Body: PutReport{policy.EvacuationReport{ID: "f1", Title: strings.Repeat("x", policy.MaxReport)}}})
 	for i := range policy.MaxReports + 3 {
 		y.at(PutReport{policy.EvacuationReport{ID: fmt.Sprintf("f%d", i), At: policy.EvacuationTimes{Ended: int64(i)}}})
 	}

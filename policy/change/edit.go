@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -83,7 +84,7 @@ func (b EditZone) Check() policy.Problems {
 			b.shape(&p, at, q.Name, nil, q.Data, false)
 			noType(&p, at, q.Type)
 		default:
-			p.Add(at+"/require", "%q is no prerequisite; there are %s, %s, %s, %s and %s", q.Require, RRsetExists, RRsetEquals, RRsetAbsent, NameInUse, NameNotInUse)
+			p.Add(at+"/require", "unknown prerequisite %q; use %s, %s, %s, %s or %s", q.Require, RRsetExists, RRsetEquals, RRsetAbsent, NameInUse, NameNotInUse)
 		}
 	}
 	for i, u := range b.Updates {
@@ -97,10 +98,10 @@ func (b EditZone) Check() policy.Problems {
 			b.shape(&p, at, u.Name, nil, u.Data, false)
 			noType(&p, at, u.Type)
 		default:
-			p.Add(at+"/op", "%q is no update; there are %s, %s, %s, %s and %s", u.Op, Add, Replace, DeleteRRset, DeleteName, DeleteRecords)
+			p.Add(at+"/op", "unknown update %q; use %s, %s, %s, %s or %s", u.Op, Add, Replace, DeleteRRset, DeleteName, DeleteRecords)
 		}
 		if u.TTL > policy.MaxTTL {
-			p.Add(at+"/ttl", "a TTL of %d is over %d, the largest there is (RFC 2181 section 8)", u.TTL, policy.MaxTTL)
+			p.Add(at+"/ttl", "TTL %d exceeds the maximum of %d (RFC 2181 section 8)", u.TTL, policy.MaxTTL)
 		}
 	}
 	return p
@@ -120,11 +121,11 @@ func (b EditZone) shape(p *policy.Problems, at string, name policy.Name, typ *ui
 	case wanted && len(data) == 0:
 		p.Add(at+"/records", "there are no records")
 	case !wanted && len(data) > 0:
-		p.Add(at+"/records", "records have no place here")
+		p.Add(at+"/records", "records are not allowed here")
 	}
 	for j, d := range data {
 		if len(d) > policy.MaxData {
-			p.Add(fmt.Sprintf("%s/records/%d", at, j), "a record of %d octets; %d is the most", len(d), policy.MaxData)
+			p.Add(fmt.Sprintf("%s/records/%d", at, j), "a record of %d bytes; the limit is %d", len(d), policy.MaxData)
 		}
 	}
 }
@@ -132,7 +133,7 @@ func (b EditZone) shape(p *policy.Problems, at string, name policy.Name, typ *ui
 // noType refuses a type where the whole name is meant: whoever gave one meant less.
 func noType(p *policy.Problems, at string, typ uint16) {
 	if typ != 0 {
-		p.Add(at+"/type", "a type has no place here: this is about every type of the name")
+		p.Add(at+"/type", "a type is not allowed here: this applies to every type at the name")
 	}
 }
 
@@ -154,14 +155,15 @@ func (b EditZone) apply(d *making) error {
 		}
 	}
 	if len(failed) > 0 {
-		return &policy.Error{Kind: policy.Conflict, Message: fmt.Sprintf("zone %s is not as the change requires; nothing is changed", b.Zone), Problems: failed}
+		return policy.NewError(policy.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed", b.Zone), failed...)
 	}
 	z := old.Copy()
 	last := map[policy.Name]int{} // the last update of each name
 	for i, u := range b.Updates {
 		last[u.Name] = i
 		if err := u.make(z); err != nil {
-			return &policy.Error{Kind: policy.Invalid, Message: "the edit of zone " + b.Zone.String() + " is not valid", Problems: []policy.Problem{{Pointer: fmt.Sprintf("/updates/%d", i), Message: err.Error()}}}
+			failed.Add(fmt.Sprintf("/updates/%d", i), "%v", err)
+			return failed.Err("the edit of zone " + b.Zone.String() + " is not valid")
 		}
 	}
 	if z.Owners.Sum() == old.Owners.Sum() {
@@ -176,20 +178,20 @@ func (b EditZone) apply(d *making) error {
 
 // edited refuses an edited zone that could not have been put as a whole.
 func (d *making) edited(old, z *policy.Zone, last map[policy.Name]int) error {
-	refusal := &policy.Error{Kind: policy.Conflict, Message: fmt.Sprintf("zone %s could not be served so; nothing is changed", z.Name)}
-	add := func(name policy.Name, message string) {
-		refusal.Problems = append(refusal.Problems, policy.Problem{Pointer: fmt.Sprintf("/updates/%d", last[name]), Message: message})
+	refusal := policy.Errorf(policy.Conflict, "this would make zone %s invalid; nothing was changed", z.Name)
+	add := func(name policy.Name, t message.Text) {
+		refusal.Problems = append(refusal.Problems, policy.Problem{Pointer: fmt.Sprintf("/updates/%d", last[name])}.WithText(t))
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(last), func(a, b policy.Name) int { return last[a] - last[b] }) {
-		for _, mistake := range zonefile.Mistakes(z, name) {
+		for _, mistake := range zonefile.MistakeTexts(z, name) {
 			add(name, mistake)
 		}
 	}
 	if z.Records > zonefile.DefaultRecords && z.Records > old.Records {
-		refusal.Problems = append(refusal.Problems, policy.Problem{Message: fmt.Sprintf("the zone would have %d records; %d are the most", z.Records, zonefile.DefaultRecords)})
+		refusal.Problems = append(refusal.Problems, policy.Problem{}.WithText(message.Sprintf("the zone would have %d records; the limit is %d", z.Records, zonefile.DefaultRecords)))
 	}
 	if name, err := d.clashes(z, last); err != nil {
-		add(name, err.Error())
+		add(name, message.Of(err))
 	}
 	if len(refusal.Problems) > 0 {
 		return refusal

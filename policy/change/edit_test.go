@@ -144,7 +144,7 @@ func TestPrerequisites(t *testing.T) {
 			mustEqual(t, "the alias", m.records("alias.example.com", policy.TypeCNAME), "no name")
 			continue
 		}
-		o := m.refuse(policy.Conflict, "zone example.com is not as the change requires; nothing is changed", e)
+		o := m.refuse(policy.Conflict, "zone example.com does not meet the prerequisites; nothing was changed", e)
 		if len(o.Refused.Problems) != 1 || o.Refused.Problems[0].Pointer != "/prerequisites/1" || o.Refused.Problems[0].Message != c.want {
 			t.Errorf("%+v: %+v, want %s", c.q, o.Refused.Problems, c.want)
 		}
@@ -170,25 +170,25 @@ func TestEditIsHeldToTheRulesOfAWholeZone(t *testing.T) {
 	}{
 		{"no SOA", policy.Conflict, "/updates/0", "has no SOA record", []Update{{DeleteRRset, name("example.com"), policy.TypeSOA, 0, nil}}},
 		{"two SOA", policy.Conflict, "/updates/0", "has 2 SOA records", []Update{{Replace, name("example.com"), policy.TypeSOA, 5, rdata(t, policy.TypeSOA, "a. b. 2 3 4 5 6", "a. b. 3 3 4 5 6")}}},
-		{"an SOA below", policy.Conflict, "/updates/0", "has an SOA record, and the zone's apex is example.com", []Update{{Add, name("mail.example.com"), policy.TypeSOA, 5, rdata(t, policy.TypeSOA, "a. b. 2 3 4 5 6")}}},
+		{"an SOA below", policy.Conflict, "/updates/0", "has an SOA record, but the zone apex is example.com", []Update{{Add, name("mail.example.com"), policy.TypeSOA, 5, rdata(t, policy.TypeSOA, "a. b. 2 3 4 5 6")}}},
 		{"no NS", policy.Conflict, "/updates/0", "has no NS record", []Update{{DeleteRRset, name("example.com"), policy.TypeNS, 0, nil}}},
 		{"no NS left", policy.Conflict, "/updates/0", "has no NS record", []Update{{DeleteRecords, name("example.com"), policy.TypeNS, 0, rdata(t, policy.TypeNS, "ns1.example.com.", "ns2.example.com.")}}},
-		{"a CNAME beside other data", policy.Conflict, "/updates/1", "has a CNAME and also MX, TXT; a CNAME stands alone", []Update{{Add, name("x.example.com"), policy.TypeA, 5, a}, {Add, name("mail.example.com"), policy.TypeCNAME, 5, cname}}},
+		{"a CNAME beside other data", policy.Conflict, "/updates/1", "has a CNAME and also MX, TXT; a CNAME cannot coexist with other records", []Update{{Add, name("x.example.com"), policy.TypeA, 5, a}, {Add, name("mail.example.com"), policy.TypeCNAME, 5, cname}}},
 		{"data beside a CNAME", policy.Conflict, "/updates/0", "has a CNAME and also A", []Update{{Add, name("alias.example.com"), policy.TypeA, 5, a}}},
 		{"a CNAME at the apex", policy.Conflict, "/updates/0", "cannot be a CNAME", []Update{{Add, name("example.com"), policy.TypeCNAME, 5, cname}}},
 		{"two CNAMEs", policy.Conflict, "/updates/0", "has 2 CNAME records", []Update{{Replace, name("x.example.com"), policy.TypeCNAME, 5, rdata(t, policy.TypeCNAME, "x.", "y.")}}},
 		{"two DNAMEs", policy.Conflict, "/updates/0", "has 2 DNAME records", []Update{{Replace, name("d.example.com"), policy.TypeDNAME, 5, rdata(t, policy.TypeDNAME, "x.", "y.")}}},
 		{"a DNAME at a delegation", policy.Conflict, "/updates/0", "has DNAME and NS", []Update{{Add, name("d.example.com"), policy.TypeNS, 5, rdata(t, policy.TypeNS, "x.")}}},
 		{"NS at a wildcard", policy.Conflict, "/updates/0", "a wildcard cannot be delegated", []Update{{Add, name("*.example.com"), policy.TypeNS, 5, rdata(t, policy.TypeNS, "x.")}}},
-		{"a steered name", policy.Conflict, "/updates/0", "is steered by service www.example.com", []Update{{Add, name("www.example.com"), policy.TypeA, 5, a}}},
-		{"a steered name as a CNAME", policy.Conflict, "/updates/0", "and steered by service www.example.com", []Update{{Add, name("www.example.com"), policy.TypeCNAME, 5, cname}}},
-		{"a TTL", policy.Invalid, "/updates/0/ttl", "over 2147483647", []Update{{Add, name("x.example.com"), policy.TypeA, 1 << 31, a}}},
+		{"a steered name", policy.Conflict, "/updates/0", "is also steered by service www.example.com", []Update{{Add, name("www.example.com"), policy.TypeA, 5, a}}},
+		{"a steered name as a CNAME", policy.Conflict, "/updates/0", "and is also steered by service www.example.com", []Update{{Add, name("www.example.com"), policy.TypeCNAME, 5, cname}}},
+		{"a TTL", policy.Invalid, "/updates/0/ttl", "exceeds the maximum of 2147483647", []Update{{Add, name("x.example.com"), policy.TypeA, 1 << 31, a}}},
 		{"another zone's name", policy.Invalid, "/updates/0/name", "example.org is not in the zone example.com", []Update{{Add, name("example.org"), policy.TypeA, 5, a}}},
 		{"a meta-type", policy.Invalid, "/updates/0/type", "ANY is not a type that a zone can hold", []Update{{DeleteRRset, name("example.com"), 255, 0, nil}}},
 		{"no records", policy.Invalid, "/updates/0/records", "there are no records", []Update{{Add, name("example.com"), policy.TypeA, 5, nil}}},
-		{"records too many", policy.Invalid, "/updates/0/records", "have no place", []Update{{DeleteName, name("example.com"), 0, 0, a}}},
-		{"a type where the name is meant", policy.Invalid, "/updates/0/type", "has no place", []Update{{DeleteName, name("mail.example.com"), policy.TypeMX, 0, nil}}},
-		{"an unknown update", policy.Invalid, "/updates/0/op", `"increment" is no update`, []Update{{"increment", name("example.com"), 0, 0, nil}}},
+		{"records too many", policy.Invalid, "/updates/0/records", "are not allowed", []Update{{DeleteName, name("example.com"), 0, 0, a}}},
+		{"a type where the name is meant", policy.Invalid, "/updates/0/type", "is not allowed", []Update{{DeleteName, name("mail.example.com"), policy.TypeMX, 0, nil}}},
+		{"an unknown update", policy.Invalid, "/updates/0/op", `"increment"; use`, []Update{{"increment", name("example.com"), 0, 0, nil}}},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			o := edited(t).refuse(c.kind, c.want, EditZone{Zone: name("example.com"), Updates: append(c.u, Update{Add, name("fine.example.com"), policy.TypeA, 5, a})})
@@ -199,7 +199,7 @@ func TestEditIsHeldToTheRulesOfAWholeZone(t *testing.T) {
 	}
 	m := edited(t)
 	m.refuse(policy.NotFound, "there is no zone example.org", EditZone{Zone: name("example.org")})
-	m.refuse(policy.Invalid, `"whenever" is no prerequisite`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
+	m.refuse(policy.Invalid, `"whenever"; use`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
 	// Other types beside a steered name, and addresses at one that is delegated away, are fine.
 	m.ok(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), policy.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
 }
@@ -218,7 +218,7 @@ func TestEditRevisions(t *testing.T) {
 	m := edited(t)
 	rev, all := m.zone().Rev, m.s.Revision
 	a := []Update{{Add, name("x.example.com"), policy.TypeA, 5, rdata(t, policy.TypeA, "192.0.2.9")}}
-	m.refused(policy.Stale, "zone example.com is at revision", Change{IfMatch: of(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
+	m.refused(policy.Stale, "zone example.com is now at revision", Change{IfMatch: of(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
 	o := m.accepted(Change{IfMatch: of(rev), Body: EditZone{Zone: name("example.com"), Updates: a}})
 	mustEqual(t, "the zone's revision", m.zone().Rev, all+1)
 	mustEqual(t, "the outcome's", o.Revision, all+1)

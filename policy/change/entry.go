@@ -28,6 +28,7 @@ type header struct {
 	Reason   string        `json:"reason,omitempty"`
 	Scopes   policy.Scopes `json:"scopes,omitempty"`
 	Override []string      `json:"override,omitempty"`
+	Syntax   Syntax        `json:"syntax,omitempty"`
 }
 
 // NewEntry encodes a change's body. It refuses what Decode could not read.
@@ -42,10 +43,10 @@ func NewEntry(c Change) (Entry, error) {
 	}
 	if _, ok := k.empty().(binaryBody); !ok { // what cannot be read again would stop every node that finds it in its log
 		if err := unmarshal(body, k.empty()); err != nil {
-			return Entry{}, policy.Errorf(policy.Invalid, "%s cannot be written down: %v", k.name, err)
+			return Entry{}, policy.Errorf(policy.Invalid, "%s cannot be encoded: %v", k.name, err)
 		}
 	}
-	return Entry{header{k.name, k.version, c.Request, c.Actor, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override}, body}, nil
+	return Entry{header{k.name, k.version, c.Request, c.Actor, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax}, body}, nil
 }
 
 // ParseEntry reads what another node wrote with Bytes. It refuses what Decode could not read.
@@ -141,7 +142,7 @@ func open(b []byte) (e Entry, err error) {
 
 func (e Entry) decode(only map[string]bool) (Change, error) {
 	h := e.head
-	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override}
+	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax}
 	if only != nil && !only[h.Kind] {
 		return c, policy.Errorf(policy.Unsupported, "a change of kind %q where none can be", h.Kind)
 	}

@@ -4,15 +4,16 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // goBack takes a control back in even steps, after which it is lifted.
 func (d *making) goBack(c policy.Control, over policy.Duration) error {
 	switch {
 	case c.Action != policy.Drain && c.Action != policy.Share:
-		return policy.Errorf(policy.Invalid, "%s is a %s, which is lifted at once; drains and shares go back over a time", c.ID, c.Action)
+		return policy.Errorf(policy.Invalid, "%s is a %s and can only be lifted immediately; only drains and shares can be lifted gradually", c.ID, c.Action)
 	case over < 0 || over > policy.MaxRampOver:
-		return policy.Errorf(policy.Invalid, "over of %v is not within 0 to %v", over, policy.MaxRampOver)
+		return policy.Errorf(policy.Invalid, "over must be between 0 and %v, not %v", policy.MaxRampOver, over)
 	}
 	if !c.Acts() || c.Kept() >= 100 { // there is nothing to take back
 		d.revise()
@@ -20,10 +21,10 @@ func (d *making) goBack(c policy.Control, over policy.Duration) error {
 	}
 	r := policy.Even(c.Kept(), over)
 	if len(r.Steps) > 1 && r.Every < policy.MinRampEvery {
-		return policy.Errorf(policy.Invalid, "over of %v is too short for %d steps, %v apart at the least; write %v or more", over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*policy.Duration(len(r.Steps)-1))
+		return policy.Errorf(policy.Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*policy.Duration(len(r.Steps)-1))
 	}
 	r.Done, r.At = len(r.Steps), d.Clock-int64(r.Every)
-	c.Phase, c.Problem, c.Ramp = policy.Returning, "", &r
+	c.Phase, c.Problem, c.Why, c.Ramp = policy.Returning, "", nil, &r
 	next, gone := d.Step(c, d.Clock)
 	d.revise()
 	if gone {
@@ -39,7 +40,7 @@ type ExpireControls struct{}
 
 func (ExpireControls) apply(d *making) error {
 	if len(d.change.Override) > 0 {
-		return policy.Errorf(policy.Invalid, "what time does overrides no safety rule")
+		return policy.Errorf(policy.Invalid, "scheduled starts and expiries cannot override a safety rule")
 	}
 	d.each = true
 	var all []policy.Control
@@ -51,7 +52,8 @@ func (ExpireControls) apply(d *making) error {
 		if _, over := c.Next(d.Clock, ahead); over {
 			d.revise()
 			if err := d.lift(c); err != nil {
-				c.ExpiresAt, c.Problem = d.Clock+int64(holdOver), "its time is over: "+err.Error()
+				c.ExpiresAt = d.Clock + int64(holdOver)
+				c.Problem, c.Why = d.Explain(message.Coded("lift-refused", "expired: %s", err))
 				d.Controls.Set(c.ID, c)
 			}
 		}
@@ -70,7 +72,8 @@ func (ExpireControls) apply(d *making) error {
 			}
 			d.moves(&c)
 			if err := d.begin(c); err != nil {
-				c.Phase, c.Problem = policy.Refused, err.Error()
+				c.Phase = policy.Refused
+				c.Problem, c.Why = d.Explain(message.Coded("start-refused", "%s", err))
 				d.Controls.Set(c.ID, c)
 			}
 		case c.OnItsWay():
@@ -98,7 +101,8 @@ func (d *making) step(c policy.Control) {
 	}
 	if err := d.control(next); err != nil {
 		r := *c.Ramp
-		c.Ramp, c.Problem = &r, err.Error()
+		c.Ramp = &r
+		c.Problem, c.Why = d.Explain(message.Coded("step-refused", "%s", err))
 		if r.At = d.Clock; c.Phase != policy.Returning { // which waits where it is, and still goes back
 			r.Unsafe, c.Phase = true, policy.Paused
 		}

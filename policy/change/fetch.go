@@ -5,9 +5,10 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
+	"reflect"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // RecordFetches brings in what the leader learned from primaries. It makes no revision and is not audited: a busy
@@ -120,6 +121,12 @@ func (d *making) assemble(step Fetch) *policy.Zone {
 
 func (d *making) finishFetch(f *policy.Fetched, step Fetch, steered steeredIn) {
 	f.Pending, f.Blocked, f.Problem = false, step.Blocked, step.Problem
+	switch {
+	case step.Problem == "" || d.Feature < policy.FeatureCodes:
+		f.Why = nil
+	case !step.Blocked: // else it is still blocked for the same reason
+		f.Why = &policy.Reason{Code: "refresh-failed"}
+	}
 	f.Full = f.Full && f.Catalog != "" && step.Problem != "" // a catalog asks for a reset only once
 	switch {
 	case step.Version == nil:
@@ -144,7 +151,7 @@ func (d *making) finishFetch(f *policy.Fetched, step Fetch, steered steeredIn) {
 func (d *making) takeTransfer(f *policy.Fetched, step Fetch, steered steeredIn) {
 	z := d.assemble(step)
 	if z == nil || z.Owners.Sum() != step.Sum || z.SOA() == nil {
-		f.Problem = "the transfer was interrupted while it was replicated; it will be repeated"
+		f.Problem, f.Why = d.Explain(message.Coded("transfer-interrupted", "the transfer was interrupted while it was replicated; it will be repeated"))
 		return
 	}
 	old, existed := d.Zones.Get(f.Zone.Key())
@@ -153,7 +160,8 @@ func (d *making) takeTransfer(f *policy.Fetched, step Fetch, steered steeredIn) 
 	}
 	if d.Presigned(z) && !(existed && old.Signed()) {
 		if name := steered(f.Zone); name != "" {
-			f.Blocked, f.Problem = true, blockedText(z.Serial(), name)
+			f.Blocked = true
+			f.Problem, f.Why = d.Explain(blockedText(z.Serial(), name))
 			return
 		}
 	}
@@ -169,11 +177,17 @@ func StillBlocked(s *policy.State, f *policy.Fetched, serial uint32) bool {
 		return false
 	}
 	name := (&making{State: s, base: s}).steeredZones()(f.Zone)
-	return name != "" && f.Problem == blockedText(serial, name)
+	if name == "" {
+		return false
+	}
+	if f.Why == nil {
+		return message.LegacySame(f.Problem, blockedText(serial, name))
+	}
+	return reflect.DeepEqual(f.Why, blockedText(serial, name).Reason())
 }
 
-func blockedText(serial uint32, steered policy.Name) string {
-	return fmt.Sprintf("serial %d is signed, and its signatures cannot cover the steered name %s, so it is not served; "+
+func blockedText(serial uint32, steered policy.Name) message.Text {
+	return message.Coded("signed-and-steered", "serial %d is signed, and its signatures cannot cover the steered name %s, so it is not served; "+
 		"delete the service, or take over signing with meridian zone sign, before you publish a DS record", serial, steered)
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // flattened goes through the endpoints that are answered by the addresses of their host name. at works out
@@ -33,13 +34,13 @@ func (d *making) checkFlattened() error {
 			p.Add(at(), "%s flattens %s, which service %s steers; let that service steer this name too (names: [...]), or use its pools in the tree", id, e.Hostname, s)
 		} else if n := d.Outside(e.Hostname); n != "" && d.Feature >= policy.FeatureRoles {
 			if outside[n] = true; len(outside) == policy.MaxResolutions+1 {
-				p.Add(at(), "%s flattens %s, and the vantages would have more than %d host names to resolve; write addresses for some, or leave resolve out for a CNAME", id, e.Hostname, policy.MaxResolutions)
+				p.Add(at(), "%s flattens %s, which exceeds the limit of %d hostnames to resolve; use addresses for some, or omit resolve to return a CNAME", id, e.Hostname, policy.MaxResolutions)
 			}
 		} else if _, err := d.Flatten(e.Hostname); err != nil && !d.AwaitsPrimary(e.Hostname) {
-			p.Add(at(), "%s flattens %s, and %v; flatten takes addresses from the zones here: write the endpoint's own addresses, or leave resolve out for a CNAME", id, e.Hostname, err)
+			p.Add(at(), "%s flattens %s, but %v; flatten uses addresses from hosted zones, so set the endpoint's addresses, or omit resolve to return a CNAME", id, e.Hostname, err)
 		}
 	})
-	return p.Err("the configuration does not fit the zones")
+	return p.Err("the configuration conflicts with the zones")
 }
 
 // flattens says when a hostname can be flattened.
@@ -64,11 +65,11 @@ func (d *making) keepFlattened(change func(after *policy.State)) error {
 			change(after)
 		}
 		if _, err := after.Flatten(e.Hostname); err != nil {
-			p.Add("", "%s flattens %s, and then %v", id, e.Hostname, err)
+			p.Add("", "%s flattens %s, but after this change %v", id, e.Hostname, err)
 		}
 	})
 	if len(p) == 0 {
 		return nil
 	}
-	return &policy.Error{Kind: policy.Conflict, Message: "endpoints have their addresses from these records; change the endpoints first", Problems: p}
+	return policy.NewError(policy.Conflict, message.Sprintf("endpoints get their addresses from these records; change the endpoints first"), p...)
 }

@@ -18,7 +18,7 @@ func (b PutIncidents) apply(d *making) error {
 		return err
 	}
 	if len(b.Keys) > policy.MaxIncidents {
-		return policy.Errorf(policy.Invalid, "%d incidents; %d are the most", len(b.Keys), policy.MaxIncidents)
+		return policy.Errorf(policy.Invalid, "%d incidents; the limit is %d", len(b.Keys), policy.MaxIncidents)
 	}
 	switch {
 	case len(b.Keys) == 0:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 const (
@@ -49,7 +50,7 @@ func (b PutLatency) apply(d *making) error {
 		subject, err := policy.ParseSubject(m.Subject)
 		switch {
 		case m.Subject == "":
-			p.Add(at, "it names no clients; exactly one of client (a network), country and asn does")
+			p.Add(at, "set exactly one of client (a network), country or asn")
 		case err != nil:
 			p.Add(at, "%v", err)
 		}
@@ -75,16 +76,16 @@ func (b PutLatency) apply(d *making) error {
 		l.Subject = key
 		l = l.With(policy.RTT{Region: m.Region, Ms: m.Ms, At: d.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge})
 		if len(l.Regions) > policy.MaxLatencyRegions {
-			p.Add(at, "%s would have %d regions; %d are the most", key, len(l.Regions), policy.MaxLatencyRegions)
+			p.Add(at, "%s would have %d regions; the limit is %d", key, len(l.Regions), policy.MaxLatencyRegions)
 			continue
 		}
 		d.Latencies.Set(key, l)
 	}
 	if n := d.Latencies.Len(); n > policy.MaxLatencies && n > d.base.Latencies.Len() {
-		p.Add("/measurements", "there would be latencies of %d subjects; %d are the most: measure wider networks, or take some out", n, policy.MaxLatencies)
+		p.Add("/measurements", "there would be latencies for %d client groups, but the limit is %d; measure wider networks, or delete some", n, policy.MaxLatencies)
 	}
 	d.outcome.Revision = d.Revision
-	return p.Err("the latencies are not valid; nothing is changed")
+	return p.Err("the latencies are not valid; nothing was changed")
 }
 
 func (d *making) checkMeasurement(p *policy.Problems, at string, m Measurement) {
@@ -95,7 +96,7 @@ func (d *making) checkMeasurement(p *policy.Problems, at string, m Measurement) 
 		p.Add(at+"/ms", "%v", err)
 	}
 	if m.Samples < 0 || m.Samples > MaxSamples {
-		p.Add(at+"/samples", "%d samples are not within 0 to %d", m.Samples, MaxSamples)
+		p.Add(at+"/samples", "the number of samples must be between 0 and %d, not %d", MaxSamples, m.Samples)
 	}
 }
 
@@ -159,10 +160,10 @@ func (b PutLoad) apply(d *making) error {
 		d.Loads.Set(target, policy.Load{Target: target, Value: *l.Value, At: d.Clock, MaxAge: l.MaxAge})
 	}
 	if n := d.Loads.Len(); n > policy.MaxLoads && n > d.base.Loads.Len() {
-		p.Add("/loads", "there would be loads of %d targets; %d are the most", n, policy.MaxLoads)
+		p.Add("/loads", "there would be loads of %d targets; the limit is %d", n, policy.MaxLoads)
 	}
 	d.outcome.Revision = d.Revision
-	return p.Err("the loads are not valid; nothing is changed")
+	return p.Err("the loads are not valid; nothing was changed")
 }
 
 // loadable gives a target as State keys it. Each object of the configuration has
@@ -178,7 +179,7 @@ func (d *making) loadable(id string) (string, error) {
 	}
 	if !d.IDs.Has(id) {
 		kind, _, _ := strings.Cut(id, "/")
-		return "", fmt.Errorf("there is no %s; meridian get %ss shows what there is", id, strings.Replace(kind, "endpoint", "pool", 1))
+		return "", message.Errorf("there is no %s; list them with meridian get %ss", id, strings.Replace(kind, "endpoint", "pool", 1))
 	}
 	return id, nil
 }
@@ -186,15 +187,15 @@ func (d *making) loadable(id string) (string, error) {
 func checkCount(p *policy.Problems, at string, n int) {
 	switch {
 	case n == 0:
-		p.Add(at, "there is nothing in it")
+		p.Add(at, "the list is empty")
 	case n > MaxMeasured:
-		p.Add(at, "there are %d; %d are the most at once", n, MaxMeasured)
+		p.Add(at, "there are %d; the limit is %d per request", n, MaxMeasured)
 	}
 }
 
 func checkAge(p *policy.Problems, at string, age, most policy.Duration) {
 	if age < policy.MinMeasuredAge || age > most {
-		p.Add(at, "a maximum age of %v is not within %v to %v", age, policy.MinMeasuredAge, most)
+		p.Add(at, "a maximum age must be between %v and %v, not %v", policy.MinMeasuredAge, most, age)
 	}
 }
 

@@ -66,9 +66,9 @@ func TestPutLatencyRefused(t *testing.T) {
 	pointers(t, o, "/maxAge", "/measurements/1", "/measurements/1/region", "/measurements/1/ms", "/measurements/1/samples",
 		"/measurements/2/region", "/measurements/2/ms", "/measurements/2/samples", "/measurements/3", "/measurements/4", "/measurements/5/region")
 	mustList(t, "the subjects", keys(m.s.Latencies), "asn/9")
-	m.refuse(policy.Invalid, "there is nothing in it", PutLatency{})
-	m.refuse(policy.Invalid, "10001; 10000 are the most at once", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
-	m.refuse(policy.Invalid, "a maximum age of 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + policy.Duration(time.Second)})
+	m.refuse(policy.Invalid, "the list is empty", PutLatency{})
+	m.refuse(policy.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
+	m.refuse(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + policy.Duration(time.Second)})
 	m.ok(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxMs, MaxSamples}}, policy.MaxLatencyAge})
 }
 
@@ -84,7 +84,7 @@ func TestPutLoad(t *testing.T) {
 	m.s = roundTrip(t, m.s)
 
 	// What is refused leaves the old value, of the targets that were right too.
-	o := m.refuse(policy.Invalid, "a load of 2e+15 is not within 0 to 1e+15", PutLoad{[]TargetLoad{
+	o := m.refuse(policy.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
 		load("pool/us", 900), load("pool/mars", -1), load("endpoint/us/z", 1), load("provider/aws", 1), load("service/static.example.com", 1),
 		{"pool/eu", nil, 1}, {"pool/eu", of(2e15), policy.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
 	}})
@@ -98,8 +98,8 @@ func TestPutLoad(t *testing.T) {
 			t.Errorf("a load of %v goes into the log", v)
 		}
 	}
-	m.refuse(policy.Invalid, "there is nothing in it", PutLoad{})
-	m.refuse(policy.Invalid, "there is no pool/mars; meridian get pools shows what there is", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
+	m.refuse(policy.Invalid, "the list is empty", PutLoad{})
+	m.refuse(policy.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
 }
 
 // The tables are bounded, and what is over the bound does not push out what is there.
@@ -115,8 +115,8 @@ func TestMeasuredBounds(t *testing.T) {
 		s.Loads.Set(key, policy.Load{Target: key})
 	}
 	m.s = s
-	m.refuse(policy.Invalid, "latencies of 100001 subjects; 100000 are the most", latency(Measurement{"country/DE", "us", 1, 0}))
-	m.refuse(policy.Invalid, "loads of 10001 targets; 10000 are the most", PutLoad{[]TargetLoad{load("pool/us", 1)}})
+	m.refuse(policy.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
+	m.refuse(policy.Invalid, "loads of 10001 targets; the limit is 10000", PutLoad{[]TargetLoad{load("pool/us", 1)}})
 	m.ok(latency(Measurement{"asn/1", "eu", 1, 0}))
 	m.ok(latency(Measurement{Subject: "asn/1"}, Measurement{"country/DE", "us", 1, 0}))
 
@@ -130,7 +130,7 @@ func TestMeasuredBounds(t *testing.T) {
 	for _, r := range c.Regions {
 		many.Measurements = append(many.Measurements, Measurement{"asn/1", r.Name, 1, 0})
 	}
-	pointers(t, m.refuse(policy.Invalid, "asn/1 would have 65 regions; 64 are the most", many), "/measurements/64")
+	pointers(t, m.refuse(policy.Invalid, "asn/1 would have 65 regions; the limit is 64", many), "/measurements/64")
 	m.ok(latency(many.Measurements[:64]...))
 }
 

@@ -18,7 +18,7 @@ func (b PutNotified) apply(d *making) error {
 		return err
 	}
 	if len(b.Upto) > policy.MaxReceivers {
-		return policy.Errorf(policy.Invalid, "%d receivers; %d are the most", len(b.Upto), policy.MaxReceivers)
+		return policy.Errorf(policy.Invalid, "%d receivers; the limit is %d", len(b.Upto), policy.MaxReceivers)
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Upto)) {
 		if was, _ := d.Notified.Get(name); d.Receivers.Has(name) && b.Upto[name] > was {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // PutObject creates one object of the configuration document, or replaces it. What it is based on (IfMatch) is the
@@ -34,7 +35,7 @@ func only(c *policy.Config) (kind policy.ObjectKind, name string, err error) {
 		}
 	}
 	if n != 1 {
-		return kind, "", policy.Errorf(policy.Invalid, "one object is put at a time, and here are %d", n)
+		return kind, "", policy.Errorf(policy.Invalid, "expected one object, but found %d", n)
 	}
 	return kind, name, nil
 }
@@ -87,7 +88,7 @@ func (d *making) about(kind policy.ObjectKind, name string, err error) error {
 		case ok && (rest == "" || rest[0] == '/'):
 			p.Pointer = rest
 		case p.Pointer != "":
-			p.Message = describe(c, p.Pointer) + ": " + p.Message
+			*p = p.WithText(message.Sprintf("%s: %s", describe(c, p.Pointer), p.Text()))
 			p.Pointer = ""
 		}
 	}
@@ -98,7 +99,7 @@ func (b DeleteObject) apply(d *making) error {
 	id, name, _ := strings.Cut(b.Object, "/")
 	kind, ok := policy.KindOfObject(id)
 	if !ok || name == "" {
-		return policy.Errorf(policy.Invalid, "%q is no object of the configuration; write its kind and its name, as in pool/web-eu", b.Object)
+		return policy.Errorf(policy.Invalid, "%q is not a configuration object; use KIND/NAME, such as pool/web-eu", b.Object)
 	}
 	_, rev, _ := kind.Get(d.base, name)
 	if err := d.match(kind.Name+" "+strconv.Quote(name), rev); err != nil {
@@ -141,7 +142,7 @@ func (d *making) referred(object string, err error) error {
 	} else if len(by) > most {
 		text += fmt.Sprintf(" and %d more", len(by)-most)
 	}
-	return policy.Errorf(policy.Conflict, "%s is in use: %s refer to it; change them first", object, text)
+	return policy.Errorf(policy.Conflict, "%s is in use by %s; remove those references first", object, text)
 }
 
 // describe names the object that a pointer into a configuration leads into: "/pools/3/region" is "pool/web-eu".

@@ -30,7 +30,7 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 	mustEqual(t, "another's", other.Rev, eu.Rev)
 	mustEqual(t, "the configuration's", m.s.ConfigRevision, o.Revision)
 	// Its revision is what counts, not the configuration's: a delayed request is refused, and one about another object is not (I-03).
-	m.refused(policy.Stale, `pool "us" is at revision`, Change{IfMatch: of(us.Rev), Body: onePool(p)})
+	m.refused(policy.Stale, `pool "us" is now at revision`, Change{IfMatch: of(us.Rev), Body: onePool(p)})
 	e := eu.Spec
 	e.MinAvailable.Count = 1
 	m.accepted(Change{IfMatch: of(eu.Rev), Body: onePool(e)})
@@ -43,12 +43,12 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 func TestPutObjectThatMustNotBeThere(t *testing.T) {
 	m := reviewed(t)
 	p := pool("sa", "us", policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.77")})
-	m.refused(policy.Stale, `pool "us" is at revision`, Change{IfMatch: of(uint64(0)), Body: onePool(pool("us", "us"))})
+	m.refused(policy.Stale, `pool "us" is now at revision`, Change{IfMatch: of(uint64(0)), Body: onePool(pool("us", "us"))})
 	m.accepted(Change{IfMatch: of(uint64(0)), Body: onePool(p)})
 	if !m.s.IDs.Has("pool/sa") || !m.s.IDs.Has("endpoint/sa/a") {
 		t.Error("it has no ids")
 	}
-	m.refused(policy.Stale, `pool "sa" is at revision`, Change{IfMatch: of(uint64(0)), Body: onePool(p)})
+	m.refused(policy.Stale, `pool "sa" is now at revision`, Change{IfMatch: of(uint64(0)), Body: onePool(p)})
 	m.refuse(policy.Invalid, `there is no region "mars"`, onePool(pool("x", "mars")))
 	us, _ := m.s.Pools.Get("us")
 	us.Spec.Endpoints = slices.Clone(us.Spec.Endpoints)
@@ -59,25 +59,25 @@ func TestPutObjectThatMustNotBeThere(t *testing.T) {
 	} {
 		mustEqual(t, "the pointer", o.Refused.Problems[0].Pointer, pointer)
 	}
-	m.refuse(policy.Invalid, "one object is put at a time, and here are 0", PutObject{})
-	m.refuse(policy.Invalid, "one object is put at a time, and here are 2", PutObject{Config: policy.Config{Pools: []policy.Pool{p}, Regions: []policy.Region{{Name: "x"}}}})
+	m.refuse(policy.Invalid, "expected one object, but found 0", PutObject{})
+	m.refuse(policy.Invalid, "expected one object, but found 2", PutObject{Config: policy.Config{Pools: []policy.Pool{p}, Regions: []policy.Region{{Name: "x"}}}})
 }
 
 func TestDeleteObjectThatIsInUse(t *testing.T) {
 	m := reviewed(t)
 	for object, by := range map[string]string{
-		"pool/ap":     "pool/ap is in use: service/www.example.com refer to it",
-		"region/us":   "region/us is in use: pool/us refer to it",
-		"monitor/web": "monitor/web is in use: pool/ap, pool/eu, pool/us refer to it",
+		"pool/ap":     "pool/ap is in use by service/www.example.com; remove those references",
+		"region/us":   "region/us is in use by pool/us; remove those references",
+		"monitor/web": "monitor/web is in use by pool/ap, pool/eu, pool/us; remove those references",
 	} {
 		m.refuse(policy.Conflict, by, DeleteObject{Object: object})
 	}
 	m.refuse(policy.NotFound, `there is no pool "mars"`, DeleteObject{Object: "pool/mars"})
-	m.refuse(policy.Invalid, "is no object of the configuration", DeleteObject{Object: "pools/ap"})
-	m.refuse(policy.Invalid, "is no object of the configuration", DeleteObject{Object: "pool/"}) // never all (I-05)
+	m.refuse(policy.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pools/ap"})
+	m.refuse(policy.Invalid, "is not a configuration object; use KIND/NAME, such", DeleteObject{Object: "pool/"}) // never all (I-05)
 	m.ok(onePool(pool("sa", "us", policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.77")})))
 	rev := m.s.ConfigRevision
-	m.refused(policy.Stale, `pool "sa" is at revision`, Change{IfMatch: of(rev - 1), Body: DeleteObject{Object: "pool/sa"}})
+	m.refused(policy.Stale, `pool "sa" is now at revision`, Change{IfMatch: of(rev - 1), Body: DeleteObject{Object: "pool/sa"}})
 	m.accepted(Change{IfMatch: of(rev), Body: DeleteObject{Object: "pool/sa"}})
 	if m.s.Pools.Has("sa") || m.s.IDs.Has("pool/sa") || m.s.IDs.Has("endpoint/sa/a") || m.s.ConfigRevision == rev {
 		t.Error("something of it is left")
@@ -106,7 +106,7 @@ func TestObjectsInABatch(t *testing.T) {
 		{of(uint64(0)), "", onePool(fresh)},
 		{of(us.Rev), "", onePool(us.Spec)},
 	}})
-	m.refuse(policy.Conflict, "change 1 of 2 (object.delete) is refused, so none is made: region/sa is in use: pool/sa", Batch{[]Part{
+	m.refuse(policy.Conflict, "change 1 of 2 (object.delete) was refused, so nothing was changed: region/sa is in use by pool/sa", Batch{[]Part{
 		{nil, "", DeleteObject{Object: "region/sa"}}, {nil, "", DeleteObject{Object: "pool/sa"}},
 	}})
 	m.ok(Batch{[]Part{{nil, "", DeleteObject{Object: "pool/sa"}}, {nil, "", DeleteObject{Object: "region/sa"}}}})
@@ -137,7 +137,7 @@ func TestNotified(t *testing.T) {
 	mustList(t, "who has incidents", keys(m.s.Incidents), "ops")
 	open, _ := m.s.Incidents.Get("ops")
 	mustList(t, "of what", open, "pool/eu", "region/eu")
-	m.refuse(policy.Invalid, "200 are the most", PutIncidents{"ops", make([]string, 201)})
+	m.refuse(policy.Invalid, "201 incidents; the limit is 200", PutIncidents{"ops", make([]string, 201)})
 	m.ok(PutIncidents{"ops", nil})
 	mustEqual(t, "incidents that have ended", m.s.Incidents.Len(), 0)
 	m.ok(PutIncidents{"ops", []string{"pool/eu"}})

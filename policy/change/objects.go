@@ -35,7 +35,7 @@ var documentTables = func() (list []objects) {
 
 // otherTables are those that are not part of the configuration document.
 var otherTables = []objects{
-	rows("control/", func(s *policy.State) *policy.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c }),
+	rows("control/", func(s *policy.State) *policy.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c.Decision() }),
 	rows("member/", func(s *policy.State) *policy.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
 	rows("signal/", func(s *policy.State) *policy.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
 	rows("switch/", func(s *policy.State) *policy.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
@@ -46,12 +46,12 @@ var otherTables = []objects{
 		return struct { // which change it holds, not the change: publishing it tells that
 			policy.Draft
 			Body string `json:"body,omitempty"`
-		}{v, policy.AuditSum(v.Body)}
+		}{v.Decision(), policy.AuditSum(v.Body)}
 	}),
 	rows("user/", func(s *policy.State) *policy.Tree[policy.User] { return s.Users }, func(u policy.User) any { u.Password = nil; return u }),
 	rows("session/", func(s *policy.State) *policy.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
 	rows("drill/", func(s *policy.State) *policy.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
-		return drillShown{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Problem}
+		return drillShown{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why}
 	}),
 	rows("secret/", func(s *policy.State) *policy.Tree[policy.Secret] { return s.Secrets }, auditedSecret),
 	oidcObject,

@@ -1,6 +1,9 @@
 package change
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
+)
 
 // Preview returns the state that a change would produce. Unlike Apply, it records nothing,
 // and a review rule only adds a warning: people need the preview before they create the draft.
@@ -11,7 +14,7 @@ func Preview(s *policy.State, c Change) (*policy.State, policy.Outcome, error) {
 		return nil, out, err
 	}
 	if err := d.reviewed(); err != nil {
-		out.Warnings = append(out.Warnings, err.Error())
+		out.Warn(message.Coded(message.NeedsReview, "%v", err))
 	}
 	return d.State, out, nil
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // StepPrimaries takes the primaries of pools, and what becomes of those that are drained, to where they should be by the clock of the change.
@@ -64,7 +65,7 @@ func (b FailSwitchover) apply(d *making) error {
 		return err
 	}
 	if h, ok := d.Handovers.Get(b.Pool); ok && h.Call == b.Call && b.Call != "" {
-		h.Problem = b.Problem
+		h.Problem, h.Why = d.Explain(message.Coded("switchover-failed", "%s", b.Problem))
 		d.Handovers.Set(b.Pool, h)
 	}
 	return nil
@@ -84,9 +85,9 @@ func (d *making) leavesPrimaries(before *policy.State) error {
 			continue
 		}
 		if o.Spec.OnDrain == policy.DrainRefuse {
-			p.Add("", "%s is the primary of pool %s, whose onDrain is refuse: promote another one first", is.Endpoint, name)
+			p.Add("", "%s is the primary of pool %s, which has onDrain: refuse; promote another server first", is.Endpoint, name)
 		} else if to, why := d.Successor(&o.Spec, nil); to == "" {
-			p.Add("", "%s is the primary of pool %s, and nobody can take over: %s", is.Endpoint, name, strings.Join(why, ", "))
+			p.Add("", "%s is the primary of pool %s, and no replica can take over: %s", is.Endpoint, name, strings.Join(why, ", "))
 		}
 	}
 	if len(p) == 0 {

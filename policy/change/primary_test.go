@@ -56,7 +56,7 @@ func TestSwitchover(t *testing.T) {
 	m.goesOn(t, 0, "five")
 	mustEqual(t, "handovers when another one is the primary", m.s.Handovers.Len(), 0)
 
-	m.refuse(policy.Unsafe, "b is the primary of pool db, and nobody can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
+	m.refuse(policy.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
 }
 
 // Whoever gives a server, or its pool, another name sends no writer to a replica by it.
@@ -105,14 +105,14 @@ func TestSwitchoverThatFails(t *testing.T) {
 
 func TestDrainOfAPrimary(t *testing.T) {
 	m := cluster(t, policy.DrainRefuse)
-	m.refuse(policy.Unsafe, "a is the primary of pool db, whose onDrain is refuse", PutControl{Target: "region/us", Action: policy.Drain})
+	m.refuse(policy.Unsafe, "a is the primary of pool db, which has onDrain: refuse", PutControl{Target: "region/us", Action: policy.Drain})
 	m.ok(PutControl{Target: "region/eu", Action: policy.Drain}) // a replica
 
 	m = cluster(t, "")
 	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
 	h := m.goesOn(t, 0, "one")
 	mustEqual(t, "what becomes of it", h.Phase, policy.HandoverWaiting)
-	mustEqual(t, "what the operator is told", strings.Join(m.s.WritersStay(h.Control), ", "), "writers of pool db stay with its primary a until you promote another server")
+	mustEqual(t, "what the operator is told", strings.Join(m.s.WritersStay(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
 	mustEqual(t, "what is said of another control", len(m.s.WritersStay("c0")), 0)
 }
 

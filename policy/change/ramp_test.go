@@ -110,17 +110,17 @@ func TestControlsRefused(t *testing.T) {
 		fragment string
 		b        PutControl
 	}{
-		{"a share needs how much", PutControl{Target: "region/us", Action: policy.Share}},
-		{"a share of 101 is not within", PutControl{Target: "region/us", Action: policy.Share, Share: of(101)}},
-		{"share goes with the action share", PutControl{Target: "region/us", Action: policy.Drain, Share: of(1)}},
-		{"a service has no share", PutControl{Target: "service/www.example.com", Action: policy.Share, Share: of(1)}},
-		{"a force-up comes at once", PutControl{Target: "region/us", Action: policy.ForceUp, Ramp: ramp(50, 0)}},
-		{"do not go down", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 50, 0)}},
-		{"end at 20, not at 0", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 20)}},
-		{"every of 0s is not within", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{0}}}},
-		{"over of 1s is too short", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Second)}}},
+		{`set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`, PutControl{Target: "region/us", Action: policy.Share}},
+		{"share must be between 0 and 100 percent, not 101", PutControl{Target: "region/us", Action: policy.Share, Share: of(101)}},
+		{"share applies only to the share action", PutControl{Target: "region/us", Action: policy.Drain, Share: of(1)}},
+		{"a share on a whole service, because", PutControl{Target: "service/www.example.com", Action: policy.Share, Share: of(1)}},
+		{"a force-up takes effect immediately; only", PutControl{Target: "region/us", Action: policy.ForceUp, Ramp: ramp(50, 0)}},
+		{"must start", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 50, 0)}},
+		{"end at 20; add the final value, 0", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 20)}},
+		{"every must be between 1s and 24h0m0s, not 0s", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{0}}}},
+		{"over is too short: 1s cannot fit 10 steps at least 1s apart; use 9s or more", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Second)}}},
 		{`is either {"over"`, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}},
-		{"goes nowhere", PutControl{Target: "region/us", Action: policy.Share, Share: of(100), Ramp: ramp(50)}},
+		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: of(100), Ramp: ramp(50)}},
 		{"the ramp is not valid", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Minute), PauseWhen: []string{"load:pool/us>90"}}}},
 	} {
 		m.refuse(policy.Invalid, c.fragment, c.b)

@@ -27,7 +27,7 @@ func RecoveredIndex(s *policy.State, now int64) uint64 {
 
 func (b RecoverCluster) apply(d *making) error {
 	if d.Cluster.ID == "" || b.Member.ID == "" || d.Members.Has(b.Member.ID) || d.Removed.Has(b.Member.ID) {
-		return policy.Errorf(policy.Conflict, "a cluster is recovered where there was one, by a node under a new id")
+		return policy.Errorf(policy.Conflict, "recovery needs an existing cluster and a node with a new ID")
 	}
 	var lost []string
 	for id, m := range d.Members.All {

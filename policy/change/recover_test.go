@@ -36,6 +36,6 @@ func TestRecoverCluster(t *testing.T) {
 		t.Error("what is answered has changed")
 	}
 	again := &machine{t: t, s: s, index: s.Index}
-	again.refuse(policy.Conflict, "under a new id", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
+	again.refuse(policy.Conflict, "with a new ID", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
 	again.ok(PutMember{policy.Member{ID: "m5", Node: "ns2", Feature: policy.FeatureLevel}})
 }

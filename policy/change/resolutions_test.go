@@ -24,8 +24,8 @@ func TestFlattenOutside(t *testing.T) {
 			t.Errorf("at level %d there are %v to resolve (%v)", level, names, must)
 		}
 		if level == policy.FeatureRestore {
-			m.refuse(policy.Invalid, "flattens db.example.org, and no zone here holds db.example.org; flatten takes addresses from the zones here", put.Body)
-			if err := Proposable(m.s, put.Body); err == nil || !strings.Contains(err.Error(), "to flatten db.example.net, which no zone here holds, needs feature level 9 on every node, and ns1 can do no more than 8: upgrade") {
+			m.refuse(policy.Invalid, "flattens db.example.org, but db.example.org is not in any hosted zone; flatten uses addresses from hosted zones, so set", put.Body)
+			if err := Proposable(m.s, put.Body); err == nil || !strings.Contains(err.Error(), "to flatten db.example.net, which no zone here holds, needs feature level 9 on every node, but ns1 supports only level 8; upgrade") {
 				t.Error(err)
 			}
 			m.refuse(policy.Conflict, "resolutions.record needs feature level 9", RecordResolutions{})
@@ -39,10 +39,10 @@ func TestFlattenOutside(t *testing.T) {
 	if names, _ := Unresolved(m.s, put); len(names) != 0 {
 		t.Errorf("what is there already is waited for: %v", names)
 	}
-	m.refuse(policy.Conflict, "endpoint/p/lb flattens db.example.org, and then the zone example.org has no db.example.org", PutZone{zone(t, "example.org")})
+	m.refuse(policy.Conflict, "endpoint/p/lb flattens db.example.org, but after this change the zone example.org has no db.example.org", PutZone{zone(t, "example.org")})
 	m.ok(PutZone{zone(t, "example.org", "db.example.org A")})
 	m.s.Resolutions.Delete(name("db.example.org").Key())
-	m.refuse(policy.Conflict, "then no zone here holds db.example.org, and the vantages have not resolved it yet", DeleteZone{name("example.org")})
+	m.refuse(policy.Conflict, "but after this change no zone here holds db.example.org, and the vantages have not resolved it yet", DeleteZone{name("example.org")})
 }
 
 // TestUnresolved: what a batch's own zones hold is not looked up, and what other changes bring is.
@@ -74,7 +74,7 @@ func TestTooManyOutside(t *testing.T) {
 		p.Name = fmt.Sprint("p", i)
 		doc.Pools = append(doc.Pools, p)
 	}
-	m.refuse(policy.Invalid, "more than 500 host names to resolve", PutConfig{Config: doc, Merge: true})
+	m.refuse(policy.Invalid, "limit of 500 hostnames to resolve", PutConfig{Config: doc, Merge: true})
 	doc.Pools = doc.Pools[1:]
 	m.ok(PutConfig{Config: doc, Merge: true})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
@@ -108,7 +109,7 @@ func (b Restore) apply(d *making) error {
 		return nil
 	}
 	d.outcome.Revision = d.Revision
-	d.outcome.Warnings = append(d.outcome.Warnings, "all is as the backup has it already")
+	d.warnf("the cluster already matches the backup")
 	return nil
 }
 
@@ -202,7 +203,7 @@ func (d *making) takeAccess(from *policy.State) error {
 		d.endSessions(func(s policy.Session) bool { return s.Subject != "" && s.Actor() != d.change.Actor })
 	}
 	if d.Tokens.Len() > policy.MaxTokens || d.Users.Len() > policy.MaxUsers {
-		return policy.Errorf(policy.Conflict, "with those of the backup there would be %d tokens and %d users; %d and %d are the most: revoke some first", d.Tokens.Len(), d.Users.Len(), policy.MaxTokens, policy.MaxUsers)
+		return policy.Errorf(policy.Conflict, "restoring would leave %d tokens and %d users, but the limits are %d and %d; revoke some first", d.Tokens.Len(), d.Users.Len(), policy.MaxTokens, policy.MaxUsers)
 	}
 	return nil
 }
@@ -220,10 +221,10 @@ func (d *making) takeControls(from *policy.State, fresh bool) {
 		d.Controls.Set(c.ID, c)
 		if err := safety.Look(before, d.State, safety.For{Actor: c.Actor, Alone: true}).Refusal(safety.For{Override: c.Override, Spent: named(c.Override)}); err != nil && !fresh {
 			d.Controls = before.Controls
-			d.outcome.Warnings = append(d.outcome.Warnings, fmt.Sprintf("%s does not come back: %v", what, err))
+			d.warnf("%s is not restored: %v", what, err)
 			continue
 		}
-		d.outcome.Warnings = append(d.outcome.Warnings, fmt.Sprintf("%s comes back, as control/%s: lift it if it is over", what, c.ID))
+		d.outcome.Warn(message.Coded(message.ControlBack, "%s comes back, as control/%s: lift it if it is over", what, c.ID))
 	}
 }
 
@@ -243,7 +244,7 @@ func still(c policy.Control, now int64) (_ policy.Control, ok bool) {
 	if c.OnItsWay() {
 		r := *c.Ramp
 		r.Steps = r.Steps[:r.Done]
-		c.Ramp, c.Phase, c.Problem = &r, policy.InForce, ""
+		c.Ramp, c.Phase, c.Problem, c.Why = &r, policy.InForce, "", nil
 	}
 	return c, c.Ramp == nil || c.Phase != policy.InForce || c.Ramp.Done > 0
 }

@@ -235,7 +235,7 @@ func TestRestoreControls(t *testing.T) {
 	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
 	o := m.ok(r)
 	mustList(t, "the controls", stands(m.s), "drain region/ap", "drain region/us")
-	if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "the drain of region/eu (test: because) does not come back: ") || strings.Contains(text, "pool/eu") {
+	if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "the drain of region/eu (test: because) is not restored") || strings.Contains(text, "pool/eu") {
 		t.Errorf("it warns of %s", text)
 	}
 }
@@ -246,9 +246,9 @@ func TestRestoreAsksOthers(t *testing.T) {
 	r := saves(t, m.s, Backup{})
 	m.ok(PutZone{zone(t, "example.com", "other.example.com A")})
 	m.ok(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}}}}})
-	o := m.refuse(policy.Unsafe, "wants 1 other to approve a change of ", r)
+	o := m.refuse(policy.Unsafe, "requires 1 other person to approve changes to", r)
 	mustEqual(t, "the rule that may be overridden", o.Refused.Problems[0].Rule, "four")
-	m.refused(policy.Forbidden, "takes an admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
+	m.refused(policy.Forbidden, "requires the admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
 	m.refused(policy.Invalid, "there is no safety rule", Change{Actor: "boss", Override: []string{"four", "five"}, Body: r})
 	m.accepted(Change{Actor: "boss", Override: []string{"four"}, Body: r})
 }
@@ -275,7 +275,7 @@ func TestRestoreRefuses(t *testing.T) {
 	if _, err := (Backup{}).Write(&file, bad); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := ReadBackup(&file, policy.FeatureLevel); err == nil || !strings.Contains(err.Error(), `the control "c1" is not as a cluster has it`) {
+	if _, _, err := ReadBackup(&file, policy.FeatureLevel); err == nil || !strings.Contains(err.Error(), `the control "c1" is not valid cluster data`) {
 		t.Error(err)
 	}
 }

@@ -14,7 +14,7 @@ type ResumeEndpoint struct {
 
 func (b ResumeEndpoint) apply(d *making) error {
 	if strings.TrimSpace(d.change.Reason) == "" {
-		return policy.Errorf(policy.Invalid, "a resume needs a reason (--reason, or \"reason\"): whoever is on call next will want to know")
+		return policy.Errorf(policy.Invalid, `a resume needs a reason (--reason, or "reason") for the next person on call`)
 	}
 	if err := Admit(d.State, b); err != nil {
 		return err
@@ -43,9 +43,9 @@ func (b ResumeEndpoint) apply(d *making) error {
 	}
 	switch {
 	case manual == 0:
-		return policy.Errorf(policy.Conflict, "no monitor of %s has resume: manual, so that it comes up by itself; a drain of it is lifted by undrain", b.Endpoint)
+		return policy.Errorf(policy.Conflict, "%s recovers automatically, because none of its monitors has resume: manual; to lift a drain, use undrain", b.Endpoint)
 	case down == 0:
-		return policy.Errorf(policy.Conflict, "%s is not down by a monitor with resume: manual; there is nothing to resume", b.Endpoint)
+		return policy.Errorf(policy.Conflict, "%s is not held down by a monitor with resume: manual; there is nothing to resume", b.Endpoint)
 	}
 	d.revise()
 	return nil

@@ -30,11 +30,11 @@ func (m *machine) resumed(check string) bool {
 func TestResume(t *testing.T) {
 	m := held(t)
 	resume := ResumeEndpoint{"endpoint/us/a"}
-	m.refuse(policy.Conflict, "endpoint/us/a is not down by a monitor with resume: manual", resume) // unknown
+	m.refuse(policy.Conflict, "endpoint/us/a is not held down by a monitor with resume: manual", resume) // unknown
 	m.verdict("us/a@web", policy.Down)
-	m.refuse(policy.Conflict, "is not down by a monitor with resume: manual", resume)
+	m.refuse(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
 	m.verdict("us/a@disk", policy.Up)
-	m.refuse(policy.Conflict, "is not down by a monitor with resume: manual", resume)
+	m.refuse(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
 	m.verdict("us/a@disk", policy.Down)
 	m.verdict("us/b@disk", policy.Down)
 	for _, c := range []struct {
@@ -43,12 +43,12 @@ func TestResume(t *testing.T) {
 		change   Change
 	}{
 		{policy.Invalid, "a resume needs a reason", Change{Reason: " ", Body: resume}},
-		{policy.Stale, "the state is at revision", Change{Reason: "x", IfMatch: of(uint64(1)), Body: resume}},
+		{policy.Stale, "the state is now at revision", Change{Reason: "x", IfMatch: of(uint64(1)), Body: resume}},
 		{policy.Invalid, `"" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{}}},
 		{policy.Invalid, `"pool/us" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{"pool/us"}}},
 		{policy.NotFound, "there is no endpoint/us/z; there are endpoint/us/a, endpoint/us/b", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/us/z"}}},
 		{policy.NotFound, "there is no endpoint/mars/a; there are pool/ap, pool/eu, pool/us", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/mars/a"}}},
-		{policy.Conflict, "no monitor of endpoint/eu/a has resume: manual", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/eu/a"}}},
+		{policy.Conflict, "endpoint/eu/a recovers automatically, because none of its monitors has resume: manual", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/eu/a"}}},
 	} {
 		m.refused(c.kind, c.fragment, c.change)
 	}

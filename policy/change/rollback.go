@@ -20,13 +20,13 @@ type Rollback struct {
 func At(s *policy.State, revision uint64) (*policy.State, error) {
 	switch {
 	case revision > s.Revision:
-		return nil, policy.Errorf(policy.NotFound, "there is no revision %d yet; the state is at %d", revision, s.Revision)
+		return nil, policy.Errorf(policy.NotFound, "there is no revision %d yet; the latest is %d", revision, s.Revision)
 	case revision == s.Revision:
 		return s, nil
 	case s.AuditHead == nil:
-		return nil, policy.Errorf(policy.NotFound, "no revisions are kept yet: they are from feature level %d on, and the cluster is at %d", policy.FeatureReview, s.Feature)
+		return nil, policy.Errorf(policy.NotFound, "revision history needs feature level %d, but the cluster is at %d", policy.FeatureReview, s.Feature)
 	case revision < s.AuditHead.Since:
-		return nil, policy.Errorf(policy.NotFound, "revision %d cannot be brought back any more; the oldest that can is %d (older changes are forgotten, or there was one of more than is kept)", revision, s.AuditHead.Since)
+		return nil, policy.Errorf(policy.NotFound, "cannot roll back to revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", revision, s.AuditHead.Since)
 	}
 	at, fetched := s.Clone(), transferred{}
 	err := backward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
@@ -109,7 +109,7 @@ func (b Rollback) apply(d *making) error {
 	}
 	if !configured && !zones {
 		d.outcome.Revision = d.Revision
-		d.outcome.Warnings = append(d.outcome.Warnings, "the configuration and the zones are as they were at that revision already")
+		d.warnf("the configuration and zones already match that revision")
 		return nil
 	}
 	d.revise()
@@ -185,7 +185,7 @@ func (d *making) fits(before *policy.State, objects, force bool) error {
 		return nil
 	}
 	whole := d.Config()
-	if err := whole.ValidateAt(d.Feature); err != nil {
+	if err := d.trusting(whole.ValidateAt(d.Feature)); err != nil {
 		return err
 	}
 	if err := d.checkServices(whole.Services); err != nil {
@@ -197,7 +197,7 @@ func (d *making) fits(before *policy.State, objects, force bool) error {
 	if err := d.checkReviewRules(); err != nil && !d.restores {
 		return err
 	} else if err != nil { // at a bad time, when those who could approve may come back later
-		d.outcome.Warnings = append(d.outcome.Warnings, err.Error())
+		d.warnf("%v", err)
 	}
 	if !objects {
 		return nil

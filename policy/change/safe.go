@@ -83,7 +83,7 @@ func (d *making) mayOverride(rules []string) error {
 	case d.Feature < policy.FeatureDrill:
 		return AdmitOverride(d.State)
 	case !d.State.MayOverride(d.change.Actor):
-		return policy.Errorf(policy.Forbidden, "%s may not override safety rules (%s): this takes an admin", d.change.Actor, strings.Join(rules, ", "))
+		return policy.Errorf(policy.Forbidden, "%s may not override safety rules (%s); this requires the admin role", d.change.Actor, strings.Join(rules, ", "))
 	}
 	return nil
 }

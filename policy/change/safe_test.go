@@ -39,9 +39,9 @@ func TestOverrideNamesWhatItBreaks(t *testing.T) {
 	if len(o.Refused.Problems) != 2 || o.Refused.Problems[0].Rule != "keep-two" || o.Refused.Problems[1].Rule != "one-out" {
 		t.Fatalf("a problem for each broken rule, not %+v", o.Refused.Problems)
 	}
-	m.refused(policy.Unsafe, `safety rule "one-out" lets at most 1 of kind region be drained at once; 2 would be (region/eu, region/us)`, by("root", noon, drain("region/eu"), "keep-two"))
-	m.refused(policy.Forbidden, "this takes an admin", by("ann", noon, drain("region/eu"), "keep-two", "one-out"))
-	m.refused(policy.Invalid, `/override/0: this does not break the safety rule "keep-two"`, by("root", noon, drain("endpoint/us/a"), "keep-two"))
+	m.refused(policy.Unsafe, `safety rule "one-out" allows at most 1 region(s) to be drained at once; 2 would be drained (region/eu, region/us)`, by("root", noon, drain("region/eu"), "keep-two"))
+	m.refused(policy.Forbidden, "this requires the admin", by("ann", noon, drain("region/eu"), "keep-two", "one-out"))
+	m.refused(policy.Invalid, `/override/0: this change does not break safety rule "keep-two"`, by("root", noon, drain("endpoint/us/a"), "keep-two"))
 	m.refused(policy.Invalid, `there is no safety rule "nosuch"`, by("root", noon, drain("region/eu"), "keep-two", "one-out", "nosuch"))
 	made := m.accepted(by("root", noon, drain("region/eu"), "keep-two", "one-out")).Made
 	c, _ := m.s.Controls.Get(made)
@@ -54,7 +54,7 @@ func TestOverrideNamesWhatItBreaks(t *testing.T) {
 	m.refused(policy.Unsafe, "no undrained IPv4 endpoint left", by("root", noon, drain("region/ap"), "keep-two", "one-out"))
 	// An admin who is one no more overrides nothing, whoever let the call in.
 	m.ok(DeleteToken{"root"})
-	m.refused(policy.Forbidden, "this takes an admin", by("root", noon, drain("endpoint/ap/a"), "keep-two"))
+	m.refused(policy.Forbidden, "this requires the admin", by("root", noon, drain("endpoint/ap/a"), "keep-two"))
 }
 
 func TestBatchIsJudgedAsAWhole(t *testing.T) {
@@ -89,15 +89,15 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 
 func TestGate(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "gated", Gate: "window", TwoPeople: true, Targets: []string{"region/us"}})
-	m.refused(policy.Unsafe, `safety rule "gated" wants the switch window on while controls of pool/us change, and it is off`, by("ann", noon, drain("pool/us")))
+	m.refused(policy.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change; turn it on first`, by("ann", noon, drain("pool/us")))
 	m.accepted(by("ann", noon, drain("region/eu"))) // which the rule is not about
 	m.accepted(by("ann", noon, PutSwitch{"window", true}))
-	m.refused(policy.Unsafe, "wants two people, and ann has thrown the switch window", by("ann", noon, drain("pool/us")))
+	m.refused(policy.Unsafe, "requires two people, but ann also turned on switch window; someone else must change controls on pool/us, or turn on the switch", by("ann", noon, drain("pool/us")))
 	made := m.accepted(by("bob", noon, drain("pool/us"))).Made
 	m.accepted(by("ann", noon, PutSwitch{"window", false}))
-	m.refused(policy.Unsafe, "it is off", by("bob", noon, DeleteControl{ID: made}))
-	m.refused(policy.Conflict, "safety-rule/gated go by it", by("bob", noon, DeleteSwitch{"window"}))
-	m.refused(policy.Invalid, "for a reason", Change{Actor: "bob", Body: PutSwitch{"window", true}})
+	m.refused(policy.Unsafe, "it on first", by("bob", noon, DeleteControl{ID: made}))
+	m.refused(policy.Conflict, "safety-rule/gated", by("bob", noon, DeleteSwitch{"window"}))
+	m.refused(policy.Invalid, "needs a reason", Change{Actor: "bob", Body: PutSwitch{"window", true}})
 	m.accepted(by("root", noon, DeleteControl{ID: made}, "gated"))
 	// What was said to end ends, whatever the switch says.
 	m.accepted(by("ann", noon, PutSwitch{"window", true}))
@@ -110,7 +110,7 @@ func TestGate(t *testing.T) {
 func TestMinBetween(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "slow", MinBetween: policy.Duration(5 * time.Minute), Service: name("www.example.com")})
 	made := m.accepted(by("ann", noon, drain("region/us"))).Made
-	m.refused(policy.Unsafe, "the last was at 2026-11-27 12:00:00 UTC: wait until 2026-11-27 12:05:00 UTC", by("ann", noon.Add(4*time.Minute), DeleteControl{ID: made}))
+	m.refused(policy.Unsafe, "the last was at 2026-11-27 12:00:00 UTC; wait until 2026-11-27 12:05:00 UTC", by("ann", noon.Add(4*time.Minute), DeleteControl{ID: made}))
 	m.accepted(by("ann", noon.Add(5*time.Minute), DeleteControl{ID: made}))
 	m.refused(policy.Unsafe, "wait until 2026-11-27 12:10:00 UTC", by("ann", noon.Add(6*time.Minute), drain("region/us")))
 	m.accepted(by("root", noon.Add(6*time.Minute), drain("region/us"), "slow"))
@@ -124,7 +124,7 @@ func TestFreeze(t *testing.T) {
 	made := m.accepted(by("ann", before, drain("region/us"))).Made
 	m.refused(policy.Unsafe, "wait until 2026-11-28 00:00:00 UTC", by("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: 0, StartsIn: policy.Duration(24 * time.Hour)}))
 	m.accepted(by("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute), StartsIn: policy.Duration(40 * time.Hour)}))
-	m.refused(policy.Unsafe, `safety rule "friday" lets nothing be taken out from 2026-11-27T00:00:00Z to 2026-11-28T00:00:00Z: wait until 2026-11-28 00:00:00 UTC`, by("ann", noon, drain("region/eu")))
+	m.refused(policy.Unsafe, `safety rule "friday" blocks taking anything out of service from 2026-11-27T00:00:00Z to 2026-11-28T00:00:00Z; wait until 2026-11-28 00:00:00 UTC`, by("ann", noon, drain("region/eu")))
 	m.accepted(by("ann", noon, DeleteControl{ID: made})) // lifting never waits for a window
 	sunday := time.Date(2026, 11, 29, 5, 59, 0, 0, time.UTC)
 	m.refused(policy.Unsafe, "wait until 2026-11-29 06:00:00 UTC", by("ann", sunday, drain("region/eu")))
@@ -135,9 +135,9 @@ func TestNeverTogetherAndProviders(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "apart", NeverTogether: []string{"region/us", "region/eu"}}, policy.SafetyRule{Name: "clouds", AtLeast: &policy.AtLeast{Providers: 2}},
 		policy.SafetyRule{Name: "half", AtLeast: &policy.AtLeast{Capacity: 50}})
 	m.ok(drain("region/us"))
-	m.refuse(policy.Unsafe, `safety rule "apart" never lets region/us and region/eu be drained together; region/eu and region/us would be`, drain("region/eu"))
-	m.refuse(policy.Unsafe, "wants 2 undrained providers for service www.example.com; 1 would be left (aws)", drain("region/ap"))
-	m.refuse(policy.Unsafe, "wants 50% of the capacity of service www.example.com undrained; 33.33% would be left, by the weights of its endpoints", drain("region/ap"))
+	m.refuse(policy.Unsafe, `safety rule "apart" does not allow region/us and region/eu to be drained together; region/eu and region/us would be`, drain("region/eu"))
+	m.refuse(policy.Unsafe, "requires 2 undrained providers for service www.example.com; 1 would be left (aws)", drain("region/ap"))
+	m.refuse(policy.Unsafe, "requires 50% of the capacity of service www.example.com to stay undrained; 33.33% would be left, measured by endpoint weights, because some", drain("region/ap"))
 	c := m.s.Config()
 	for i := range c.Pools {
 		c.Pools[i].Capacity = &policy.Capacity{Limit: []float64{800, 100, 100}[i]} // ap, eu, us
@@ -145,7 +145,7 @@ func TestNeverTogetherAndProviders(t *testing.T) {
 	c.SafetyRules = c.SafetyRules[2:]
 	m.ok(PutConfig{Config: *c})
 	m.ok(drain("region/eu"))
-	m.refuse(policy.Unsafe, "40% would be left, of the capacity that its pools and regions declare", drain("endpoint/ap/a"))
+	m.refuse(policy.Unsafe, "40% would be left, measured by the capacity of its pools and regions", drain("endpoint/ap/a"))
 }
 
 // A service that is renamed is the same one, to rules and to what may never be empty.
@@ -156,7 +156,7 @@ func TestARenamedServiceIsGuarded(t *testing.T) {
 	renamed.SafetyRules = []policy.SafetyRule{rule}
 	s := &renamed.Services[0]
 	s.Names, s.Name = append([]policy.Name{s.Name}, s.Names...), policy.MustName("alt.example.com")
-	m.refuse(policy.Unsafe, `safety rule "keep-two" wants 2 undrained regions`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}}})
+	m.refuse(policy.Unsafe, `safety rule "keep-two" requires 2 undrained regions`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}}})
 	m.refuse(policy.Unsafe, "no undrained IPv4 endpoint left", Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}, {Body: drain("region/ap")}}})
 	m.ok(Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}}})
 }
@@ -167,8 +167,8 @@ func TestLiftingByAndByWaitsForTheGate(t *testing.T) {
 	m.accepted(by("root", noon, PutSwitch{"g", true}))
 	id := m.accepted(by("ann", noon, drain("region/us"))).Made
 	m.accepted(by("root", noon, PutSwitch{"g", false}))
-	m.refused(policy.Unsafe, "wants the switch g on", by("ann", noon.Add(time.Minute), DeleteControl{ID: id}))
-	m.refused(policy.Unsafe, "wants the switch g on", by("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
+	m.refused(policy.Unsafe, "requires switch g to be on", by("ann", noon.Add(time.Minute), DeleteControl{ID: id}))
+	m.refused(policy.Unsafe, "requires switch g to be on", by("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
 	m.accepted(by("root", noon, PutSwitch{"g", true}))
 	m.accepted(by("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
 }
@@ -179,7 +179,7 @@ func TestAFreezeHoldsRamps(t *testing.T) {
 	before := noon.Add(-30 * time.Second)
 	id := m.accepted(by("ann", before, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 0}, Every: policy.Duration(time.Minute)}})).Made
 	m.accepted(by("node/ns1", noon.Add(30*time.Second), ExpireControls{}))
-	if c, _ := m.s.Controls.Get(id); c.Phase != policy.Paused || c.Kept() != 60 || !strings.Contains(c.Problem, "lets nothing be taken out") {
+	if c, _ := m.s.Controls.Get(id); c.Phase != policy.Paused || c.Kept() != 60 || !strings.Contains(c.Problem, "blocks taking anything out") {
 		t.Errorf("within the freeze it is %+v", c)
 	}
 	m.accepted(by("node/ns1", noon.Add(2*time.Hour), ExpireControls{}))
@@ -192,7 +192,7 @@ func TestAFreezeHoldsRamps(t *testing.T) {
 func TestAnotherTakesTheSwitchOver(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "gated", Gate: "g", TwoPeople: true})
 	m.accepted(by("ann", noon, PutSwitch{"g", true}))
-	m.refused(policy.Unsafe, "wants two people", by("ann", noon, drain("region/us")))
+	m.refused(policy.Unsafe, "requires two people", by("ann", noon, drain("region/us")))
 	m.accepted(by("bob", noon, PutSwitch{"g", true}))
 	m.accepted(by("ann", noon, drain("region/us")))
 }

@@ -149,7 +149,7 @@ func (d *making) make(b Body) error {
 	if n := len(beyond); n > 8 {
 		beyond = append(beyond[:8], "…")
 	}
-	return policy.Errorf(policy.Forbidden, "this would change %s; %s may change %s only: an admin gives it more scopes, or somebody else makes the change",
+	return policy.Errorf(policy.Forbidden, "this would change %s, but %s may change only %s; ask an admin for more scopes, or have someone else make the change",
 		strings.Join(beyond, ", "), d.change.Actor, strings.Join(scopes, ", "))
 }
 

@@ -97,11 +97,11 @@ func TestScopesReachEveryKind(t *testing.T) {
 			fresh := &machine{t: t, s: m.s, index: m.index}
 			fresh.accepted(Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 			fresh = &machine{t: t, s: m.s, index: m.index}
-			fresh.refused(policy.Forbidden, "ci may change region/none only", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
+			fresh.refused(policy.Forbidden, "ci may change only region/none; ask", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
 		}
 		for _, b := range c.beyond {
 			fresh := &machine{t: t, s: m.s, index: m.index}
-			fresh.refused(policy.Forbidden, "ci may change zone/example.com, service", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
+			fresh.refused(policy.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 		}
 	}
 	for name := range reach {
@@ -156,6 +156,6 @@ func TestScopesOfTokens(t *testing.T) {
 	m.refuse(policy.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
 	m.level(policy.FeatureReview).ok(PutToken{Token: tok})
 	tok.ID, tok.Name, tok.Scopes = "b1", "other", policy.Scopes{"monitor/x"}
-	m.refuse(policy.Invalid, "write zone/NAME", PutToken{Token: tok})
+	m.refuse(policy.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
 	roundTrip(t, m.s)
 }

@@ -30,12 +30,12 @@ func (b PutSignal) apply(d *making) error {
 		return err
 	}
 	if !d.Signals.Has(v.Name) && d.Signals.Len() >= policy.MaxSignals {
-		return policy.Errorf(policy.Invalid, "there are %d signals already, which are the most: delete some", policy.MaxSignals)
+		return policy.Errorf(policy.Invalid, "the limit of %d signals is reached; delete some", policy.MaxSignals)
 	}
 	d.Signals.Set(v.Name, v)
 	d.outcome.Revision = d.Revision
 	if !d.names(v.Name) {
-		d.outcome.Warnings = append(d.outcome.Warnings, "no monitor goes by the signal "+v.Name+" yet (monitors: [{name: ..., signal: {name: "+v.Name+"}}])")
+		d.warnf("no monitor uses signal %s yet (monitors: [{name: ..., signal: {name: %s}}])", v.Name, v.Name)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (b DeleteSignal) apply(d *making) error {
 		return err
 	}
 	if !d.Signals.Has(b.Name) {
-		return policy.Errorf(policy.NotFound, "there is no signal %q; meridian get signals shows what there is", b.Name)
+		return policy.Errorf(policy.NotFound, "there is no signal %q; list them with meridian get signals", b.Name)
 	}
 	d.Signals.Delete(b.Name)
 	d.outcome.Revision = d.Revision

@@ -25,11 +25,11 @@ func TestPutSignal(t *testing.T) {
 		t.Errorf("it is answered with %+v", o)
 	}
 	got, _ := m.s.Signals.Get("billing-ok")
-	mustEqual(t, "the signal", got, policy.Signal{Name: "billing-ok", Status: policy.Up, Actor: "pusher", At: 100e9, MaxAge: policy.DefaultSignalAge})
+	mustEqual(t, "uses signal", got, policy.Signal{Name: "billing-ok", Status: policy.Up, Actor: "pusher", At: 100e9, MaxAge: policy.DefaultSignalAge})
 	at(110, " spent ", PutSignal{"billing-ok", policy.Down, policy.MaxSignalAge})
 	got, _ = m.s.Signals.Get("billing-ok")
-	mustEqual(t, "the signal", got, policy.Signal{Name: "billing-ok", Status: policy.Down, Reason: "spent", Actor: "pusher", At: 110e9, MaxAge: policy.MaxSignalAge})
-	if o := at(110, "", PutSignal{"biling-ok", policy.Up, 0}); len(o.Warnings) != 1 || !strings.Contains(o.Warnings[0], "no monitor goes by the signal biling-ok") {
+	mustEqual(t, "uses signal", got, policy.Signal{Name: "billing-ok", Status: policy.Down, Reason: "spent", Actor: "pusher", At: 110e9, MaxAge: policy.MaxSignalAge})
+	if o := at(110, "", PutSignal{"biling-ok", policy.Up, 0}); len(o.Warnings) != 1 || !strings.Contains(o.Warnings[0], "no monitor uses signal biling-ok") {
 		t.Errorf("a name that no monitor has is answered with %+v", o)
 	}
 	m.s = roundTrip(t, m.s)
@@ -52,14 +52,14 @@ func TestPutSignalRefused(t *testing.T) {
 		t.Fatal(o, err)
 	}
 	pointers(t, o, "/name", "/status", "/reason", "/maxAge")
-	m.refuse(policy.Invalid, "a maximum age of 720h0m1s is not within 1s to 720h0m0s", PutSignal{"a", policy.Up, policy.MaxSignalAge + 1e9})
+	m.refuse(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutSignal{"a", policy.Up, policy.MaxSignalAge + 1e9})
 	s := m.s.Clone()
 	for i := range policy.MaxSignals {
 		name := fmt.Sprintf("s%d", i)
 		s.Signals.Set(name, policy.Signal{Name: name, Status: policy.Up, MaxAge: minute})
 	}
 	m.s = s
-	m.refuse(policy.Invalid, "there are 1000 signals already", PutSignal{"one-more", policy.Up, 0})
+	m.refuse(policy.Invalid, "the limit of 1000 signals is reached", PutSignal{"one-more", policy.Up, 0})
 	m.ok(PutSignal{"s7", policy.Down, 0}) // what is there may be given again
 }
 

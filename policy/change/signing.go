@@ -98,7 +98,9 @@ func (b SignZone) apply(d *making) error {
 		return err
 	}
 	if first && len(s.Foreign) > 0 {
-		d.warnSigning(z.Name, "its existing DNSKEY records stay published as foreign keys; when their signer has stopped, run meridian zone key remove-foreign")
+		if len(d.outcome.Warnings) < maxProblems {
+			d.warnf("the zone's other DNSKEY records stay published as foreign keys; when their signer has stopped, run meridian zone key remove-foreign %s all", z.Name)
+		}
 	}
 	if ttl := d.largestTTL(z); ttl > time.Duration(s.Validity)/2 {
 		d.warnSigning(z.Name, fmt.Sprintf("its largest TTL (%v) is over half the signature validity, so signatures can expire in caches; lower it, or raise validity", ttl))

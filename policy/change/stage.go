@@ -61,7 +61,7 @@ func (b StageChunk) apply(d *making) error {
 		d.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
-		return policy.Errorf(policy.Invalid, "staged writes of %d octets and %d more are over the limit of %d", total, len(b.Data), MaxStaged)
+		return policy.Errorf(policy.Invalid, "staged writes of %d bytes and %d more are over the limit of %d", total, len(b.Data), MaxStaged)
 	}
 	s, ok := d.Staged.Get(b.ID)
 	if b.Seq == 0 {

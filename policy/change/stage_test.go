@@ -55,7 +55,7 @@ func TestStagedWrite(t *testing.T) {
 func TestStagedEnvelope(t *testing.T) {
 	m := started(t)
 	z := zone(t, "example.com", "other.example.com A")
-	o := m.refused(policy.Stale, "zone example.com is at revision", Change{IfMatch: of(uint64(99)), Body: stage(m, "s", PutZone{z}, 64)})
+	o := m.refused(policy.Stale, "zone example.com is now at revision", Change{IfMatch: of(uint64(99)), Body: stage(m, "s", PutZone{z}, 64)})
 	mustEqual(t, "what is staged after a refusal", m.s.Staged.Len(), 0)
 	if o.Revision != 0 {
 		t.Fatal("a refusal made a revision")

@@ -20,14 +20,14 @@ func (b PutSwitch) apply(d *making) error {
 		return policy.Errorf(policy.Invalid, "%v", err)
 	}
 	if strings.TrimSpace(d.change.Reason) == "" {
-		return policy.Errorf(policy.Invalid, "a switch is thrown for a reason (--reason, or \"reason\"): whoever finds it so will want to know")
+		return policy.Errorf(policy.Invalid, `changing a switch needs a reason (--reason, or "reason") for the next person on call`)
 	}
 	if err := d.match("the state", d.base.Revision); err != nil {
 		return err
 	}
 	old, ok := d.Switches.Get(b.Name)
 	if !ok && d.Switches.Len() >= policy.MaxSwitches {
-		return policy.Errorf(policy.Invalid, "there are %d switches already, which are the most: delete some", policy.MaxSwitches)
+		return policy.Errorf(policy.Invalid, "the limit of %d switches is reached; delete some", policy.MaxSwitches)
 	}
 	if ok && old.On == b.On && old.Actor == d.change.Actor { // thrown by another it is theirs, where it takes two
 		d.outcome.Revision = d.Revision
@@ -36,7 +36,7 @@ func (b PutSwitch) apply(d *making) error {
 	d.revise()
 	d.Switches.Set(b.Name, policy.Switch{Name: b.Name, On: b.On, Reason: strings.TrimSpace(d.change.Reason), Actor: d.change.Actor, At: d.Clock})
 	if len(d.Gates(b.Name)) == 0 {
-		d.outcome.Warnings = append(d.outcome.Warnings, "no safety rule goes by the switch "+b.Name+" (safetyRules: [{name: ..., gate: "+b.Name+"}])")
+		d.warnf("no safety rule uses switch %s (safetyRules: [{name: ..., gate: %s}])", b.Name, b.Name)
 	}
 	return nil
 }
@@ -51,13 +51,13 @@ func (b DeleteSwitch) apply(d *making) error {
 		return err
 	}
 	if !d.Switches.Has(b.Name) {
-		return policy.Errorf(policy.NotFound, "there is no switch %q; it was never thrown, or was deleted", b.Name)
+		return policy.Errorf(policy.NotFound, "there is no switch %q; it was never set, or was deleted", b.Name)
 	}
 	if err := d.match("the state", d.base.Revision); err != nil {
 		return err
 	}
 	if rules := d.Gates(b.Name); len(rules) > 0 {
-		return policy.Errorf(policy.Conflict, "switch/%s is in use: safety-rule/%s go by it; change them first", b.Name, strings.Join(rules, ", safety-rule/"))
+		return policy.Errorf(policy.Conflict, "switch/%s is in use by safety-rule/%s; change those rules first", b.Name, strings.Join(rules, ", safety-rule/"))
 	}
 	d.revise()
 	d.Switches.Delete(b.Name)

@@ -28,25 +28,25 @@ func (b PutToken) apply(d *making) error {
 		return policy.Errorf(policy.Invalid, "%v", err)
 	}
 	if b.ID == "" || len(b.Hash) != sha256.Size {
-		return policy.Errorf(policy.Invalid, "a token needs an id and a hash of %d octets", sha256.Size)
+		return policy.Errorf(policy.Invalid, "a token needs an id and a hash of %d bytes", sha256.Size)
 	}
 	if b.ExpiresIn != 0 && (b.ExpiresIn < policy.MinTokenLife || b.ExpiresIn > policy.MaxTokenLife) {
-		return policy.Errorf(policy.Invalid, "a token's life of %v is not within %v to %v", b.ExpiresIn, policy.MinTokenLife, policy.MaxTokenLife)
+		return policy.Errorf(policy.Invalid, "a token's lifetime must be between %v and %v, not %v", policy.MinTokenLife, policy.MaxTokenLife, b.ExpiresIn)
 	}
 	if b.Token.Joins() != (len(b.JoinKey) > 0) {
 		return policy.Errorf(policy.Invalid, "tokens with the role %s or %s, and no others, have a join key", policy.RoleAdmin, policy.RoleNode)
 	}
 	for id, t := range d.Tokens.All {
 		if id == b.ID {
-			return policy.Errorf(policy.Conflict, "there is a token %s already; make another one", b.ID)
+			return policy.Errorf(policy.Conflict, "token %s already exists; create another one", b.ID)
 		}
 		if t.Name == b.Name && !t.Expired(d.Clock) {
-			return policy.Errorf(policy.Conflict, "there is a token %q already, %s; revoke it first, or take another name", t.Name, t.ID)
+			return policy.Errorf(policy.Conflict, "a token named %q already exists (%s); revoke it first, or choose another name", t.Name, t.ID)
 		}
 	}
 	d.forgetTokens()
 	if d.Tokens.Len() >= policy.MaxTokens {
-		return policy.Errorf(policy.Conflict, "there are %d tokens, which is the most; revoke some", policy.MaxTokens)
+		return policy.Errorf(policy.Conflict, "the limit of %d tokens is reached; revoke some", policy.MaxTokens)
 	}
 	t := b.Token
 	t.CreatedAt, t.ExpiresAt = d.Clock, 0
@@ -107,7 +107,7 @@ func (b DeleteToken) apply(d *making) error {
 		left = left || id != b.ID && t.Role == policy.RoleAdmin && t.ExpiresAt == 0
 	}
 	if !left {
-		return policy.Errorf(policy.Unsafe, "no admin token without an expiry would be left; make another one first")
+		return policy.Errorf(policy.Unsafe, "this is the last admin token that never expires; create another one first")
 	}
 	d.revise()
 	d.Tokens.Delete(b.ID)

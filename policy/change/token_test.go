@@ -24,14 +24,14 @@ func TestTokens(t *testing.T) {
 	if made.CreatedAt != m.s.Clock || made.ExpiresAt != m.s.Clock+int64(time.Hour) || made.Expired(m.s.Clock) || !made.Expired(made.ExpiresAt) || string(m.s.Cluster.JoinKeys["b1"]) != "key" {
 		t.Errorf("%+v, %v", made, m.s.Cluster.JoinKeys)
 	}
-	m.refuse(policy.Conflict, `"ci" already, a1`, PutToken{Token: token("c1", "ci", policy.RoleViewer)})
+	m.refuse(policy.Conflict, `"ci" already exists (a1)`, PutToken{Token: token("c1", "ci", policy.RoleViewer)})
 	m.refuse(policy.Conflict, "token a1 already", PutToken{Token: token("a1", "other", policy.RoleViewer)})
 	m.refuse(policy.Invalid, "is not a role", PutToken{Token: token("c1", "other", "king")})
 	m.refuse(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleViewer), JoinKey: []byte("key")})
 	m.refuse(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleAdmin)})
-	m.refuse(policy.Invalid, "hash of 32 octets", PutToken{Token: policy.Token{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}}})
-	m.refuse(policy.Invalid, "not within", PutToken{Token: token("c1", "other", policy.RoleViewer), ExpiresIn: policy.Duration(time.Second)})
-	m.refuse(policy.Unsafe, "no admin token without an expiry would be left", DeleteToken{first})
+	m.refuse(policy.Invalid, "hash of 32 bytes", PutToken{Token: policy.Token{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}}})
+	m.refuse(policy.Invalid, "a token's lifetime must be between 1m0s and 87600h0m0s, not 1s", PutToken{Token: token("c1", "other", policy.RoleViewer), ExpiresIn: policy.Duration(time.Second)})
+	m.refuse(policy.Unsafe, "this is the last admin token that never expires; create", DeleteToken{first})
 	m.refuse(policy.NotFound, `no token "x"`, DeleteToken{"x"})
 	before := m.s.Cluster.JoinKeys
 	m.ok(DeleteToken{"b1"})

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -36,7 +37,7 @@ const (
 	classAny  = 255
 )
 
-// rcode is the response code of a failed update. Its name starts the message of the refusal.
+// rcode is the response code of a failed update. Its name is the code of the refusal, and starts its message.
 type rcode int
 
 const (
@@ -56,7 +57,7 @@ var rcodeNames = []string{
 }
 
 func (c rcode) errorf(format string, args ...any) error {
-	return policy.Errorf(policy.Conflict, "%s: %s", rcodeNames[c], fmt.Sprintf(format, args...))
+	return policy.Errorf(policy.Conflict, "%s: %s", rcodeNames[c], message.Sprintf(format, args...)).WithCode(rcodeNames[c])
 }
 
 // AnswerTo is the answer to an update with this outcome.
@@ -64,12 +65,18 @@ func AnswerTo(o policy.Outcome) policy.UpdateAnswer {
 	if o.Refused == nil {
 		return policy.UpdateAnswer{Index: o.Index}
 	}
-	code, reason := int(denied), o.Refused.Error()
-	name, rest, _ := strings.Cut(reason, ": ")
-	if i := slices.Index(rcodeNames, name); i > 0 {
-		code, reason = i, rest
+	a := policy.UpdateAnswer{Index: o.Index, Rcode: int(denied), Reason: o.Refused.Error()}
+	code := slices.Index(rcodeNames, o.Refused.Code)
+	if o.Unhashed {
+		a.Why = &policy.Reason{Code: string(o.Refused.Kind)}
+	} else if o.Refused.Code == "" {
+		code = message.LegacyRcode(a.Reason, rcodeNames)
 	}
-	return policy.UpdateAnswer{Index: o.Index, Rcode: code, Reason: fmt.Sprintf("%.300s", reason)}
+	if code > 0 {
+		a.Rcode, a.Reason = code, strings.TrimPrefix(a.Reason, rcodeNames[code]+": ")
+	}
+	a.Reason = fmt.Sprintf("%.300s", a.Reason)
+	return a
 }
 
 // UpdateID identifies a request by its signature. IDs sort by the Unix time at which the signature expires.

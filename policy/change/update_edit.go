@@ -197,7 +197,7 @@ func (u *updating) commit() error {
 		return nil
 	}
 	if refusal, ok := u.d.edited(u.zone, z, u.edited).(*policy.Error); ok {
-		return denied.errorf("%s", refusal.Problems[0].Message)
+		return denied.errorf("%s", refusal.Problems[0].Text())
 	}
 	for _, server := range u.d.unreachableServers(z) {
 		if !slices.Contains(u.d.unreachableServers(u.zone), server) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -65,6 +66,9 @@ func (d *making) warnOfGrants(k *policy.TSIGKey) {
 		}
 	}
 }
+
+// warnf adds a warning.
+func (d *making) warnf(format string, args ...any) { d.outcome.Warn(message.Sprintf(format, args...)) }
 
 // warnBriefly adds a warning, unless it is empty or there are many already.
 func (d *making) warnBriefly(text string) {

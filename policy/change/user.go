@@ -26,10 +26,10 @@ func (b PutUser) apply(d *making) error {
 		return err
 	}
 	if d.Users.Has(b.Name) {
-		return policy.Errorf(policy.Conflict, "there is a user %q already", b.Name)
+		return policy.Errorf(policy.Conflict, "user %q already exists", b.Name)
 	}
 	if d.Users.Len() >= policy.MaxUsers {
-		return policy.Errorf(policy.Conflict, "there are %d users, which is the most; remove some", policy.MaxUsers)
+		return policy.Errorf(policy.Conflict, "the limit of %d users is reached; delete some", policy.MaxUsers)
 	}
 	u := b.User
 	u.CreatedAt, u.PasswordAt, u.CreatedBy = d.Clock, d.Clock, d.change.Actor
@@ -43,14 +43,14 @@ func checkPerson(level int, role string, scopes policy.Scopes) error {
 		return err
 	}
 	if role == policy.RoleNode {
-		return policy.Errorf(policy.Invalid, "the role %s is for joining alone, with a token; a user has another", role)
+		return policy.Errorf(policy.Invalid, "the %s role is only for join tokens; choose another role for a user", role)
 	}
 	return policy.CheckScopesAt(level, role, scopes)
 }
 
 func checkSealed(password []byte) error {
 	if len(password) == 0 || len(password) > 1024 {
-		return policy.Errorf(policy.Invalid, "a sealed password has 1 to 1024 octets, not %d", len(password))
+		return policy.Errorf(policy.Invalid, "a sealed password has 1 to 1024 bytes, not %d", len(password))
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (b UpdateUser) apply(d *making) error {
 		}
 		u.Role, u.Scopes = b.Role, b.Scopes
 	} else if len(b.Scopes) > 0 {
-		return policy.Errorf(policy.Invalid, "scopes come with a role; say which the user is to have")
+		return policy.Errorf(policy.Invalid, "scopes require a role; set the user's role too")
 	}
 	if b.Disabled != nil {
 		u.Disabled = *b.Disabled
@@ -127,7 +127,7 @@ func (b PutSession) apply(d *making) error {
 	s := b.Session
 	s.CreatedAt, s.SeenAt = d.Clock, d.Clock
 	if len(s.ID) != 64 || d.Sessions.Has(s.ID) {
-		return policy.Errorf(policy.Invalid, "a session needs a hash of 32 octets in hex, of its own")
+		return policy.Errorf(policy.Invalid, "a session needs a hash of 32 bytes in hex, of its own")
 	}
 	if err := d.CheckSession(s); err != nil {
 		return err
@@ -145,7 +145,7 @@ func (b PutSession) apply(d *making) error {
 		mine = mine[1:]
 	}
 	if d.Sessions.Len() >= policy.MaxSessions {
-		return policy.Errorf(policy.TooMany, "there are %d sessions, which is the most; some end within %v", policy.MaxSessions, policy.SessionIdle)
+		return policy.Errorf(policy.TooMany, "the limit of %d sessions is reached; some will expire within %v", policy.MaxSessions, policy.SessionIdle)
 	}
 	d.Sessions.Set(s.ID, s)
 	return nil
@@ -208,14 +208,14 @@ func (b PutOIDC) apply(d *making) error {
 		return err
 	}
 	if b.OIDC == nil && d.Cluster.OIDC == nil {
-		return policy.Errorf(policy.NotFound, "there is no log-in by OIDC")
+		return policy.Errorf(policy.NotFound, "OIDC login is not configured")
 	}
 	if b.OIDC != nil {
-		if err := b.OIDC.CheckAt(d.Feature); err != nil {
+		if err := d.trusting(b.OIDC.CheckAt(d.Feature)); err != nil {
 			return err
 		}
 		if ref := b.OIDC.ClientSecret; ref != nil && !d.Secrets.Has(ref.Secret) {
-			return policy.Errorf(policy.Invalid, "there is no secret %q; put it first: meridian secret set %s", ref.Secret, ref.Secret)
+			return policy.Errorf(policy.Invalid, "there is no secret %q; create it first: meridian secret set %s", ref.Secret, ref.Secret)
 		}
 	}
 	d.revise()

@@ -17,7 +17,7 @@ type PutZone struct {
 // MarshalBinary is the zone's wire form.
 func (b PutZone) MarshalBinary() ([]byte, error) {
 	if b.Zone == nil {
-		return nil, policy.Errorf(policy.Invalid, "there is no zone to put")
+		return nil, policy.Errorf(policy.Invalid, "the change contains no zone")
 	}
 	return b.Zone.MarshalBinary()
 }
@@ -30,7 +30,7 @@ func (b *PutZone) UnmarshalBinary(data []byte) (err error) {
 
 func (b PutZone) apply(d *making) error {
 	if b.Zone == nil {
-		return policy.Errorf(policy.Invalid, "there is no zone to put")
+		return policy.Errorf(policy.Invalid, "the change contains no zone")
 	}
 	z := b.Zone.Copy()
 	old, existed := d.Zones.Get(z.Name.Key())
@@ -107,19 +107,19 @@ func (d *making) clash(s *policy.Service, n policy.Name, z *policy.Zone) error {
 		return nil
 	}
 	if o.Find(policy.TypeCNAME) != nil {
-		return policy.Errorf(policy.Conflict, "%s is a CNAME in the zone %s and steered by service %s; a CNAME stands alone (RFC 2181 section 10.1): take one of them out", n, z.Name, s.ID())
+		return policy.Errorf(policy.Conflict, "%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1), so remove one of them", n, z.Name, s.ID())
 	}
 	for k := range policy.AnswerKinds {
 		if o.Find(k.Type()) != nil && d.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.Family() }) {
-			return policy.Errorf(policy.Conflict, "%s has %s records in the zone %s and is steered by service %s, which has %s endpoints; take one of them out", n, k.TypeName(), z.Name, s.ID(), k)
+			return policy.Errorf(policy.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; remove the records or the service", n, k.TypeName(), z.Name, s.ID(), k)
 		}
 	}
 	switch {
 	case !d.AnyEndpoint(s, (*policy.Endpoint).Alias):
 	case n == z.Name:
-		return policy.Errorf(policy.Conflict, "%s is the apex of its zone, where no CNAME may stand (RFC 1034 section 3.6.2), but a pool of service %s has an endpoint with a hostname; give it addresses, or resolve: flatten%s", n, s.ID(), d.flattens())
+		return policy.Errorf(policy.Conflict, "%s is a zone apex and cannot be a CNAME (RFC 1034 section 3.6.2), but service %s has an endpoint with a hostname; give it addresses, or set resolve: flatten%s", n, s.ID(), d.flattens())
 	case len(o.RRsets) > 0 && o.Find(policy.TypeNS) == nil: // a delegation wins anyway
-		return policy.Errorf(policy.Conflict, "%s has records in the zone %s and is steered by service %s, which has an endpoint with a hostname; it is answered as a CNAME, which stands alone (RFC 2181 section 10.1): give the endpoint addresses, or resolve: flatten%s", n, z.Name, s.ID(), d.flattens())
+		return policy.Errorf(policy.Conflict, "%s has records in zone %s, but service %s has a hostname endpoint that returns a CNAME, which cannot coexist with them (RFC 2181 section 10.1); give the endpoint addresses, or set resolve: flatten%s", n, z.Name, s.ID(), d.flattens())
 	}
 	return nil
 }
@@ -167,11 +167,11 @@ func (d *making) checkServices(services []policy.Service) error {
 		for _, n := range s.Owners() {
 			z := d.zoneOrExpected(n)
 			if z == nil {
-				p.Add(fmt.Sprintf("/services/%d", i), "no zone holds %s; import its zone first (meridian zone import FILE)", n)
+				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE)", n)
 			} else if err := d.clash(s, n, z); err != nil {
 				p.Add(fmt.Sprintf("/services/%d", i), "%v", err)
 			}
 		}
 	}
-	return p.Err("the configuration does not fit the zones")
+	return p.Err("the configuration conflicts with the zones")
 }

@@ -58,19 +58,19 @@ func TestClashes(t *testing.T) {
 		records  []string
 		fragment string // "" for allowed
 	}{
-		{"A beside A", v4, "www.example.com", []string{"www.example.com A"}, "www.example.com has A records in the zone example.com and is steered by service www.example.com, which has IPv4 endpoints"},
+		{"A beside A", v4, "www.example.com", []string{"www.example.com A"}, "www.example.com has A records in zone example.com and is also steered by service www.example.com, which has IPv4 endpoints"},
 		{"AAAA beside IPv4 only", v4, "www.example.com", []string{"www.example.com AAAA"}, ""},
-		{"AAAA beside both", both, "www.example.com", []string{"www.example.com AAAA"}, "has AAAA records in the zone"},
-		{"CNAME", v4, "www.example.com", []string{"www.example.com CNAME"}, "www.example.com is a CNAME in the zone example.com"},
+		{"AAAA beside both", both, "www.example.com", []string{"www.example.com AAAA"}, "has AAAA records in zone"},
+		{"CNAME", v4, "www.example.com", []string{"www.example.com CNAME"}, "www.example.com is a CNAME in zone example.com"},
 		{"TXT beside addresses", both, "www.example.com", []string{"www.example.com TXT"}, ""},
-		{"TXT beside a hostname", host, "www.example.com", []string{"www.example.com TXT"}, "which stands alone (RFC 2181 section 10.1)"},
+		{"TXT beside a hostname", host, "www.example.com", []string{"www.example.com TXT"}, "which cannot coexist with them (RFC 2181 section 10.1)"},
 		{"A beside a hostname", host, "www.example.com", []string{"www.example.com A"}, "has A records"},
 		{"addresses at the apex", both, "example.com", nil, ""},
-		{"a hostname at the apex", host, "example.com", nil, "is the apex of its zone, where no CNAME may stand"},
+		{"a hostname at the apex", host, "example.com", nil, "is a zone apex and cannot be a CNAME"},
 		{"a hostname below", host, "www.example.com", nil, ""},
-		{"TXT beside TXT", records(both, "TXT"), "www.example.com", []string{"www.example.com TXT"}, "www.example.com has TXT records in the zone example.com and is steered by service www.example.com, which has TXT endpoints"},
+		{"TXT beside TXT", records(both, "TXT"), "www.example.com", []string{"www.example.com TXT"}, "www.example.com has TXT records in zone example.com and is also steered by service www.example.com, which has TXT endpoints"},
 		{"TXT beside MX", records(both, "MX"), "www.example.com", []string{"www.example.com TXT"}, ""},
-		{"CNAME beside records", records(both, "MX"), "www.example.com", []string{"www.example.com CNAME"}, "is a CNAME in the zone"},
+		{"CNAME beside records", records(both, "MX"), "www.example.com", []string{"www.example.com CNAME"}, "is a CNAME in zone"},
 		{"records at the apex", records(both, "HTTPS"), "example.com", nil, ""},
 		{"a hostname at an empty non-terminal", host, "www.example.com", []string{"a.www.example.com A"}, ""},
 		{"a wildcard and its own records", v4, "*.example.com", []string{"*.example.com A"}, "has A records"},
@@ -119,7 +119,7 @@ func TestFlattenIsKept(t *testing.T) {
 	m := newMachine(t)
 	m.ok(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
 	for target, fragment := range map[string]string{
-		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org, and no zone here holds lb.example.org; flatten takes addresses from the zones here: write the endpoint's own addresses, or leave resolve out for a CNAME",
+		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org, but lb.example.org is not in any hosted zone; flatten uses addresses from hosted zones, so set the endpoint's addresses, or omit resolve to return a CNAME",
 		"none.example.com": "the zone example.com has no none.example.com",
 		"note.example.com": "note.example.com has neither A nor AAAA records",
 		"example.com":      "endpoint/p/lb flattens example.com, which service example.com steers; let that service steer this name too",
@@ -127,10 +127,10 @@ func TestFlattenIsKept(t *testing.T) {
 		m.refuse(policy.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
 	}
 	m.ok(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
-	m.refuse(policy.Conflict, "endpoint/p/lb flattens lb.example.com, and then the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
-	m.refuse(policy.Conflict, "lb.example.com is delegated away", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
+	m.refuse(policy.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
+	m.refuse(policy.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
 	m.refuse(policy.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
-	m.refuse(policy.Conflict, "no zone here holds lb.example.com", DeleteZone{name("example.com")})
+	m.refuse(policy.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})
 	m.refuse(policy.Conflict, "example.com has A records", PutZone{zone(t, "example.com", "lb.example.com A", "example.com A")})
 	m.ok(PutZone{zone(t, "example.com", "lb.example.com AAAA")})
 	m.ok(PutConfig{Config: serviceConfig(pool("p", ""), "example.com")})
@@ -140,8 +140,8 @@ func TestFlattenIsKept(t *testing.T) {
 func TestServiceOutsideEveryZone(t *testing.T) {
 	m := newMachine(t)
 	m.ok(PutZone{zone(t, "example.com")})
-	m.refuse(policy.Invalid, "/services/0: no zone holds www.example.org; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
-	m.refuse(policy.Invalid, "no zone holds com", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
+	m.refuse(policy.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
+	m.refuse(policy.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
 	m.ok(PutConfig{Config: serviceConfig(pool("p", ""), "www.example.com")})
 	m.refuse(policy.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
 }
@@ -150,18 +150,18 @@ func TestServiceOutsideEveryZone(t *testing.T) {
 func TestZonesWithinZones(t *testing.T) {
 	// A sub-zone whose records clash.
 	m := withService(t, zone(t, "example.com"), pool("p", ""), "www.sub.example.com")
-	m.refuse(policy.Conflict, "has A records in the zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
+	m.refuse(policy.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
 	m.ok(PutZone{zone(t, "sub.example.com")})
 	// The parent's own records at the name do not matter while the sub-zone is there, and block its going.
 	m.ok(PutZone{zone(t, "example.com", "www.sub.example.com A")})
-	m.refuse(policy.Conflict, "has A records in the zone example.com", DeleteZone{name("sub.example.com")})
+	m.refuse(policy.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
 	m.ok(PutZone{zone(t, "example.com")})
 	m.ok(DeleteZone{name("sub.example.com")})
 	m.refuse(policy.Conflict, "delete the service first", DeleteZone{name("example.com")})
 
 	// A sub-zone that makes a steered name with a hostname an apex.
 	m = withService(t, zone(t, "example.com"), hostnamePool("p", ""), "www.example.com")
-	m.refuse(policy.Conflict, "is the apex of its zone", PutZone{zone(t, "www.example.com")})
+	m.refuse(policy.Conflict, "is a zone apex and cannot be a", PutZone{zone(t, "www.example.com")})
 
 	// A zone in between does not take names from a deeper one.
 	m = withService(t, zone(t, "a.b.example.com"), pool("p", ""), "www.a.b.example.com")

@@ -76,7 +76,7 @@ func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*po
 // not get into the log. Decode does it by itself; who reads a configuration, or an
 // object of one, with DecodeInto has to ask for it.
 func CheckObjects(c *policy.Config) error {
-	return policy.Collect(func(p *policy.Problems) { checkObjects(c, p) }).Err("the document cannot be read")
+	return unreadable(policy.Collect(func(p *policy.Problems) { checkObjects(c, p) }))
 }
 
 func checkObjects(c *policy.Config, p *policy.Problems) {

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -73,7 +74,15 @@ func (r *reader) err() error {
 	case r.more > 0:
 		r.problems = append(r.problems, policy.Problem{File: r.file, Message: fmt.Sprintf("and %d more errors", r.more)})
 	}
-	return r.problems.Err("the document cannot be read")
+	return unreadable(r.problems)
+}
+
+// unreadable returns the refusal of a document with these problems, or nil if there are none.
+func unreadable(problems policy.Problems) error {
+	if len(problems) == 0 {
+		return nil
+	}
+	return policy.NewError(policy.Invalid, message.Raw("the document cannot be read"), problems...).WithCode(message.Unreadable)
 }
 
 // add notes a mistake at a node, or about the whole document.

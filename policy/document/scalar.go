@@ -3,12 +3,15 @@ package document
 import (
 	"encoding"
 	"fmt"
+	"net/netip"
 	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 var (
@@ -34,7 +37,10 @@ func (r *reader) text(n *yaml.Node, at string, v reflect.Value) {
 		return
 	}
 	if err := v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(n.Value)); err != nil {
-		r.add(n, at, "%v", err)
+		before := len(r.problems)
+		if r.add(n, at, "%v", err); len(r.problems) > before && v.Type() == reflect.TypeFor[netip.Addr]() {
+			r.problems[before].Code = message.BadAddress
+		}
 	}
 }
 

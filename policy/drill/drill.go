@@ -7,12 +7,13 @@
 package drill
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Why a run did not end well, or did not start. A failed check of preflight has its own name as the code.
@@ -38,6 +39,8 @@ type Move struct {
 	Put  []Put    // controls that are to be put in force
 	Lift []string // controls that are to be taken away, by id
 	Back []Back   // controls that are to go back in steps
+
+	s *policy.State // that the run was moved in
 }
 
 // Back is a control that goes back over a time, after which it is gone.
@@ -56,7 +59,9 @@ func (m *Move) Led(label, before string, now int64) {
 	for at > 0 && r.Timeline[at-1].At == now {
 		at--
 	}
-	r.Timeline = slices.Insert(slices.Clone(r.Timeline), at, policy.DrillNote{At: now, Phase: r.Phase, Text: label + " leads now, and goes on with it; " + before + " did before"})
+	note := policy.DrillNote{At: now, Phase: r.Phase}
+	note.Text, note.Why = cmp.Or(m.s, &policy.State{}).Explain(message.Coded("new-leader", "%s took over from %s as leader and continues the drill", label, before))
+	r.Timeline = slices.Insert(slices.Clone(r.Timeline), at, note)
 }
 
 // Put is a control that a step makes. Whoever applies it gives it its id.
@@ -67,7 +72,6 @@ type Put struct {
 
 // mover is a run on the move.
 type mover struct {
-	s   *policy.State
 	now int64
 	Move
 }
@@ -84,7 +88,7 @@ func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 	}
 	group, going := m.group()
 	if !going {
-		m.end("", "")
+		m.end("", message.Text{})
 		return m.done()
 	}
 	moved := false
@@ -109,7 +113,7 @@ func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 func newMover(s *policy.State, r policy.Drill, now int64) *mover {
 	r.Steps = slices.Clone(r.Steps)
 	r.Timeline = slices.Clip(r.Timeline)
-	return &mover{s: s, now: now, Move: Move{Run: r}}
+	return &mover{now: now, Move: Move{Run: r, s: s}}
 }
 
 func (m *mover) done() (Move, bool) {
@@ -128,11 +132,18 @@ func (m *mover) group() (int, bool) {
 }
 
 // note adds to the timeline, to a bound: the first and the last are kept.
-func (m *mover) note(format string, args ...any) {
-	m.Run.Timeline = append(m.Run.Timeline, policy.DrillNote{At: m.now, Phase: m.Run.Phase, Text: cut(fmt.Sprintf(format, args...))})
+func (m *mover) note(code, format string, args ...any) {
+	text, why := explain(m.s, message.Coded(code, format, args...))
+	m.Run.Timeline = append(m.Run.Timeline, policy.DrillNote{At: m.now, Phase: m.Run.Phase, Text: text, Why: why})
 	if n := len(m.Run.Timeline); n > policy.MaxDrillNotes {
 		m.Run.Timeline = slices.Delete(slices.Clone(m.Run.Timeline), policy.MaxDrillNotes/2, n-policy.MaxDrillNotes/2)
 	}
+}
+
+// explain is like State.Explain, but limits the length.
+func explain(s *policy.State, t message.Text) (string, *policy.Reason) {
+	text, why := s.Explain(t)
+	return cut(text), why
 }
 
 func cut(text string) string {
@@ -149,30 +160,26 @@ func (m *mover) enter(phase string) {
 }
 
 // ended says why a run may not go on; "" when it may.
-func (m *mover) ended() (code, problem string) {
+func (m *mover) ended() (code string, problem message.Text) {
 	r := &m.Run
 	if m.now >= r.ExpiresAt {
-		return CodeExpired, fmt.Sprintf("its hard end came, %v after its start", time.Duration(r.ExpiresAt-max(r.StartedAt, r.CreatedAt)).Round(time.Second))
+		return CodeExpired, message.Coded(CodeExpired, "the run reached its time limit of %v", time.Duration(r.ExpiresAt-max(r.StartedAt, r.CreatedAt)).Round(time.Second))
 	}
 	if r.StartedAt == 0 || r.Practice { // nothing is done yet, and preflight looks at the rest
-		return "", ""
+		return "", problem
 	}
 	for _, text := range r.Plan.AbortWhen {
-		problem, err := m.s.Condition(text, m.now)
-		if err != nil {
-			problem = text + " cannot be told: " + err.Error()
-		}
-		if problem != "" {
+		if problem := m.s.Violation(text, m.now); !problem.Empty() {
 			return CodeCondition, problem
 		}
 	}
 	if !r.Acts() {
-		return "", ""
+		return "", problem
 	}
-	if problem := Failure(m.s, &r.Plan); problem != "" {
+	if problem := FailureText(m.s, &r.Plan); !problem.Empty() {
 		return CodeFailure, problem
 	}
-	if problem := operated(m.s, &r.Plan); problem != "" {
+	if problem := operated(m.s, &r.Plan); !problem.Empty() {
 		return CodeControl, problem
 	}
 	for i := range r.Steps {
@@ -181,11 +188,11 @@ func (m *mover) ended() (code, problem string) {
 				continue
 			}
 			if c, ok := m.s.Controls.Get(id); !ok || c.Phase == policy.Returning {
-				return CodeLifted, fmt.Sprintf("the control %s of its step %s was lifted", id, r.Steps[i].Name)
+				return CodeLifted, message.Coded(CodeLifted, "control %s of step %s was lifted", id, r.Steps[i].Name)
 			}
 		}
 	}
-	return "", ""
+	return "", problem
 }
 
 // lift takes controls of the run away. A step that is restored keeps their ids, by which its report knows what left by them.
@@ -208,7 +215,7 @@ func without(list []string, one string) []string {
 }
 
 // end is the end of a run: nothing of what it did is left.
-func (m *mover) end(code, problem string) {
+func (m *mover) end(code string, problem message.Text) {
 	r := &m.Run
 	phase := policy.DrillDone
 	switch {
@@ -238,30 +245,32 @@ func (m *mover) end(code, problem string) {
 		case policy.StepRunning:
 			st.State, st.EndedAt = policy.StepSkipped, m.now
 			if st.Kind == policy.StepWebhook {
-				st.State, st.Problem = policy.StepFailed, "the run ended while it was called: it may have been done"
+				st.State = policy.StepFailed
+				st.Problem, st.Why = explain(m.s, message.Coded("webhook-interrupted", "the run ended during the webhook call, which may have taken effect"))
 			}
 		}
 	}
-	r.Code, r.Problem = code, cut(problem)
+	r.Code = code
+	r.Problem, r.Why = explain(m.s, problem)
 	m.enter(phase)
 	r.EndedAt = m.now
-	if problem != "" {
-		m.note("%s: %s", phase, problem)
+	if !problem.Empty() {
+		m.note("ended", "%s: %s", phase, problem)
 	} else {
-		m.note("%s", phase)
+		m.note("ended", "%s", phase)
 	}
 }
 
-// Abort ends a run for somebody, whatever it is at.
-func Abort(s *policy.State, r policy.Drill, now int64, problem string) Move {
+// AbortFor ends a run for somebody, whatever it is at.
+func AbortFor(s *policy.State, r policy.Drill, now int64, problem message.Text) Move {
 	m := newMover(s, r, now)
 	m.end(CodeOperator, problem)
 	v, _ := m.done()
 	return v
 }
 
-// Refused is a run of which a step was not let do what it does.
-func Refused(s *policy.State, r policy.Drill, now int64, step int, problem string) Move {
+// RefusedFor is a run of which a step was not let do what it does.
+func RefusedFor(s *policy.State, r policy.Drill, now int64, step int, problem message.Text) Move {
 	m := newMover(s, r, now)
 	st := &m.Run.Steps[step]
 	if st.State == "" {
@@ -273,8 +282,8 @@ func Refused(s *policy.State, r policy.Drill, now int64, step int, problem strin
 	return v
 }
 
-// Skip is a scheduled run that does not start.
-func Skip(s *policy.State, r policy.Drill, now int64, code, problem string) policy.Drill {
+// SkipFor is a scheduled run that does not start.
+func SkipFor(s *policy.State, r policy.Drill, now int64, code string, problem message.Text) policy.Drill {
 	m := newMover(s, r, now)
 	m.end(code, problem)
 	return m.Run

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
@@ -129,8 +131,8 @@ func uses(s *policy.State, pool string, in map[string]bool) bool {
 	return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return in[policy.EndpointID(pool, e.Name)] })
 }
 
-// Failure says what of the world that a plan leaves in service is down: more than half of a region or a pool. "" when nothing is.
-func Failure(s *policy.State, p *policy.DrillPlan) string {
+// FailureText says what of the world that a plan leaves in service is down: more than half of a region or a pool. It is empty if nothing is.
+func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 	in := concerned(s, p)
 	count := map[string][2]int{}
 	for v, region := range everyEndpoint(s) {
@@ -150,21 +152,23 @@ func Failure(s *policy.State, p *policy.DrillPlan) string {
 			count[g] = n
 		}
 	}
-	var down []string
+	var groups, down []string
 	for g, n := range count {
 		if 2*n[1] > n[0] {
+			groups = append(groups, g)
 			down = append(down, fmt.Sprintf("%s (%d of %d endpoints)", g, n[1], n[0]))
 		}
 	}
 	if len(down) == 0 {
-		return ""
+		return message.Text{}
 	}
+	slices.Sort(groups)
 	slices.Sort(down)
-	return "down, and not by the drill: " + strings.Join(down, ", ")
+	return message.Sprintf("real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&policy.Reason{Code: CodeFailure, Args: groups})
 }
 
 // operated says which control of an operator is on what a plan takes out.
-func operated(s *policy.State, p *policy.DrillPlan) string {
+func operated(s *policy.State, p *policy.DrillPlan) message.Text {
 	in := concerned(s, p)
 	for _, c := range s.Controls.All {
 		if c.Source != policy.ByOperator || c.Phase == policy.Refused {
@@ -173,97 +177,95 @@ func operated(s *policy.State, p *policy.DrillPlan) string {
 		if t, err := policy.ParseTarget(c.Target); err == nil {
 			for pool, e := range s.Covered(t) { // of a service those that it uses
 				if in[policy.EndpointID(pool.Name, e.Name)] {
-					return fmt.Sprintf("%s controls %s (%s, %s)", c.Actor, c.Target, c.Action, c.ID)
+					return message.Coded(CodeControl, "%s already has a control on %s (%s, %s)", c.Actor, c.Target, c.Action, c.ID)
 				}
 			}
 		}
 	}
-	return ""
+	return message.Text{}
 }
 
 // Preflight is what State says of a run of a plan at a time. id is of the run, "" of one that is not there.
-func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) (list []policy.DrillCheck) {
-	add := func(name, result, format string, args ...any) {
-		list = append(list, policy.DrillCheck{Name: name, Result: result, Text: cut(fmt.Sprintf(format, args...))})
+func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []policy.DrillCheck {
+	return preflight(s, p, id, now, func(t message.Text) (string, *policy.Reason) { return t.String(), t.Reason() })
+}
+
+func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
+	add := func(name, result string, t message.Text) {
+		text, why := explain(t)
+		list = append(list, policy.DrillCheck{Name: name, Result: result, Text: cut(text), Why: why})
 	}
-	check := func(name, problem, fine string) {
-		if problem != "" {
-			add(name, policy.CheckFail, "%s", problem)
+	check := func(name string, problem, fine message.Text) {
+		if problem.Empty() {
+			add(name, policy.CheckOK, fine.WithReason(&policy.Reason{Code: "passed"}))
 		} else {
-			add(name, policy.CheckOK, "%s", fine)
+			add(name, policy.CheckFail, problem)
 		}
 	}
-	if code, problem := Windows(p, now); code != "" {
-		add(code, policy.CheckFail, "%s", problem)
-	} else {
-		add("windows", policy.CheckOK, "no window is against it")
-	}
-	check(CheckBusy, Busy(s, id), "no other drill goes on")
-	check(CheckTargets, missing(s, p), "what it takes out is there")
-	check(CheckFailure, Failure(s, p), "nothing else is down")
-	check(CheckControl, operated(s, p), "no operator controls the same")
+	code, problem := WindowsText(p, now)
+	check(cmp.Or(code, "windows"), problem, message.Sprintf("no time window blocks the drill"))
+	check(CheckBusy, BusyText(s, id), message.Sprintf("no other drill is running"))
+	check(CheckTargets, missing(s, p), message.Sprintf("all targets exist"))
+	check(CheckFailure, FailureText(s, p), message.Sprintf("nothing else is down"))
+	check(CheckControl, operated(s, p), message.Sprintf("no operator has a control on the targets"))
 	for _, text := range p.AbortWhen {
-		problem, err := s.Condition(text, now)
-		if err != nil {
-			problem = text + " cannot be told: " + err.Error()
-		}
-		check(CheckAbort, problem, text+" is not the case")
+		check(CheckAbort, s.Violation(text, now), message.Sprintf("abort condition %s is not met", text))
 	}
-	problem := ""
+	var unsafe message.Text
 	if err := safety.Check(s, Evacuated(s, p), safety.For{}); err != nil {
-		problem = err.Error()
+		unsafe = message.Of(err)
 	}
-	check(CheckSafety, problem, "no safety rule is against it")
-	check(CheckLast, last(s, p), "each service keeps an endpoint that is up")
-	list = append(list, primaries(s, p)...)
+	check(CheckSafety, unsafe, message.Sprintf("no safety rule blocks the drill"))
+	check(CheckLast, last(s, p), message.Sprintf("each service keeps an endpoint that is up"))
+	primaries(s, p, add)
 	if longest, of := fixed(s, p); longest > longTTL {
-		add(CheckTTL, policy.CheckWarn, "%s has a TTL of %ds that cannot be lowered: its clients follow only after that", of, longest)
+		add(CheckTTL, policy.CheckWarn, message.Coded("fixed-ttl", "%s has a fixed TTL of %ds, so its clients can take that long to move", of, longest))
 	} else {
-		add(CheckTTL, policy.CheckOK, "clients follow within %ds", max(longest, policy.Seconds(ahead(s, p)/policy.Duration(time.Second))))
+		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds", max(longest, policy.Seconds(ahead(s, p)/policy.Duration(time.Second)))))
 	}
 	if monitor, longest := detection(s, p); longest > 0 && s.Feature >= policy.FeatureFailover {
-		add(CheckDetection, policy.CheckOK, "a real failure would take up to %s longer, until monitor %s detects it", longest.Brief(), monitor)
+		add(CheckDetection, policy.CheckOK, message.Coded("detection", "a real failure would take up to %s longer, until monitor %s detects it", longest.Brief(), monitor))
 	}
 	if least := quickest(s, p) + switching(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= policy.FeatureRestore { // State keeps the list, and earlier versions lack this check
-		add(CheckRTO, policy.CheckWarn, "it expects a recovery in %s, and clients may keep their answers for %s: it will be missed", p.RTO, least)
+		add(CheckRTO, policy.CheckWarn, message.Coded("rto-too-short", "the drill will miss its recovery target of %s: clients can cache answers for %s", p.RTO, least))
 	}
 	return list
 }
 
-// Windows says whether a plan's windows are against a start.
-func Windows(p *policy.DrillPlan, now int64) (code, problem string) {
+// WindowsText says whether a plan's windows are against a start.
+func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.Text) {
 	at := time.Unix(0, now)
 	for _, w := range p.Blocked {
 		if w.Holds(at) {
-			return CodeBlocked, "it is within a blocked window: " + w.String()
+			return CodeBlocked, message.Coded(CodeBlocked, "the start falls in a blocked window: %s", message.Raw(w.String()))
 		}
 	}
 	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w policy.TimeWindow) bool { return w.Holds(at) }) {
-		return CodeOutside, "it is in none of the allowed windows; the first is " + p.Allowed[0].String()
+		return CodeOutside, message.Coded(CodeOutside, "the start is outside all allowed windows; the first is %s", message.Raw(p.Allowed[0].String()))
 	}
-	return "", ""
+	return "", problem
 }
 
-// Busy says which other drill goes on, as seen by the run of an id ("" of one that is not there): one that does something,
+// BusyText says which other drill goes on, as seen by the run of an id ("" of one that is not there): one that does something,
 // or that began its preflight before. One at a time goes on in a cluster: two at once prove nothing of either.
-func Busy(s *policy.State, id string) string {
+func BusyText(s *policy.State, id string) message.Text {
 	me, known := s.Drills.Get(id)
 	for _, r := range s.Drills.All {
 		if r.ID == id || r.Over() || r.Practice || r.StartedAt == 0 {
 			continue
 		}
 		if !known || r.Acted() || r.StartedAt < me.StartedAt || r.StartedAt == me.StartedAt && r.ID < id {
-			return fmt.Sprintf("the drill %s (%s) goes on; one does at a time", r.ID, r.Plan.Name)
+			return message.Coded(CodeBusy, "drill %s (%s) is running, and only one can run at a time", r.ID, r.Plan.Name)
 		}
 	}
-	return ""
+	return message.Text{}
 }
 
-func missing(s *policy.State, p *policy.DrillPlan) string {
+func missing(s *policy.State, p *policy.DrillPlan) message.Text {
 	for _, id := range p.Targets() {
 		t, err := policy.ParseTarget(id)
 		if err != nil {
-			return err.Error()
+			return message.Of(err)
 		}
 		there := false
 		for range endpoints(s, t) {
@@ -271,7 +273,7 @@ func missing(s *policy.State, p *policy.DrillPlan) string {
 			break
 		}
 		if !there {
-			return "there is no endpoint in " + id + " any more"
+			return message.Coded("no-endpoints", "%s no longer has any endpoints", id)
 		}
 	}
 	nodes := p.Nodes()
@@ -279,9 +281,9 @@ func missing(s *policy.State, p *policy.DrillPlan) string {
 		nodes = without(nodes, m.Node)
 	}
 	if len(nodes) > 0 {
-		return "there is no node " + strings.Join(nodes, ", ")
+		return message.Coded("no-node", "there is no node %s", strings.Join(nodes, ", "))
 	}
-	return ""
+	return message.Text{}
 }
 
 // Evacuated is the state in the middle of a run: with all that a plan takes out drained.
@@ -295,7 +297,7 @@ func Evacuated(s *policy.State, p *policy.DrillPlan) *policy.State {
 }
 
 // last says which service would be left without any endpoint that is up and not drained.
-func last(s *policy.State, p *policy.DrillPlan) string {
+func last(s *policy.State, p *policy.DrillPlan) message.Text {
 	in := concerned(s, p)
 	var bad []string
 	for id, o := range s.Services.All {
@@ -322,9 +324,9 @@ func last(s *policy.State, p *policy.DrillPlan) string {
 		}
 	}
 	if len(bad) == 0 {
-		return ""
+		return message.Text{}
 	}
-	return "it would take the last endpoints that are up from " + strings.Join(bad, ", ")
+	return message.Coded(CheckLast, "the drill would remove the last healthy endpoints of %s", strings.Join(bad, ", "))
 }
 
 // quickest is how long clients keep what they were answered before a plan takes something out, once it has lowered TTLs.

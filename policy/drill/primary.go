@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Evacuates goes through the pools whose primary a plan takes out.
@@ -33,9 +34,9 @@ func Out(s *policy.State, p *policy.DrillPlan, pool *policy.Pool) func(*policy.E
 }
 
 // primaries says of the pools whose primary a plan takes out whether another member can become it.
-func primaries(s *policy.State, p *policy.DrillPlan) (list []policy.DrillCheck) {
-	add := func(result, format string, args ...any) {
-		list = append(list, policy.DrillCheck{Name: CheckPrimary, Result: result, Text: cut(fmt.Sprintf(format, args...))})
+func primaries(s *policy.State, p *policy.DrillPlan, check func(name, result string, t message.Text)) {
+	add := func(result, code, format string, args ...any) {
+		check(CheckPrimary, result, message.Coded(code, format, args...))
 	}
 	for pool := range Evacuates(s, p) {
 		is, _ := s.Primaries.Get(pool.Name)
@@ -49,20 +50,19 @@ func primaries(s *policy.State, p *policy.DrillPlan) (list []policy.DrillCheck) 
 		}
 		switch {
 		case is.Lost != 0:
-			add(policy.CheckFail, "pool %s has no primary now", pool.Name)
+			add(policy.CheckFail, "no-primary", "pool %s has no primary now", pool.Name)
 		case pool.OnDrain == policy.DrainRefuse:
-			add(policy.CheckFail, "%s is the primary of pool %s, whose onDrain is refuse: promote another one first", is.Endpoint, pool.Name)
+			add(policy.CheckFail, "drain-refused", "%s is the primary of pool %s, which has onDrain: refuse; promote another server first", is.Endpoint, pool.Name)
 		case to == "":
-			add(policy.CheckFail, "%s is the primary of pool %s, and nobody can take over: %s", is.Endpoint, pool.Name, strings.Join(why, ", "))
+			add(policy.CheckFail, "no-successor", "%s is the primary of pool %s, and no replica can take over: %s", is.Endpoint, pool.Name, message.Raw(strings.Join(why, ", ")))
 		case pool.OnDrain != policy.DrainSwitchover:
-			add(policy.CheckWarn, "%s is the primary of pool %s, and writers stay until somebody promotes another one, %s for instance: have a step of the plan do it, or set onDrain: switchover", is.Endpoint, pool.Name, to)
+			add(policy.CheckWarn, "manual-promotion", "%s is the primary of pool %s and keeps receiving writes until another server, such as %s, is promoted; add a step that promotes it, or set onDrain: switchover", is.Endpoint, pool.Name, to)
 		case !readers:
-			add(policy.CheckWarn, "pool %s has no replica left for readers when %s is its primary", pool.Name, to)
+			add(policy.CheckWarn, "no-readers", "pool %s will have no replica for reads once %s is the primary", pool.Name, to)
 		default:
-			add(policy.CheckOK, "%s can take over pool %s from %s", to, pool.Name, is.Endpoint)
+			add(policy.CheckOK, "successor", "%s can take over pool %s from %s", to, pool.Name, is.Endpoint)
 		}
 	}
-	return list
 }
 
 // switching is how long the switchovers of a plan may take.
@@ -79,13 +79,13 @@ func switching(s *policy.State, p *policy.DrillPlan) (most policy.Duration) {
 const usualSwitchover = 10 * time.Second
 
 // stuck says which switchover of those that a plan makes did not come about.
-func stuck(s *policy.State, p *policy.DrillPlan) string {
+func stuck(s *policy.State, p *policy.DrillPlan) message.Text {
 	for pool := range Evacuates(s, p) {
 		if h, ok := s.Handovers.Get(pool.Name); ok && h.Phase == policy.HandoverWaiting && pool.OnDrain == policy.DrainSwitchover {
-			return fmt.Sprintf("pool %s: %s", pool.Name, h.Problem)
+			return message.Coded("switchover-stuck", "pool %s: %s", pool.Name, message.Raw(h.Problem).WithReason(h.Why))
 		}
 	}
-	return ""
+	return message.Text{}
 }
 
 // WithoutPrimary is how long a pool that a run concerned had no primary, at the most.

@@ -1,13 +1,14 @@
 package drill
 
 import (
+	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Ask is something outside of State that a run waits for.
@@ -59,16 +60,16 @@ func Settle(s *policy.State, r policy.Drill, now int64, step int, res Result) (M
 	case st.Kind == policy.StepPreflight:
 		m.checked(step, res)
 	case res.Problem != "":
-		m.fail(step, CodeStep, res.Problem)
+		m.fail(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
-		text := "closes in " + time.Duration(st.Until-now).Round(time.Second).String()
-		if len(res.Nodes) > 0 {
-			text += "; not known of " + strings.Join(res.Nodes, ", ")
+		if left := time.Duration(st.Until - now).Round(time.Second); len(res.Nodes) > 0 {
+			m.note("window-open", "the TTL window closes in %s; no confirmation from %s", left, strings.Join(res.Nodes, ", "))
+		} else {
+			m.note("window-open", "the TTL window closes in %s", left)
 		}
-		m.note("the window %s", text)
 	default:
-		m.finish(step, fmt.Sprintf("it answered %d", res.Code))
+		m.finish(step, message.Coded("webhook-answered", "the webhook returned %d", res.Code))
 	}
 	return m.done()
 }
@@ -77,14 +78,14 @@ func Settle(s *policy.State, r policy.Drill, now int64, step int, res Result) (M
 func (m *mover) checked(step int, res Result) {
 	r := &m.Run
 	if res.Problem != "" {
-		m.fail(step, CodeStep, res.Problem)
+		m.fail(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 		return
 	}
-	r.Checks = append(Preflight(m.s, &r.Plan, r.ID, m.now), res.Checks...)
+	r.Checks = append(preflight(m.s, &r.Plan, r.ID, m.now, m.s.Explain), res.Checks...)
 	for _, c := range r.Checks {
 		if c.Result == policy.CheckFail {
-			r.Steps[step].State, r.Steps[step].EndedAt, r.Steps[step].Problem = policy.StepFailed, m.now, c.Text
-			m.end(c.Name, c.Text)
+			r.Steps[step].State, r.Steps[step].EndedAt, r.Steps[step].Problem, r.Steps[step].Why = policy.StepFailed, m.now, c.Text, c.Why
+			m.end(c.Name, message.Raw(c.Text).WithReason(cmp.Or(c.Why, &policy.Reason{Code: c.Name})))
 			return
 		}
 	}
@@ -94,7 +95,7 @@ func (m *mover) checked(step int, res Result) {
 			warned++
 		}
 	}
-	m.finish(step, fmt.Sprintf("nothing is against it (%d checks, %d warn)", len(r.Checks), warned))
+	m.finish(step, message.Coded("preflight-passed", "passed (%d checks, %d with warnings)", len(r.Checks), warned))
 	if r.Practice {
 		m.foretell()
 	}
@@ -122,7 +123,7 @@ func (m *mover) foretell() {
 		st.State, st.StartedAt, st.EndedAt = policy.StepWould, at, at+takes
 		longest = max(longest, takes)
 	}
-	m.end("", "")
+	m.end("", message.Text{})
 }
 
 // ahead is how long before what a plan does answers must be short-lived: the longest TTL of the services it concerns that have a range of them.
@@ -162,16 +163,16 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Move, er
 		}
 		n++
 		if slices.ContainsFunc(st.Approvals, func(a policy.DrillApproved) bool { return a.Actor == actor }) {
-			return Move{}, policy.Errorf(policy.Conflict, "%s approved the step %s already; somebody else has to", actor, st.Name)
+			return Move{}, policy.Errorf(policy.Conflict, "%s has already approved step %s; someone else must approve it", actor, st.Name)
 		}
 		st.Approvals = append(slices.Clip(st.Approvals), policy.DrillApproved{Actor: actor, At: now})
-		m.note("%s approved %s (%d of %d)", actor, st.Name, len(st.Approvals), st.ApprovalsNeeded)
+		m.note("approval", "%s approved %s (%d of %d)", actor, st.Name, len(st.Approvals), st.ApprovalsNeeded)
 	}
 	switch {
 	case n == 0:
-		return Move{}, policy.Errorf(policy.Conflict, "the drill %s waits for no approval; it is %s", r.ID, r.Phase)
+		return Move{}, policy.Errorf(policy.Conflict, "drill %s is not waiting for approval; its phase is %s", r.ID, r.Phase)
 	case actor == r.Actor:
-		return Move{}, policy.Errorf(policy.Conflict, "%s started the drill %s; somebody else approves it", actor, r.ID)
+		return Move{}, policy.Errorf(policy.Conflict, "%s started drill %s, so someone else must approve it", actor, r.ID)
 	}
 	v, _ := m.done()
 	return v, nil

@@ -1,12 +1,12 @@
 package drill
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // begin starts a step.
@@ -22,53 +22,53 @@ func (m *mover) begin(i int) {
 	}
 	switch st.Kind {
 	case policy.StepApproval:
-		m.note("%s waits for %s", st.Name, approvals(st.ApprovalsNeeded))
+		m.note("awaiting-approval", "%s waits for %s", st.Name, approvals(st.ApprovalsNeeded))
 	case policy.StepLowerTTL:
 		ahead := ahead(m.s, &m.Run.Plan)
 		if ahead == 0 {
-			m.finish(i, "no service that it concerns has a range of TTLs, so none can be lowered")
+			m.finish(i, message.Coded("no-ttl-range", "no affected service has a TTL range, so there is no TTL to lower"))
 			return
 		}
 		st.Until = m.now + int64(ahead)
 		m.put(i, st.LowerTTL, policy.Drain, policy.Near)
-		m.note("services hand out their least TTL; until %v from now longer-lived answers are about", time.Duration(ahead))
+		m.note("ttl-lowered", "services now use their minimum TTL; answers with a longer TTL expire within %v", time.Duration(ahead))
 	case policy.StepDrain:
 		m.put(i, st.Drain, policy.Drain, policy.InForce)
 		if st.Ramp != nil {
-			m.note("%s: %s go in steps, over %v", st.Name, strings.Join(st.Drain, ", "), st.Takes())
+			m.note("draining", "%s: draining %s gradually over %v", st.Name, strings.Join(st.Drain, ", "), st.Takes())
 			return
 		}
-		m.finish(i, "drained "+strings.Join(st.Drain, ", "))
+		m.finish(i, message.Coded("drained", "drained %s", strings.Join(st.Drain, ", ")))
 	case policy.StepForceDown:
 		m.put(i, st.ForceDown, policy.ForceDown, policy.InForce)
-		m.finish(i, "down, as if measured: "+strings.Join(st.ForceDown, ", "))
+		m.finish(i, message.Coded("forced-down", "simulating an outage of %s", strings.Join(st.ForceDown, ", ")))
 	case policy.StepVantage:
 		m.Run.Vantages = append(slices.Clone(m.Run.Vantages), st.IgnoreVantage)
-		m.finish(i, "the reports of "+st.IgnoreVantage+" are ignored")
+		m.finish(i, message.Coded("vantage-ignored", "ignoring reports from %s", st.IgnoreVantage))
 	case policy.StepSilence:
 		m.Run.Silent = append(slices.Clone(m.Run.Silent), st.SilenceNode)
-		m.finish(i, st.SilenceNode+" answers no query")
+		m.finish(i, message.Coded("node-silenced", "%s stopped answering queries", st.SilenceNode))
 	case policy.StepRestore:
 		if m.restore(st); st.Over != 0 {
-			m.note("%s: %s goes back in steps, over %v", st.Name, st.Restore, st.Over)
+			m.note("restoring", "%s: restoring %s gradually over %v", st.Name, st.Restore, st.Over)
 			return
 		}
-		m.finish(i, "restored "+st.Restore)
+		m.finish(i, message.Coded("restored", "restored %s", st.Restore))
 	case policy.StepWait:
 		st.Until = m.now + int64(st.Wait)
-		m.note("%s for %v", st.Name, st.Wait)
+		m.note("waiting", "%s for %v", st.Name, st.Wait)
 	case policy.StepWaitFor:
-		m.note("%s waits for %s", st.Name, st.WaitFor)
+		m.note("awaiting-condition", "%s waits for %s", st.Name, st.WaitFor)
 	case policy.StepPreflight, policy.StepWindow, policy.StepWebhook:
-		m.note("%s", st.Name)
+		m.note("step-started", "%s", st.Name)
 	}
 }
 
-func approvals(n int) string {
+func approvals(n int) message.Text {
 	if n == 1 {
-		return "an approval"
+		return message.Coded("approvals", "an approval")
 	}
-	return fmt.Sprintf("%d approvals", n)
+	return message.Coded("approvals", "%d approvals", n)
 }
 
 // timeout is how long a step may take; 0 where it takes what it takes.
@@ -95,18 +95,18 @@ func (m *mover) look(i int) bool {
 	switch st.Kind {
 	case policy.StepLowerTTL, policy.StepWait:
 		if due {
-			m.finish(i, "")
+			m.finish(i, message.Text{})
 		}
 		return due
 	case policy.StepWindow:
-		if problem := stuck(m.s, &m.Run.Plan); problem != "" {
+		if problem := stuck(m.s, &m.Run.Plan); !problem.Empty() {
 			m.fail(i, CodeStep, problem)
 			return true
 		}
 		if due {
-			text := "no well-behaved client has an older answer any more"
+			text := message.Coded("window-closed", "old answers have expired for all clients that respect TTLs")
 			if len(st.Nodes) > 0 {
-				text = "incomplete: " + strings.Join(st.Nodes, ", ") + " cannot be asked, and may answer as before"
+				text = message.Coded("window-incomplete", "incomplete: could not reach %s, which may still serve old answers", strings.Join(st.Nodes, ", "))
 			}
 			m.finish(i, text)
 		}
@@ -117,17 +117,17 @@ func (m *mover) look(i int) bool {
 		return m.returned(i)
 	case policy.StepApproval:
 		if len(st.Approvals) >= st.ApprovalsNeeded {
-			m.finish(i, "approved")
+			m.finish(i, message.Coded("approved", "approved"))
 			return true
 		}
 	case policy.StepWaitFor:
 		if reached(m.s, st.WaitFor, m.now) {
-			m.finish(i, st.WaitFor)
+			m.finish(i, message.Coded("condition-met", "%s", st.WaitFor))
 			return true
 		}
 	}
 	if due {
-		m.fail(i, CodeTimeout, fmt.Sprintf("it did not come to its end within %v", time.Duration(st.Until-st.StartedAt)))
+		m.fail(i, CodeTimeout, message.Coded(CodeTimeout, "timed out after %v", time.Duration(st.Until-st.StartedAt)))
 	}
 	return due
 }
@@ -149,21 +149,22 @@ func reached(s *policy.State, text string, now int64) bool {
 	return err == nil && problem == ""
 }
 
-func (m *mover) finish(i int, text string) {
+func (m *mover) finish(i int, text message.Text) {
 	st := &m.Run.Steps[i]
 	st.State, st.EndedAt = policy.StepDone, m.now
-	if text != "" {
-		m.note("%s: %s", st.Name, text)
+	if !text.Empty() {
+		m.note("step-done", "%s: %s", st.Name, text)
 	}
 }
 
 // fail ends a step badly, and the run too unless the step says to go on.
-func (m *mover) fail(i int, code, problem string) {
+func (m *mover) fail(i int, code string, problem message.Text) {
 	st := &m.Run.Steps[i]
-	st.State, st.EndedAt, st.Problem = policy.StepFailed, m.now, cut(problem)
-	m.note("%s failed: %s", st.Name, problem)
+	st.State, st.EndedAt = policy.StepFailed, m.now
+	st.Problem, st.Why = explain(m.s, problem)
+	m.note(CodeStep, "%s failed: %s", st.Name, problem)
 	if st.OnFailure != "continue" {
-		m.end(code, st.Name+": "+problem)
+		m.end(code, message.Coded(CodeStep, "%s: %s", st.Name, problem))
 	}
 }
 
@@ -191,27 +192,27 @@ func (m *mover) put(i int, targets []string, action policy.Action, phase policy.
 // drained sees how far a drain in steps is. What holds it is noted once.
 func (m *mover) drained(i int) bool {
 	st := &m.Run.Steps[i]
-	problem, going := "", false
+	problem, going := message.Text{}, false
 	for _, id := range st.Controls {
 		c, _ := m.s.Controls.Get(id) // one that is lifted has ended the run
 		going = going || c.Phase != policy.InForce
-		if problem == "" && c.Phase == policy.Paused {
-			problem = fmt.Sprintf("%s is held at %d %%: %s", c.Target, c.Kept(), c.Problem)
+		if problem.Empty() && c.Phase == policy.Paused {
+			problem = message.Coded("ramp-paused", "%s is paused at %d %%: %s", c.Target, c.Kept(), message.Raw(c.Problem).WithReason(c.Why))
 		}
 	}
 	switch {
 	case !going:
-		st.Problem, st.Index = "", m.s.Index
-		m.finish(i, "drained "+strings.Join(st.Drain, ", "))
+		st.Problem, st.Why, st.Index = "", nil, m.s.Index
+		m.finish(i, message.Coded("drained", "drained %s", strings.Join(st.Drain, ", ")))
 		return true
-	case (problem != "") == (st.Problem != ""):
+	case problem.Empty() == (st.Problem == ""):
 		return false
-	case problem != "":
-		m.note("%s: %s", st.Name, problem)
+	case !problem.Empty():
+		m.note("step-paused", "%s: %s", st.Name, problem)
 	default:
-		m.note("%s goes on", st.Name)
+		m.note("step-resumed", "%s resumed", st.Name)
 	}
-	st.Problem = cut(problem)
+	st.Problem, st.Why = explain(m.s, problem)
 	return true
 }
 
@@ -257,6 +258,6 @@ func (m *mover) returned(by int) bool {
 		}
 	}
 	r.Steps[by].Index = m.s.Index
-	m.finish(by, "restored "+r.Steps[by].Restore)
+	m.finish(by, message.Coded("restored", "restored %s", r.Steps[by].Restore))
 	return true
 }

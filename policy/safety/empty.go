@@ -1,16 +1,16 @@
 package safety
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // empty tells of the services that would serve what is drained, and did not before.
-func (l look) empty() (list []string) {
+func (l look) empty() (list []message.Text) {
 	for id, o := range l.suspects() {
 		former, ok := l.before(&o.Spec)
 		if !ok {
@@ -21,19 +21,19 @@ func (l look) empty() (list []string) {
 			continue
 		}
 		was, _ := l.was.left(former)
-		remedy := sync.OnceValue(func() string {
-			return l.liftable(func(c policy.Control) bool { return touches(l.is.State, c.Target, &o.Spec, nil) })
+		remedy := sync.OnceValue(func() message.Text {
+			return l.liftable(", or", func(c policy.Control) bool { return touches(l.is.State, c.Target, &o.Spec, nil) })
 		})
 		for k := range policy.AnswerKinds {
 			if was.Endpoints[k] > 0 && is.Endpoints[k] == 0 && is.Out[k] > 0 {
-				list = append(list, fmt.Sprintf("service %s would have no undrained %s endpoint left: all its clients would be sent to what is drained; add another region to it%s", id, k, remedy()))
+				list = append(list, message.Sprintf("service %s would have no undrained %s endpoint left, so all its clients would go to drained endpoints; add another region to it%s", id, k, remedy()))
 			}
 		}
 		for _, f := range is.Fenced {
 			i := slices.IndexFunc(was.Fenced, func(old steer.Fenced) bool { return old.Path == f.Path })
 			for k := range policy.AnswerKinds {
 				if i >= 0 && was.Fenced[i].Endpoints[k] > 0 && f.Endpoints[k] == 0 && f.Out[k] > 0 && is.Endpoints[k] > 0 {
-					list = append(list, fmt.Sprintf("service %s would have no undrained %s endpoint left in %s, which its clients cannot leave (fence): they would be sent to what is drained; add another region to it%s", id, k, f.Path, remedy()))
+					list = append(list, message.Sprintf("service %s would have no undrained %s endpoint left in %s, and a fence keeps its clients there, so they would go to drained endpoints; add another region to it%s", id, k, f.Path, remedy()))
 				}
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -52,7 +53,7 @@ func (s side) healthyMeasures(rule *policy.SafetyRule, of services) (list []meas
 			texts = append(texts, fmt.Sprintf("requires %v of the capacity of %s to be healthy and undrained; %.4g%% would be left", share, whose, r.Capacity))
 		}
 		for i, m := range atLeast(rule.AtLeast, r, whose, svc) {
-			m.of, m.text = healthyPrefix+m.of, texts[i]
+			m.of, m.text = healthyPrefix+m.of, message.Raw(texts[i])
 			list = append(list, m)
 		}
 	}

@@ -1,26 +1,26 @@
 package safety
 
 import (
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // measure is how far a state is from what one clause of a rule asks for.
 type measure struct {
-	of    string  // what is measured, the same in every state
-	short float64 // by how much too little is left, or too much is drained; 0: the clause is kept
-	spare float64 // how much more may go
-	text  string  // what is wanted, and what there is
+	of    string       // what is measured, the same in every state
+	short float64      // by how much too little is left, or too much is drained; 0: the clause is kept
+	spare float64      // how much more may go
+	text  message.Text // what is wanted, and what there is
 	about *policy.Service
 }
 
 // left tells of what would be left too little of, or less than there was: "wants 2 undrained regions ...".
-func (l look) left(rule *policy.SafetyRule) (texts []string) {
+func (l look) left(rule *policy.SafetyRule) (texts []message.Text) {
 	var now, formerly []string // the services that may be below the rule's floor
 	if rule.CountsHealth() && !rule.Overall {
 		// The index knows nothing of health.
@@ -49,11 +49,11 @@ func (l look) left(rule *policy.SafetyRule) (texts []string) {
 	}
 	for i, m := range worse {
 		if i == most {
-			texts = append(texts, fmt.Sprintf("is broken for %d more services", len(worse)-i))
+			texts = append(texts, message.Sprintf("is broken for %d more services", len(worse)-i))
 			break
 		}
-		remedy := l.liftable(func(c policy.Control) bool { return touches(l.is.State, c.Target, m.about, nil) })
-		texts = append(texts, m.text+strings.Replace(remedy, ", or", ":", 1))
+		remedy := l.liftable(":", func(c policy.Control) bool { return touches(l.is.State, c.Target, m.about, nil) })
+		texts = append(texts, message.Sprintf("%s%s", m.text, remedy))
 	}
 	return texts
 }
@@ -113,7 +113,7 @@ func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
 			return nil
 		})
 		list = append(list, measure{"drained", float64(max(0, len(out)-a.Drained)), float64(max(0, a.Drained-len(out))),
-			fmt.Sprintf("lets at most %d of kind %s be drained at once%s; %d would be (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), some(out)), svc})
+			message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), some(out)), svc})
 	}
 	if len(rule.NeverTogether) > 0 {
 		out := s.drained(svc, func(p *policy.Pool, e *policy.Endpoint) (in []string) {
@@ -125,7 +125,7 @@ func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
 			return in
 		})
 		list = append(list, measure{"together", float64(max(0, len(out)-1)), float64(max(0, 1-len(out))),
-			fmt.Sprintf("never lets %s be drained together%s; %s would be", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")), svc})
+			message.Sprintf("does not allow %s to be drained together%s; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")), svc})
 	}
 	return list
 }
@@ -156,21 +156,24 @@ func atLeast(a *policy.AtLeast, r steer.Reach, whose string, svc *policy.Service
 		have []string
 	}{{"region", a.Regions, r.Regions}, {"provider", a.Providers, r.Providers}} {
 		if n := len(c.have); c.want > 0 {
-			list = append(list, measure{c.what + " " + whose, float64(max(0, c.want-n)), float64(max(0, n-c.want)),
-				fmt.Sprintf("wants %d undrained %ss for %s; %d would be left (%s)", c.want, c.what, whose, n, some(c.have)), svc})
+			text := message.Sprintf("requires %d undrained %ss for %s; %d would be left (%s)", c.want, c.what, whose, n, some(c.have))
+			if c.want == 1 {
+				text = message.Sprintf("requires 1 undrained %s for %s; %d would be left (%s)", c.what, whose, n, some(c.have))
+			}
+			list = append(list, measure{c.what + " " + whose, float64(max(0, c.want-n)), float64(max(0, n-c.want)), text, svc})
 		}
 	}
 	if want := float64(a.Capacity); want > 0 {
-		by := "by the weights of its endpoints, since not all of its pools and regions declare a capacity"
+		by := message.Sprintf("measured by endpoint weights, because some pools or regions have no capacity set")
 		if r.Declared {
-			by = "of the capacity that its pools and regions declare"
+			by = message.Sprintf("measured by the capacity of its pools and regions")
 		}
 		short := want - r.Capacity
 		if short < 1e-6 {
 			short = 0
 		}
 		list = append(list, measure{"capacity " + whose, short, max(0, r.Capacity-want),
-			fmt.Sprintf("wants %v of the capacity of %s undrained; %.4g%% would be left, %s", a.Capacity, whose, r.Capacity, by), svc})
+			message.Sprintf("requires %v of the capacity of %s to stay undrained; %.4g%% would be left, %s", a.Capacity, whose, r.Capacity, by), svc})
 	}
 	return list
 }

@@ -1,12 +1,12 @@
 package safety
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // moves are the controls that a change puts in force, lifts, or makes others.
@@ -31,7 +31,7 @@ func movesOf(before, after *policy.State) (m moves) {
 			m.put = append(m.put, c)
 		case c.Phase == policy.Returning && old.Phase != policy.Returning && c.Problem == "": // lifted by and by: it is not asked again at its end
 			m.lifted = append(m.lifted, c)
-		case !reflect.DeepEqual(old, c):
+		case !reflect.DeepEqual(old.Decision(), c.Decision()):
 			m.other = append(m.other, c)
 			if c.Kept() < old.Kept() {
 				m.further = append(m.further, c)
@@ -90,7 +90,7 @@ func free(c policy.Control, now int64) bool {
 }
 
 // moved tells of controls that may not change now.
-func (l look) moved(rule *policy.SafetyRule) (texts []string) {
+func (l look) moved(rule *policy.SafetyRule) (texts []message.Text) {
 	if rule.Gate == "" && rule.MinBetween == 0 && len(rule.Freeze) == 0 {
 		return nil
 	}
@@ -108,18 +108,18 @@ func (l look) moved(rule *policy.SafetyRule) (texts []string) {
 		}
 		switch {
 		case !sw.On:
-			texts = append(texts, fmt.Sprintf("wants the switch %s on while controls of %s change, and it is off: have it thrown (meridian switch on %s --reason TEXT)", rule.Gate, both[0].Target, rule.Gate))
+			texts = append(texts, message.Sprintf("requires switch %s to be on before controls on %s change; turn it on first (meridian switch on %s --reason TEXT)", rule.Gate, both[0].Target, rule.Gate))
 		case rule.TwoPeople && slices.ContainsFunc(both, same):
-			texts = append(texts, fmt.Sprintf("wants two people, and %s has thrown the switch %s: somebody else changes controls of %s, or throws it", sw.Actor, rule.Gate, both[0].Target))
+			texts = append(texts, message.Sprintf("requires two people, but %s also turned on switch %s; someone else must change controls on %s, or turn on the switch", sw.Actor, rule.Gate, both[0].Target))
 		}
 	}
 	if last, ok := l.was.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && len(both) > 0 && l.by.Planned == 0 && now-last < int64(rule.MinBetween) {
-		texts = append(texts, fmt.Sprintf("wants %v between changes of controls, and the last was at %s: wait until %s", rule.MinBetween, clockText(last), untilText(last+int64(rule.MinBetween))))
+		texts = append(texts, message.Sprintf("requires %v between control changes, and the last was at %s; wait until %s", rule.MinBetween, clockText(last), untilText(last+int64(rule.MinBetween))))
 	}
 	if at := max(now, l.by.Planned); len(puts)+len(l.about(rule, l.is.State, l.moves.further)) > 0 {
 		for _, f := range rule.Freeze {
 			if end, in := f.Until(time.Unix(0, at)); in {
-				texts = append(texts, fmt.Sprintf("lets nothing be taken out from %v: wait until %s", f, untilText(end.UnixNano())))
+				texts = append(texts, message.Sprintf("blocks taking anything out of service from %v; wait until %s", f, untilText(end.UnixNano())))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -36,12 +37,15 @@ func Check(before, after *policy.State, by For) error { return Look(before, afte
 type Breach struct {
 	Rule string
 	Text string // what it wants, what would be, and what would satisfy it
+
+	text message.Text // Text, as it was formatted
 }
 
 // Found is what is wrong with a change.
 type Found struct {
-	Empty    []string // services that would have nothing undrained left: this cannot be overridden
-	Breaches []Breach // in order of rules
+	Empty    []string       // services that would have nothing undrained left: this cannot be overridden
+	Breaches []Breach       // in order of rules
+	empty    []message.Text // Empty, as it was formatted
 	what     string
 	rules    *policy.Tree[policy.Object[policy.SafetyRule]]
 }
@@ -57,12 +61,15 @@ func Look(before, after *policy.State, by For) Found {
 		return f
 	}
 	if after.Controls.Len() > 0 && !by.Served {
-		f.Empty = l.empty()
+		f.empty = l.empty()
+		for _, t := range f.empty {
+			f.Empty = append(f.Empty, t.String())
+		}
 	}
 	who := l.moves.who(configured(before, after))
 	for name, o := range after.SafetyRules.All {
 		rule := &o.Spec
-		var texts []string
+		var texts []message.Text
 		if slices.ContainsFunc(who, rule.Binds) {
 			texts = l.left(rule)
 		}
@@ -70,7 +77,8 @@ func Look(before, after *policy.State, by For) Found {
 			texts = append(texts, l.moved(rule)...)
 		}
 		if len(texts) > 0 {
-			f.Breaches = append(f.Breaches, Breach{name, fmt.Sprintf("safety rule %q %s", name, strings.Join(texts, "; it "))})
+			t := message.Sprintf("safety rule %q %s", name, message.Join(texts, "; it "))
+			f.Breaches = append(f.Breaches, Breach{name, t.String(), t})
 		}
 	}
 	return f
@@ -86,11 +94,11 @@ func configured(before, after *policy.State) bool {
 func (f Found) Refusal(by For) error {
 	var p policy.Problems
 	for _, text := range f.Empty {
-		p.Add("", "%s", text)
+		p.Add("", "%s", formatted(text, f.empty...))
 	}
 	for _, b := range f.Breaches {
 		if !slices.Contains(by.Override, b.Rule) {
-			p = append(p, policy.Problem{Rule: b.Rule, Message: b.Text})
+			p = append(p, policy.Problem{Rule: b.Rule}.WithText(formatted(b.Text, b.text)))
 		}
 	}
 	if len(p) > 0 {
@@ -103,10 +111,18 @@ func (f Found) Refusal(by For) error {
 		case !f.rules.Has(name):
 			p.Add(fmt.Sprintf("/override/%d", i), "there is no safety rule %q", name)
 		default:
-			p.Add(fmt.Sprintf("/override/%d", i), "this does not break the safety rule %q; an override names the rules that are broken, and no others", name)
+			p.Add(fmt.Sprintf("/override/%d", i), "this change does not break safety rule %q; override only the rules that it breaks", name)
 		}
 	}
 	return p.Err("the override is refused")
+}
+
+// formatted finds the Text of a string in an exported field, which a caller may have set.
+func formatted(s string, among ...message.Text) message.Text {
+	if i := slices.IndexFunc(among, func(t message.Text) bool { return t.String() == s }); i >= 0 {
+		return among[i]
+	}
+	return message.Raw(s)
 }
 
 // look is a change that is looked at.
@@ -182,8 +198,8 @@ func some(list []string) string {
 	return strings.Join(list, ", ")
 }
 
-// liftable is what may be lifted first, of what was in force before: ", or lift the drain c17 of region/us first".
-func (l look) liftable(which func(policy.Control) bool) string {
+// liftable is what may be lifted first, of what was in force before: lead, then "lift the drain c17 of region/us first".
+func (l look) liftable(lead string, which func(policy.Control) bool) message.Text {
 	var list []string
 	first := int64(0)
 	for id, c := range l.was.Controls.All {
@@ -196,13 +212,12 @@ func (l look) liftable(which func(policy.Control) bool) string {
 		}
 	}
 	if len(list) == 0 {
-		return ""
+		return message.Text{}
 	}
-	text := ", or lift " + some(list) + " first"
 	if first != 0 {
-		text += ", or wait until " + untilText(first) + ", when one of them ends"
+		return message.Sprintf("%s lift %s first, or wait until one of them ends at %s", lead, some(list), untilText(first))
 	}
-	return text
+	return message.Sprintf("%s lift %s first", lead, some(list))
 }
 
 // takesOut says whether a control is of the kind that takes clients away.

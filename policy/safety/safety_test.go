@@ -87,7 +87,7 @@ func TestDrain(t *testing.T) {
 		{"a type that nobody carried undrained", drain(records(base(), "us/a", "MX"), "endpoint/us/a"), []string{"region/us"}, nil},
 
 		{"rule kept", rule(base(), keep(2)), []string{"region/us"}, nil},
-		{"rule broken", rule(drain(base(), "region/us"), keep(2)), []string{"region/eu"}, []string{`safety rule "keep" wants 2 undrained regions for service www.example.com; 1 would be left (ap)`}},
+		{"rule broken", rule(drain(base(), "region/us"), keep(2)), []string{"region/eu"}, []string{`safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (ap)`}},
 		{"rule of that very service", rule(drain(base(), "region/us"), policy.SafetyRule{Name: "keep", Service: www, AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, []string{"1 would be left"}},
 		{"rule of another service", rule(drain(base(), "region/us"), policy.SafetyRule{Name: "keep", Service: policy.MustName("x"), AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, nil},
 		{"rule for drills", rule(drain(base(), "region/us"), keep(2, "drill")), []string{"region/eu"}, nil},

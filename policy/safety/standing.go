@@ -47,7 +47,7 @@ func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, 
 			case m.short > 0:
 				say(Broken, "it %s", m.text)
 			case m.spare < 1 && (m.of != "together" || m.spare == 0):
-				say(AtLimit, "%s: nothing more may be taken out", m.text)
+				say(AtLimit, "%s; nothing more can be drained", m.text)
 			}
 		}
 		if rule.AtLeast != nil && !rule.CountsHealth() {
@@ -75,7 +75,7 @@ func (s side) ill(rule *policy.SafetyRule, up func(pool, endpoint string) bool) 
 	note := func(pools []string, whose string, svc *policy.Service) {
 		for _, m := range atLeast(rule.AtLeast, steer.ReachOf(s.State, pools, in), whose, svc) {
 			if m.short > 0 {
-				texts = append(texts, "with what is down it "+m.text)
+				texts = append(texts, "counting endpoints that are down, it "+m.text.String())
 			}
 		}
 	}
@@ -106,7 +106,7 @@ func closed(rule *policy.SafetyRule, s *policy.State, now int64, say func(state,
 		}
 	}
 	if last, ok := s.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && now-last < int64(rule.MinBetween) {
-		say(AtLimit, "a control changed at %s; the next change may be at %s", clockText(last), untilText(last+int64(rule.MinBetween)))
+		say(AtLimit, "a control changed at %s; the next change is allowed at %s", clockText(last), untilText(last+int64(rule.MinBetween)))
 	}
 	for _, f := range rule.Freeze {
 		if end, in := f.Until(time.Unix(0, now)); in {

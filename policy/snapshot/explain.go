@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -301,7 +300,7 @@ func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 			target := o.Spec.Endpoints[i].Hostname
 			sets, err := s.State.Flatten(target)
 			if err != nil {
-				x.Reasons = append(x.Reasons, fmt.Sprintf("%s flattens %s and is skipped: %v", p.Members[i].ID, target, wording.Plain(err.Error())))
+				x.Reasons = append(x.Reasons, fmt.Sprintf("%s flattens %s and is skipped: %v", p.Members[i].ID, target, err.Error()))
 				continue
 			}
 			for _, set := range sets {
@@ -310,7 +309,7 @@ func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 				}
 			}
 			if r, _ := s.State.ResolutionOf(&o.Spec.Endpoints[i]); r.Failing != 0 {
-				x.Reasons = append(x.Reasons, p.Members[i].ID+": "+wording.Plain(r.Trouble()))
+				x.Reasons = append(x.Reasons, p.Members[i].ID+": "+r.Trouble())
 			}
 		}
 	}

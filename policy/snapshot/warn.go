@@ -10,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -93,7 +92,7 @@ func (s *Snapshot) otherWarnings() []string {
 	list := append(s.monitorWarnings(), HiddenWarnings(s.State.Hidden())...)
 	for _, o := range s.State.Receivers.All {
 		for _, text := range o.Spec.Warnings() {
-			list = append(list, wording.Plain(text))
+			list = append(list, text)
 		}
 	}
 	for key, o := range s.State.Places.All {
@@ -247,9 +246,9 @@ func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
 			}
 			if e.Flattens() {
 				if _, err := s.State.Flatten(e.Hostname); err != nil {
-					list = append(list, fmt.Sprintf("%s flattens %s and is skipped: %v", id, e.Hostname, wording.Plain(err.Error())))
+					list = append(list, fmt.Sprintf("%s flattens %s and is skipped: %v", id, e.Hostname, err.Error()))
 				} else if r, _ := s.State.ResolutionOf(e); r.Failing != 0 {
-					list = append(list, fmt.Sprintf("%s flattens %s: %s", id, e.Hostname, wording.Plain(r.Trouble())))
+					list = append(list, fmt.Sprintf("%s flattens %s: %s", id, e.Hostname, r.Trouble()))
 				}
 			}
 		}

@@ -16,9 +16,9 @@ func Actor(s *policy.State, actor string) string {
 
 var word = regexp.MustCompile(`[\w./-]+`)
 
-// Named is Plain with token names in place of token ids.
+// Named returns a message with token names in place of token ids.
 func Named(s *policy.State, text string) string {
-	return word.ReplaceAllStringFunc(Plain(text), func(w string) string { return Actor(s, w) })
+	return word.ReplaceAllStringFunc(text, func(w string) string { return Actor(s, w) })
 }
 
 // Control says who created a control, what it does and why: "deploy drained region/eu: kernel upgrade".

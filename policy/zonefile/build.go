@@ -18,7 +18,7 @@ func (p *parser) zone() *policy.Zone {
 	sets := p.sets.list
 	for i := range sets {
 		if !sets[i].name.Under(p.apex) {
-			p.fail(faultf(int(sets[i].lines[0]), 0, "%s is outside of the zone %s; leave it out, or end relative names without a dot", sets[i].name, p.apex))
+			p.fail(faultf(int(sets[i].lines[0]), 0, "%s is outside zone %s; remove it, or drop the trailing dot if the name is relative", sets[i].name, p.apex))
 		}
 		p.doubled(sets[i])
 		sets[i].dedupe()
@@ -45,11 +45,11 @@ func (p *parser) doubled(s *recordSet) {
 	}
 	twice := p.apex[:len(p.apex)-1] + p.apex
 	if s.name.Under(twice) {
-		p.warn(faultf(int(s.lines[0]), 0, "%s ends in the zone's name twice; end the name with a dot where %s is meant", s.name, s.name[:len(s.name)-len(p.apex)]+"\x00"))
+		p.warn(faultf(int(s.lines[0]), 0, "%s repeats the zone name; add a trailing dot if you mean %s", s.name, s.name[:len(s.name)-len(p.apex)]+"\x00"))
 	}
 	for i, d := range s.data {
 		if t := target(s.typ, d); t != "" && t.Under(twice) {
-			p.warn(faultf(int(s.lines[i]), 0, "%s %s leads to %s, which ends in the zone's name twice; end the name with a dot where %s is meant", s.name, TypeString(s.typ), t, t[:len(t)-len(p.apex)]+"\x00"))
+			p.warn(faultf(int(s.lines[i]), 0, "%s %s points to %s, which repeats the zone name; add a trailing dot if you mean %s", s.name, TypeString(s.typ), t, t[:len(t)-len(p.apex)]+"\x00"))
 		}
 	}
 }
@@ -76,7 +76,7 @@ func (p *parser) atRoot(soa *recordSet) bool {
 	if common == "" || common == policy.Root {
 		return false
 	}
-	p.fail(faultf(int(soa.lines[0]), 0, "the SOA record stands at the root, because of the $ORIGIN before it; write %s in place of its owner", common.FQDN()))
+	p.fail(faultf(int(soa.lines[0]), 0, "the preceding $ORIGIN puts the SOA record at the root; use %s as its owner", common.FQDN()))
 	return true
 }
 
@@ -97,7 +97,7 @@ func (p *parser) findApex() bool {
 		return false
 	case p.apex == "" || len(soa) == 1 && soa[0].name != p.apex && !soa[0].name.Under(p.apex):
 		if p.apex != "" {
-			p.fail(faultf(int(soa[0].lines[0]), 0, "the file is that of the zone %s, by its SOA record, and not of %s", soa[0].name, p.apex))
+			p.fail(faultf(int(soa[0].lines[0]), 0, "the file's SOA record is for zone %s, not %s", soa[0].name, p.apex))
 			return false
 		}
 		p.apex = soa[0].name

@@ -7,6 +7,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Check holds a zone against the rules of serving it. Errors forbid it: no SOA
@@ -24,10 +25,10 @@ func Check(z *policy.Zone) (errs, warnings []policy.Problem) {
 	e, w := inspect(z)
 	var fe, fw findings
 	for _, f := range e {
-		fe.add(policy.Problem{Message: f.msg})
+		fe.add(policy.Problem{Message: f.msg.String()})
 	}
 	for _, f := range w {
-		fw.add(policy.Problem{Message: f.msg})
+		fw.add(policy.Problem{Message: f.msg.String()})
 	}
 	return fe.sorted("", "mistakes"), fw.sorted("", "warnings")
 }
@@ -39,7 +40,7 @@ type finding struct {
 	nth  int    // which differing record of the RRset, from 0, in the order of a file
 	data []byte // or the record itself
 	with uint16 // another type at the name that has part in it, or 0
-	msg  string
+	msg  message.Text
 }
 
 // fault places a finding: at the record that completed the trouble.
@@ -51,7 +52,7 @@ func (f finding) fault(r *records) *fault {
 	if f.with != 0 {
 		line = max(line, r.line(f.name, f.with, 0))
 	}
-	return &fault{line: line, msg: f.msg}
+	return &fault{line: line, msg: f.msg.String()}
 }
 
 // Mistakes is what forbids a zone to be served because of one of its names: a
@@ -60,7 +61,17 @@ func (f finding) fault(r *records) *fault {
 //
 // Changes are applied by these rules on every node, so a rule may only be
 // altered together with the feature level.
-func Mistakes(z *policy.Zone, name policy.Name) []string {
+func Mistakes(z *policy.Zone, name policy.Name) []string { return messages(mistakes(z, name)) }
+
+// MistakeTexts is like Mistakes, for a caller that may store the messages.
+func MistakeTexts(z *policy.Zone, name policy.Name) (list []message.Text) {
+	for _, f := range mistakes(z, name) {
+		list = append(list, f.msg)
+	}
+	return list
+}
+
+func mistakes(z *policy.Zone, name policy.Name) []finding {
 	c := checker{z: z}
 	o := z.Owner(name)
 	if o == nil {
@@ -73,7 +84,7 @@ func Mistakes(z *policy.Zone, name policy.Name) []string {
 		c.apex(o)
 	}
 	c.alone(name, o)
-	return messages(c.errs)
+	return c.errs
 }
 
 // Warnings is what Check would warn of because of some names of a zone, as far
@@ -101,7 +112,7 @@ func Warnings(z *policy.Zone, names ...policy.Name) []string {
 func messages(list []finding) []string {
 	var out []string
 	for _, f := range list {
-		out = append(out, f.msg)
+		out = append(out, f.msg.String())
 	}
 	return out
 }
@@ -144,14 +155,14 @@ type checker struct {
 
 func (c *checker) errorf(f finding, format string, args ...any) {
 	if len(c.errs) <= maxProblems {
-		f.msg = fmt.Sprintf(format, args...)
+		f.msg = message.Sprintf(format, args...)
 		c.errs = append(c.errs, f)
 	}
 }
 
 func (c *checker) warnf(f finding, format string, args ...any) {
 	if len(c.warnings) <= maxProblems {
-		f.msg = fmt.Sprintf(format, args...)
+		f.msg = message.Sprintf(format, args...)
 		c.warnings = append(c.warnings, f)
 	}
 }
@@ -179,17 +190,17 @@ func (c *checker) set(name policy.Name, set policy.RRset) {
 	}
 	if n := len(set.Data); n > 1 && (set.Type == policy.TypeCNAME || set.Type == policy.TypeDNAME || set.Type == policy.TypeSOA) {
 		f.nth = 1
-		c.errorf(f, "%s has %d %s records; a name has one at most", name, n, TypeString(set.Type))
+		c.errorf(f, "%s has %d %s records; only one is allowed per name", name, n, TypeString(set.Type))
 	}
 	if set.Type == policy.TypeSOA && name != c.z.Name {
-		c.errorf(f, "%s has an SOA record, and the zone's apex is %s; a zone of its own is imported by itself", name, c.z.Name)
+		c.errorf(f, "%s has an SOA record, but the zone apex is %s; import each zone separately", name, c.z.Name)
 	}
 	if set.Type == policy.TypeNS && name.Wildcard() {
 		c.errorf(f, "%s has NS records; a wildcard cannot be delegated (RFC 4592 section 4.2)", name)
 	}
 	if n := AnswerSize(c.z.Name, name, set); n > SafeAnswer {
 		f.nth = len(set.Data) - 1
-		c.warnf(f, "%s %s makes an answer of about %d octets; over %d it goes by TCP, or in fragments that get lost (RFC 9715)", name, TypeString(set.Type), n, SafeAnswer)
+		c.warnf(f, "%s %s produces a response of about %d bytes; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)", name, TypeString(set.Type), n, SafeAnswer)
 	}
 }
 
@@ -225,21 +236,25 @@ func (c *checker) apex(o *policy.Owner) {
 	for _, typ := range []uint16{dns.TypeRRSIG, dns.TypeDNSKEY, dns.TypeNSEC3PARAM} {
 		if o.Find(typ) != nil {
 			f.typ = typ
-			c.warnf(f, "%s is signed (DNSSEC), and its signatures are not served: take its DS records out of the parent zone first, and wait for as long as they may be kept, or validating resolvers refuse every answer", c.z.Name)
+			c.warnf(f, "%s", SignatureWarning(c.z.Name))
 			break
 		}
 	}
 	if o.Find(policy.TypeDS) != nil {
 		f.typ = policy.TypeDS
-		c.warnf(f, "%s has a DS record; DS is asked of the parent zone (RFC 4035 section 2.4)", c.z.Name)
+		c.warnf(f, "%s has a DS record, which belongs in the parent zone (RFC 4035 section 2.4)", c.z.Name)
 	}
 }
 
-// IsSignatureWarning recognizes the warning that a zone's signatures are not served. It is wrong where Meridian signs.
-// Stored text never changes, so the words identify it.
-func IsSignatureWarning(text string) bool {
-	return strings.Contains(text, " is signed (DNSSEC), and its signatures are not served: ")
+// SignatureWarning is the warning that a zone's signatures are not served. It is wrong where Meridian signs.
+func SignatureWarning(zone policy.Name) string {
+	return fmt.Sprintf("%s is signed (DNSSEC), but Meridian does not serve imported signatures; if its parent has DS records, let Meridian sign it before you delegate it (see meridian zone key --help), or validating resolvers will reject every answer", zone)
 }
+
+// IsSignatureWarning reports whether text contains a SignatureWarning.
+//
+// Deprecated: Compare with SignatureWarning.
+func IsSignatureWarning(text string) bool { return message.LegacyCode(text) == message.SignedImport }
 
 // owner holds the rules of one name, in canonical order of names.
 func (c *checker) owner(name policy.Name, o *policy.Owner) {
@@ -291,7 +306,7 @@ func (c *checker) alone(name policy.Name, o *policy.Owner) {
 		case name == c.z.Name:
 			c.errorf(finding{name: name, typ: policy.TypeCNAME}, "%s is the zone's apex and cannot be a CNAME; use addresses or a service there (RFC 2181 section 10.1)", name)
 		case len(others) > 0:
-			c.errorf(f, "%s has a CNAME and also %s; a CNAME stands alone (RFC 2181 section 10.1)", name, strings.Join(others, ", "))
+			c.errorf(f, "%s has a CNAME and also %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1)", name, strings.Join(others, ", "))
 		}
 	}
 	if name != c.z.Name && o.Find(policy.TypeDNAME) != nil && o.Find(policy.TypeNS) != nil {
@@ -319,7 +334,7 @@ func (c *checker) hidden(name policy.Name, o *policy.Owner) {
 		if c.coverType == policy.TypeDNAME {
 			kind = "DNAME"
 		}
-		c.warnf(finding{name: name, typ: set.Type}, "%s %s is never answered: the %s at %s hides it", name, TypeString(set.Type), kind, c.cover)
+		c.warnf(finding{name: name, typ: set.Type}, "%s %s is never served: the %s at %s hides it", name, TypeString(set.Type), kind, c.cover)
 		return
 	}
 }
@@ -345,12 +360,12 @@ func (c *checker) targets(name policy.Name, set policy.RRset) {
 		case hidden != 0 && (set.Type != policy.TypeNS || hidden != policy.TypeNS):
 			// another zone's business
 		case o != nil && o.Find(policy.TypeCNAME) != nil:
-			c.warnf(f, "%s %s leads to %s, which is an alias (CNAME); it must be a name with addresses (RFC 2181 section 10.3)", name, typ, t)
+			c.warnf(f, "%s %s points to %s, which is an alias (CNAME); it must be a name with addresses (RFC 2181 section 10.3)", name, typ, t)
 		case addresses || set.Type == policy.TypeSRV:
 		case hidden != 0:
-			c.warnf(f, "%s NS leads to %s, which is below a delegation and has no glue: add its A or AAAA record", name, t)
+			c.warnf(f, "%s NS points to %s, which is below a delegation and has no glue: add its A or AAAA record", name, t)
 		default:
-			c.warnf(f, "%s %s leads to %s, which has no address in the zone", name, typ, t)
+			c.warnf(f, "%s %s points to %s, which has no address in the zone", name, typ, t)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func (c *checker) cycles() {
 	}
 	for _, ring := range rings(needs) {
 		f := finding{name: ring[0], typ: policy.TypeNS}
-		c.warnf(f, "the delegations %s need each other: the name servers of each are inside another and have no glue, so none can be resolved; add an A or AAAA record", joinNames(ring))
+		c.warnf(f, "delegations %s depend on each other for their name servers and have no glue, so none can be resolved; add an A or AAAA record", joinNames(ring))
 	}
 }
 
@@ -85,7 +85,7 @@ func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
 		return ""
 	}
 	r := joinNames(ring(zone.Name, needs, map[policy.Name]bool{}))
-	return fmt.Sprintf("the name servers of %s can be found by nobody: those of the zones %s are each inside another of them; give one of them a name server inside itself, with glue in its parent, or elsewhere", zone.Name, r)
+	return fmt.Sprintf("the name servers of %s cannot be resolved, because zones %s depend on each other; give one of them an in-zone name server with glue in its parent, or an external name server", zone.Name, r)
 }
 
 // servers are the name servers at a zone's apex.

@@ -21,7 +21,7 @@ func (p *parser) generate(name token, args []token) {
 	rng, f := parseRange(args[0])
 	tally := p.limits.Tally
 	if f == nil && rng.count() > int64(p.limits.Generate-tally.generated) {
-		f = args[0].faultf("$GENERATE %s makes %d records; the limit is %d in all of the file, and %d are made before it",
+		f = args[0].faultf("$GENERATE %s creates %d records; the limit is %d per file, and earlier lines created %d",
 			shorten(args[0].text), rng.count(), p.limits.Generate, tally.generated)
 		if p.before > 0 {
 			f.msg += ", counting earlier zones of this request; send the zones in separate requests"
@@ -202,7 +202,7 @@ func (t template) expand(i int64, room int) (token, *fault) {
 		switch {
 		case p.verb == 0:
 		case v < 0 && p.verb != 'd':
-			return token{}, t.faultf("the offset makes %d, which has no form in base %c", v, p.verb)
+			return token{}, t.faultf("the offset gives %d, which cannot be written in base %c", v, p.verb)
 		case p.verb == 'n' || p.verb == 'N':
 			b.WriteString(nibbles(v, p.width, p.verb))
 		default:

@@ -185,7 +185,7 @@ func (l *lexer) cut(tokens []token, text string) ([]token, *fault) {
 			i++
 		case c == ')':
 			if l.depth == 0 {
-				return tokens, faultf(l.line, i+1, "this parenthesis closes nothing")
+				return tokens, faultf(l.line, i+1, "this closing parenthesis has no opening one")
 			}
 			l.depth--
 			glued = false

@@ -49,7 +49,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 		case n == 0:
 			return nil, fmt.Errorf("name %q has an empty label", text)
 		case n > 63:
-			return nil, fmt.Errorf("name %q has a label of %d octets; 63 is the most", shorten(text), n)
+			return nil, fmt.Errorf("name %q has a label of %d bytes; the limit is 63", shorten(text), n)
 		default:
 			dst[start] = byte(n)
 		}
@@ -63,7 +63,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 		dst = append(dst, origin...)
 	}
 	if n := len(dst) - base; n > policy.MaxName {
-		return nil, fmt.Errorf("name %q is %d octets long with its origin; %d is the most", shorten(text), n, policy.MaxName)
+		return nil, fmt.Errorf("name %q is %d bytes long with its origin; the limit is %d", shorten(text), n, policy.MaxName)
 	}
 	return dst, nil
 }

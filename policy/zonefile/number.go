@@ -52,7 +52,7 @@ func parseTTL(text string) (uint32, error) {
 
 func ttlInRange(v uint32) error {
 	if v > policy.MaxTTL {
-		return fmt.Errorf("TTL %d is over %d, the largest there is (RFC 2181 section 8)", v, uint32(policy.MaxTTL))
+		return fmt.Errorf("TTL %d exceeds the maximum of %d (RFC 2181 section 8)", v, uint32(policy.MaxTTL))
 	}
 	return nil
 }

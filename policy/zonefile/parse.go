@@ -52,7 +52,7 @@ func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Z
 		if len(errs) == 1 {
 			noun = "mistake"
 		}
-		message := fmt.Sprintf("the zone file has %d %s and is refused whole", len(errs), noun)
+		message := fmt.Sprintf("the zone file has %d %s, so nothing was imported", len(errs), noun)
 		return nil, warnings, &policy.Error{Kind: policy.Invalid, Message: message, Problems: errs}
 	}
 	return zone, warnings, nil
@@ -78,7 +78,7 @@ type parser struct {
 
 func (p *parser) fail(f *fault) {
 	if f.noOrigin { // every line would say so
-		*f = *faultf(f.line, f.col, "the file does not say which zone it is of: its names are relative, and neither $ORIGIN nor the owner of its SOA record is a whole name; say it with --name, or put $ORIGIN and the name, with a dot at its end, into the first line")
+		*f = *faultf(f.line, f.col, "cannot tell the zone's name: neither $ORIGIN nor the SOA owner is fully qualified; pass --name, or start the file with $ORIGIN and the name with a trailing dot")
 		p.errs, p.stop = findings{}, true
 	}
 	p.errs.add(f.problem(p.file))
@@ -112,13 +112,13 @@ func (p *parser) directive(e entry) {
 	word := strings.ToUpper(name.text)
 	switch {
 	case e.blank:
-		p.fail(name.faultf("a directive starts in the first column of its line"))
+		p.fail(name.faultf("a directive must start in the first column"))
 	case word == "$INCLUDE":
 		p.fail(name.faultf("$INCLUDE is not supported: put the text of the included file in its place"))
 	case word == "$GENERATE":
 		p.generate(name, args)
 	case word != "$ORIGIN" && word != "$TTL":
-		p.fail(name.faultf("unknown directive %s; $ORIGIN, $TTL and $GENERATE exist", shorten(name.text)))
+		p.fail(name.faultf("unknown directive %s; use $ORIGIN, $TTL or $GENERATE", shorten(name.text)))
 	case len(args) != 1:
 		p.fail(name.faultf("%s needs one value, and has %d", word, len(args)))
 	case word == "$ORIGIN":
@@ -149,7 +149,7 @@ func (p *parser) entry(e entry) {
 		}
 		tokens = tokens[1:]
 	} else if p.owner == "" && !p.badOwner {
-		p.fail(tokens[0].faultf("the record has no owner, and there is none before it to repeat"))
+		p.fail(tokens[0].faultf("the record has no owner, and no earlier record to inherit one from"))
 		p.badOwner = true
 	}
 	if p.badOwner {
@@ -166,10 +166,10 @@ func (p *parser) entry(e entry) {
 
 func (p *parser) parseOwner(t token) (policy.Name, *fault) {
 	if t.quoted {
-		return "", t.faultf("an owner stands without quotes")
+		return "", t.faultf("an owner name must not be quoted")
 	}
 	if before, ok := strings.CutSuffix(t.text, ".@"); ok && !strings.HasSuffix(before, `\`) {
-		p.warn(t.faultf("%s is taken for %s: an @ means the origin only where it stands alone", shorten(t.text), shorten(before)))
+		p.warn(t.faultf("%s is read as %s: @ means the origin only when used on its own", shorten(t.text), shorten(before)))
 		t.text = before
 	}
 	wire, err := appendName(make([]byte, 0, len(t.text)+len(p.origin)+2), t.text, p.origin)
@@ -234,7 +234,7 @@ func (p *parser) doubt(h head) {
 	case last.cut && !last.quoted:
 		p.warn(last.faultf("the text ends at the semicolon, which begins a comment; put the whole text in quotes"))
 	case plain > 1:
-		p.warn(h.rest[0].faultf("the text is %d strings, one for each word, and most readers join them without blanks; put it in quotes", len(h.rest)))
+		p.warn(h.rest[0].faultf("each word becomes a separate string (%d in all), and most clients join them without spaces; put the text in quotes", len(h.rest)))
 	}
 }
 
@@ -301,7 +301,7 @@ func (p *parser) ttlOf(h head, rdata []byte, at token) (uint32, *fault) {
 	}
 	minimum := binary.BigEndian.Uint32(rdata[len(rdata)-4:])
 	if err := ttlInRange(minimum); err != nil {
-		return 0, at.faultf("the SOA's minimum stands in for its TTL: %v", err)
+		return 0, at.faultf("the SOA minimum is used as its TTL: %v", err)
 	}
 	p.ttl = &minimum
 	p.warn(faultf(at.line, 0, "no TTL is given; the SOA's minimum, %d, is used", minimum))

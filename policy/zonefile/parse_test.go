@@ -162,7 +162,7 @@ func TestParseApex(t *testing.T) {
 		t.Errorf("apex as given: %v, %v", z, err)
 	}
 	_, _, err = Parse(strings.NewReader(file), example, "z", Limits{})
-	if got := strings.Join(problemsOf(t, err), "|"); got != "z:3: the file is that of the zone example.org, by its SOA record, and not of example.com" {
+	if got := strings.Join(problemsOf(t, err), "|"); got != "z:3: the file's SOA record is for zone example.org, not example.com" {
 		t.Errorf("another zone's file: %s", got)
 	}
 	root := "$TTL 60\n. SOA a. b. 1 2 3 4 5\n. NS a.\n. NS b.\na. A 192.0.2.1\nb A 192.0.2.2\n"

@@ -29,7 +29,7 @@ func ParseRData(typ uint16, text string, origin policy.Name) ([]byte, error) {
 	}
 	if f == nil {
 		if e, f = l.next(); len(e.tokens) > 0 {
-			f = e.tokens[0].faultf("only one record's data can stand here")
+			f = e.tokens[0].faultf("expected the data of only one record")
 		}
 	}
 	if f != nil {
@@ -97,7 +97,7 @@ func (c *cursor) word(what string) (token, bool) {
 		c.fault = last.faultf("the %s record lacks its %s", TypeString(c.typ), what)
 		return token{}, false
 	case c.tokens[c.at].quoted:
-		c.fault = c.tokens[c.at].faultf("the %s of type %s stands without quotes", what, TypeString(c.typ))
+		c.fault = c.tokens[c.at].faultf("the %s of type %s must not be quoted", what, TypeString(c.typ))
 		return token{}, false
 	}
 	c.at++
@@ -174,7 +174,7 @@ func (c *cursor) strings() {
 		c.octets(t)
 		n := len(c.out) - start - 1
 		if c.fault == nil && n > 255 {
-			c.fault = t.faultf("the string is %d octets long; 255 is the most, so write several strings", n)
+			c.fault = t.faultf("the string is %d bytes long; the limit is 255, so write several strings", n)
 		}
 		if c.fault != nil {
 			return
@@ -252,9 +252,9 @@ func (c *cursor) done() ([]byte, *fault) {
 		return nil, c.fault
 	case c.at < len(c.tokens):
 		t := c.tokens[c.at]
-		return nil, t.faultf("%q is more than the data of one %s record", shorten(t.text), TypeString(c.typ))
+		return nil, t.faultf("unexpected %q after the data of the %s record", shorten(t.text), TypeString(c.typ))
 	case len(c.out) > policy.MaxData:
-		return nil, c.tokens[0].faultf("the data is %d octets long; %d is the most", len(c.out), policy.MaxData)
+		return nil, c.tokens[0].faultf("the data is %d bytes long; the limit is %d", len(c.out), policy.MaxData)
 	}
 	return c.out, nil
 }
@@ -276,7 +276,7 @@ func encodeGeneric(typ uint16, tokens []token) ([]byte, *fault) {
 		digits.WriteString(t.text)
 	}
 	if digits.Len() != 2*int(n) {
-		return nil, tokens[1].faultf("the data has %d hex digits, and a length of %d octets needs %d", digits.Len(), n, 2*int(n))
+		return nil, tokens[1].faultf("the data has %d hex digits, and a length of %d bytes needs %d", digits.Len(), n, 2*int(n))
 	}
 	wire, err := hex.DecodeString(digits.String())
 	if err == nil {
@@ -297,7 +297,7 @@ func validate(typ uint16, wire []byte) error {
 
 func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	if len(wire) > policy.MaxData {
-		return nil, fmt.Errorf("the data is %d octets long; %d is the most", len(wire), policy.MaxData)
+		return nil, fmt.Errorf("the data is %d bytes long; the limit is %d", len(wire), policy.MaxData)
 	}
 	switch _, known := dns.TypeToRR[typ]; {
 	case !known:
@@ -308,7 +308,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 			good = len(wire) > 2 && len(wire) >= 2+int(wire[1]) && caaTag(wire[2:2+int(wire[1])])
 		}
 		if !good {
-			return nil, fmt.Errorf("the data is not that of type %s", TypeString(typ))
+			return nil, fmt.Errorf("the data is not valid for type %s", TypeString(typ))
 		}
 		return nil, nil
 	}
@@ -318,13 +318,13 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	h := dns.RR_Header{Name: ".", Rrtype: typ, Class: dns.ClassINET, Rdlength: uint16(len(wire))}
 	rr, off, err := dns.UnpackRRWithHeader(h, wire, 0)
 	if err != nil || off != len(wire) || lacksName(reflect.ValueOf(rr).Elem()) {
-		return nil, fmt.Errorf("the data is not that of type %s", TypeString(typ))
+		return nil, fmt.Errorf("the data is not valid for type %s", TypeString(typ))
 	}
 	if err := consistent(rr); err != nil {
 		return nil, err
 	}
 	if again, err := pack(rr, len(wire)); err != nil || !bytes.Equal(again, wire) {
-		return nil, fmt.Errorf("the data is not that of type %s in uncompressed form", TypeString(typ))
+		return nil, fmt.Errorf("the data is not valid uncompressed data for type %s", TypeString(typ))
 	}
 	return rr, nil
 }

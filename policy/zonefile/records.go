@@ -72,7 +72,7 @@ func checkHints(p *policy.Problems, at string, e *policy.Endpoint, data []byte) 
 			}
 			has = "has " + strings.Join(list, ", ")
 		}
-		p.Add(at, "the hint %s is no address of endpoint %q, which %s; clients would go there past all steering: take the hint out", a, e.Name, has)
+		p.Add(at, "hint %s is not an address of endpoint %q, which %s; clients would bypass steering, so remove the hint", a, e.Name, has)
 	}
 }
 

@@ -17,11 +17,11 @@ func TestRecords(t *testing.T) {
 		{"HTTPS", "1 . alpn=h2 ipv4hint=192.0.2.1 ipv6hint=2001:db8::1", `1 . alpn="h2" ipv4hint="192.0.2.1" ipv6hint="2001:db8::1"`},
 		{"SVCB", "0 other.example.com.", "0 other.example.com."},
 		{"MX", "10 mail", `/records/MX/0: name "mail" is relative and no origin is known; end it with a dot`},
-		{"MX", "10 a. ; note|10 a. b.", `/records/MX/1: "b." is more than the data of one MX record`},
+		{"MX", "10 a. ; note|10 a. b.", `/records/MX/1: unexpected "b." after the data of the MX record`},
 		{"MX", "", "/records/MX/0: the MX record has no data"},
-		{"TXT", "a\nb", "/records/TXT/0: only one record's data can stand here"},
-		{"HTTPS", "1 . ipv4hint=192.0.2.1,192.0.2.2", `/records/HTTPS/0: the hint 192.0.2.2 is no address of endpoint "e", which has 192.0.2.1, 2001:db8::1`},
-		{"SVCB", "1 x. ipv6hint=2001:db8::2", "/records/SVCB/0: the hint 2001:db8::2 is no address"},
+		{"TXT", "a\nb", "/records/TXT/0: expected the data of only one record"},
+		{"HTTPS", "1 . ipv4hint=192.0.2.1,192.0.2.2", `/records/HTTPS/0: hint 192.0.2.2 is not an address of endpoint "e", which has 192.0.2.1, 2001:db8::1`},
+		{"SVCB", "1 x. ipv6hint=2001:db8::2", "/records/SVCB/0: hint 2001:db8::2 is not an address"},
 	} {
 		e := &policy.Endpoint{Name: "e", Addresses: own, Records: map[string][]string{c.typ: strings.Split(c.text, "|")}}
 		sets, problems := Records(e)

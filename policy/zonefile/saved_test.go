@@ -14,7 +14,7 @@ func TestWhichZone(t *testing.T) {
 	for _, c := range []struct{ name, in, want string }{
 		{"an absolute SOA and relative names, as of hosting panels", "$TTL 1h\nExample.COM. 1d IN SOA ns1.example.org. h.example.org. ( 1 2 3\n 4 5 )\nexample.com. NS ns1.example.org.\nexample.com. NS ns2.example.org.\nwww CNAME example.com.\n", ""},
 		{"relative names alone, as of Windows", "$TTL 1h\n@ SOA dc1.example.com. h 1 2 3 4 5\n" + twoServers + "www A 192.0.2.1\n", "z:2:1: the file does not say which zone it is of"},
-		{"the SOA at the root, as of old exports", "$ORIGIN .\n@ 1h SOA a.example.com. h.example.com. 1 2 3 4 5\nexample.com. NS ns1.example.org.\nwww.example.com. A 192.0.2.1\n", "z:2: the SOA record stands at the root, because of the $ORIGIN before it; write example.com. in place of its owner"},
+		{"the SOA at the root, as of old exports", "$ORIGIN .\n@ 1h SOA a.example.com. h.example.com. 1 2 3 4 5\nexample.com. NS ns1.example.org.\nwww.example.com. A 192.0.2.1\n", "z:2: the preceding $ORIGIN puts the SOA record at the root; use example.com. as its owner"},
 	} {
 		z, _, err := Parse(strings.NewReader(c.in), "", "z", Limits{})
 		switch {
@@ -39,7 +39,7 @@ func TestPeculiarities(t *testing.T) {
 		{"a text without quotes", "@ TXT v=spf1 mx -all\n", `example.com 3600 TXT "v=spf1" "mx" "-all"`, "z:7:7: the text is 3 strings"},
 		{"a semicolon in a text without quotes", "_dmarc TXT v=DMARC1; p=none\n", `_dmarc.example.com 3600 TXT "v=DMARC1"`, "z:7:12: the text ends at the semicolon"},
 		{"a comment after a text", "a TXT b ; c\n", `a.example.com 3600 TXT "b"`, ""},
-		{"an owner without its dot", "www.example.com A 192.0.2.1\n", "www.example.com.example.com 3600 A 192.0.2.1", "z:7: www.example.com.example.com ends in the zone's name twice; end the name with a dot where www.example.com is meant"},
+		{"an owner without its dot", "www.example.com A 192.0.2.1\n", "www.example.com.example.com 3600 A 192.0.2.1", "z:7: www.example.com.example.com repeats the zone name; add a trailing dot if you mean www.example.com"},
 		{"a target without its dot", "w CNAME www.example.com\n", "w.example.com 3600 CNAME www.example.com.example.com.", "z:7: w.example.com CNAME leads to www.example.com.example.com, which ends in the zone's name twice"},
 		{"international names", "bücher CNAME BÜCHER.example.\n", "xn--bcher-kva.example.com 3600 CNAME xn--bcher-kva.example.", ""},
 		{"spaces of a page", "w\u00a0A\u00a0192.0.2.9\nv TXT \"a\u00a0b\"\n", `v.example.com 3600 TXT "a\194\160b"|w.example.com 3600 A 192.0.2.9`, ""},

@@ -14,10 +14,10 @@ func (c *checker) bindings(name policy.Name, set policy.RRset) {
 		}
 		f := finding{name: name, typ: set.Type, data: d}
 		if len(params) > 0 {
-			c.warnf(f, "%s %s has priority 0 (AliasMode) and parameters, which clients pass over (RFC 9460 section 2.4.2)", name, typ)
+			c.warnf(f, "%s %s has priority 0 (AliasMode), so clients ignore its parameters (RFC 9460 section 2.4.2)", name, typ)
 		}
 		if len(set.Data) > 1 {
-			c.warnf(f, "%s %s has priority 0 (AliasMode) beside others (%d), which clients pass over (RFC 9460 section 2.4.1)", name, typ, len(set.Data)-1)
+			c.warnf(f, "%s %s has priority 0 (AliasMode), so clients ignore the other records (%d) (RFC 9460 section 2.4.1)", name, typ, len(set.Data)-1)
 			return
 		}
 	}

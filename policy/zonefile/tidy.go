@@ -22,13 +22,13 @@ var fewest = map[uint16]int{
 // and Knot DNS all read more, and finds what it passes over.
 func tidy(typ uint16, tokens []token) ([]token, *fault) {
 	if n := fewest[typ]; len(tokens) < n {
-		return nil, tokens[len(tokens)-1].faultf("type %s has %d fields, and here are %d", TypeString(typ), n, len(tokens))
+		return nil, tokens[len(tokens)-1].faultf("type %s needs %d fields; found %d", TypeString(typ), n, len(tokens))
 	}
 	tokens = slices.Clone(tokens)
 	switch typ {
 	case dns.TypeHINFO:
 		if len(tokens) > 2 {
-			return nil, tokens[2].faultf("type HINFO has 2 fields, and here are %d", len(tokens))
+			return nil, tokens[2].faultf("type HINFO needs 2 fields; found %d", len(tokens))
 		}
 	case dns.TypeNAPTR:
 		quote(tokens, 2, 5)
@@ -169,7 +169,7 @@ func ownParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *fault) {
 		c.octets(token{text: value, line: t.line, col: t.col})
 		if c.fault == nil && name == "alpn" {
 			if c.out, ok = alpnList(c.out); !ok {
-				c.fault = t.faultf("bad alpn: protocols of 1 to 255 octets are needed, with commas between")
+				c.fault = t.faultf("bad alpn: protocols of 1 to 255 bytes are needed, with commas between")
 			}
 		}
 		if c.fault != nil {

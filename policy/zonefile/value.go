@@ -44,7 +44,7 @@ func ValueText(typ uint16, text string) (string, error) {
 	return FormatRData(typ, data)
 }
 
-const semicolon = `a semicolon stands outside of the quotes: put the whole text in quotes, with \" for each quote inside`
+const semicolon = `there is a semicolon outside the quotes; quote the whole text, and write \" for each quote inside`
 
 // PlainValues writes values of a type as a master file has them. What cannot be read stays as it is.
 func PlainValues(typ string, texts []string) {
@@ -65,7 +65,7 @@ func generic(text string) bool {
 func parseStrings(typ uint16, text string) ([]byte, error) {
 	what := TypeString(typ) + " data"
 	if strings.ContainsRune(text, '\n') {
-		return nil, faultf(1, 0, `only one record's data can stand here: the text has a line break; take it out, or write \010 for one that is meant`).invalid(what, "")
+		return nil, faultf(1, 0, "the text contains a line break, but only one record is allowed here; remove it, or write \\010 to keep it").invalid(what, "")
 	}
 	tokens := []token{{text: literal(text), line: 1, col: 1}}
 	switch blank := strings.TrimLeft(text, " \t"); {
@@ -82,7 +82,7 @@ func parseStrings(typ uint16, text string) ([]byte, error) {
 		tokens = e.tokens
 		for i, t := range tokens[1:] {
 			if t.glued && t.quoted != tokens[i].quoted {
-				return nil, t.faultf(`a quote stands inside of the text: write \" for it, or leave out the quotes around the text`).invalid(what, "")
+				return nil, t.faultf(`the text contains an unescaped quote; write \" for it, or remove the surrounding quotes`).invalid(what, "")
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func parseStrings(typ uint16, text string) ([]byte, error) {
 		}
 	}
 	if len(out) > policy.MaxData {
-		return nil, faultf(1, 0, "the data is %d octets long; %d is the most", len(out), policy.MaxData).invalid(what, "")
+		return nil, faultf(1, 0, "the data is %d bytes long; the limit is %d", len(out), policy.MaxData).invalid(what, "")
 	}
 	return out, nil
 }

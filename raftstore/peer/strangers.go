@@ -9,30 +9,31 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // refuses says whether a node was removed.
 func (p *Port) refuses(id string) bool { return p.cfg.Refuse != nil && p.cfg.Refuse(id) }
 
-// NotMember is what a node that was removed is told.
+// NotMember is what a node that was removed is told. Older nodes go by its words and those of leftBehind.
 func NotMember(id string) *policy.Error {
-	return policy.Errorf(policy.Conflict, "%s is not a member any more", id)
+	return policy.Errorf(policy.Conflict, "%s is not a member any more", id).WithCode(message.NotMember)
 }
 
 // Removed says whether a call was refused because the node with this id was removed from the cluster.
-func Removed(err error, id string) bool { return refusedAs(err, NotMember(id)) }
+func Removed(err error, id string) bool { return refusedAs(err, message.NotMember, id) }
 
 // leftBehind is what a node is told without which the cluster was recovered.
 func leftBehind(id string) *policy.Error {
-	return policy.Errorf(policy.Conflict, "the cluster was recovered without %s, which must rejoin it", id)
+	return policy.Errorf(policy.Conflict, "the cluster was recovered without %s, which must rejoin it", id).WithCode(message.LeftBehind)
 }
 
 // LeftBehind says whether a call was refused because the cluster was recovered without the node with this id.
-func LeftBehind(err error, id string) bool { return refusedAs(err, leftBehind(id)) }
+func LeftBehind(err error, id string) bool { return refusedAs(err, message.LeftBehind, id) }
 
-func refusedAs(err error, why *policy.Error) bool {
+func refusedAs(err error, code, id string) bool {
 	var refusal *policy.Error
-	return errors.As(err, &refusal) && refusal.Kind == why.Kind && refusal.Message == why.Message
+	return errors.As(err, &refusal) && refusal.GetCode() == code && strings.Contains(refusal.Message, id)
 }
 
 // Visitor is a node of a cluster, met by one that is in none.

@@ -690,6 +690,11 @@ type AuditEntry struct {
 	// At The time, by the cluster's clock.
 	At time.Time `json:"at"`
 
+	// Code A stable code for `refused`. Absent if that was stored below feature level 12.
+	//
+	// Examples: unsafe
+	Code string `json:"code,omitempty,omitzero"`
+
 	// Edits Up to 100 edits, field by field.
 	Edits []Edit `json:"edits"`
 
@@ -964,6 +969,11 @@ type Canary struct {
 	// Examples: ci
 	ActorName string `json:"actorName,omitempty,omitzero"`
 
+	// Code A stable code for `problem`. Absent if that was stored below feature level 12.
+	//
+	// Examples: signal-not-up
+	Code string `json:"code,omitempty,omitzero"`
+
 	// EndsAt When the canary ends or ended.
 	EndsAt time.Time `json:"endsAt"`
 
@@ -1161,6 +1171,9 @@ type ChangesResult struct {
 
 	// Unpublished The nodes that have not yet published the change and written it to disk.
 	Unpublished []string `json:"unpublished"`
+
+	// WarningCodes The warnings that have a code.
+	WarningCodes []WarningCode `json:"warningCodes,omitempty,omitzero"`
 
 	// Warnings Warnings about settings that are valid but probably unintended.
 	Warnings []string `json:"warnings"`
@@ -1455,6 +1468,9 @@ type ConfigResult struct {
 	// Unpublished The nodes that have not published the change yet. Absent for a dry run.
 	Unpublished []string `json:"unpublished,omitempty,omitzero"`
 
+	// WarningCodes The warnings that have a code.
+	WarningCodes []WarningCode `json:"warningCodes,omitempty,omitzero"`
+
 	// Warnings Warnings about settings that are valid but probably unintended.
 	Warnings []string `json:"warnings"`
 }
@@ -1473,6 +1489,11 @@ type Control struct {
 	//
 	// Examples: ci
 	ActorName string `json:"actorName,omitempty,omitzero"`
+
+	// Code A stable code for `problem`. Absent if that was stored below feature level 12.
+	//
+	// Examples: step-refused
+	Code string `json:"code,omitempty,omitzero"`
 
 	// Covers The endpoints that the control covers.
 	//
@@ -1573,6 +1594,11 @@ type ControlCreated struct {
 	// Examples: ci
 	ActorName string `json:"actorName,omitempty,omitzero"`
 
+	// Code A stable code for `problem`. Absent if that was stored below feature level 12.
+	//
+	// Examples: step-refused
+	Code string `json:"code,omitempty,omitzero"`
+
 	// Covers The endpoints that the control covers.
 	//
 	// Examples: {"count":1,"endpoints":[{"endpoint":"endpoint/web-us-east/a","measured":"down"}]}
@@ -1661,6 +1687,9 @@ type ControlCreated struct {
 
 	// Unpublished The nodes that have not yet published the change and written it to disk.
 	Unpublished []string `json:"unpublished"`
+
+	// WarningCodes The warnings that have a code.
+	WarningCodes []WarningCode `json:"warningCodes,omitempty,omitzero"`
 
 	// Warnings Warnings about settings that are valid but probably unintended.
 	Warnings []string `json:"warnings"`
@@ -2365,6 +2394,11 @@ type DraftShown struct {
 	// Changes Up to 1,000 differences. If there are more, deletions come first.
 	Changes []Edit `json:"changes"`
 
+	// Code A stable code for `problem`, as in an error.
+	//
+	// Examples: needs-review
+	Code string `json:"code,omitempty,omitzero"`
+
 	// Conditions The status of the canary's abort conditions, if there is a canary.
 	Conditions []ConditionState `json:"conditions,omitempty,omitzero"`
 
@@ -2549,6 +2583,11 @@ type DrillPhase string
 //
 // Examples: {"name":"quorum","result":"ok","text":"3 of 3 voters are reachable"}
 type DrillCheck struct {
+	// Code A stable code for `text`. Absent if that was stored below feature level 12.
+	//
+	// Examples: passed
+	Code string `json:"code,omitempty,omitzero"`
+
 	// Name The check name. If the check fails, this becomes the run's `code`.
 	//
 	// Examples: capacity
@@ -2578,6 +2617,11 @@ type DrillList struct {
 type DrillNote struct {
 	// At The timestamp.
 	At time.Time `json:"at"`
+
+	// Code A stable code for `text`. Absent if that was stored below feature level 12.
+	//
+	// Examples: drained
+	Code string `json:"code,omitempty,omitzero"`
 
 	// Phase The run's phase at that time.
 	Phase string `json:"phase"`
@@ -2796,6 +2840,9 @@ type DrillStepOnFailure string
 //
 // Examples: {"group":2,"kind":"drain","name":"drain","phase":"draining","state":"done"}
 type DrillStepRun struct {
+	// Approvals How many approvals the step needs.
+	Approvals int `json:"approvals,omitempty,omitzero"`
+
 	// ApprovedBy Who approved it.
 	ApprovedBy []string `json:"approvedBy,omitempty,omitzero"`
 
@@ -2825,6 +2872,11 @@ type DrillStepRun struct {
 
 	// Problem Why it failed.
 	Problem string `json:"problem,omitempty,omitzero"`
+
+	// ProblemCode A stable code for `problem`. Absent if that was stored below feature level 12.
+	//
+	// Examples: timeout
+	ProblemCode string `json:"problemCode,omitempty,omitzero"`
 
 	// StartedAt When the step started. Absent until then.
 	StartedAt time.Time `json:"startedAt,omitempty,omitzero"`
@@ -3479,6 +3531,11 @@ type Handover struct {
 	// At When this phase started.
 	At time.Time `json:"at"`
 
+	// Code A stable code for `problem`. Absent if that was stored below feature level 12.
+	//
+	// Examples: no-successor
+	Code string `json:"code,omitempty,omitzero"`
+
 	// Control The ID of the drain.
 	Control string `json:"control"`
 
@@ -3944,6 +4001,11 @@ type MemberStatus struct {
 //
 // Examples: {"column":13,"line":7,"message":"there is no region \"mars\"","pointer":"/pools/0/region"}
 type Mistake struct {
+	// Code A stable code for `message`: the kind of error, or a more specific one such as `syntax`.
+	//
+	// Examples: syntax
+	Code string `json:"code,omitempty,omitzero"`
+
 	// Column Counted from 1. Absent if unknown.
 	Column int `json:"column,omitempty,omitzero"`
 
@@ -5037,6 +5099,11 @@ type ProbeTarget struct {
 //
 // Examples: {"detail":"pool \"web-eu\" is at revision 18 now; the change was based on 17: read it again and redo the change","kind":"stale","status":412,"title":"Based on an older revision","type":"urn:meridian:problem:stale"}
 type Problem struct {
+	// Code A stable code for `detail`: the kind, or a more specific one such as `needs-force` or `needs-review`.
+	//
+	// Examples: needs-force
+	Code string `json:"code,omitempty,omitzero"`
+
 	// Detail The cause and what to do.
 	Detail string `json:"detail"`
 
@@ -6273,6 +6340,11 @@ type SecondaryStatus struct {
 	// Catalog This is a catalog.
 	Catalog bool `json:"catalog,omitempty,omitzero"`
 
+	// Code A stable code for `problem`. Absent if that was stored below feature level 12.
+	//
+	// Examples: refresh-failed
+	Code string `json:"code,omitempty,omitzero"`
+
 	// ExpiresAt When answers stop unless a refresh succeeds. Absent if they never do.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
 
@@ -6806,6 +6878,9 @@ type SignalWritten struct {
 
 	// Unpublished The nodes that have not yet published the change and written it to disk.
 	Unpublished []string `json:"unpublished"`
+
+	// WarningCodes The warnings that have a code.
+	WarningCodes []WarningCode `json:"warningCodes,omitempty,omitzero"`
 
 	// Warnings Warnings about settings that are valid but probably unintended.
 	Warnings []string `json:"warnings"`
@@ -7804,6 +7879,17 @@ type VerdictEdge struct {
 // VerdictEdgeWaits Why the endpoint stays down although the vantages agree that it is up: the monitor has `resume: manual`, an exclusive monitor has another endpoint up, or its flap penalty has not ended.
 type VerdictEdgeWaits string
 
+// WarningCode A warning that programs can act on.
+//
+// Examples: {"code":"control-back","message":"the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}
+type WarningCode struct {
+	// Code A stable code: `needs-force`, `needs-review`, `no-rollback` or `control-back`.
+	Code string `json:"code"`
+
+	// Message The text, as in `warnings`.
+	Message string `json:"message"`
+}
+
 // Where The location of an IP address and the source of that data.
 //
 // Examples: {"address":"91.10.0.1","continent":"EU","country":"DE","network":"91.10.0.0/15","point":{"lat":50.9,"lon":9.6}}
@@ -7919,6 +8005,9 @@ type WriteResult struct {
 
 	// Unpublished The nodes that have not yet published the change and written it to disk.
 	Unpublished []string `json:"unpublished"`
+
+	// WarningCodes The warnings that have a code.
+	WarningCodes []WarningCode `json:"warningCodes,omitempty,omitzero"`
 
 	// Warnings Warnings about settings that are valid but probably unintended.
 	Warnings []string `json:"warnings"`

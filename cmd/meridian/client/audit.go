@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -241,7 +240,7 @@ Exits with 2 if verification fails.`,
 			v, err := verifyAudit(text, head)
 			out := cmd.OutOrStdout()
 			if err != nil {
-				fmt.Fprintln(out, wording.Plain(err.Error()))
+				fmt.Fprintln(out, err.Error())
 				return errFound
 			}
 			fmt.Fprintf(out, "%s verified; the head is %s.\n", v, v.head())

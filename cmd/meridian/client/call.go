@@ -22,6 +22,7 @@ import (
 	"unicode"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -346,7 +347,8 @@ func read(res *http.Response, err error) (*reply, error) {
 		}
 		return nil, fmt.Errorf("%s returned %s, which is not a Meridian API response; check --addr or MERIDIAN_ADDR", res.Request.URL.Host, res.Status)
 	}
-	if strings.HasPrefix(r.Detail, "there is nothing at /") { // commands ask for nothing else than what their version has
+	r.Code = cmp.Or(r.Code, message.LegacyCode(r.Detail))
+	if r.Code == message.NoRoute { // commands ask for nothing else than what their version has
 		r.Detail = "the node at " + res.Request.URL.Host + " runs an older version that lacks this feature: upgrade it or use another node"
 	}
 	return nil, r

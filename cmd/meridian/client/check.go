@@ -10,7 +10,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 func checkCommand(g *globals) *cobra.Command {
@@ -127,7 +126,7 @@ func mistakes(err error) []string {
 	if !errors.As(err, &e) || e.Kind != policy.Invalid {
 		return nil
 	}
-	if e = wording.Error(e); len(e.Problems) == 0 {
+	if len(e.Problems) == 0 {
 		return []string{e.Message}
 	}
 	var lines []string

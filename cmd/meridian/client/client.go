@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy/geo"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // The exit codes of every command.
@@ -51,7 +50,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, 
 	end := exit{exitError, err}
 	errors.As(err, &end)
 	if end.cause != nil {
-		fmt.Fprintln(errs, "Error:", strings.ReplaceAll(wording.Plain(end.cause.Error()), "\n", "\n  "))
+		fmt.Fprintln(errs, "Error:", strings.ReplaceAll(end.cause.Error(), "\n", "\n  "))
 	}
 	return end.code
 }

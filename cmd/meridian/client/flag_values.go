@@ -3,6 +3,8 @@ package client
 import (
 	"errors"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // trimmed drops the spaces in a list flag that was typed as "a, b".
@@ -16,7 +18,9 @@ func trimmed(list []string) (out []string) {
 // fromFlags drops line numbers from the refusal of a request that was built from flags, which the user never saw.
 func fromFlags(err error) error {
 	if r, ok := errors.AsType[*refusal](err); ok {
-		r.Detail = strings.Replace(r.Detail, "the document cannot be read", "the settings are not valid", 1)
+		if r.Code == message.Unreadable {
+			r.Detail = "the settings are not valid"
+		}
 		for i := range r.Problems {
 			r.Problems[i].Line = 0
 		}

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -242,11 +241,7 @@ func controlRow(v api.Control) []string {
 
 // wantsText lists what a safety rule requires.
 func wantsText(r *policy.SafetyRule) string {
-	var wants []string
-	for _, w := range r.Wants() {
-		wants = append(wants, wording.Plain(w))
-	}
-	return strings.Join(wants, "; ")
+	return strings.Join(r.Wants(), "; ")
 }
 
 func placeText(p *policy.Place) string {

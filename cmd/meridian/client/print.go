@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -151,14 +152,18 @@ func printAfter(w io.Writer, nodes []api.Publication, unpublished, warnings []st
 	printWarnings(w, warnings)
 }
 
-// needsForce starts the warning of a dry run whose real request would be rejected without force.
-const needsForce = "it is refused as it is: "
+// warningsWith returns the warnings that have a code. An older node does not send codes.
+func warningsWith(code string, r api.ConfigResult) (list []string) {
+	for _, w := range r.Warnings {
+		if slices.Contains(r.WarningCodes, api.WarningCode{Code: code, Message: w}) || r.WarningCodes == nil && message.LegacyCode(w) == code {
+			list = append(list, w)
+		}
+	}
+	return list
+}
 
 func printWarnings(w io.Writer, warnings []string) {
 	for _, m := range warnings {
-		if why, ok := strings.CutPrefix(m, needsForce); ok {
-			m = "this needs --force: " + why
-		}
 		fmt.Fprintln(w, "warning:", m)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -150,10 +151,8 @@ func (r *restoring) send(cmd *cobra.Command, conn *client, params *api.RestorePa
 
 // restore makes the change that was planned, on the revision that it was planned on.
 func (r *restoring) restore(cmd *cobra.Command, g *globals, conn *client, plan api.ConfigResult, revision string) error {
-	for _, w := range plan.Warnings {
-		if why, ok := strings.CutPrefix(w, needsForce); ok {
-			return errors.New(why)
-		}
+	if why := warningsWith(message.NeedsForce, plan); len(why) > 0 {
+		return errors.New(why[0])
 	}
 	out := cmd.OutOrStdout()
 	before, kept, empty := r.keep(cmd, conn, plan)
@@ -204,12 +203,7 @@ func (r *restoring) goes(plan api.ConfigResult) string {
 	if n := recordsGone(plan); n > 0 {
 		lines = append(lines, "This deletes "+count(n, "set")+" of records that the backup does not have.")
 	}
-	for _, w := range plan.Warnings {
-		if strings.Contains(w, " comes back, as control/") {
-			lines = append(lines, w)
-		}
-	}
-	return strings.Join(lines, "\n")
+	return strings.Join(append(lines, warningsWith(message.ControlBack, plan)...), "\n")
 }
 
 // recordsGone counts the record sets that are gone from zones which stay.

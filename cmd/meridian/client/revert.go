@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -107,10 +107,8 @@ func (v *revert) run(cmd *cobra.Command, g *globals, arg string) error {
 		printPlan(out, plan)
 		return nil
 	}
-	for _, w := range plan.Warnings {
-		if why, ok := strings.CutPrefix(w, needsForce); ok {
-			return errors.New(why)
-		}
+	if why := warningsWith(message.NeedsForce, plan); len(why) > 0 {
+		return errors.New(why[0])
 	}
 	if goes := removals(plan); goes != "" {
 		if err := Confirm(cmd, v.yes, "This deletes "+goes+"."); err != nil {
@@ -138,11 +136,9 @@ func (v *revert) run(cmd *cobra.Command, g *globals, arg string) error {
 	}
 	fmt.Fprintf(out, v.done, rev, result.Revision)
 	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
-	for _, w := range result.Warnings {
-		if strings.Contains(w, "no rollback reaches beyond") {
-			noUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
-			return nil
-		}
+	if len(warningsWith(message.NoRollback, result)) > 0 {
+		noUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
+		return nil
 	}
 	undo(out, cmd.Name(), strconv.FormatUint(v.back(result.Revision), 10))
 	return nil

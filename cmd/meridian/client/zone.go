@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -41,7 +40,7 @@ func readZone(text []byte, file, name string) (*policy.Zone, []policy.Problem, e
 		}
 	}
 	zone, warnings, err := zonefile.Parse(bytes.NewReader(text), apex, file, zonefile.Limits{})
-	return zone, wording.Problems(warnings), err
+	return zone, warnings, err
 }
 
 func zoneImport(g *globals) *cobra.Command {

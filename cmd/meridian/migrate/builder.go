@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // Result is what an importer made of its input.
@@ -69,11 +68,6 @@ type candidate struct {
 }
 
 func (b *builder) say(at place, left bool, format string, args ...any) {
-	for i, arg := range args {
-		if err, ok := arg.(error); ok {
-			args[i] = wording.Plain(err.Error())
-		}
-	}
 	n := Note{File: at.file, Line: at.line, Left: left, Message: fmt.Sprintf(format, args...)}
 	if !slices.Contains(b.notes, n) {
 		b.notes = append(b.notes, n)
@@ -262,7 +256,7 @@ func (b *builder) inOrder(s candidate, owners map[policy.Name]bool) bool {
 	var e *policy.Error
 	if errors.As(trial.Validate(), &e) {
 		for _, p := range e.Problems {
-			b.left(s.at, "service %s: %s", name, wording.Plain(p.Message))
+			b.left(s.at, "service %s: %s", name, p.Message)
 		}
 		return false
 	}

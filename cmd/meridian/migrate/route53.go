@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -196,7 +195,7 @@ func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, da
 func (b *builder) addZone(at place, zone *policy.Zone) {
 	mistakes, _ := zonefile.Check(zone)
 	for _, p := range mistakes {
-		b.left(at, "zone %s must be repaired before it can be imported: %s", zone.Name, wording.Plain(p.Message))
+		b.left(at, "zone %s must be repaired before it can be imported: %s", zone.Name, p.Message)
 	}
 	b.zones = append(b.zones, zone)
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -197,12 +196,12 @@ func (b *builder) zone(text []byte, apex policy.Name, file string, ttl policy.Se
 		b.zones = append(b.zones, zone)
 		for _, w := range warnings {
 			if w.Column > 0 { // of how the text is read; those of the zone come again when it is imported
-				b.note(place{w.File, max(0, w.Line-before)}, "%s", wording.Plain(w.Message))
+				b.note(place{w.File, max(0, w.Line-before)}, "%s", w.Message)
 			}
 		}
 	case errors.As(err, &e) && len(e.Problems) > 0:
 		for _, p := range e.Problems {
-			b.left(place{p.File, max(0, p.Line-before)}, "the zone is not written: %s", wording.Plain(p.Message))
+			b.left(place{p.File, max(0, p.Line-before)}, "the zone is not written: %s", p.Message)
 		}
 	default:
 		b.left(place{file: file}, "the zone is not written: %v", err)

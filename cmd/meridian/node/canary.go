@@ -6,7 +6,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // canaries ends those whose condition has come true or whose time is over, and publishes what has passed.
@@ -28,7 +27,7 @@ func (d *duties) canaries(ctx context.Context) {
 		}
 		err := d.ask(ctx, body)
 		if _, publish := body.(change.PublishDraft); publish && err != nil && ctx.Err() == nil {
-			_ = d.ask(ctx, change.EndCanary{ID: v.ID, Problem: "the canary passed, but publishing failed: " + wording.Plain(err.Error())})
+			_ = d.ask(ctx, change.EndCanary{ID: v.ID, Problem: "the canary passed, but publishing failed: " + err.Error()})
 		}
 	}
 }

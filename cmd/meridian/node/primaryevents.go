@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // tellPrimaries tells of pools that have another primary, none, or several, and of handovers.
@@ -41,7 +40,7 @@ func (e *events) tellPrimaries(old, next *policy.State) {
 		case h.Phase == policy.HandoverSwitching:
 			tell(name, h, "requested a switchover from %s to %s", h.From, h.To)
 		case h.Problem != "":
-			tell(name, h, "the switchover from %s failed: %s; writes still go there", h.From, wording.Plain(h.Problem))
+			tell(name, h, "the switchover from %s failed: %s; writes still go there", h.From, h.Problem)
 		default:
 			tell(name, h, "%s is drained (%s) but receives writes until another server is promoted", h.From, h.Control)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 const (
@@ -121,7 +120,7 @@ func (e *events) tellResolutions(old, next *policy.State) {
 		text := ""
 		switch {
 		case r.Failing != 0 && was.Failing == 0:
-			text = wording.Plain(r.Trouble())
+			text = r.Trouble()
 		case !slices.Equal(r.Addresses, was.Addresses):
 			text = fmt.Sprintf("%s resolves to %s", r.Name, addressList(r.Addresses))
 			if len(was.Addresses) > 0 {
@@ -152,7 +151,7 @@ func unresolved(s *policy.State, a *policy.Amiss) {
 		if r, _ := s.Resolutions.Get(name.Key()); r.Failing == 0 {
 			continue
 		} else if more++; more <= most {
-			a.Warn("%s", wording.Plain(r.Trouble()))
+			a.Warn("%s", r.Trouble())
 		}
 	}
 	if more > most {

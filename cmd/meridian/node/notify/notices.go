@@ -238,7 +238,9 @@ func differences(old, next *policy.State, was, is picture) (list []policy.Notice
 		if _, ok := is[key]; !ok && before.down { // nothing tells of it any more
 			before.down, before.since = false, 0
 			n := before.notice(next, key)
-			n.Text = strings.Replace(n.Text, "is up again", "is no longer monitored", 1)
+			if event, name, _ := strings.Cut(key, "/"); before.whole == "" || event == "service" {
+				n.Text = fmt.Sprintf("%s %s is no longer monitored", event, name)
+			}
 			list = append(list, n)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // primaries adds to a picture the pools that have no primary, or several, and those whose drained primary nobody takes over from.
@@ -23,7 +22,7 @@ func primaries(s *policy.State, services map[string][]string, p picture) {
 			fmt.Sprintf("pool %s: %s. %s", name, is.Contest(), is.Advice()), now+", and no other server claims to be")
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
-			problem = wording.Plain(h.Problem)
+			problem = h.Problem
 		}
 		add("handover", drained && (h.Told || h.Phase == policy.HandoverWaiting && h.Problem != ""), h.At, policy.Warning,
 			fmt.Sprintf("pool %s: its primary %s is drained but still receives writes: %s", name, h.From, problem), now)

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -82,7 +81,7 @@ func signaturesExpire(z *policy.Zone) (first int64) {
 func check(z *policy.Zone, names []policy.Name) error {
 	for _, name := range names {
 		if mistakes := zonefile.Mistakes(z, name); len(mistakes) > 0 {
-			return fmt.Errorf("the zone is not valid: %s", wording.Plain(mistakes[0]))
+			return fmt.Errorf("the zone is not valid: %s", mistakes[0])
 		}
 	}
 	return nil

@@ -17,7 +17,6 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 const (
@@ -92,7 +91,7 @@ func (s *Server) Handle(ctx context.Context, r *dnsserver.Request) {
 	if answer.Index == 0 && r.Key != "" && s.allow("", logsPerMinute, time.Now()) {
 		s.log.Warn("a dynamic update failed", "client", r.Client, "key", r.Key, "zone", r.Name, "error", answer.Reason)
 	}
-	_ = r.Fail(answer.Rcode, wording.Plain(answer.Reason))
+	_ = r.Fail(answer.Rcode, answer.Reason)
 }
 
 func failure(rcode int, format string, args ...any) policy.UpdateAnswer {

@@ -1,6 +1,6 @@
 export interface Told { text: string; fresh: boolean }
 
-const dropped = /^(.* (?:drops|skips) )(endpoint\/[^:]*\/([^/:]+)): (.*)$/
+const ofEndpoint = /^(.* )(endpoint\/[^:]*\/([^/:]+)): (.*)$/
 
 /** "nearest[0].pool web" becomes "pool web". The steering tree beside the reasons shows where the pool is. */
 const withoutPaths = (text: string) => text.replace(/\S+\]\.pool /g, 'pool ')
@@ -9,7 +9,7 @@ const withoutPaths = (text: string) => text.replace(/\S+\]\.pool /g, 'pool ')
 export function told(reasons: readonly string[], known?: ReadonlySet<string>): Told[] {
   const list: (Told & { like?: string; names: string[] })[] = []
   for (const text of reasons) {
-    const m = dropped.exec(text)
+    const m = ofEndpoint.exec(text)
     const like = m ? `${m[1]}\n${m[4]}` : undefined
     const fresh = known !== undefined && !known.has(text)
     const last = list.at(-1)

@@ -53,7 +53,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
           <Withdraw id={draft.id} title={draft.title} canary={draft.canary?.state === 'running'} /></>}
         <CopyAs curl={{ path: `/drafts/${draft.id}` }} cli={`draft show ${draft.id}`} json={got.body} />
       </>}>
-      {open && !fits && <Blocked draft={draft} problem={problem} previewed={previewed} />}
+      {open && !fits && <Blocked draft={draft} problem={problem} code={got.body.code} previewed={previewed} />}
       {draft.state === 'published' && <Alert color="green" variant="light"><Text size="sm">{draft.revision ? <>Published as revision <Go to="/changes/history/$revision" className="underlined" params={{ revision: String(draft.revision) }}>{draft.revision}</Go>, <Time at={draft.closedAt} />. You can undo it from the revision page.</> : <>Published <Time at={draft.closedAt} />. Nothing changed, so no revision was created.</>}</Text></Alert>}
       {draft.canary && <CanaryNow draft={draft} conditions={conditions ?? []} />}
       <dl className="facts">
@@ -90,13 +90,13 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
 }
 
 /** Why a draft cannot be published now. Waiting for approval is normal, so it is not red. */
-function Blocked({ draft, problem = '', previewed }: { draft: Schemas['Draft']; problem?: string; previewed: boolean }) {
+function Blocked({ draft, problem = '', code, previewed }: { draft: Schemas['Draft']; problem?: string; code?: string; previewed: boolean }) {
   const why = <Text size="sm">{problem}</Text>
   if (!previewed) {
     return <Alert color="red" variant="light" title="This draft is out of date">{why}<Text size="sm">Propose the change again, starting from the current configuration.</Text></Alert>
   }
   if (verdicts(draft).some((r) => !r.approve)) return <Alert color="red" variant="light" title="A reviewer rejected this draft">{why}</Alert>
-  return <Alert color="yellow" variant="light" title={/review rule/i.test(problem) ? 'Waiting for approval' : 'This draft cannot be published yet'}>{why}</Alert>
+  return <Alert color="yellow" variant="light" title={code === 'needs-review' ? 'Waiting for approval' : 'This draft cannot be published yet'}>{why}</Alert>
 }
 
 function Published({ revision }: { revision: number }) {

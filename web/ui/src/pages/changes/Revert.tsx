@@ -52,8 +52,8 @@ function Preview({ of }: { of: Revert }) {
   // The dialog already shows the reason for a refusal; only a list of problems needs more room.
   if (of.error) return problemOf(of.error).problems?.length ? <ErrorBox error={of.error} /> : null
   if (!of.preview) return <Skeleton height={90} />
-  const { effects, records, warnings, changes = [] } = of.preview
-  const needsForce = warnings.some((w) => w.includes('force'))
+  const { effects, records, warnings, warningCodes = [], changes = [] } = of.preview
+  const needsForce = warningCodes.some((w) => w.code === 'needs-force')
   return (
     <>
       <Effects list={effects} records={records} edits={changes} />
@@ -61,7 +61,7 @@ function Preview({ of }: { of: Revert }) {
       {warnings.length > 0 && (
         <details className="reasons" open={needsForce}>
           <summary>{warnings.length} warning{warnings.length === 1 ? '' : 's'} about the resulting configuration</summary>
-          <List size="sm">{warnings.map((w) => <List.Item key={w}>{w.replace(/^it is refused as it is: /, '')}</List.Item>)}</List>
+          <List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List>
         </details>
       )}
       {needsForce && <Force of={of} />}
@@ -69,7 +69,7 @@ function Preview({ of }: { of: Revert }) {
   )
 }
 
-const needsReview = (error: Error | null) => !!error && problemOf(error).kind === 'unsafe' && /review rule/i.test(error.message)
+const needsReview = (error: Error | null) => !!error && problemOf(error).code === 'needs-review'
 
 /** Reverts one revision and keeps all later ones. Under a review rule it creates a draft instead. */
 export function Undo({ revision, current }: { revision: Schemas['Revision']; current?: number }) {
@@ -86,7 +86,7 @@ export function Undo({ revision, current }: { revision: Schemas['Revision']; cur
     return (
       <ConfirmAction {...common} label="Propose undo" run={propose.mutateAsync} does={(reason) => ({ curl: { method: 'POST', path: '/drafts', body: draft, reason } })}>
         <Text size="sm">A review rule covers this change, so the undo is saved as a draft. Nothing changes until the draft is approved and published.</Text>
-        {(undo.force || propose.error?.message.includes('force')) && <Force of={undo} />}
+        {(undo.force || problemOf(propose.error).code === 'needs-force') && <Force of={undo} />}
       </ConfirmAction>
     )
   }

@@ -110,7 +110,7 @@ function Approve({ drill }: { drill: Drill }) {
   const refused = me === drill.actor ? 'You started this drill, so someone else must approve it.' : me && step.approvedBy?.includes(me) ? 'You already approved this drill.' : undefined
   return (
     <ConfirmAction label="Approve" title={`Approve ${drill.id}, ${drill.plan.title || drill.plan.name}?`} does={(why) => ({ curl: { method: 'POST', path: `/drills/${drill.id}/approve`, reason: why }, cli: `drill approve ${drill.id}${because(why)}` })} needs="operator" reason="optional" danger={false} refused={refused} button={{ variant: 'filled' }} run={(r) => approve.mutateAsync(r)}>
-      <Text size="sm"><b>{planText(drill.plan)}</b>. The drill continues as soon as it has enough approvals. It has {step.approvedBy?.length ?? 0} of {step.text?.match(/\d+/)?.[0]}.</Text>
+      <Text size="sm"><b>{planText(drill.plan)}</b>. The drill continues as soon as it has enough approvals. It has {step.approvedBy?.length ?? 0} of {step.approvals}.</Text>
     </ConfirmAction>
   )
 }

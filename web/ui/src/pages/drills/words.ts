@@ -55,7 +55,7 @@ export const kindWord = (k: string) => kinds[k as StepRun['kind']] ?? k
 
 /** A step's targets, duration or condition. */
 export function stepText(s: StepRun): string | undefined {
-  if (s.kind === 'approval') return s.text?.replace(/^by (\d+)$/, '$1 required')
+  if (s.kind === 'approval') return `${s.approvals ?? 1} required`
   return s.kind === 'wait' && s.text && parseDuration(s.text) > 0 ? span(parseDuration(s.text)) : s.text
 }
 

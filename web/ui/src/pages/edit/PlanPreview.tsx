@@ -34,7 +34,7 @@ export function PlanPreview({ result, effects: showEffects }: { result: Schemas[
   const moving = effects.filter((e) => !first.includes(e))
   // The API also returns warnings about the rest of the configuration. The save panel explains review rules.
   const names = new Set([...changes.map((e) => bare(e.object)), ...effects.map((e) => e.service)])
-  const warnings = result.warnings.filter((w) => !/review rule/i.test(w) && w.split(/[\s:,;"/]+/).some((word) => names.has(word)))
+  const warnings = result.warnings.filter((w) => !result.warningCodes?.some((c) => c.code === 'needs-review' && c.message === w) && w.split(/[\s:,;"/]+/).some((word) => names.has(word)))
   const unprobed = first.length === 0 && changes.some((e) => e.op === 'add' && (e.field ? /^endpoints[^.]*$/.test(e.field) : /^(pool|endpoint)\//.test(e.object)))
   // The API compares answers by endpoint and with today's verdicts. It sees neither a new address nor the result of a new check.
   const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))

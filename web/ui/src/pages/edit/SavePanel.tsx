@@ -31,7 +31,7 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
         <TextInput label="Draft title" placeholder={editor.defaultTitle} maxLength={200} value={work.title ?? ''} onChange={(e) => set({ title: e.currentTarget.value })} />
       )}
       <TextInput label="Reason" placeholder="Optional, for the audit log" maxLength={1000} value={work.reason ?? ''} onChange={(e) => set({ reason: e.currentTarget.value })} />
-      {(force || (plan.refusal === 'unsafe' && plan.issues.some((i) => i.message.includes('--force')))) && (
+      {(force || plan.code === 'needs-force') && (
         <Checkbox label="Delete this many endpoints anyway" checked={!!force} onChange={(e) => editor.setForce(e.currentTarget.checked || undefined)} />
       )}
       {denied && <p className="edit-note" role="status">{denied}</p>}

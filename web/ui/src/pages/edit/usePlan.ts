@@ -9,6 +9,7 @@ export interface Plan {
   result?: Schemas['ConfigResult']
   issues: Issue[]
   refusal?: string // the kind of problem
+  code?: string // its code
   pending: boolean // the rest describes earlier input
 }
 
@@ -23,7 +24,7 @@ export function usePlan(parts: Part[], enabled: boolean): Plan {
       try {
         return { result: (await write('post', '/changes/plan', { body: { changes: sent.map((p) => p.change) }, signal })).body, issues: [] }
       } catch (error) {
-        return { issues: issuesOf(error, sent), refusal: problemOf(error).kind }
+        return { issues: issuesOf(error, sent), refusal: problemOf(error).kind, code: problemOf(error).code }
       }
     },
   })

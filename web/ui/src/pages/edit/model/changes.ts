@@ -54,21 +54,20 @@ export function asWrites(doc: Json, base?: Base, zone?: NewZone, force?: boolean
   }))]
 }
 
-function forField(message: string): string {
-  const address = /^ParseAddr\((".*?")\)/.exec(message)?.[1]
-  if (address) return `${address} is not an IP address. Enter only the address, such as 192.0.2.1 or 2001:db8::1, with no port, brackets or http://.`
-  const place = /^unknown airport code (".{4,}?");/.exec(message)?.[1]
-  if (place) return `No location matches ${place}. Try the English name, a larger city nearby, an airport code (FRA) or coordinates (50.11, 8.68).`
+function forField(message: string, code?: string): string {
+  const value = /".*?"/.exec(message)?.[0] ?? 'this'
+  if (code === 'bad-address') return `${value} is not an IP address. Enter only the address, such as 192.0.2.1 or 2001:db8::1, with no port, brackets or http://.`
+  if (code === 'unknown-airport' && value.length > '"FRA"'.length) return `No location matches ${value}. Try the English name, a larger city nearby, an airport code (FRA) or coordinates (50.11, 8.68).`
   return message.replace(/^[a-z]+ /, (word) => word[0]!.toUpperCase() + word.slice(1))
 }
 
 /** Turns the API's pointers into pointers into the document. `single` is a part that was sent alone, not in a batch. */
 export function issuesOf(error: unknown, parts: readonly Part[], single?: Part): Issue[] {
   const { problems, detail } = problemOf(error)
-  return (problems?.length ? problems : [{ message: detail }]).map(({ pointer = '', message }) => {
+  return (problems?.length ? problems : [{ message: detail }]).map(({ pointer = '', message, code }) => {
     const [, index, rest = pointer] = /^\/changes\/(\d+)\/\w+\/\w+(.*)$/.exec(pointer) ?? []
     const part = pointer && single ? single : parts[Number(index)]
-    return { pointer: part ? part.at + rest : '', message: forField(message) }
+    return { pointer: part ? part.at + rest : '', message: forField(message, code) }
   })
 }
 

@@ -1,0 +1,76 @@
+package change
+
+import "github.com/meridian-gtm/meridian/policy"
+
+// Syntax is whether the proposing node's libraries accept the regular expressions, URLs and cron schedules in a change.
+// From policy.FeatureCodes, every node follows it, so that a stricter or laxer library cannot split the cluster or
+// alter a replay. Without it, as in a dry run, each node uses its own libraries.
+type Syntax string
+
+// The results of CheckSyntax.
+const (
+	SyntaxValid   Syntax = "valid"
+	SyntaxInvalid Syntax = "invalid"
+)
+
+// CheckSyntax checks what a body adds to the configuration. What comes from the history or a backup was checked before.
+func CheckSyntax(b Body) Syntax {
+	if validSyntax(b) {
+		return SyntaxValid
+	}
+	return SyntaxInvalid
+}
+
+func validSyntax(b Body) bool {
+	v, ok := b.(interface{ validSyntax() bool })
+	return !ok || v.validSyntax()
+}
+
+func (b PutConfig) validSyntax() bool { return b.Config.ValidSyntax() }
+func (b PutObject) validSyntax() bool { return b.Config.ValidSyntax() }
+
+func (b PutOIDC) validSyntax() bool {
+	return b.OIDC == nil || len(policy.SyntaxProblems(b.OIDC.Check())) == 0
+}
+
+func (b PutDraft) validSyntax() bool {
+	body, err := decodeDraft(b.Body)
+	return err != nil || validSyntax(body)
+}
+
+func (b Batch) validSyntax() bool {
+	for _, p := range b.Parts {
+		if !validSyntax(p.Body) {
+			return false
+		}
+	}
+	return true
+}
+
+// syntax returns the proposer's result, or "" if it does not count.
+func (d *making) syntax() Syntax {
+	if d.base.Feature < policy.FeatureCodes || d.change == nil {
+		return ""
+	}
+	return d.change.Syntax
+}
+
+// trusting drops the syntax problems from a validation error if the proposer found none.
+func (d *making) trusting(err error) error {
+	if d.syntax() == SyntaxValid {
+		return policy.WithoutSyntax(err)
+	}
+	return err
+}
+
+// heedSyntax makes a change invalid if the proposer found a syntax problem, whatever this node has found.
+func (d *making) heedSyntax(err error) error {
+	if kind := policy.KindOf(err); d.syntax() != SyntaxInvalid || kind == policy.Invalid || kind == policy.Unsupported {
+		return err
+	}
+	const summary = "a regular expression, URL or cron schedule in this change is not valid"
+	if err != nil {
+		return policy.Errorf(policy.Invalid, "%s; also, %v", summary, err)
+	}
+	return policy.Errorf(policy.Invalid, "%s on the node that received it; run meridian check with that node's version", summary)
+}

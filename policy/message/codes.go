@@ -1,0 +1,17 @@
+package message
+
+// Codes of refusals, problems and warnings that programs act on. The API returns them beside the text.
+const (
+	NeedsForce     = "needs-force"     // the change deletes so much that it needs force
+	NeedsReview    = "needs-review"    // a review rule requires a draft
+	Syntax         = "syntax"          // a regular expression, URL or cron schedule cannot be used
+	Unreadable     = "unreadable"      // the document cannot be parsed
+	BadAddress     = "bad-address"     // a value is not an IP address
+	UnknownAirport = "unknown-airport" // a place names no known airport
+	NoRoute        = "no-route"        // this version has no such API route
+	NoRollback     = "no-rollback"     // the change is too large for the history
+	ControlBack    = "control-back"    // a restore brought a control back
+	NotMember      = "not-a-member"    // the calling node was removed from the cluster
+	LeftBehind     = "left-behind"     // the cluster was recovered without the calling node
+	SignedImport   = "signed-import"   // a zone's own signatures are not served
+)

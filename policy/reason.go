@@ -1,0 +1,87 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/message"
+)
+
+// From FeatureCodes, the state hash covers decisions and leaves out their explanations, so that builds with different
+// wording or libraries agree. An object keeps a Reason in its Why field and the explanation beside it. Text without a
+// Reason is from an earlier level or from the log entry itself, and is hashed. No decision may depend on an explanation,
+// except on whether there is one.
+
+// Reason is why an object is in its state: a code with arguments.
+type Reason = message.Reason
+
+// Explain returns the explanation and the reason that an object stores for a message.
+func (s *State) Explain(t message.Text) (string, *Reason) {
+	if s.Feature < FeatureCodes || t.Empty() {
+		return t.Legacy(), nil
+	}
+	return t.String(), cmp.Or(t.Reason(), &Reason{Code: "other"})
+}
+
+// hashed returns the part of an explanation that the hash covers.
+func hashed(text string, why *Reason) string {
+	if why != nil {
+		return ""
+	}
+	return text
+}
+
+// decisionTree is jsonTree for values that hold explanations.
+func decisionTree[V interface{ Decision() V }]() *Tree[V] {
+	return NewTree(func(key string, v V) uint64 { return hashJSON(key, v.Decision()) })
+}
+
+// Decision returns c without its explanation.
+func (c Control) Decision() Control {
+	c.Problem = hashed(c.Problem, c.Why)
+	return c
+}
+
+// Decision returns h without its explanation.
+func (h Handover) Decision() Handover {
+	h.Problem = hashed(h.Problem, h.Why)
+	return h
+}
+
+// Decision returns f without its explanation.
+func (f Fetched) Decision() Fetched {
+	f.Problem = hashed(f.Problem, f.Why)
+	return f
+}
+
+// Decision returns a without its explanation.
+func (a UpdateAnswer) Decision() UpdateAnswer {
+	a.Reason = hashed(a.Reason, a.Why)
+	return a
+}
+
+// Decision returns d without the explanation of its canary.
+func (d Draft) Decision() Draft {
+	if d.Canary != nil {
+		c := *d.Canary
+		c.Problem = hashed(c.Problem, c.Why)
+		d.Canary = &c
+	}
+	return d
+}
+
+// Decision returns r without its explanations.
+func (r Drill) Decision() Drill {
+	r.Problem = hashed(r.Problem, r.Why)
+	r.Steps, r.Checks, r.Timeline = slices.Clone(r.Steps), slices.Clone(r.Checks), slices.Clone(r.Timeline)
+	for i, st := range r.Steps {
+		r.Steps[i].Problem = hashed(st.Problem, st.Why)
+	}
+	for i, c := range r.Checks {
+		r.Checks[i].Text = hashed(c.Text, c.Why)
+	}
+	for i, n := range r.Timeline {
+		r.Timeline[i].Text = hashed(n.Text, n.Why)
+	}
+	return r
+}

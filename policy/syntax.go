@@ -1,0 +1,59 @@
+package policy
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/message"
+)
+
+// Libraries decide whether a regular expression, a URL or a cron schedule is valid, and another version may decide
+// otherwise. Their problems have the code message.Syntax, so that change.Apply can leave them to the proposing node.
+
+// addSyntax is like Add, for a problem that a library has found.
+func (p *Problems) addSyntax(pointer, format string, args ...any) {
+	p.addCoded(message.Syntax, pointer, format, args...)
+}
+
+// SyntaxProblems returns the problems in err that libraries have found.
+func SyntaxProblems(err error) Problems {
+	var e *Error
+	if !errors.As(err, &e) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(e.Problems), func(p Problem) bool { return p.Code != message.Syntax })
+}
+
+// WithoutSyntax returns err without the problems that libraries have found, or nil if it has no others.
+func WithoutSyntax(err error) error {
+	var e *Error
+	if !errors.As(err, &e) || len(e.Problems) == 0 {
+		return err
+	}
+	rest := *e
+	rest.Problems = slices.DeleteFunc(slices.Clone(e.Problems), func(p Problem) bool { return p.Code == message.Syntax })
+	if len(rest.Problems) == 0 {
+		return nil
+	}
+	return &rest
+}
+
+// ValidSyntax reports whether Validate would find no syntax problem. c may be part of a configuration.
+func (c *Config) ValidSyntax() bool {
+	var parts []Config // one object each, so that other problems cannot crowd these out
+	for i := range c.Monitors {
+		parts = append(parts, Config{Monitors: c.Monitors[i : i+1]})
+	}
+	for i := range c.Notifications {
+		parts = append(parts, Config{Notifications: c.Notifications[i : i+1]})
+	}
+	for i := range c.DrillPlans {
+		parts = append(parts, Config{DrillPlans: c.DrillPlans[i : i+1]})
+	}
+	for i := range c.Pools {
+		if w := c.Pools[i].Switchover; w != nil && w.Webhook != nil && CheckReceiverURL(w.Webhook.URL) != nil {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(parts, func(part Config) bool { return len(SyntaxProblems(part.Validate())) > 0 })
+}
