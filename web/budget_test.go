@@ -113,6 +113,25 @@ func TestHopelessRequestsStayOutOfTheLog(t *testing.T) {
 	}
 }
 
+func TestTemplatesCountPerRequest(t *testing.T) {
+	r := loaded(t)
+	doc := func(steer string) string {
+		return `{"pools":[{"name":"p","endpoints":[{"name":"a","address":"192.0.2.1"}]}],"templates":[` +
+			`{"name":"a","steer":{"weighted":[` + repeated(40, `{"pool":"p"}`) + `]}},{"name":"b","steer":{"weighted":[` + repeated(40, `{"template":"a"}`) + `]}}],` +
+			`"services":[` + repeated(700, `{"name":"s#.example.com","steer":`+steer+`}`) + `]}`
+	}
+	distinct := doc(`{"weighted":[{"template":"b","weight":#}]}`)
+	for _, a := range []answer{
+		r.send("PUT", "/config?merge=true&dryRun=true", distinct),
+		r.send("POST", "/changes/plan", `{"changes":[{"config":{"merge":true,"document":`+distinct+`}}]}`),
+	} {
+		if a.refused(422, "invalid"); !strings.Contains(string(a.body), "templates would add") {
+			t.Errorf("%s", a.body)
+		}
+	}
+	r.send("PUT", "/config?merge=true", doc(`{"template":"b"}`)).is(200) // these are compiled once
+}
+
 // keptConn is an HTTP/1.1 connection that stays open between requests.
 type keptConn struct {
 	net.Conn

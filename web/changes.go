@@ -143,12 +143,13 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 
 // changesReader makes changes of what was sent, and notes every mistake that needs no state to be found.
 type changesReader struct {
-	problems *policy.Problems
-	objects  int           // in the configuration that there is, endpoints among them
-	state    *policy.State // for warnings and for screen
-	warnings []string
-	tally    *zonefile.Tally // of all zones and edits
-	earlier  []changeItem
+	problems  *policy.Problems
+	objects   int           // in the configuration that there is, endpoints among them
+	state     *policy.State // for warnings and for screen
+	warnings  []string
+	tally     *zonefile.Tally // of all zones and edits
+	documents []*policy.Config
+	earlier   []changeItem
 }
 
 func newChangesReader(c *gin.Context, state *policy.State) *changesReader {
@@ -216,6 +217,11 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 			part.Body = change.DeleteControl{ID: item.DeleteControl.Id}
 		}
 		b.Parts = append(b.Parts, part)
+	}
+	if len(*p) == 0 && len(r.documents) > 0 {
+		if err := checkExpansion(r.state, r.documents...); err != nil {
+			p.Add("/changes", "%v", err)
+		}
 	}
 	return b
 }
@@ -357,6 +363,7 @@ func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
 
 func (r *changesReader) object(at string, in *oneObject) change.Body {
 	c := in.config()
+	r.documents = append(r.documents, &c)
 	if len(in.kinds) != 1 {
 		r.problems.Add(at, "putObject needs exactly one object, keyed by its kind (pool: {...}); found %d", len(in.kinds))
 	}
@@ -373,6 +380,7 @@ func (r *changesReader) object(at string, in *oneObject) change.Body {
 }
 
 func (r *changesReader) config(at string, in *configPut) change.Body {
+	r.documents = append(r.documents, &in.Document)
 	alone := checkAlone(&in.Document, in.Merge)
 	if alone == nil && in.Merge {
 		alone = r.screen(&in.Document)

@@ -50,6 +50,9 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	if err == nil {
 		err = document.Locate(data, "", checkAlone(doc, params.Merge))
 	}
+	if err == nil {
+		err = checkExpansion(s.cfg.Node.State(), doc)
+	}
 	if err == nil && params.Merge {
 		err = document.Locate(data, "", screen(doc, s.cfg.Node.State().Config))
 	}

@@ -100,6 +100,9 @@ func (o objects) put(c *gin.Context) {
 		err = o.alone(document.CheckObjects(&doc))
 	}
 	if err == nil {
+		err = checkExpansion(o.s.cfg.Node.State(), &doc)
+	}
+	if err == nil {
 		err = o.alone(screen(&doc, o.s.cfg.Node.State().Config))
 	}
 	switch on.ifNoneMatch {

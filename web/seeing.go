@@ -46,6 +46,9 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 		err = document.Locate(data, "", checkAlone(doc, true))
 	}
 	if err == nil {
+		err = checkExpansion(s.cfg.Node.State(), doc)
+	}
+	if err == nil {
 		err = document.Locate(data, "", screen(doc, s.cfg.Node.State().Config))
 	}
 	if err != nil {

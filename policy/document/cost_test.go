@@ -16,7 +16,7 @@ func TestReadingStopsAtTheBudget(t *testing.T) {
 	const budget = 4 << 20
 	for name, text := range map[string]string{
 		"JSON objects": `{"pools":[` + strings.Repeat("{},", 200_000) + "{}]}",
-		"JSON, nested": `{"pools":[[[[[[` + strings.Repeat("0,", 200_000) + "0]]]]]]}",
+		"JSON, nested": `{"pools":[{"endpoints":[[[` + strings.Repeat("0,", 200_000) + "0]]]}]}",
 		"JSON names":   `{"services":[{"names":[` + numbered(300, `"`+strings.Repeat("a.", 120)+`n%d",`) + `"a"]}]}`,
 		"YAML flow":    "pools: [" + strings.Repeat("a,", 200_000) + "a]",
 		"YAML block":   "pools:\n" + strings.Repeat("-\n", 200_000),
