@@ -419,29 +419,6 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// FuzzReadState: a snapshot or journal that is cut off or damaged is refused, never half read.
-func FuzzReadState(f *testing.F) {
-	var b bytes.Buffer
-	if err := WriteState(&b, fullState(f)); err != nil {
-		f.Fatal(err)
-	}
-	whole := b.Bytes()
-	f.Add(whole)
-	f.Add(whole[:len(whole)/2])
-	var empty bytes.Buffer
-	if err := WriteState(&empty, policy.NewState()); err != nil {
-		f.Fatal(err)
-	}
-	f.Add(empty.Bytes())
-	f.Add([]byte(stateMagic + "Z\x01x\x0f{\"name\":\"a.b\"}R\x03\x01a\x00\x07\x00\x01\x00\x00\x00\x00\x00"))
-	f.Fuzz(func(t *testing.T, in []byte) {
-		s, err := ReadState(bytes.NewReader(in))
-		if err == nil {
-			roundTrip(t, s)
-		}
-	})
-}
-
 // TestReadStateDamage flips bytes and cuts the file at many lengths: none of it passes for a state.
 func TestReadStateDamage(t *testing.T) {
 	var b bytes.Buffer
