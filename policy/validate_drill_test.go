@@ -24,7 +24,7 @@ func TestDrillPlansAreChecked(t *testing.T) {
 		{DrillPlan{Simulate: &DrillSimulation{Vantage: "ns1", Nameserver: "ns2"}}, "/simulate", "exactly one of down, vantage or nameserver"},
 		{DrillPlan{Evacuate: []string{"region/mars"}}, "/evacuate/0", "no endpoint in region/mars"},
 		{DrillPlan{Evacuate: []string{"service/www.example.com"}}, "/evacuate/0", "target a part of it, such"},
-		{DrillPlan{Evacuate: []string{"region/us", "region/us"}}, "/evacuate/1", "twice"},
+		{DrillPlan{Evacuate: []string{"region/us", "region/us"}}, "/evacuate/1", "more than once"},
 		{DrillPlan{Simulate: &DrillSimulation{Down: away}, BackOver: 9 * s}, "", "ramp and returnOver apply only to evacuate"},
 		{DrillPlan{Evacuate: away, BackOver: s}, "/returnOver", "must be between 9s and 168h0m0s; omit it to"},
 		{DrillPlan{Evacuate: away, Ramp: &RampPlan{}}, "/ramp", "a ramp is either"},

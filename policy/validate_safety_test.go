@@ -26,7 +26,7 @@ func TestSafetyRulesAreChecked(t *testing.T) {
 		{SafetyRule{AtMost: &AtMost{Drained: 1, Of: "az"}, NeverTogether: []string{"region/us", "pool/p"}, Gate: "g", TwoPeople: true, MinBetween: Duration(time.Minute), Targets: []string{"provider/aws"},
 			Freeze: []Freeze{{From: "22:00", To: "06:00", Days: []string{"fri"}}, {From: "00:00", To: "24:00"}, {From: "2026-11-27T00:00:00Z", To: "2026-11-28T00:00:00+01:00"}}}, "", ""},
 		{SafetyRule{}, "/atLeast", "needs at least one of atLeast (such"},
-		{SafetyRule{AtLeast: &AtLeast{}}, "/atLeast", "regions: 1"},
+		{SafetyRule{AtLeast: &AtLeast{}}, "/atLeast", "needs a minimum"},
 		{SafetyRule{AtLeast: &AtLeast{Regions: -1}}, "/atLeast/regions", "must be at least 1, not"},
 		{SafetyRule{AtLeast: &AtLeast{Capacity: 101}}, "/atLeast/capacity", "a share of the capacity must be between 1% and 100%, not 101%"},
 		{SafetyRule{AtMost: &AtMost{}}, "/atMost/drained", "use a gate"},

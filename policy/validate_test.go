@@ -137,7 +137,7 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Regions[0].DownWhen = &DownWhen{AZ: -1} }, "/regions/0/downWhen/az", "downWhen must be between 1% and 100%, not -1%"},
 		{func(c *Config) { c.Regions[0].DownWhen = &DownWhen{} }, "/regions/0/downWhen", "downWhen is empty; set a"},
 		{func(c *Config) { c.Providers = []Provider{{Name: "no", DownWhen: 50}} }, "/providers/0/name", `no region uses provider "no"`},
-		{func(c *Config) { c.Providers = []Provider{{Name: c.Regions[0].Provider}} }, "/providers/0/downWhen", "is empty; set a"},
+		{func(c *Config) { c.Providers = []Provider{{Name: c.Regions[0].Provider}} }, "/providers/0/downWhen", "has no settings"},
 		{func(c *Config) { c.Pools[0].MinAvailable.Count = -1 }, pool + "/minAvailable", "minAvailable must be between 0 and the pool's 2 endpoints, not -1"},
 		{func(c *Config) { c.Pools[0].Endpoints[1].Name = "a" }, "/pools/0/endpoints/1/name", `pool "us" already has an endpoint named "a"`},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Name = "" }, ep + "/name", "a name is missing"},

@@ -124,7 +124,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 	w := s.settle(c, out)
 	result := api.ChangesResult{
 		Revision: w.Revision, Index: w.Index, Warnings: append(w.Warnings, in.warnings...), Nodes: w.Nodes, Unpublished: w.Unpublished, Replayed: w.Replayed,
-		Made: strings.Fields(out.Made),
+		Made: strings.Fields(out.Made), WarningCodes: w.WarningCodes,
 	}
 	for _, part := range in.batch.Parts {
 		switch b := part.Body.(type) {

@@ -192,7 +192,7 @@ func TestMeasuredNeedsTokenAndFeatureLevel(t *testing.T) {
 	}
 	old := policy.NewState()
 	old.Members.Set("m", policy.Member{Node: "ns9", Feature: policy.FeatureSteering - 1})
-	if err := change.Proposable(old, change.PutLoad{}); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "ns9 can do no more than 2: upgrade") {
+	if err := change.Proposable(old, change.PutLoad{}); policy.KindOf(err) != policy.Conflict || !strings.Contains(err.Error(), "ns9 supports only level 2; upgrade") {
 		t.Errorf("%v", err)
 	}
 }

@@ -50,7 +50,7 @@ func TestTokenNamesOutliveTheToken(t *testing.T) {
 		if e := into[api.AuditPage](r.call("GET", "/audit?refused=true", "")).Items[0]; !strings.Contains(e.Refused, name) {
 			t.Errorf("the refusal has no name: %s", e.Refused)
 		}
-		r.call("GET", "/audit?refused=true", "", "Accept", "application/x-ndjson").mentions(token.Id + " wrote the draft")
+		r.call("GET", "/audit?refused=true", "", "Accept", "application/x-ndjson").mentions(token.Id + " wrote draft")
 		r.call("DELETE", "/controls/"+control.Id, "").is(200)
 	}
 }

@@ -3084,7 +3084,7 @@ components:
         code: {type: string, description: 'A stable code for `detail`: the kind, or a more specific one such as `needs-force` or `needs-review`.', examples: [needs-force]}
         problems: {type: array, description: Every validation error found., items: {$ref: '#/components/schemas/Mistake'}}
         request: {type: string, description: 'For a write whose outcome is unknown: the Idempotency-Key to retry it with.'}
-      examples: [{"type": "urn:meridian:problem:stale", "title": "Based on an older revision", "status": 412, "detail": "pool \"web-eu\" is at revision 18 now; the change was based on 17: read it again and redo the change", "kind": "stale"}]
+      examples: [{"type": "urn:meridian:problem:stale", "title": "Based on an older revision", "status": 412, "detail": "pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again", "kind": "stale"}]
     Mistake:
       type: object
       description: One validation error.

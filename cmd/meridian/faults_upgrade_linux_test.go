@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -90,7 +91,8 @@ func (f *faulty) follow(i int, commands []string) {
 }
 
 // A cluster of the earlier version is upgraded by the book, while clients ask every node 200 times a second. The nodes that are not
-// being upgraded lose no query, nobody is denied anything, and until the end a node can go back.
+// being upgraded lose no query, nobody is denied anything, and until the end a node can go back. After
+// each step come writes and refusals, which must leave equal hashes and an audit log that verifies.
 func TestFaultRollingUpgrade(t *testing.T) {
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
 		t.Skip("make faults runs it")
@@ -114,10 +116,20 @@ func rollingUpgrade(t *testing.T, old string) {
 			return f.agree(i)
 		})
 	}
+	var heads []string
+	traffic := func() {
+		t.Helper()
+		f.writes(48, 0, 1, 2)
+		f.refusals()
+		heads = append(heads, f.auditHead(0))
+	}
+	traffic()
 	step := func(what string, i int, do func()) {
 		t.Helper()
 		its, rest := f.asks(i), f.asks(others(i)...)
 		do()
+		whole(i)
+		traffic()
 		whole(i)
 		clean(t, rest())
 		if a := its()[i]; a.empty+a.bad > 0 || a.total == a.lost {
@@ -146,10 +158,47 @@ func rollingUpgrade(t *testing.T, old string) {
 	}
 	f.follow(0, []string{finish[0] + " --yes"})
 	whole(0)
+	traffic()
+	whole(0)
+	f.follow(2, []string{"systemctl reload meridian"}) // replays both levels
+	whole(2)
 	clean(t, all())
+	for i := range f.nodes {
+		for _, head := range heads {
+			f.auditHead(i, "--head", head)
+		}
+	}
 	if out, err := f.run(2, "cluster", "status"); err != nil || strings.Contains(out, "meridian cluster upgrade") {
 		t.Errorf("after the upgrade: %v\n%s", err, out)
 	}
+}
+
+// refusals sends every node changes that regexp, cron and Meridian itself refuse in the log.
+func (f *faulty) refusals() {
+	f.t.Helper()
+	for i := range f.nodes {
+		for path, body := range map[string]string{
+			"/monitors/bad":    `{"name":"bad","http":{"body":{"matches":"("}}}`,
+			"/drill-plans/bad": `{"name":"bad","evacuate":["region/eu"],"schedule":{"cron":"0 25 * * 2"}}`,
+			"/monitors/port":   `{"name":"port","tcp":{"port":70000}}`,
+		} {
+			err := f.do(i, http.MethodPut, path, "application/json", []byte(body), nil)
+			if refusal, ok := errors.AsType[*httpError](err); !ok || refusal.status != http.StatusUnprocessableEntity {
+				f.t.Fatalf("%s: PUT %s: %v", f.nodes[i].name, path, err)
+			}
+		}
+	}
+}
+
+// auditHead verifies a node's audit log and returns its head.
+func (f *faulty) auditHead(i int, flags ...string) string {
+	f.t.Helper()
+	out, err := f.run(i, append([]string{"audit", "verify"}, flags...)...)
+	head := regexp.MustCompile(`\d+:[0-9a-f]{64}`).FindString(out)
+	if err != nil || head == "" {
+		f.t.Fatalf("%s: audit verify %q: %v\n%s", f.nodes[i].name, flags, err, out)
+	}
+	return head
 }
 
 // agree is nil when all members have the same state, as a node knows it.

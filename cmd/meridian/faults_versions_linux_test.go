@@ -14,7 +14,7 @@ import (
 )
 
 // released are the versions that clusters are upgraded from. Nodes of the first ask nobody how far the others are when they start.
-var released = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c"}
+var released = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c", "2cb4030"}
 
 // fromEach runs a test from each version that was released, with its binary.
 func fromEach(t *testing.T, test func(t *testing.T, old string)) {

@@ -66,7 +66,7 @@ var may = map[string][]string{
 	"policy/geo/gen":            {"policy/geo"},
 	"policy/steer":              {"policy", "policy/geo"},
 	"policy/safety":             {"policy", "policy/health", "policy/steer"},
-	"policy/drill":              {"policy", "policy/safety", "policy/wording"},
+	"policy/drill":              {"policy", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/impact":             {"policy", "policy/zonefile"},
 	"policy/zonefile":           {"policy"},
@@ -76,7 +76,7 @@ var may = map[string][]string{
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
-	"policy/snapshot":           {"policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile", "policy/wording"}, // they stay text in State and become wire here
+	"policy/snapshot":           {"policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // they stay text in State and become wire here
 	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
 	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
 	"dnsserver/sigcache":        {"policy", "policy/prefetch", "policy/dnskey", "dnsserver/sign", "dnsserver/wire"},
@@ -94,15 +94,15 @@ var may = map[string][]string{
 	"web/api":                   {},
 	"web/api/gen":               {},
 	"web/routes":                {"web/api"},
-	"web":                       {"policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/routes", "policy/wording", "policy/rollover", "policy/dnskey", "policy/keyfile"},
+	"web":                       {"policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
 	"web/webtest":               {"policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"cmd/meridian":              {"cmd/meridian/node", "cmd/meridian/client"},
 	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"cmd/meridian/migrate", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/wording", "policy/keyfile"},
+	"cmd/meridian/client":       {"cmd/meridian/migrate", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile"},
 	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile"},
-	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo", "policy/wording"},
+	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/meridian/node":         nil, // the wiring knows everybody
-	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "policy/wording", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
+	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
 	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile"},
 	"cmd/meridian/node/notify":  {"policy", "policy/drill", "policy/health", "policy/safety", "policy/wording", "policy/rollover"},
 	"cmd/meridian/node/metrics": {"policy", "policy/snapshot", "policy/steer", "dnsserver"},
@@ -112,7 +112,7 @@ var may = map[string][]string{
 	"cmd/meridian/node/cadence": {},
 
 	"cmd/meridian/node/crashloop": {},
-	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/wording", "policy/zonefile", "dnsserver/tsig"},
+	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
 }
 
 // bans are imports of others' packages that a room must not have, each with the reason.

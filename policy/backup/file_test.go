@@ -71,12 +71,12 @@ func TestDamagedFile(t *testing.T) {
 		}
 	}
 	for n := len(magic) + 32; n < len(file); n++ {
-		refused("a file that was cut off", file[:n], "damaged, or was cut off")
+		refused("a file that was cut off", file[:n], "damaged or truncated")
 	}
 	for i := len(magic) + 2; i < len(file); i++ { // before that it would be another format
 		bad := bytes.Clone(file)
 		bad[i] ^= 0x10
-		refused("a flipped bit", bad, "damaged, or was cut off")
+		refused("a flipped bit", bad, "damaged or truncated")
 	}
 	refused("an empty file", nil, "empty")
 	refused("a short text", []byte("hello\n"), "empty, or too short")

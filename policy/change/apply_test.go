@@ -162,7 +162,7 @@ func TestIfMatch(t *testing.T) {
 	} {
 		rev := c.current()
 		for _, wrong := range []uint64{rev + 1, rev - 1} {
-			o := m.refused(policy.Stale, fmt.Sprintf("is at revision %d now; the change was based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
+			o := m.refused(policy.Stale, fmt.Sprintf("is now at revision %d, but this change is based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
 			if o.Revision != 0 {
 				t.Fatal("a refusal made a revision")
 			}

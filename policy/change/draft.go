@@ -367,7 +367,7 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 				continue
 			}
 			if approved != nil {
-				return policy.Errorf(policy.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, others(need), approved.Author, approved.ID, len(have))
+				return policy.Errorf(policy.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, others(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
 			}
 			return policy.Errorf(policy.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, others(need), covered).WithCode(message.NeedsReview)
 		}

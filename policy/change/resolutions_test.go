@@ -42,7 +42,7 @@ func TestFlattenOutside(t *testing.T) {
 	m.refuse(policy.Conflict, "endpoint/p/lb flattens db.example.org, but after this change the zone example.org has no db.example.org", PutZone{zone(t, "example.org")})
 	m.ok(PutZone{zone(t, "example.org", "db.example.org A")})
 	m.s.Resolutions.Delete(name("db.example.org").Key())
-	m.refuse(policy.Conflict, "but after this change no zone here holds db.example.org, and the vantages have not resolved it yet", DeleteZone{name("example.org")})
+	m.refuse(policy.Conflict, "but after this change db.example.org is not in any hosted zone, and the vantages have not resolved it yet", DeleteZone{name("example.org")})
 }
 
 // TestUnresolved: what a batch's own zones hold is not looked up, and what other changes bring is.

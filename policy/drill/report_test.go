@@ -86,7 +86,7 @@ func TestReportIsBounded(t *testing.T) {
 	}
 }
 
-func TestPracticeRunIsMarkedAndReworded(t *testing.T) {
+func TestPracticeRunIsMarked(t *testing.T) {
 	const stored = "no window is against it"
 	r := aRun()
 	r.Steps[1].State, r.Checks[0].Text = policy.StepWould, stored
@@ -96,8 +96,8 @@ func TestPracticeRunIsMarkedAndReworded(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, text := range []string{Markdown(&v), page} {
-		if !strings.Contains(text, "Practice run: us") || !strings.Contains(text, "no time window blocks the drill") {
-			t.Errorf("not marked, or not reworded:\n%s", text)
+		if !strings.Contains(text, "Practice run: us") || !strings.Contains(text, stored) {
+			t.Errorf("not marked, or not shown as it was stored:\n%s", text)
 		}
 	}
 	if v.Kind != "drill" || v.Checks[0].Text != stored {

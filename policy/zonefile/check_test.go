@@ -165,7 +165,7 @@ func TestRing(t *testing.T) {
 	} {
 		want := ""
 		if stuck {
-			want = "the name servers of " + zone + "cannot be resolved, because zones example.com and example.net depend on each other; give one of them an in-zone name server with glue in its parent, or an external name server"
+			want = "the name servers of " + zone + " cannot be resolved, because zones example.com and example.net depend on each other; give one of them an in-zone name server with glue in its parent, or an external name server"
 		}
 		if got := Ring(served[policy.MustName(zone)], holder); got != want {
 			t.Errorf("%s: %q, want %q", zone, got, want)

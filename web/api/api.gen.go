@@ -5097,7 +5097,7 @@ type ProbeTarget struct {
 
 // Problem RFC 9457 problem details.
 //
-// Examples: {"detail":"pool \"web-eu\" is at revision 18 now; the change was based on 17: read it again and redo the change","kind":"stale","status":412,"title":"Based on an older revision","type":"urn:meridian:problem:stale"}
+// Examples: {"detail":"pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again","kind":"stale","status":412,"title":"Based on an older revision","type":"urn:meridian:problem:stale"}
 type Problem struct {
 	// Code A stable code for `detail`: the kind, or a more specific one such as `needs-force` or `needs-review`.
 	//
@@ -8262,7 +8262,7 @@ type ZonePath = string
 
 // Refused RFC 9457 problem details.
 //
-// Examples: {"detail":"pool \"web-eu\" is at revision 18 now; the change was based on 17: read it again and redo the change","kind":"stale","status":412,"title":"Based on an older revision","type":"urn:meridian:problem:stale"}
+// Examples: {"detail":"pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again","kind":"stale","status":412,"title":"Based on an older revision","type":"urn:meridian:problem:stale"}
 type Refused = Problem
 
 // Written The result of a successful write.

@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/probes"
 )
 
@@ -78,7 +77,6 @@ func (v *view) of(pool *policy.Pool, e *policy.Endpoint) policy.EndpointHealth {
 	}
 	if r, ok := v.state.ResolutionOf(e); ok {
 		h.Resolved = r.Show()
-		h.Resolved.Problem = wording.Plain(h.Resolved.Problem)
 	}
 	if v.snap != nil {
 		if status, why, ok := v.snap.Effective(pool.Name, e.Name); ok {

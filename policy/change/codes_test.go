@@ -1,0 +1,142 @@
+package change
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// reworded returns the state as a build with other wording would hold it, and how many explanations differ.
+func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
+	var walk func(v any)
+	walk = func(v any) {
+		switch v := v.(type) {
+		case []any:
+			for _, item := range v {
+				walk(item)
+			}
+		case map[string]any:
+			for key, item := range v {
+				if text, ok := item.(string); ok && (key == "message" || v["why"] != nil && (key == "problem" || key == "text")) {
+					v[key] = "in other words (" + strings.ToUpper(text[:min(len(text), 20)]) + ")"
+					n++
+				}
+				walk(item)
+			}
+		}
+	}
+	other := s.Clone()
+	for _, table := range policy.Tables {
+		table.Each(s, func(key string, value any) {
+			switch v := value.(type) {
+			case policy.Outcome:
+				if !v.Unhashed {
+					return
+				}
+			case policy.Control, policy.Drill, policy.Draft, policy.Handover, policy.Fetched:
+			default:
+				return
+			}
+			var v any
+			d := json.NewDecoder(bytes.NewReader(raw(value)))
+			d.UseNumber()
+			if err := d.Decode(&v); err != nil {
+				t.Fatal(err)
+			}
+			walk(v)
+			if err := table.Read(other, key, raw(v)); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+	return other, n
+}
+
+// The recorded changes are applied at FeatureCodes, to a state and to its copy in other words. Both must reach the same hash.
+func TestWordingDecidesNothing(t *testing.T) {
+	lines := readRecorded(t, "2cb4030")
+	states, differed := make([]*policy.State, len(lines)+1), 0
+	for i, r := range lines {
+		before := states[r.After]
+		s, o, err := r.apply(before)
+		if err != nil {
+			t.Fatalf("line %d: %v", i+1, err)
+		}
+		if r.State == nil && before.Feature == policy.FeatureCodes {
+			other, n := reworded(t, before)
+			differed += n
+			if other, _, _ = r.apply(other); other.Hash() != s.Hash() {
+				t.Errorf("line %d (%s): the hash depends on wording: %.300q", i+1, r.Test, r.Change)
+			}
+			if o.Refused != nil && s.AuditHead != before.AuditHead {
+				record, _ := s.Audit.Get(policy.AuditKey(s.AuditHead.Seq))
+				if e, _ := record.Decode(); !strings.HasPrefix(e.Refused+" ", string(o.Refused.Kind)+" ") || strings.Contains(e.Refused, o.Refused.Message) || e.Note == "" {
+					t.Errorf("line %d: the audit log hashes %q and notes %q", i+1, e.Refused, e.Note)
+				}
+			}
+		}
+		if s.Feature >= policy.FeatureDrill {
+			s.Feature = policy.FeatureCodes
+		}
+		states[i+1] = s
+	}
+	if differed == 0 {
+		t.Error("no explanation was reworded")
+	}
+}
+
+func monitorMatching(pattern string) PutConfig {
+	var c policy.Config
+	if err := json.Unmarshal([]byte(`{"monitors":[{"name":"re","http":{"body":{"matches":"`+pattern+`"}}}]}`), &c); err != nil {
+		panic(err)
+	}
+	return PutConfig{Config: c, Merge: true}
+}
+
+// A node whose library disagrees with the proposer's follows the proposer.
+func TestTheProposerDecidesSyntax(t *testing.T) {
+	m := started(t).level(policy.FeatureGuards)
+	m.refused(policy.Invalid, "regexp", Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
+	m.level(policy.FeatureCodes)
+	m.refused(policy.Invalid, "regexp", Change{Body: monitorMatching("(")})
+	m.refused(policy.Invalid, "on the node that received it", Change{Syntax: SyntaxInvalid, Body: monitorMatching("a")})
+	m.accepted(Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
+	m.accepted(Change{Syntax: SyntaxValid, Body: PutConfig{Config: config("us", "eu"), Merge: true}})
+}
+
+// Apply trusts CheckSyntax, so it must find every syntax problem that validation finds.
+func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
+	lines := readRecorded(t, "2cb4030")
+	states, invalid := make([]*policy.State, len(lines)+1), 0
+	for i, r := range lines {
+		s, o, err := r.apply(states[r.After])
+		if states[i+1] = s; err != nil || r.State != nil || o.Replayed {
+			continue
+		}
+		c, _ := Decode(r.Change)
+		switch got := CheckSyntax(c.Body); {
+		case o.Refused == nil && got == SyntaxInvalid, o.Refused != nil && got == SyntaxValid && len(policy.SyntaxProblems(o.Refused)) > 0:
+			t.Errorf("line %d: the syntax is %s, but the refusal is %v", i+1, got, o.Refused)
+		case got == SyntaxInvalid:
+			invalid++
+		}
+	}
+	if invalid == 0 {
+		t.Error("no syntax was invalid")
+	}
+}
+
+func TestDamagedExplanationIsDetected(t *testing.T) {
+	m := started(t).level(policy.FeatureCodes)
+	m.refused(policy.Invalid, "regexp", Change{Request: "r", Body: monitorMatching("(")})
+	var b bytes.Buffer
+	if err := WriteState(&b, roundTrip(t, m.s)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := ReadState(bytes.NewReader(bytes.Replace(b.Bytes(), []byte("regexp"), []byte("regexq"), 1))); err == nil {
+		t.Error("a damaged explanation was read")
+	}
+}
