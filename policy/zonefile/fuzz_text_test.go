@@ -8,7 +8,7 @@ import (
 )
 
 func FuzzGrant(f *testing.F) {
-	for _, text := range []string{"www.example.org A,AAAA", "*.example.org", "name:*.example.org TXT", "acme:example.org", "subtree:. TYPE65280"} {
+	for _, text := range []string{"www.example.org A,AAAA", "*.example.org", "name:*.example.org TXT", "acme:example.org", "name:*.", "*.", "subtree:. TYPE65280"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

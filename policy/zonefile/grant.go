@@ -47,6 +47,10 @@ func grantedNames(text string) (g policy.UpdateGrant, err error) {
 	if g.Name, err = policy.ParseName(name); err != nil {
 		return g, err
 	}
+	// Check the name as FormatGrants writes it, which drops escapes and the final dot.
+	if name = g.Name.String(); name == "*" && (explicit || strings.HasSuffix(text, ".")) {
+		name = "*."
+	}
 	if strings.Contains(name, ",") {
 		return g, fmt.Errorf("%q contains a comma; write one grant for each name, with a space before the types", name)
 	}

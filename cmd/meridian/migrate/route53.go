@@ -45,6 +45,11 @@ type recordSet struct {
 // steered says whether the set is one of several that are chosen among.
 func (r *recordSet) steered() bool { return r.SetIdentifier != "" }
 
+// routing reports which of the routing policies with settings the set has.
+func (r *recordSet) routing() [6]bool {
+	return [...]bool{r.Weight != nil, r.Failover != "", r.Region != "", r.GeoLocation != nil, r.GeoProximityLocation != nil, r.CidrRoutingConfig != nil}
+}
+
 // forService says whether the set has no place in a zone.
 func (r *recordSet) forService() bool { return r.steered() || r.AliasTarget != nil }
 
@@ -301,6 +306,9 @@ func (r *route53) ofType(n policy.Name, typ string, group []*recordSet) *tree53 
 	switch {
 	case !first.steered():
 		t.steer = branches[0].Steering
+	case slices.ContainsFunc(from, func(s *recordSet) bool { return s.routing() != first.routing() }):
+		r.left(first.at, "%s %s: its record sets have different routing policies, which Route 53 does not allow; export them again", n, typ)
+		return nil
 	case first.Weight != nil:
 		for i := range branches {
 			branches[i].Weight = from[i].Weight
