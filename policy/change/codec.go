@@ -2,6 +2,7 @@ package change
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
@@ -30,8 +31,12 @@ func checksum(crc uint32, tag byte, key string, value []byte) uint32 {
 	return crc32.Update(crc32.Update(crc, crc32.IEEETable, append([]byte{tag}, key...)), crc32.IEEETable, value)
 }
 
-// stagedTag is the tag of staged writes.
-const stagedTag = 'g'
+// Tags of the tables whose rows need more checks than the hash gives them.
+const (
+	stagedTag  = 'g'
+	auditTag   = 'A'
+	arrivalTag = '2'
+)
 
 // maxFrame bounds what a frame may claim to hold.
 const maxFrame = MaxStaged * 2
@@ -49,6 +54,26 @@ var tables = func() []policy.Table {
 	slices.SortStableFunc(list, func(a, b policy.Table) int { return cmp.Compare(place(a), place(b)) })
 	return list
 }()
+
+// readRow reads one row of a table.
+func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
+	if t.Tag() == arrivalTag && string(bytes.TrimSpace(value)) == "null" {
+		return errors.New("a transfer has no zone")
+	}
+	if err := t.Read(s, key, value); err != nil {
+		return err
+	}
+	switch t.Tag() {
+	case stagedTag:
+		return checkStaged(s, key)
+	case auditTag: // its bytes are hashed, so writing them must not change them
+		r, _ := s.Audit.Get(key)
+		if written, err := json.Marshal(r.Entry); err != nil || !bytes.Equal(written, r.Entry) {
+			return errors.New("an audit entry is missing or reformatted")
+		}
+	}
+	return nil
+}
 
 // checkStaged holds the chunks of a staged write against their running hash, which is all that the state's hash knows of them.
 func checkStaged(s *policy.State, key string) error {
@@ -193,9 +218,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 			if i < 0 {
 				return nil, policy.Errorf(policy.Unsupported, "a state with a table %q that this version does not know; upgrade this node", tag)
 			}
-			if err = tables[i].Read(s, key, value); err == nil && tag == stagedTag {
-				err = checkStaged(s, key)
-			}
+			err = readRow(s, tables[i], key, value)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("the state is damaged at %q: %w", key, err)
