@@ -126,6 +126,12 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 		Revision: w.Revision, Index: w.Index, Warnings: append(w.Warnings, in.warnings...), Nodes: w.Nodes, Unpublished: w.Unpublished, Replayed: w.Replayed,
 		Made: strings.Fields(out.Made), WarningCodes: w.WarningCodes,
 	}
+	for _, id := range result.Made {
+		if state := s.cfg.Node.State(); state.Controls.Has(id) {
+			outages, _ := s.outageWarnings(state, id)
+			result.Warnings = append(result.Warnings, outages...)
+		}
+	}
 	for _, part := range in.batch.Parts {
 		switch b := part.Body.(type) {
 		case change.EditZone:

@@ -187,6 +187,7 @@ func (s *server) look(shown *draftShown, state, next *policy.State) error {
 	effects, more := draft.EffectsFrom(now)
 	shown.Warnings = append(shown.Warnings, omissions(d.more, more)...)
 	shown.Effects = append(shown.Effects, effects...)
+	shown.Warnings = append(shown.Warnings, change.OverrideWarnings(state, next)...)
 	shown.Health = besides(now, draft)
 	return nil
 }
