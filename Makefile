@@ -1,11 +1,11 @@
-# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | roles | dnssec | geo | packages | packages-test
+# make build | ui | run | test | test-unprivileged | fuzz | sim | check | ui-stories | bench | e2e | faults | roles | current | dnssec | geo | packages | packages-test
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
 # Real peers that some tests speak to; .ci/run installs them.
 PEERS = unbound gdnsd knotd named nsd pdns_server sqlite3 dnsperf kdig nsupdate knsupdate
 PEERS += zonemaster-cli dnsviz delv ldns-verify-zone certbot lego pebble
-PEERS += pgbouncer redis-server redis-sentinel mariadbd patroni etcd nginx haproxy caddy
+PEERS += pgbouncer redis-server redis-sentinel mariadbd patroni etcd nginx haproxy caddy apache2 curl
 PEERS += prometheus promtool prometheus-alertmanager fstrm_capture dnstap-read skopeo helm
 # What `make e2e` and `make faults` want besides: resolvers and nodes are put into network namespaces, as root.
 E2E_PEERS = kresd ip nft external-dns
@@ -18,7 +18,7 @@ BUILD = CGO_ENABLED=0 $(GO) build -trimpath
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build ui run test test-unprivileged fuzz sim check ui-stories bench e2e faults roles dnssec geo packages packages-test clean peers
+.PHONY: build ui run test test-unprivileged fuzz sim check ui-stories bench e2e faults roles current dnssec geo packages packages-test clean peers
 
 build: ## build bin/meridian
 	$(BUILD) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
@@ -54,6 +54,7 @@ fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each; `make tes
 
 sim: ## 1,000 random schedules of faults over five simulated machines, of which `make test` runs 50
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -count 1 -run TestSimulation -timeout 60m ./cmd/meridian/node
+	MERIDIAN_SIM=1 $(GO) test -count 1 -run TestConfirmSurvivesPacketLoss ./probes
 
 e2e: PEERS += $(E2E_PEERS)
 
@@ -82,6 +83,10 @@ faults: ## machines of a cluster die, lose their disks and come back: what clien
 
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
 	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian
+
+current: ## the probes against current servers, whose bin directories MERIDIAN_CURRENT lists (see docs/contributing.md)
+	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT to the bin directories of the servers; see docs/contributing.md.'; exit 1; }
+	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run 'Current|Agrees|^TestPostgres' -timeout 30m ./probes
 
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
 	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian
