@@ -30,8 +30,8 @@ func clusterCheck(g *globals) *cobra.Command {
 		Short: "Check the cluster for problems (works as a monitoring plugin)",
 		Long: `List the cluster's problems, critical ones first: services with no working endpoint or
 primary, missing members, full disks and other faults that members report, diverged state,
-clock skew, expiring certificates and mixed versions. Also shows how many more members the cluster can lose before changes or health
-verdicts stop.
+clock skew, expiring certificates and mixed versions. Also shows how many more members the
+cluster can lose before changes or health verdicts stop.
 
 Exit codes follow the monitoring plugin convention: 0 OK, 1 warning, 2 critical, 3 the
 cluster could not be queried.`,
