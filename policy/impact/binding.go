@@ -43,7 +43,7 @@ func Allows(b *policy.SecretBinding, u Use) bool {
 		return true
 	case len(b.Uses) > 0 && !slices.Contains(b.Uses, u.Purpose):
 		return false
-	case len(b.Destinations) == 0 || u.Host == "":
+	case len(b.Destinations) == 0 || u.Host == "" && u.URL == "":
 		return true
 	}
 	return slices.ContainsFunc(b.Destinations, func(text string) bool {

@@ -156,6 +156,7 @@ func (c *collector) addHost(u Use, host string, port int) {
 }
 
 func (c *collector) addURL(u Use, address string) {
+	u.URL = address
 	parsed, err := url.Parse(address)
 	if err != nil || address == "" { // a Slack receiver's secret is its own destination
 		c.add(u)
@@ -165,7 +166,6 @@ func (c *collector) addURL(u Use, address string) {
 	if err != nil {
 		port = map[string]int{"http": 80, "https": 443}[parsed.Scheme]
 	}
-	u.URL = address
 	c.addHost(u, parsed.Hostname(), port)
 }
 
