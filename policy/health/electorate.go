@@ -146,13 +146,15 @@ func (b *ballotBox) lostDomain(v *Assigned) string {
 	return ""
 }
 
-// deferToAssigned voids the stand-ins' votes for down while most of the check's own voters say up. Stand-ins may have no route
-// to an endpoint that they were never meant to probe.
+// deferToAssigned voids the stand-ins' votes for down while most of the check's own voters say up, or while one that has
+// just started may still break a tie. Stand-ins may have no route to an endpoint that they were never meant to probe.
 func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
-	lead := 0
+	lead, pending := 0, false
 	for k, i := range e.voters {
 		switch {
 		case slices.Contains(e.standIns, i):
+		case ballots[k].Absent == Pending:
+			pending = true
 		case ballots[k].Status == policy.Up:
 			lead++
 		case ballots[k].Status == policy.Down:
@@ -160,7 +162,7 @@ func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
 		}
 	}
 	for k, i := range e.voters {
-		if lead > 0 && ballots[k].Status == policy.Down && slices.Contains(e.standIns, i) {
+		if (lead > 0 || lead == 0 && pending) && ballots[k].Status == policy.Down && slices.Contains(e.standIns, i) {
 			ballots[k].Status, ballots[k].Absent = policy.Unknown, Pending
 		}
 	}

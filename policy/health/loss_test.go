@@ -31,6 +31,7 @@ func cluster(members string, m policy.Monitor) *policy.State {
 }
 
 // vote lets the members that are not silent (s) say up (u) or down (d) if they probe the endpoint, and returns the verdict.
+// A member that is pending (p) has no opinion yet.
 func vote(s *policy.State, says string) policy.Status {
 	checks, vantages := s.Checks(), Vantages(s)
 	rule := Rule{Assigned: vantages, Of: Assign(s, checks, vantages), Reachable: true}
@@ -82,6 +83,7 @@ func TestVotesAfterALoss(t *testing.T) {
 		{"the region is not lost", "n1 n2 n3 a1 a1 a1", defaults, "dddsss", policy.Unknown},
 		{"nodes always count", "n1 n1 n2 n3", defaults, "ssdd", policy.Unknown},
 		{"stand-ins do not outvote the assigned", "a1 a1 a1 n2 n3 n4", sameRegion, "ussddd", policy.Unknown},
+		{"stand-ins wait for an assigned vantage that has just started", "a1 a1 n2 n3 n4", sameRegion, "psddd", policy.Unknown},
 		{"an explicit quorum is kept", "n1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Regions: 3}}, "sdd", policy.Unknown},
 		{"an explicit number is kept", "n1 a1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Agree: "4"}}, "ssdd", policy.Unknown},
 	} {

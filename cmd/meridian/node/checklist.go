@@ -147,3 +147,9 @@ func monitoredPools(s *policy.State, o *policy.Object[policy.Service]) map[strin
 	}
 	return pools
 }
+
+// assignedTo reports whether the member id is one of a check's own vantages, as opposed to a stand-in.
+func (l *checkList) assignedTo(check int, id string) bool {
+	who := l.assigned[check]
+	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return l.vantages[i].ID == id })
+}

@@ -55,6 +55,9 @@ func (i *island) step(s *policy.State, list *checkList, voices []health.Heard, l
 		agreed, _ := s.Verdicts.Get(c.ID)
 		local, _ := i.state.Verdicts.Get(c.ID)
 		own, others := i.opinions(voices, at)
+		if own == policy.Down && others == policy.Up && !list.assignedTo(at, i.self) {
+			own = policy.Unknown // a stand-in may have no route to the endpoint
+		}
 		if agreed.Status != policy.Down && (local.Status == policy.Down || own == policy.Down) {
 			down[c.ID] = true
 		}

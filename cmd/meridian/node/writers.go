@@ -161,10 +161,7 @@ func (g *writerGuard) look(p *rolePool, voices []health.Heard) sighting {
 }
 
 // assigned reports whether this node probes a check.
-func (g *writerGuard) assigned(check int) bool {
-	who := g.list.assigned[check]
-	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return g.list.vantages[i].ID == g.self })
-}
+func (g *writerGuard) assigned(check int) bool { return g.list.assignedTo(check, g.self) }
 
 func (s *sighting) add(endpoint string, o *policy.Opinion) {
 	if o.Standing.Role != policy.RolePrimary {
