@@ -39,10 +39,11 @@ func (x *extras) index(tasks []*task) {
 	}
 }
 
-// need returns how many more failures would make every check of the target that is up vote down.
+// need returns how many more failures would make every check of the target vote down. It includes checks without an
+// opinion yet, so that a vantage that has just started is as quick as the others.
 func (w *work) need() (n int) {
 	for _, t := range w.tasks {
-		if status := t.track.Status(); status == policy.Up || status == policy.Unknown && t.check.StandIn {
+		if t.track.Status() != policy.Down {
 			n = max(n, t.check.Monitor.Fall-t.track.Against())
 		}
 	}

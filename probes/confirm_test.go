@@ -100,6 +100,18 @@ func TestStandInProbesAtOnce(t *testing.T) {
 	})
 }
 
+func TestNewVantageConfirmsItsFirstFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, c := newWorld(t, Config{Rand: fixed(0.1)}), confirming()
+		w.set(w.down, true, c[0].ID)
+		w.SetChecks(c)
+		w.run(2 * time.Second)
+		if got := statuses(w.Report()); got != "d" {
+			t.Errorf("status %s after probes at %v", got, w.starts[c[0].ID])
+		}
+	})
+}
+
 // A single node counts the failures of its only endpoint if anything proves that its network works.
 func TestSingleNodeFailsOver(t *testing.T) {
 	timeout := policy.Sample{Cause: policy.CauseTimeout}
