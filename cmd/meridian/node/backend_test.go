@@ -18,7 +18,7 @@ func TestProposeAsksWhetherAllCanApply(t *testing.T) {
 	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Feature: policy.FeatureDrill - 1})
 	n.publisher.give(s)
 	_, err := n.Propose(t.Context(), change.Change{Body: change.PutSwitch{Name: "window", On: true}})
-	if err == nil || !strings.Contains(err.Error(), "ns2 can do no more than 6") {
+	if err == nil || !strings.Contains(err.Error(), "ns2 supports only level 6") {
 		t.Errorf("the switch was proposed: %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -49,7 +50,7 @@ func TestOneDamagedFile(t *testing.T) {
 	var files []string
 	must(t, filepath.WalkDir(n2.cfg.DataDir, func(path string, d fs.DirEntry, err error) error {
 		name := strings.TrimPrefix(path, n2.cfg.DataDir+"/")
-		if err == nil && d.Type().IsRegular() && !strings.HasPrefix(name, journalDir) && !strings.HasPrefix(name, historyDir) && !strings.HasPrefix(name, "raft/raft.db") && name != "raft/clock" {
+		if err == nil && d.Type().IsRegular() && !strings.HasPrefix(name, journalDir) && !strings.HasPrefix(name, historyDir) && !strings.HasPrefix(name, "raft/raft.db") && name != "raft/clock" && name != crashloop.File {
 			files = append(files, name)
 		}
 		return err
