@@ -167,6 +167,11 @@ func Proposable(s *policy.State, b Body) error {
 	if s.Feature < policy.FeatureFailover && objectLevel(s, b) >= policy.FeatureFailover {
 		level = policy.FeatureFailover
 	}
+	if d, ok := b.(PutDraft); ok && s.Feature < policy.FeatureFailover { // an older node could not read its keys
+		if c, err := decode(d.Body, draftable); err == nil {
+			level = max(level, needs(c.Body))
+		}
+	}
 	if s.Feature >= level {
 		return nil
 	}

@@ -24,7 +24,11 @@ func TestSecondariesGetWaitingEndpointsFromLevel12(t *testing.T) {
 func TestUnconfirmedNeedsLevel12(t *testing.T) {
 	c := policy.Config{Pools: []policy.Pool{{Name: "db", Unconfirmed: policy.UnconfirmedRefuse}}}
 	s := started(t).level(policy.FeatureGuards).s
-	for _, b := range []Body{PutConfig{Config: c}, PutObject{Config: c}} {
+	batch, err := EncodeBody(Batch{Parts: []Part{{Body: PutConfig{Config: c}}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range []Body{PutConfig{Config: c}, PutObject{Config: c}, PutDraft{Body: batch}} {
 		if Proposable(s, b) == nil {
 			t.Errorf("%s is proposable at level %d", KindOf(b), s.Feature)
 		}

@@ -112,22 +112,24 @@ func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.O
 func confirm(list []policy.Departure, d *policy.Departures) (all []policy.Departure, unconfirmed []string) {
 	all, unconfirmed = slices.Clone(list), slices.Clone(d.Missing)
 	for _, other := range d.Items {
-		if other.Cause == policy.LeftIsland && slices.ContainsFunc(list, func(gone policy.Departure) bool { return other.Replaces(&gone) }) {
+		if other.Cause == policy.LeftIsland && slices.ContainsFunc(list, func(gone policy.Departure) bool { return standsFor(&other, &gone, d) }) {
 			all = append(all, other)
 		}
 	}
 	for _, node := range d.Asked {
-		reached, removed := uint64(0), map[string]bool{}
+		reached, removed := uint64(0), map[[2]string]bool{} // by service too: another one may keep the endpoint as its last resort
 		for _, gone := range all {
 			for _, n := range gone.Nodes {
 				if n.Node == node && gone.Cause == policy.LeftIsland {
-					removed[gone.Endpoint] = true
+					removed[[2]string{gone.Service, gone.Endpoint}] = true
 				} else if n.Node == node {
 					reached = max(reached, n.Index)
 				}
 			}
 		}
-		if slices.ContainsFunc(list, func(gone policy.Departure) bool { return gone.Index > reached && !removed[gone.Endpoint] }) {
+		if slices.ContainsFunc(list, func(gone policy.Departure) bool {
+			return gone.Index > reached && !removed[[2]string{gone.Service, gone.Endpoint}]
+		}) {
 			unconfirmed = append(unconfirmed, node)
 		}
 	}
@@ -140,4 +142,11 @@ func nanos(t time.Time) int64 {
 		return 0
 	}
 	return t.UnixNano()
+}
+
+// standsFor reports whether a removal in island mode is a node's part in gone, and not in an earlier failure of the endpoint.
+func standsFor(removal, gone *policy.Departure, d *policy.Departures) bool {
+	return removal.Replaces(gone) && !slices.ContainsFunc(d.Items, func(earlier policy.Departure) bool {
+		return earlier.Cause == policy.LeftVerdict && earlier.Index < gone.Index && removal.Replaces(&earlier) && removal.PublishedAt.Before(gone.DecidedAt)
+	})
 }

@@ -15,14 +15,20 @@ type measured struct {
 	state   *policy.State
 	down    map[string]bool   // checks that this node alone holds to be down
 	domains map[string]string // failure domains that count as down
+	// served counts endpoints that wait only for a flap penalty as up, because clients get them when nothing else works.
+	served bool
 }
 
 func newMeasured(s *policy.State, down map[string]bool) measured {
-	return measured{s, down, health.Domains(s, down)}
+	return measured{state: s, down: down, domains: health.Domains(s, down)}
 }
 
 func (m measured) of(pool *policy.Pool, e *policy.Endpoint) policy.Health {
 	h := m.state.Health(pool, e, m.down)
+	if m.served && h.Status == policy.Down && steer.AwaitsPenalty(m.state, pool, e, &h) {
+		h.Status = policy.Up
+		return h
+	}
 	if len(m.domains) > 0 && slices.ContainsFunc(m.state.Domains(pool, e), func(id string) bool { return m.domains[id] != "" }) {
 		h.Status = policy.Down
 	}

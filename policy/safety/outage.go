@@ -126,6 +126,7 @@ func anyFailure(s *policy.State) bool {
 
 func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 	world := newMeasured(s, down)
+	world.served = true
 	common := &survey{measured: world, forces: s.Forces(""), pools: map[string]supply{}}
 	own := map[string]bool{}
 	for _, c := range s.Controls.Refs {

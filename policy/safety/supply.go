@@ -65,6 +65,7 @@ func (v *survey) service(svc *policy.Service) (o Outage, ok bool) {
 	v.fence, v.resort = supply{}, supply{}
 	all := v.branch(&svc.Steer, 1)
 	v.lastResort(svc.LastResort, 1)
+	all.undrained |= v.resort.undrained &^ v.resort.working // a failed last resort still comes before drained endpoints
 	if all.failing() == 0 {
 		all, o.Fenced = v.fence, true
 	}

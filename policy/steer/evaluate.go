@@ -131,7 +131,7 @@ func (t *Tree) evaluate(k policy.AnswerKind, f form, class Class, together bool,
 		e := evaluation{tree: t, pass: p, form: f, class: class, whole: t.whole(k)}
 		if together && t.Serves[policy.IPv4] && t.Serves[policy.IPv6] {
 			e.only = t.both(&e)
-			if len(e.only) > 0 && e.alive(policy.IPv4) && e.alive(policy.IPv6) && e.alive(k) {
+			if len(e.only) > 0 && e.alive(policy.IPv4) && e.alive(policy.IPv6) && e.alive(k) && !e.missesResort(k) {
 				return e.result(k, trace)
 			}
 			e.only = nil
@@ -154,6 +154,18 @@ func (t *Tree) evaluate(k policy.AnswerKind, f form, class Class, together bool,
 	r := e.result(k, trace)
 	r.Tier = Nothing
 	return r
+}
+
+// missesResort reports whether keeping to regions with both families would serve failing endpoints in place of a
+// last resort that works.
+func (e *evaluation) missesResort(k policy.AnswerKind) bool {
+	if e.tier != LastResort || e.tree.PerFamily {
+		return false
+	}
+	anywhere := *e
+	anywhere.only = nil
+	kept, free := e.result(k, nil), anywhere.result(k, nil)
+	return !kept.works() && len(free.Picks) > 0 && free.works()
 }
 
 // both lists the regions that have usable endpoints of both families.

@@ -36,6 +36,12 @@ func fallback(s *policy.State, h *policy.Health, need int, by Beside) Fallback {
 	return NoFallback
 }
 
+// AwaitsPenalty reports whether an endpoint that is down, as h says, waits only for flap penalties.
+func AwaitsPenalty(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h *policy.Health) bool {
+	_, need := pool.SetOf(e).Names()
+	return fallback(s, h, need, Beside{}) == Passing
+}
+
 // pass is one attempt at a result.
 type pass struct {
 	tier   Tier

@@ -48,3 +48,11 @@ func TestPenaltyComesBeforeFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestLastResortWithOneFamilyBeatsDeadRegionWithBoth(t *testing.T) {
+	w := newWorld().pool("us", "us", 0, "a down 46").pool("sorry", "eu", 0, "a up")
+	tree := w.treeOf(t, &policy.Service{Steer: pool("us").Steering, LastResort: &policy.LastResort{Steering: pool("sorry").Steering}})
+	if got := shares(tree.Evaluate(policy.IPv4, Class{}, true, nil)); !close2(got, expect(t, "sorry/a")) {
+		t.Errorf("A gets %q", text(got))
+	}
+}

@@ -52,7 +52,8 @@ type Tree struct {
 	leaves  []*Node                      // every pool once for each role that it is used in
 	Serves  [policy.AnswerKinds]bool     // is there any endpoint that has it
 	Kept    map[policy.AnswerKind][]Kept // the safety rules for automation, as Keep has settled them
-	// PerFamily chooses between aliases and addresses for each family by itself, as stored results do below policy.FeatureFailover.
+	// PerFamily gives the results that are stored below policy.FeatureFailover: each family chooses between aliases and
+	// addresses by itself, and keeping the families together may pass over a working last resort.
 	PerFamily bool
 
 	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way

@@ -2,6 +2,7 @@ package node
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -87,8 +88,11 @@ func (i *island) leave(s *policy.State, list *checkList, voices []health.Heard, 
 		if v.Status != policy.Down && i.down[c.ID] && own != policy.Up {
 			left[c.ID] = true
 		}
-		if others == policy.Unknown && v.Status == policy.Up {
-			others = policy.Up // their reports may not reach this node, but the leader's verdict does
+		// The others may have been cut off too, or their reports may not reach this node: the verdict stands unless all contradict it.
+		if v.Status == policy.Up && (others == policy.Unknown || slices.ContainsFunc(voices, func(h health.Heard) bool {
+			return h.Age <= health.DefaultFreshFor && at < len(h.Opinions) && h.Opinions[at].Status == policy.Up
+		})) {
+			others = policy.Up
 		}
 		if v.Status == policy.Down || left[c.ID] {
 			i.rank(c, v, own, others, s.Clock)

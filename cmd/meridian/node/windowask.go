@@ -73,9 +73,21 @@ func (n *Node) windows(ctx context.Context, list []policy.WindowQuery, wait bool
 		for i := range replies {
 			nodes[i] = nodeWindow(&replies[i], k, len(list))
 		}
-		windows[k] = policy.JoinWindow(q, n.windowsKnown.keep(q, nodes), time.Now())
+		if known := n.windowsKnown.keep(q, nodes); !n.mayServeAgain(q) {
+			nodes = known
+		}
+		windows[k] = policy.JoinWindow(q, nodes, time.Now())
 	}
 	return windows
+}
+
+// mayServeAgain reports whether a node that is out of reach may serve a window's endpoints again without this node's
+// knowledge: this node may have missed a promotion or another drain, and a drain may give way in island mode.
+func (n *Node) mayServeAgain(q policy.WindowQuery) bool {
+	return n.leaderless() > silentAfter || slices.ContainsFunc(q.By, func(id string) bool {
+		c, _ := n.State().Controls.Get(strings.TrimPrefix(id, "control/"))
+		return c.GiveWay
+	})
 }
 
 // nodeWindow is what a member said of one of several windows, by this node's clock.

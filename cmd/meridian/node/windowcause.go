@@ -44,7 +44,9 @@ func causeOf(old, next *snapshot.Snapshot, service, endpoint string) (cause, by 
 	}
 	before, _, _ := old.Effective(pool, name)
 	now, _, _ := next.Effective(pool, name)
-	if now != before && now != policy.Up {
+	// A node in island mode may have kept it as a last resort until the verdict arrived.
+	overdue := old.Islanded(pool, name) && is.Health(&o.Spec, e, nil).Status == policy.Down
+	if now != before && now != policy.Up || overdue {
 		if next.Islanded(pool, name) && !old.Islanded(pool, name) {
 			return policy.LeftIsland, "", 0
 		}
