@@ -1,0 +1,172 @@
+package node
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/safety"
+)
+
+// checkClaims asks a random node what an operator would.
+func (j *simJudge) checkClaims() {
+	v := simPick(j.rand, j.servers...)
+	if j.truth.Load().vanished[v.region] || len(j.history)%2 == 0 {
+		return
+	}
+	j.checkWindows(v)
+	if v.led && j.still(0) {
+		j.checkOutages(v)
+	}
+}
+
+// checkWindows checks that no answer with a drained endpoint outlives the drain's window.
+func (j *simJudge) checkWindows(v *simVantage) {
+	s := v.State()
+	for _, id := range slices.Sorted(maps.Keys(j.drains)) {
+		c, ok := s.Controls.Get(id)
+		if !ok || !j.state().Controls.Has(id) {
+			continue
+		}
+		q := s.WindowOf(c, j.drains[id])
+		w := v.windows(j.ctx, []policy.WindowQuery{q}, false)[0]
+		for _, name := range q.Endpoints {
+			if until := j.held[j.byID[name].index]; !w.ClosesAt.IsZero() && until.After(w.ClosesAt) {
+				j.fault("window", "%s says that the window of %s is %s and closes in %v, but resolvers may hold %s for %v",
+					v.name, c.Target, w.State, time.Until(w.ClosesAt), name, time.Until(until))
+			}
+		}
+	}
+}
+
+// checkOutages checks the list of outages that cluster check, drains and "safe to power off" go by.
+func (j *simJudge) checkOutages(v *simVantage) {
+	s, d := v.State(), j.duty()
+	_, local := v.publisher.given()
+	outages := safety.Outages(s, local.Down)
+	for _, svc := range j.services {
+		at := slices.IndexFunc(outages, func(o safety.Outage) bool { return o.Service == svc.name })
+		if svc.writers || svc.fenced != nil {
+			continue
+		}
+		var working *simEndpoint
+		hopeless := true
+		for _, p := range svc.all {
+			for _, e := range p.endpoints {
+				pool, spec, err := endpoint(s, e.String())
+				simCheck(err)
+				hopeless = hopeless && (d.bad[e.index] || s.Forces("").On(pool, spec).Drained != "")
+				if d.good[e.index] && slices.Contains(svc.tree, p) {
+					working = e
+				}
+			}
+		}
+		switch {
+		case hopeless && at < 0:
+			j.fault("outage unreported", "%s does not say that %s has no working endpoint", v.name, svc.name)
+		case working != nil && at >= 0 && outages[at].Kind == "":
+			j.fault("outage invented", "%s says %q, but %s works", v.name, outages[at].Summary(), working)
+		}
+	}
+}
+
+// checkReports checks the reports of all failovers and drills.
+func (j *simJudge) checkReports() {
+	for _, r := range j.state().Reports.All {
+		if drill.ResidualOf(&r) != nil {
+			j.fault("report of traffic", "%s counts the clients after the window, but nobody sent logs", r.ID)
+		}
+		var targets []*simEndpoint
+		for _, e := range j.endpoints {
+			if slices.Contains(r.Targets, e.String()) || slices.Contains(r.Targets, "region/r"+string(rune('0'+e.region))) {
+				targets = append(targets, e)
+			}
+		}
+		if r.At.Published != 0 {
+			j.checkPublication(&r, targets)
+		}
+		if r.Kind == "failover" && r.At.First != 0 && len(targets) > 0 {
+			j.checkOnset(&r, targets)
+		}
+	}
+}
+
+// moment is the index of the last tick before a time of the state's clock.
+func (j *simJudge) moment(clock int64) int {
+	i, _ := slices.BinarySearchFunc(j.history, time.Unix(0, clock), func(m simMoment, at time.Time) int { return m.at.Compare(at) })
+	return max(0, i-1)
+}
+
+// checkPublication checks that no node went on serving a target that the leader had withdrawn.
+func (j *simJudge) checkPublication(r *policy.EvacuationReport, targets []*simEndpoint) {
+	from, to := j.moment(r.At.Decided), j.moment(r.At.Published)+2
+	if to >= len(j.history) || j.history[to].withheld == nil {
+		return
+	}
+	for service, svc := range j.services {
+		if svc.writers && !strings.HasPrefix(r.ID, "p") {
+			continue // writers leave by a promotion, which has its own report
+		}
+		for _, e := range targets {
+			if j.history[to].withheld[service]&(1<<e.index) == 0 {
+				continue
+			}
+			if before := j.history[from].withheld; before != nil && before[service]&(1<<e.index) != 0 {
+				continue // the failure did not take it from this service
+			}
+			for i, v := range j.servers {
+				var until time.Time
+				last := from
+				for ; last < len(j.history); last++ {
+					ttl, ok := j.history[last].answers[i].serves(service, e)
+					if !ok {
+						break
+					}
+					until = later(until, j.history[last].at.Add(ttl))
+				}
+				switch {
+				case j.history[to-1].led[i] && j.history[to-1].truth.works(e): // it may have published, and then seen the recovery
+				case last > to:
+					j.fault("report of publication", "%s says that all nodes had published at %v, but %s served %s for %s until %v",
+						r.ID, simSince(r.At.Published), v.name, e, svc.name, simSince(j.history[last-1].at.UnixNano()))
+				case r.At.Closed != 0 && until.UnixNano() > r.At.Closed:
+					j.fault("report of the window", "%s says that the window closed at %v, but %s gave %s for %s until %v",
+						r.ID, simSince(r.At.Closed), v.name, e, svc.name, simSince(until.UnixNano()))
+				}
+			}
+		}
+	}
+}
+
+// checkOnset checks that the outage in a report starts when the targets failed, and no later.
+func (j *simJudge) checkOnset(r *policy.EvacuationReport, targets []*simEndpoint) {
+	failed := func(m simMoment) bool {
+		return !slices.ContainsFunc(targets, func(e *simEndpoint) bool {
+			return m.truth.works(e) || slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return m.truth.vanished[v.region] && v.region != e.region })
+		})
+	}
+	onset := j.moment(r.At.Decided) + 1
+	for onset > 0 && onset <= len(j.history) && failed(j.history[onset-1]) {
+		onset--
+	}
+	if onset >= len(j.history) {
+		return
+	}
+	if began := j.history[onset].at; failed(j.history[onset]) && time.Unix(0, r.At.First).Sub(began) > j.probing+3*simTick {
+		j.fault("report of the outage", "%s dates the failure of %v at %v, but it began at %v", r.ID, r.Targets, simSince(r.At.First), simSince(began.UnixNano()))
+	}
+	first := j.moment(r.At.First)
+	if !slices.ContainsFunc(j.history[first:min(first+3, len(j.history))], func(m simMoment) bool {
+		return slices.ContainsFunc(targets, func(e *simEndpoint) bool {
+			return slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return !m.truth.passes(v.region, e) })
+		})
+	}) {
+		j.fault("report of the outage", "%s dates the failure of %v at %v, when they worked", r.ID, r.Targets, simSince(r.At.First))
+	}
+}
+
+// simSince is the time from the start of the simulation to a time of the state's clock.
+func simSince(clock int64) time.Duration { return simNow() - time.Since(time.Unix(0, clock)) }

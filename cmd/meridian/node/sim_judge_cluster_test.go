@@ -1,0 +1,302 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/probes"
+	"github.com/meridian-gtm/meridian/raftstore"
+)
+
+const simElection = 2 * time.Second
+
+var errSimNetwork = errors.New("the network is cut")
+
+// simVantage is a node or an agent. All that probes, votes, publishes, answers and reports is the product's.
+type simVantage struct {
+	*Node  // of an agent, only prober and references are set
+	name   string
+	region int
+	agent  bool
+
+	started time.Time
+	health  *healthWatch
+	led     bool       // it has a leader
+	applied int        // entries of the log
+	list    *checkList // of an agent
+
+	view    *dnsserver.View // that answers were sampled from
+	answers *simAnswers
+}
+
+// simLog stands in for Raft, which TestSimulation covers: a leader needs connections to a majority, and replicates at once.
+type simLog struct {
+	mu     sync.Mutex
+	states []*policy.State
+
+	leader  *simVantage // nil: none
+	vacant  time.Time   // since when
+	resign  context.CancelFunc
+	driller *driller
+	leading context.Context
+}
+
+func (j *simJudge) state() *policy.State {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.states[len(j.states)-1]
+}
+
+func (j *simJudge) connected(from, to *simVantage) bool {
+	return from == to || j.truth.Load().connects(from.region, to.region)
+}
+
+// commit applies a change to the log.
+func (j *simJudge) commit(c change.Change) (policy.Outcome, error) {
+	s := j.states[len(j.states)-1]
+	c.Clock = time.Now().UnixNano()
+	next, out, err := change.Apply(s, s.Index+1, c)
+	simCheck(err)
+	if j.states = append(j.states, next); out.Refused != nil {
+		return out, out.Refused
+	}
+	return out, nil
+}
+
+func (j *simJudge) propose(by *simVantage, c change.Change) (policy.Outcome, error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if by == nil || by != j.leader || !j.hasMajority(by) {
+		return policy.Outcome{}, policy.Errorf(policy.Unavailable, "there is no leader")
+	}
+	out, err := j.commit(c)
+	j.replicate()
+	return out, err
+}
+
+func (j *simJudge) replicate() {
+	for _, v := range j.servers {
+		if v.applied == len(j.states) || j.leader == nil || !j.connected(j.leader, v) {
+			continue
+		}
+		for _, s := range j.states[v.applied:] {
+			v.journal.Append(s.Index, []byte{0}, s)
+		}
+		v.applied = len(j.states)
+		v.adopt(j.states[v.applied-1])
+	}
+}
+
+func (j *simJudge) hasMajority(v *simVantage) bool {
+	votes := 0
+	for _, other := range j.servers {
+		if j.connected(v, other) {
+			votes++
+		}
+	}
+	return 2*votes > len(j.servers)
+}
+
+// elect replaces a leader that has lost its majority, and tells each node who leads.
+func (j *simJudge) elect() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.leader != nil && !j.hasMajority(j.leader) {
+		j.leader, j.vacant = nil, time.Now()
+		j.resign()
+	}
+	for _, i := range j.rand.Perm(len(j.servers)) {
+		if v := j.servers[i]; j.leader == nil && time.Since(j.vacant) >= simElection && j.hasMajority(v) {
+			j.logf("%s leads", v.name)
+			j.lead(v)
+		}
+	}
+	j.replicate()
+	for _, v := range j.servers {
+		var st raftstore.Status
+		if v.led = j.leader != nil && j.connected(j.leader, v); v.led {
+			st.Leader = j.leader.name
+		}
+		v.noteLeader(st)
+	}
+}
+
+// simDrillWorld skips the checks before a drill that need Raft.
+type simDrillWorld struct{ *Node }
+
+func (simDrillWorld) preflight(context.Context, *policy.State, *policy.DrillPlan) []policy.DrillCheck {
+	return nil
+}
+
+func (j *simJudge) lead(v *simVantage) {
+	j.leader = v
+	j.leading, j.resign = context.WithCancel(j.ctx)
+	d := &duties{
+		actor: "node/" + v.name, state: v.State, clock: func() int64 { return time.Now().UnixNano() }, hearing: v.hearing, checks: &v.checks, log: v.log,
+		propose: func(_ context.Context, c change.Change) (policy.Outcome, error) { return j.propose(v, c) },
+		began:   time.Now().UnixNano(), since: time.Now(),
+	}
+	j.driller = &driller{duties: d, world: simDrillWorld{v.Node}, began: time.Now(), asking: map[asked]bool{}}
+}
+
+// work does one tick's worth of the periodic tasks of every member.
+func (j *simJudge) work(tick int) {
+	j.elect()
+	for _, from := range j.vantages {
+		r := from.prober.Report()
+		r.Vantage = from.name
+		for _, to := range j.servers {
+			if !j.connected(from, to) {
+				continue
+			}
+			if to.takeReport(r); from.agent {
+				from.prober.Suspect(relayedKeys(to.suspicions.take(from.name)))
+				if list := to.checks.of(to.State()); to.led && list != from.list && to == j.leader {
+					from.list = list
+					from.prober.SetChecks(list.mine(from.name))
+				}
+			}
+		}
+	}
+	if d, ctx := j.driller, j.leading; j.leader != nil {
+		d.judge(ctx)
+		d.attend(ctx)
+		d.expire(ctx)
+		d.look(ctx)
+		if tick%4 == 0 {
+			d.failures(ctx)
+		}
+	}
+	for _, v := range j.servers {
+		v.followHealth(v.health)
+	}
+}
+
+// answerCall is the cluster port, without the encoding.
+func (j *simJudge) answerCall(ctx context.Context, from *simVantage, addr, name string, in, out any) error {
+	to := j.vantages[slices.IndexFunc(j.vantages, func(v *simVantage) bool { return v.name == hostOf(addr) })]
+	if !j.connected(from, to) {
+		return errSimNetwork
+	}
+	var reply any
+	switch name {
+	case "window":
+		reply = to.tellWindows(ctx, in.(windowAsk))
+	case "settle":
+		reply = to.settled(ctx, in.(settleRequest).Index)
+	case "departures":
+		reply = to.tellDepartures()
+	case "led":
+		reply = to.left.led.tell(time.Now())
+	case "evidence":
+		reply = evidence(to.prober, in.(evidenceRequest))
+	case "outside", "residual", "sources": // nobody looks from outside, and nobody sends logs
+		return nil
+	default:
+		j.t.Errorf("the simulation does not know the call %q", name)
+		return errSimNetwork
+	}
+	reflect.ValueOf(out).Elem().Set(reflect.ValueOf(reply))
+	return nil
+}
+
+// simConnection is an open connection to a reference target.
+type simConnection struct{ net.Conn }
+
+func (simConnection) Close() error { return nil }
+
+// addVantage starts a node or an agent.
+func (j *simJudge) addVantage(name string, region int, agent bool) {
+	log := slog.New(slog.DiscardHandler)
+	n := &Node{cfg: Config{Node: name}, log: log, hearing: newHearing(), events: newEvents(name), wall: time.Now, leaderAt: time.Now()}
+	v := &simVantage{Node: n, name: name, region: region, agent: agent, started: time.Now()}
+	j.vantages = append(j.vantages, v)
+	j.openProber(v)
+	_, err := j.commit(change.Change{Actor: "test", Body: change.PutMember{Member: policy.Member{
+		ID: name, Node: name, Cluster: name + ":7300", Region: fmt.Sprint("r", region), Agent: agent, Voter: !agent, Feature: policy.FeatureLevel,
+	}}})
+	simCheck(err)
+	if agent {
+		return
+	}
+	j.servers = append(j.servers, v)
+	n.serverID.Store(&name)
+	n.keeper = &keeper{dir: filepath.Join(j.dir, name)}
+	simCheck(n.openJournal())
+	unlimited := dnsserver.RateLimit{ResponsesPerSecond: new(0), SignedBytesPerSecond: new(0)}
+	n.dns, err = dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}, RateLimit: unlimited}, &dnsserver.Sockets{}, log, nil)
+	simCheck(err)
+	n.left, n.publisher, n.onlooker = newTracker(time.Now), newPublisher(name, n.dns, n.events, log), newOnlooker(name, n.State)
+	n.traffic = newTraffic(n.dns.Totals, time.Now())
+	n.publisher.saw = func(l leaving) { n.left.see(l) }
+	n.notifier, v.health = notify.New(notify.Config{Node: name, State: n.State, Log: log}), newHealthWatch(j.grace)
+	n.simulated = func(ctx context.Context, addr, name string, in, out any) error {
+		return j.answerCall(ctx, v, addr, name, in, out)
+	}
+	j.running.Go(func() { _ = n.journal.Run(j.ctx) })
+	j.running.Go(func() { _ = n.publisher.Run(j.ctx) })
+}
+
+func (j *simJudge) openProber(v *simVantage) {
+	random := func() func() float64 {
+		var mu sync.Mutex
+		r := rand.New(rand.NewPCG(j.rand.Uint64(), 0))
+		return func() float64 {
+			mu.Lock()
+			defer mu.Unlock()
+			return r.Float64()
+		}
+	}
+	cfg := probes.ReferencesConfig{
+		Rand: random(), Answers: func() (int, int) { return v.prober.Answers() },
+		Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
+			to := v.region // reference targets can be reached from any region that exists
+			if n, ok := strings.CutPrefix(address, "ns"); ok {
+				to = j.nodes[n[0]-'1']
+			}
+			if !j.truth.Load().connects(v.region, to) {
+				<-ctx.Done()
+				return nil, errSimNetwork
+			}
+			return simConnection{}, nil
+		},
+	}
+	if j.references {
+		cfg.Targets = []string{"tcp://outside:443"}
+	}
+	if !v.agent {
+		cfg.Standbys = func(ctx context.Context) bool { return v.prober.AnyReplies(ctx, health.Standbys(v.State())) }
+	}
+	var err error
+	v.references, err = probes.NewReferences(cfg)
+	simCheck(err)
+	if v.agent {
+		var nodes []string
+		for i := range j.nodes {
+			nodes = append(nodes, fmt.Sprintf("ns%d:7300", i+1))
+		}
+		v.references.SetTargets(nodes)
+	}
+	v.prober, err = probes.New(probes.Config{
+		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.references.Abstaining, Unanswered: v.references.TryStandbys,
+		Kinds: map[string]probes.Kind{"tcp": j.probe(v.region), "redis": j.probe(v.region)},
+	})
+	simCheck(err)
+	j.running.Go(func() { _ = v.prober.Run(j.ctx) })
+	j.running.Go(func() { _ = v.references.Run(j.ctx) })
+}

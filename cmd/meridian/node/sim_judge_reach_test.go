@@ -1,0 +1,266 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
+)
+
+// still reports whether the world has been still for the detection time of docs/guarantee.md, and so much more.
+func (j *simJudge) still(more time.Duration) bool {
+	detection := j.probing + 2*simTick + more
+	return time.Since(j.changed) >= detection && time.Since(j.rewired) >= detection+simElection+time.Duration(health.DefaultFreshFor)
+}
+
+// mayAbstain reports whether a vantage has no evidence that its own network works.
+func (j *simJudge) mayAbstain(t *simTruth, v *simVantage, list *checkList) bool {
+	if j.references {
+		return t.vanished[v.region]
+	}
+	if slices.ContainsFunc(j.servers, func(other *simVantage) bool { return other != v && j.connected(v, other) }) {
+		return false
+	}
+	for _, e := range j.endpoints {
+		standby := len(e.pool.monitors) == 0 && !v.agent && j.services[0].fenced == nil
+		if t.replies(v.region, e) && (standby || j.probes(v, e, list)) {
+			return false
+		}
+	}
+	return true
+}
+
+// probes reports whether a vantage is assigned to every check of a monitored endpoint.
+func (j *simJudge) probes(v *simVantage, e *simEndpoint, list *checkList) bool {
+	checks := list.of[e.String()]
+	return len(checks) > 0 && !slices.ContainsFunc(checks, func(at int) bool { return !simAssigned(list, at, v) })
+}
+
+func simAssigned(list *checkList, check int, v *simVantage) bool {
+	who := list.assigned[check]
+	return who == nil || slices.ContainsFunc(who, func(i int32) bool { return list.vantages[i].ID == v.name })
+}
+
+// seen reports whether a quorum of vantages sees an endpoint as its clients do. That includes the loss of any one
+// region that no warning announced.
+func (j *simJudge) seen(t *simTruth, e *simEndpoint, reporting []*simVantage, list *checkList) bool {
+	if slices.ContainsFunc(reporting, func(v *simVantage) bool { return t.passes(v.region, e) != t.works(e) }) {
+		return false
+	}
+	lost, alone := t.onlyLoss(j.regions)
+	for _, m := range e.pool.monitors {
+		if alone && lost != j.leader.region && slices.ContainsFunc(j.losses, func(l health.Loss) bool {
+			return l.Monitor == m.name && l.Domain == fmt.Sprint("region/r", lost) && l.Outcome == health.Prompt
+		}) && !slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return v.region != lost && !slices.Contains(reporting, v) }) {
+			continue
+		}
+		assigned, votes, regions, providers := 0, 0, map[int]bool{}, map[int]bool{}
+		check := list.find(e.pool.name + "/" + e.name + "@" + m.name)
+		for _, v := range j.vantages {
+			if !simAssigned(list, check, v) {
+				continue
+			}
+			if assigned++; slices.Contains(reporting, v) {
+				votes, regions[v.region], providers[j.providers[v.region]] = votes+1, true, true
+			}
+		}
+		if 2*votes <= assigned || votes < min(m.quorum.Need(votes), assigned) || len(regions) < m.quorum.Regions || len(providers) < m.quorum.Providers {
+			return false
+		}
+	}
+	return true
+}
+
+// simDuty is what a node owes its clients: never an endpoint that is bad while one that is good exists.
+type simDuty struct{ good, bad [simMaxEndpoints]bool }
+
+// usable reports whether no choice of the operator keeps an endpoint out.
+func (j *simJudge) usable(s *policy.State, e *simEndpoint, holdDownOver bool) bool {
+	pool, spec, err := endpoint(s, e.String())
+	simCheck(err)
+	f := s.Forces("").On(pool, spec)
+	return f.Drained == "" && f.Down == "" && !j.downWhen[e.region] && !slices.ContainsFunc(e.pool.monitors, func(m *simMonitor) bool {
+		v, _ := s.Verdicts.Get(policy.CheckID(pool, spec, m.name))
+		return m.manual && (v.Status == policy.Down || !holdDownOver) || m.holdDown > 0 && !(holdDownOver && j.still(m.holdDown+j.ttl))
+	})
+}
+
+// duty is that of the nodes that have a leader, once the world is still.
+func (j *simJudge) duty() (d simDuty) {
+	t, s := j.truth.Load(), j.state()
+	list := j.leader.checks.of(s)
+	reporting := slices.DeleteFunc(slices.Clone(j.vantages), func(v *simVantage) bool { return !j.connected(v, j.leader) || j.mayAbstain(t, v, list) })
+	for _, e := range j.endpoints {
+		if monitored := len(e.pool.monitors) > 0; !monitored || j.seen(t, e, reporting, list) {
+			d.good[e.index], d.bad[e.index] = t.works(e) && j.usable(s, e, true), monitored && !t.works(e) && !e.pool.panics
+		}
+	}
+	return d
+}
+
+// ownDuty is that of a node without a leader, which goes by its own probes.
+func (j *simJudge) ownDuty(v *simVantage) (d simDuty) {
+	t, s := j.truth.Load(), v.State()
+	for _, e := range j.endpoints {
+		if j.probes(v, e, v.checks.of(s)) {
+			d.good[e.index], d.bad[e.index] = t.passes(v.region, e) && j.usable(s, e, false), !t.passes(v.region, e) && !e.pool.panics
+		}
+	}
+	return d
+}
+
+// agreedDuty holds at once, still or not: a node with a leader follows the verdicts that are right.
+func (j *simJudge) agreedDuty(v *simVantage) (d simDuty) {
+	t, s := j.truth.Load(), v.State()
+	for _, e := range j.endpoints {
+		pool, spec, err := endpoint(s, e.String())
+		simCheck(err)
+		h := s.Health(pool, spec, nil)
+		d.good[e.index] = h.Status == policy.Up && j.usable(s, e, true) && !slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return !t.passes(v.region, e) })
+		d.good[e.index] = d.good[e.index] && j.workedSince(e, time.Now().Add(-j.probing-time.Duration(health.DefaultFreshFor)-simTick))
+		d.bad[e.index] = h.Status == policy.Down && !e.pool.panics && !t.works(e) && j.failedSince(e, time.Now().Add(-j.probing-2*simTick))
+	}
+	return d
+}
+
+func (j *simJudge) throughout(since time.Time, holds func(*simTruth) bool) bool {
+	for i := len(j.history) - 1; i >= 0 && !j.history[i].at.Before(since); i-- {
+		if !holds(j.history[i].truth) {
+			return false
+		}
+	}
+	return true
+}
+
+func (j *simJudge) workedSince(e *simEndpoint, since time.Time) bool {
+	return j.throughout(since, func(t *simTruth) bool { return t.works(e) })
+}
+
+func (j *simJudge) failedSince(e *simEndpoint, since time.Time) bool {
+	return j.throughout(since, func(t *simTruth) bool { return !t.works(e) })
+}
+
+// owed returns a good endpoint that a client of a service can use, or nil.
+func (j *simJudge) owed(d *simDuty, svc *simService, region, family int) *simEndpoint {
+	pools := svc.tree
+	if svc.fenced != nil {
+		pools = svc.fenced[region : region+1]
+	} else if svc.resort != nil {
+		pools = append(pools[:len(pools):len(pools)], svc.resort)
+	}
+	for _, p := range pools {
+		for _, e := range p.endpoints {
+			if d.good[e.index] && e.has[family] && (!e.alias || j.aliasServes(svc, e, family)) {
+				return e
+			}
+		}
+	}
+	return nil
+}
+
+// aliasServes reports whether a hostname must serve a family. While other clients get addresses, it cannot.
+func (j *simJudge) aliasServes(svc *simService, alias *simEndpoint, family int) bool {
+	var has [2]bool
+	for _, p := range svc.all {
+		for _, e := range p.endpoints {
+			has[0], has[1] = has[0] || e.has[0] && !e.alias, has[1] || e.has[1] && !e.alias
+		}
+	}
+	if has == [2]bool{true, true} && svc.fenced != nil {
+		return false // the fenced branch may have only one family
+	}
+	return !has[1-family] || has[family] && (family == 0 || len(alias.pool.monitors) > 0 && alias.pool != svc.resort)
+}
+
+// checkReply checks what one client gets.
+func (j *simJudge) checkReply(kind, from string, d *simDuty, svc *simService, region, family int, reply simReply) {
+	got := "no address"
+	wrong := reply.empty
+	for _, e := range j.endpoints {
+		if reply.has(e) && d.bad[e.index] {
+			got, wrong = "the failed "+e.String(), true
+		}
+	}
+	if !wrong || svc.writers {
+		return
+	}
+	if good := j.owed(d, svc, region, family); good != nil {
+		j.fault(kind, "%s gives a client in r%d %s for %s (%s), although %s works", from, region, got, svc.name, policy.AnswerKind(family), good)
+	}
+}
+
+// checkNodes checks what each node answers.
+func (j *simJudge) checkNodes() {
+	var led *simDuty
+	for i, answers := range j.history[len(j.history)-1].answers {
+		v := j.servers[i]
+		kind, d := "reach", led
+		switch {
+		case answers == nil:
+			continue
+		case v.led && j.still(0) && led == nil:
+			led = new(j.duty())
+			d = led
+		case v.led && !j.still(0):
+			kind, d = "reach after a verdict", new(j.agreedDuty(v))
+		case !v.led && j.still(j.grace) && !v.references.Abstaining():
+			kind, d = "reach without a leader", new(j.ownDuty(v))
+		case !v.led:
+			d = &simDuty{}
+		}
+		for s, svc := range j.services {
+			for region := range j.regions {
+				for family, reply := range (*answers)[s][region] {
+					j.checkReply(kind, v.name, d, svc, region, family, reply)
+					if reply.failed && !(svc.writers && j.refuses && !(v.led && j.still(afterLeader))) {
+						j.fault("refusal", "%s answers SERVFAIL for %s", v.name, svc.name)
+					}
+				}
+			}
+			if svc.writers && j.still(max(j.grace, afterLeader)) {
+				j.checkWriters(v, svc, (*answers)[s][0][0])
+			}
+		}
+	}
+}
+
+func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) {
+	t := j.truth.Load()
+	_, local := v.publisher.given()
+	var alarms policy.Amiss
+	writersAmiss(&alarms, v.State(), local.Writers)
+	switch right := reply.endpoints == 1<<t.primary.index; {
+	case j.named(t, v.region) && !right:
+		j.fault("writers", "%s does not give writers %s, which it sees the manager name", v.name, t.primary)
+	case v.led:
+	case j.refuses && !right && !reply.failed:
+		j.fault("writers under refuse", "%s has no leader, and gives writers another server than %s", v.name, t.primary)
+	case !right && (len(alarms.Critical) == 0 || reply.ttl > svc.minTTL):
+		j.fault("unconfirmed writers", "%s gives writers a deposed server with TTL %d and the alarms %q", v.name, reply.ttl, alarms.Critical)
+	}
+}
+
+// checkResolvers has some clients ask for every type in a random order, and checks what they get from the caches.
+func (j *simJudge) checkResolvers() {
+	var d simDuty
+	t := j.truth.Load()
+	answering := slices.DeleteFunc(slices.Clone(j.servers), func(v *simVantage) bool { return t.vanished[v.region] })
+	if len(answering) > 0 && j.still(j.ttl) && !slices.ContainsFunc(answering, func(v *simVantage) bool { return !v.led }) {
+		d = j.duty()
+	}
+	for region := range j.regions {
+		r, svc := j.resolvers[simPick(j.rand, region, j.regions)], simPick(j.rand, j.services...)
+		for _, family := range j.rand.Perm(3) {
+			addresses, _ := r.resolve(j.upstreams, svc.name+".", []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeHTTPS}[family], simClient(region), time.Now())
+			if family < 2 {
+				var reply simReply
+				reply.add(addresses)
+				j.checkReply("reach behind a resolver", "resolver "+r.address.String(), &d, svc, region, family, reply)
+			}
+		}
+	}
+}
