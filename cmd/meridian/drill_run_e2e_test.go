@@ -225,17 +225,21 @@ func (d *drillRun) told(report *api.Report) {
 		}
 	}
 	if d.kind.force > 0 && want != "expired" {
-		if a := report.At; a.Decided.IsZero() || a.Closed.IsZero() || a.Restored.Before(a.Closed) && want == "done" || report.Achieved == "" {
-			t.Errorf("the report's times are %+v, achieved %q", a, report.Achieved)
-		}
-		named := 0
+		var unknown []string
 		for _, n := range report.Nodes {
-			if n.Reachable && !n.PublishedAt.IsZero() {
-				named++
+			if !n.Reachable || n.PublishedAt.IsZero() {
+				unknown = append(unknown, n.Node)
 			}
 		}
-		if named < 2 || report.At.Published.IsZero() {
-			t.Errorf("the report says of %d nodes when they published it: %+v", named, report.Nodes)
+		switch a := report.At; {
+		case len(report.Nodes) != 3 || len(unknown) > 1 || len(unknown) == 1 && unknown[0] != d.c.nodes[d.dead].name:
+			t.Errorf("only the killed node may lack a time of publication: %+v", report.Nodes)
+		case len(unknown) == 1: // it died before it saved that time
+			if a.Decided.IsZero() || !a.Published.IsZero() || !a.Closed.IsZero() || report.Achieved != "" {
+				t.Errorf("without a record from %s, the report's times are %+v, achieved %q", unknown[0], a, report.Achieved)
+			}
+		case a.Decided.IsZero() || a.Published.IsZero() || a.Closed.IsZero() || a.Restored.Before(a.Closed) && want == "done" || report.Achieved == "":
+			t.Errorf("the report's times are %+v, achieved %q", a, report.Achieved)
 		}
 	}
 	d.hook.one(t, d.id)
