@@ -79,7 +79,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 			if m.s.Revision != before.Revision && (newest.Revision != m.s.Revision || newest.Index != m.s.Index || newest.Actor != c.Actor || newest.Reason != c.Reason) {
 				t.Fatalf("%s made revision %d, and the newest entry is %+v", KindOf(c.Body), m.s.Revision, newest)
 			}
-			if o.Refused != nil && !o.Replayed && !unaudited[KindOf(c.Body)] && newest.Refused != o.Refused.Error() && KindOf(c.Body) != "stage.commit" {
+			if o.Refused != nil && !o.Replayed && !unaudited[KindOf(c.Body)] && newest.Refused != o.Stored(m.s.Feature).Refused.Error() && KindOf(c.Body) != "stage.commit" {
 				t.Fatalf("%s is refused, %v, and the newest entry is %+v", KindOf(c.Body), o.Refused, newest)
 			}
 			at[m.s.Revision] = configured(t, m.s)
