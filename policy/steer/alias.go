@@ -38,11 +38,16 @@ func (t *Tree) HasAddresses(family policy.AnswerKind) bool { return t.addresses[
 // evaluateMixed evaluates a tree of aliases and addresses. A CNAME holds for every type (RFC 2181 section 10.1), so
 // the share of the aliases must not depend on the family: a client that gets addresses gets no alias for a family they lack.
 func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
-	all := t.evaluate(k, anyFamily, class, false, nil)
+	// Panic thresholds and safety rules count per family, so one family decides for both.
+	deciding := policy.IPv4
+	if !t.addresses[policy.IPv4] {
+		deciding = policy.IPv6
+	}
+	all := t.evaluate(deciding, anyFamily, class, false, nil)
 	aliases, part := filter(all.Shares, func(m *Member) bool { return m.Alias })
 	_, rest := filter(all.Shares, func(m *Member) bool { return !m.Alias })
 	if rest == 0 {
-		return t.evaluate(k, anyFamily, class, false, trace)
+		return t.evaluate(deciding, anyFamily, class, false, trace)
 	}
 	if t.aliasesRescue(class) {
 		r := t.evaluate(k, onlyAliases, class, false, trace)
@@ -54,7 +59,7 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 		r.Need = sooner(r.Need, all.Need)
 		return r
 	}
-	r := t.evaluate(k, anyFamily, class, false, trace)
+	r := t.evaluate(deciding, anyFamily, class, false, trace)
 	addresses, found := filter(all.Shares, func(m *Member) bool { return !m.Alias && m.Has[k] })
 	if found == 0 {
 		addresses = append([]Share{}, t.evaluate(k, onlyAddresses, class, together, nil).Shares...)
