@@ -274,7 +274,7 @@ func TestConfirmSurvivesPacketLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, random := newSimulation(t, 4, 25, 250*time.Millisecond), rand.New(rand.NewPCG(2, 100))
 		s.fate = func(int, *policy.Check) fate {
-			if random.Float64() < 0.02 || random.Float64() < 0.02 { // the request or the reply, and nothing is sent again
+			if request, reply := random.Float64(), random.Float64(); min(request, reply) < 0.02 { // nothing is sent again
 				return hangs
 			}
 			return passes

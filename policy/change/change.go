@@ -220,7 +220,7 @@ func needs(b Body) (level int) {
 		return needs(*b)
 	case DeleteToken, *DeleteToken:
 		return policy.FeatureAccess
-	case Rollback, *Rollback, PutObject, *PutObject, DeleteObject, *DeleteObject, PutNotified, *PutNotified,
+	case Rollback, *Rollback, DeleteObject, *DeleteObject, PutNotified, *PutNotified,
 		ReviewDraft, *ReviewDraft, PublishDraft, *PublishDraft, CloseDraft, *CloseDraft, EndCanary, *EndCanary:
 		return policy.FeatureReview
 	case PutSwitch, *PutSwitch, DeleteSwitch, *DeleteSwitch:

@@ -91,9 +91,7 @@ func (s *Snapshot) monitorWarnings() []string {
 func (s *Snapshot) otherWarnings() []string {
 	list := append(s.monitorWarnings(), HiddenWarnings(s.State.Hidden())...)
 	for _, o := range s.State.Receivers.All {
-		for _, text := range o.Spec.Warnings() {
-			list = append(list, text)
-		}
+		list = append(list, o.Spec.Warnings()...)
 	}
 	for key, o := range s.State.Places.All {
 		if o.Spec.ASN == 0 && !geo.Inhabited(o.Spec.CIDR) {
