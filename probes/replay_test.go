@@ -127,7 +127,7 @@ func (r replayer) run(t *testing.T, script []byte) policy.Sample {
 	defer cancel()
 	var s policy.Sample
 	used := allocated(func() { s = kind(ctx, to); servers.Wait() })
-	if used > max(1, connections)*maxAllocation {
+	if used > max(1, connections)*maxAllocation*allocationSlack {
 		t.Errorf("allocated %d MiB for %d connections", used>>20, connections)
 	}
 	checkFailure(t, s)
@@ -178,3 +178,6 @@ func fuzzReplayers(f *testing.F, replayers []replayer, seeds ...seed) {
 		}
 	})
 }
+
+// allocationSlack multiplies maxAllocation. It is 1 unless the race detector is on.
+var allocationSlack uint64 = 1
