@@ -40,7 +40,7 @@ test: peers ## every test, with the race detector
 PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(GO) test $(RACE) -count 1 -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(GO) test $(RACE) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
