@@ -135,7 +135,7 @@ func (d *making) checkSecretUse(u impact.Use) error {
 			u.Secret, u, impact.Scope(u.Secret))
 	}
 	if !impact.Allows(secret.Binding, u) {
-		return policy.Errorf(policy.Forbidden, "the binding of secret %s does not allow %s; an admin can widen it with meridian secret bind %s", u.Secret, u, u.Secret)
+		return policy.Errorf(policy.Forbidden, "the binding of secret %s does not allow %s; an admin can replace the binding with meridian secret bind %s", u.Secret, u, u.Secret)
 	}
 	return nil
 }
