@@ -1,10 +1,9 @@
-package main
+package house
 
 import (
 	"encoding/json"
 	"errors"
 	"io"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,28 +11,24 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
-
-	"github.com/meridian-gtm/meridian/cmd/meridian/node"
-	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// root is the top of the checkout.
-const root = "../.."
+// root is the repository root, relative to this package.
+const root = "../../../.."
 
 const module = "github.com/meridian-gtm/meridian/"
 
-// pkg is what `go list` says of a package.
-type pkg struct {
+// listedPackage is one package in the output of `go list -json`.
+type listedPackage struct {
 	ImportPath, Doc, Dir string
 	Imports              []string
 }
 
-func (p pkg) room() string { return strings.TrimPrefix(p.ImportPath, module) }
+// path returns the import path relative to the module.
+func (p listedPackage) path() string { return strings.TrimPrefix(p.ImportPath, module) }
 
-func packages(t *testing.T) []pkg {
+// listPackages returns every package of the module.
+func listPackages(t *testing.T) []listedPackage {
 	t.Helper()
 	cmd := exec.Command("go", "list", "-json=ImportPath,Doc,Dir,Imports", "./...")
 	cmd.Dir = root
@@ -41,9 +36,9 @@ func packages(t *testing.T) []pkg {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var list []pkg
+	var list []listedPackage
 	for d := json.NewDecoder(strings.NewReader(string(out))); ; {
-		var p pkg
+		var p listedPackage
 		if err := d.Decode(&p); errors.Is(err, io.EOF) {
 			return list
 		} else if err != nil {
@@ -53,13 +48,17 @@ func packages(t *testing.T) []pkg {
 	}
 }
 
-// may is, for each room, what of our own it may import directly. A room that is
-// not here may not exist: a new one needs a row, and two users.
-var may = map[string][]string{
+// testTree holds the black-box tests and their harness. Its packages need no row
+// in allowedImports and may import anything, but no other package may import them.
+const testTree = "cmd/meridian/test/"
+
+// allowedImports lists, for each package, the packages of this module that it may
+// import directly; nil allows all of them. Every package needs a row.
+var allowedImports = map[string][]string{
 	"policy":                    {},
 	"policy/message":            {}, // any package may import it
 	"policy/wording":            {"policy"},
-	"policy/health":             {"policy", "policy/geo"}, // which vantages are near
+	"policy/health":             {"policy", "policy/geo"}, // to find nearby vantages
 	"policy/geo":                {"policy", "policy/prefetch"},
 	"policy/prefetch":           {},
 	"policy/budget":             {},
@@ -76,7 +75,7 @@ var may = map[string][]string{
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
-	"policy/snapshot":           {"policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // they stay text in State and become wire here
+	"policy/snapshot":           {"policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // records are text in State and are converted to wire format here
 	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
 	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
 	"dnsserver/sigcache":        {"policy", "policy/prefetch", "policy/dnskey", "dnsserver/sign", "dnsserver/wire"},
@@ -101,7 +100,7 @@ var may = map[string][]string{
 	"cmd/meridian/client":       {"cmd/meridian/migrate", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/document", "policy/zonefile", "policy/geo", "policy/keyfile"},
 	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile"},
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
-	"cmd/meridian/node":         nil, // the wiring knows everybody
+	"cmd/meridian/node":         nil, // wires all the other packages together
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
 	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile"},
 	"cmd/meridian/node/notify":  {"policy", "policy/drill", "policy/health", "policy/safety", "policy/wording", "policy/rollover"},
@@ -115,23 +114,24 @@ var may = map[string][]string{
 	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
 }
 
-// bans are imports of others' packages that a room must not have, each with the reason.
-var bans = []struct {
-	rooms   string // regular expression
-	import_ string // regular expression
-	why     string
+// bannedImports lists direct imports that packages must not have, with the reasons.
+var bannedImports = []struct {
+	packages string // regular expression
+	imports  string // regular expression
+	why      string
 }{
-	{`^policy$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "nouns know nothing of the outside"},
+	{`^policy$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "the data model does no I/O"},
 	{`^policy/(health|steer|safety|drill|edition|backup|change|snapshot)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
-	{`^policy/(health|steer|safety|geo|change|snapshot|document)$`, `^github.com/miekg/dns$`, "zonefile is the only room of policy that knows miekg/dns"},
+	{`^policy/(health|steer|safety|geo|change|snapshot|document)$`, `^github.com/miekg/dns$`, "zonefile is the only package of policy that knows miekg/dns"},
 	{`^policy/geo$`, `^(os|net)$`, "geo takes bytes and opens no files"},
-	{`^(policy.*|dnsserver.*|probes|web.*|cmd/.*)$`, `^github.com/hashicorp/raft.*$`, "raftstore is the only room with hashicorp/raft"},
-	{`^(policy.*|dnsserver.*|probes|raftstore.*|cmd/.*)$`, `^github.com/gin-gonic/.*$`, "web is the only room with gin"},
+	{`^(policy.*|dnsserver.*|probes|web.*|cmd/.*)$`, `^github.com/hashicorp/raft.*$`, "raftstore is the only package with hashicorp/raft"},
+	{`^(policy.*|dnsserver.*|probes|raftstore.*|cmd/.*)$`, `^github.com/gin-gonic/.*$`, "web is the only package with gin"},
 }
 
-// apart are packages of our own that a room must not have in it by any way, each with the reason.
-var apart = []struct {
-	room   string
+// bannedDependencies lists packages of this module that a package must not depend
+// on, even indirectly, with the reasons.
+var bannedDependencies = []struct {
+	pkg    string
 	others string // regular expression
 	why    string
 }{
@@ -139,32 +139,35 @@ var apart = []struct {
 		"commands know the cluster by its API alone, so that whatever they do any program can do"},
 }
 
-// clocks may be read nowhere in these rooms, by whatever import.
-var clocks = regexp.MustCompile(`\btime\.(Now|Since|Until|After|Tick|NewTimer|NewTicker|Sleep)\(`)
+// clockCall matches calls that read the clock or wait for it.
+var clockCall = regexp.MustCompile(`\btime\.(Now|Since|Until|After|Tick|NewTimer|NewTicker|Sleep)\(`)
 
 func TestHouseImports(t *testing.T) {
-	for _, p := range packages(t) {
-		allowed, ok := may[p.room()]
-		if !ok {
-			t.Errorf("%s has no row in the table of rooms (may)", p.room())
+	for _, p := range listPackages(t) {
+		allowed, ok := allowedImports[p.path()]
+		if !ok && !strings.HasPrefix(p.path(), testTree) {
+			t.Errorf("%s has no row in allowedImports", p.path())
 			continue
 		}
 		for _, i := range p.Imports {
 			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && own != "policy/message" && !slices.Contains(allowed, own) {
-				t.Errorf("%s must not import %s", p.room(), own)
+				t.Errorf("%s must not import %s", p.path(), own)
 			}
-			for _, b := range bans {
-				if regexp.MustCompile(b.rooms).MatchString(p.room()) && regexp.MustCompile(b.import_).MatchString(i) {
-					t.Errorf("%s must not import %s: %s", p.room(), i, b.why)
+			if strings.HasPrefix(i, module+testTree) && !strings.HasPrefix(p.path(), testTree) {
+				t.Errorf("%s must not import the test package %s", p.path(), i)
+			}
+			for _, b := range bannedImports {
+				if regexp.MustCompile(b.packages).MatchString(p.path()) && regexp.MustCompile(b.imports).MatchString(i) {
+					t.Errorf("%s must not import %s: %s", p.path(), i, b.why)
 				}
 			}
 		}
 	}
 }
 
-func TestHouseApart(t *testing.T) {
-	for _, a := range apart {
-		cmd := exec.Command("go", "list", "-deps", "./"+a.room)
+func TestHouseDependencies(t *testing.T) {
+	for _, a := range bannedDependencies {
+		cmd := exec.Command("go", "list", "-deps", "./"+a.pkg)
 		cmd.Dir = root
 		out, err := cmd.Output()
 		if err != nil {
@@ -172,15 +175,16 @@ func TestHouseApart(t *testing.T) {
 		}
 		for dep := range strings.FieldsSeq(string(out)) {
 			if own, ok := strings.CutPrefix(dep, module); ok && regexp.MustCompile(a.others).MatchString(own) {
-				t.Errorf("%s must not depend on %s: %s", a.room, own, a.why)
+				t.Errorf("%s must not depend on %s: %s", a.pkg, own, a.why)
 			}
 		}
 	}
 }
 
+// The pure packages take the time as an argument, so that all nodes compute the same result.
 func TestHouseClocks(t *testing.T) {
-	for _, p := range packages(t) {
-		if !regexp.MustCompile(`^policy(/(health|steer|safety|geo|backup|change|snapshot|document|zonefile))?$`).MatchString(p.room()) {
+	for _, p := range listPackages(t) {
+		if !regexp.MustCompile(`^policy(/(health|steer|safety|geo|backup|change|snapshot|document|zonefile))?$`).MatchString(p.path()) {
 			continue
 		}
 		files, err := filepath.Glob(filepath.Join(p.Dir, "*.go"))
@@ -192,22 +196,22 @@ func TestHouseClocks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if m := clocks.Find(text); m != nil && !strings.HasSuffix(f, "_test.go") {
+			if m := clockCall.Find(text); m != nil && !strings.HasSuffix(f, "_test.go") {
 				t.Errorf("%s reads a clock (%s): time comes in as a value", f, m)
 			}
 		}
 	}
 }
 
-func TestHouseDocs(t *testing.T) {
-	for _, p := range packages(t) {
+func TestHousePackageComments(t *testing.T) {
+	for _, p := range listPackages(t) {
 		if p.Doc == "" {
-			t.Errorf("package %s has no doc comment", p.room())
+			t.Errorf("package %s has no doc comment", p.path())
 		}
 	}
 }
 
-// The top level is fixed.
+// The repository has a fixed set of top-level entries, and no file over 10 MiB.
 func TestHouseTopLevel(t *testing.T) {
 	allowed := []string{"cmd", "dnsserver", "probes", "policy", "raftstore", "web", "deploy", "docs", "go.mod", "go.sum", "Makefile", "LICENSE",
 		"NOTICE", "README.md", "CHANGELOG.md", ".ci", ".gitignore"}
@@ -221,12 +225,12 @@ func TestHouseTopLevel(t *testing.T) {
 			t.Errorf("%s: %s is not part of the fixed top level", f, top)
 		}
 		if st, err := os.Stat(filepath.Join(root, f)); err == nil && st.Size() > 10<<20 {
-			t.Errorf("%s has %d octets; 10 MiB is the most", f, st.Size())
+			t.Errorf("%s has %d bytes; the limit is 10 MiB", f, st.Size())
 		}
 	}
 }
 
-// TestFSMIsThin keeps the state machine what it is: decode, apply, swap.
+// The Raft state machine must stay small: it only decodes, applies and swaps.
 func TestHouseThinFSM(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "raftstore/fsm.go"))
 	if err != nil {
@@ -234,109 +238,5 @@ func TestHouseThinFSM(t *testing.T) {
 	}
 	if n := strings.Count(string(text), "\n"); n >= 100 {
 		t.Errorf("raftstore/fsm.go has %d lines; under 100 is the plan", n)
-	}
-}
-
-// Every example configuration in the documentation and in deploy/ loads.
-func TestHouseExamples(t *testing.T) {
-	var files []string
-	for _, dir := range []string{"docs", "deploy"} {
-		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d os.DirEntry, err error) error {
-			if err == nil && d.Name() == "helm" { // TestChart* load what the chart renders
-				return filepath.SkipDir
-			}
-			if err == nil && !d.IsDir() {
-				files = append(files, path)
-			}
-			return err
-		})
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			t.Fatal(err)
-		}
-	}
-	files = append(files, filepath.Join(root, "README.md"))
-	found := 0
-	for _, f := range files {
-		text, err := os.ReadFile(f)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i, example := range examples(f, string(text)) {
-			found++
-			if err := loads(example); err != nil {
-				t.Errorf("%s, example %d: %v\n%s", f, i+1, err, example.text)
-			}
-		}
-	}
-	if found < 6 {
-		t.Errorf("only %d examples were found; is the search broken?", found)
-	}
-}
-
-type example struct{ kind, text string }
-
-var fence = regexp.MustCompile("(?ms)^( *)```(yaml|dns)\n(.*?)^ *```")
-
-func examples(file, text string) []example {
-	switch filepath.Ext(file) {
-	case ".yaml":
-		return []example{{"yaml", text}}
-	case ".zone":
-		return []example{{"dns", text}}
-	case ".md":
-		var list []example
-		for _, m := range fence.FindAllStringSubmatch(text, -1) {
-			list = append(list, example{m[2], regexp.MustCompile("(?m)^"+m[1]).ReplaceAllString(m[3], "")})
-		}
-		return list
-	}
-	return nil
-}
-
-// loads reads an example as what it is: a zone, a node's file, or a part of the document.
-func loads(e example) error {
-	if strings.HasPrefix(e.text, "apiVersion:") || strings.HasPrefix(e.text, "# external-dns-values.yaml") { // for Kubernetes
-		return nil
-	}
-	if e.kind == "dns" {
-		_, _, err := zonefile.Parse(strings.NewReader(e.text), "", "example", zonefile.Limits{})
-		return err
-	}
-	if regexp.MustCompile(`(?m)^node:`).MatchString(e.text) {
-		_, err := node.ParseConfig([]byte(e.text), "example")
-		return err
-	}
-	c, err := document.Decode([]byte(e.text), "example")
-	if err == nil && len(c.Regions) > 0 { // a whole document, not a part
-		err = c.Validate()
-	}
-	return err
-}
-
-func TestHouseMetricNames(t *testing.T) {
-	cfg := &node.Config{Node: "lint", DataDir: t.TempDir(), DNS: node.DNS{Listen: []string{freePort(t, "127.0.0.1")}},
-		API: node.API{Listen: freePort(t, "127.0.0.1")}, Cluster: node.Cluster{Listen: freePort(t, "127.0.0.1"), Bootstrap: true}}
-	if err := cfg.Complete(); err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.New(*cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	families, err := n.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	problems, err := promlint.NewWithMetricFamilies(families).Lint()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, p := range problems {
-		if strings.HasPrefix(p.Metric, "meridian_") {
-			t.Errorf("%s: %s", p.Metric, p.Text)
-		}
-	}
-	if len(families) < 10 {
-		t.Errorf("only %d metrics were found", len(families))
 	}
 }

@@ -1,0 +1,124 @@
+package main
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+)
+
+// root is the top of the checkout.
+const root = "../.."
+
+// Every example configuration in the documentation and in deploy/ loads.
+func TestHouseExamples(t *testing.T) {
+	var files []string
+	for _, dir := range []string{"docs", "deploy"} {
+		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d os.DirEntry, err error) error {
+			if err == nil && d.Name() == "helm" { // TestChart* load what the chart renders
+				return filepath.SkipDir
+			}
+			if err == nil && !d.IsDir() {
+				files = append(files, path)
+			}
+			return err
+		})
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
+			t.Fatal(err)
+		}
+	}
+	files = append(files, filepath.Join(root, "README.md"))
+	found := 0
+	for _, f := range files {
+		text, err := os.ReadFile(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, example := range examples(f, string(text)) {
+			found++
+			if err := loads(example); err != nil {
+				t.Errorf("%s, example %d: %v\n%s", f, i+1, err, example.text)
+			}
+		}
+	}
+	if found < 6 {
+		t.Errorf("only %d examples were found; is the search broken?", found)
+	}
+}
+
+type example struct{ kind, text string }
+
+var fence = regexp.MustCompile("(?ms)^( *)```(yaml|dns)\n(.*?)^ *```")
+
+func examples(file, text string) []example {
+	switch filepath.Ext(file) {
+	case ".yaml":
+		return []example{{"yaml", text}}
+	case ".zone":
+		return []example{{"dns", text}}
+	case ".md":
+		var list []example
+		for _, m := range fence.FindAllStringSubmatch(text, -1) {
+			list = append(list, example{m[2], regexp.MustCompile("(?m)^"+m[1]).ReplaceAllString(m[3], "")})
+		}
+		return list
+	}
+	return nil
+}
+
+// loads reads an example as what it is: a zone, a node's file, or a part of the document.
+func loads(e example) error {
+	if strings.HasPrefix(e.text, "apiVersion:") || strings.HasPrefix(e.text, "# external-dns-values.yaml") { // for Kubernetes
+		return nil
+	}
+	if e.kind == "dns" {
+		_, _, err := zonefile.Parse(strings.NewReader(e.text), "", "example", zonefile.Limits{})
+		return err
+	}
+	if regexp.MustCompile(`(?m)^node:`).MatchString(e.text) {
+		_, err := node.ParseConfig([]byte(e.text), "example")
+		return err
+	}
+	c, err := document.Decode([]byte(e.text), "example")
+	if err == nil && len(c.Regions) > 0 { // a whole document, not a part
+		err = c.Validate()
+	}
+	return err
+}
+
+func TestHouseMetricNames(t *testing.T) {
+	cfg := &node.Config{Node: "lint", DataDir: t.TempDir(), DNS: node.DNS{Listen: []string{freePort(t, "127.0.0.1")}},
+		API: node.API{Listen: freePort(t, "127.0.0.1")}, Cluster: node.Cluster{Listen: freePort(t, "127.0.0.1"), Bootstrap: true}}
+	if err := cfg.Complete(); err != nil {
+		t.Fatal(err)
+	}
+	n, err := node.New(*cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	families, err := n.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	problems, err := promlint.NewWithMetricFamilies(families).Lint()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range problems {
+		if strings.HasPrefix(p.Metric, "meridian_") {
+			t.Errorf("%s: %s", p.Metric, p.Text)
+		}
+	}
+	if len(families) < 10 {
+		t.Errorf("only %d metrics were found", len(families))
+	}
+}
