@@ -2,10 +2,10 @@ package drill
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// CheckDetection tells how much longer than the drill a real failure would take.
+// CheckDetection names the preflight check that reports how much longer than the drill a real failure would take.
 const CheckDetection = "detection"
 
-// detection returns the slowest monitor of the endpoints that a plan takes out, and its detection time. The time is 0 if none of
+// detectionTime returns the slowest monitor of the plan's endpoints, and its detection time. The time is 0 if none of
 // them is probed.
 func detection(s *policy.State, p *policy.DrillPlan) (monitor string, longest policy.Duration) {
 	in := concerned(s, p)

@@ -1,9 +1,10 @@
-// Package drill takes drills on: pure steps over State, so that whoever leads comes to the same.
+// Package drill runs outage and evacuation drills, and builds the reports of drills and real failovers. Its functions
+// are pure: they must not use a clock, the network or Raft, so that every leader computes the same result.
 //
-// A plan is compiled into groups of steps (policy.DrillPlan.Compile). Next says what becomes of a run by now; the change
-// that brings it in works it out again, on the state that it meets, and holds it against the number of the run's last
-// step (compare-and-set). What cannot be worked out from State (preflight, a webhook, the TTL window) the leader asks for
-// (Asks); the answer comes back as a change.
+// Start with [Next]. A plan is compiled into groups of steps (policy.DrillPlan.Compile), and Next computes a run's next
+// transition. The change that commits the transition computes it again on the current state, and compares the run's
+// sequence number (compare-and-set). Some steps need information from outside the state: preflight, webhooks and the
+// TTL window. The leader finds those with [Asks], and commits each result as a change.
 package drill
 
 import (
@@ -16,46 +17,47 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Why a run did not end well, or did not start. A failed check of preflight has its own name as the code.
+// Codes for why a run failed or did not start. A failed preflight check uses its own name as the code.
 const (
-	CodeOperator   = "operator"         // somebody aborted it
-	CodeCondition  = "abort-condition"  // one of the plan's came true
-	CodeFailure    = "real-failure"     // something else failed
-	CodeControl    = "operator-control" // an operator controls the same target
-	CodeLifted     = "control-lifted"   // an operator lifted what the drill did
-	CodeExpired    = "expired"          // its hard end came
-	CodeStep       = "step-failed"      // a step did
-	CodeTimeout    = "timeout"          // a step did not come to its end in time
-	CodeBusy       = "another-drill"    // one goes on already
+	CodeOperator   = "operator"         // an operator aborted the run
+	CodeCondition  = "abort-condition"  // one of the plan's abort conditions was met
+	CodeFailure    = "real-failure"     // something outside the drill failed
+	CodeControl    = "operator-control" // an operator has a control on the same target
+	CodeLifted     = "control-lifted"   // an operator lifted one of the drill's controls
+	CodeExpired    = "expired"          // the run reached its time limit
+	CodeStep       = "step-failed"      // a step failed
+	CodeTimeout    = "timeout"          // a step timed out
+	CodeBusy       = "another-drill"    // another drill is running
 	CodeBlocked    = "blocked-window"
-	CodeOutside    = "outside-window" // in none of the allowed ones
-	CodeMissed     = "missed"         // nobody led when it was due
-	CodeNotAllowed = "refused"        // what a step does was refused, by a safety rule for instance
+	CodeOutside    = "outside-window" // the start is outside all allowed windows
+	CodeMissed     = "missed"         // the cluster had no leader when the run was due
+	CodeNotAllowed = "refused"        // a step's action was rejected, for example by a safety rule
 )
 
-// Move is what becomes of a run.
+// Move is one transition of a drill run: the updated run, and the changes to controls that go with it.
 type Move struct {
 	Run  policy.Drill
-	Put  []Put    // controls that are to be put in force
-	Lift []string // controls that are to be taken away, by id
-	Back []Back   // controls that are to go back in steps
+	Put  []Put    // controls to create
+	Lift []string // IDs of controls to lift at once
+	Back []Back   // controls to lift gradually
 
-	s *policy.State // that the run was moved in
+	s *policy.State // the state that the transition was computed from
 }
 
-// Back is a control that goes back over a time, after which it is gone.
+// Back asks for a control to be lifted gradually. The control is deleted when the time Over has passed.
 type Back struct {
 	Control string
 	Over    policy.Duration
 }
 
-// Led notes who takes the run on, when that is another node than before.
+// Led records label as the node that leads the run. If the previous leader, before, was another node, it also adds a
+// note to the timeline.
 func (m *Move) Led(label, before string, now int64) {
 	r := &m.Run
 	if r.Led = label; before == "" || before == label || len(r.Timeline) >= policy.MaxDrillNotes {
 		return
 	}
-	at := len(r.Timeline) // before what has just become of it
+	at := len(r.Timeline) // insert before the notes of this transition
 	for at > 0 && r.Timeline[at-1].At == now {
 		at--
 	}
@@ -64,19 +66,19 @@ func (m *Move) Led(label, before string, now int64) {
 	r.Timeline = slices.Insert(slices.Clone(r.Timeline), at, note)
 }
 
-// Put is a control that a step makes. Whoever applies it gives it its id.
+// Put is a control that a step creates. The caller assigns its ID.
 type Put struct {
 	Step    int
 	Control policy.Control
 }
 
-// mover is a run on the move.
+// runner computes one transition of a drill run.
 type mover struct {
 	now int64
 	Move
 }
 
-// Next is what becomes of a run at a time of State's clock; false: nothing now.
+// Next returns the run's next transition at the time now on the state's clock, or false if nothing is due.
 func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 	if r.Over() {
 		return Move{}, false
@@ -116,12 +118,13 @@ func newMover(s *policy.State, r policy.Drill, now int64) *mover {
 	return &mover{now: now, Move: Move{Run: r, s: s}}
 }
 
+// result increments the run's sequence number and returns the transition.
 func (m *mover) done() (Move, bool) {
 	m.Run.Seq++
 	return m.Move, true
 }
 
-// group is the first group of steps that are not over; false when all are.
+// currentGroup returns the first group that has an unfinished step, or false if all steps have finished.
 func (m *mover) group() (int, bool) {
 	for i := range m.Run.Steps {
 		if st := &m.Run.Steps[i]; st.State == "" || st.State == policy.StepRunning {
@@ -131,7 +134,7 @@ func (m *mover) group() (int, bool) {
 	return 0, false
 }
 
-// note adds to the timeline, to a bound: the first and the last are kept.
+// note appends an entry to the timeline. Beyond policy.MaxDrillNotes entries, it drops those in the middle.
 func (m *mover) note(code, format string, args ...any) {
 	text, why := explain(m.s, message.Coded(code, format, args...))
 	m.Run.Timeline = append(m.Run.Timeline, policy.DrillNote{At: m.now, Phase: m.Run.Phase, Text: text, Why: why})
@@ -146,6 +149,7 @@ func explain(s *policy.State, t message.Text) (string, *policy.Reason) {
 	return cut(text), why
 }
 
+// truncate shortens text to policy.MaxDrillText bytes and an ellipsis.
 func cut(text string) string {
 	if len(text) > policy.MaxDrillText {
 		return strings.ToValidUTF8(text[:policy.MaxDrillText], "") + "…"
@@ -153,19 +157,20 @@ func cut(text string) string {
 	return text
 }
 
+// enterPhase sets the run's phase, and records the time if the phase changed.
 func (m *mover) enter(phase string) {
 	if m.Run.Phase != phase {
 		m.Run.Phase, m.Run.PhaseAt = phase, m.now
 	}
 }
 
-// ended says why a run may not go on; "" when it may.
+// stopReason returns why the run must stop, or an empty code if it may continue.
 func (m *mover) ended() (code string, problem message.Text) {
 	r := &m.Run
 	if m.now >= r.ExpiresAt {
 		return CodeExpired, message.Coded(CodeExpired, "the run reached its time limit of %v", time.Duration(r.ExpiresAt-max(r.StartedAt, r.CreatedAt)).Round(time.Second))
 	}
-	if r.StartedAt == 0 || r.Practice { // nothing is done yet, and preflight looks at the rest
+	if r.StartedAt == 0 || r.Practice { // the run has changed nothing yet, and preflight checks the rest
 		return "", problem
 	}
 	for _, text := range r.Plan.AbortWhen {
@@ -195,7 +200,8 @@ func (m *mover) ended() (code string, problem message.Text) {
 	return "", problem
 }
 
-// lift takes controls of the run away. A step that is restored keeps their ids, by which its report knows what left by them.
+// lift lifts the run's controls that match. A restored step keeps their IDs, which the report needs to find the
+// departures that they caused.
 func (m *mover) lift(which func(*policy.Control) bool) {
 	for id, c := range m.s.Controls.All {
 		if c.Drill == m.Run.ID && which(&c) && !slices.Contains(m.Lift, id) {
@@ -210,11 +216,12 @@ func (m *mover) lift(which func(*policy.Control) bool) {
 	}
 }
 
+// without returns a copy of list with all occurrences of one string removed.
 func without(list []string, one string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(v string) bool { return v == one })
 }
 
-// end is the end of a run: nothing of what it did is left.
+// end finishes the run and undoes all its effects. An empty code means success.
 func (m *mover) end(code string, problem message.Text) {
 	r := &m.Run
 	phase := policy.DrillDone
@@ -261,7 +268,7 @@ func (m *mover) end(code string, problem message.Text) {
 	}
 }
 
-// AbortFor ends a run for somebody, whatever it is at.
+// AbortFor returns the transition that ends a run at an operator's request, in any phase.
 func AbortFor(s *policy.State, r policy.Drill, now int64, problem message.Text) Move {
 	m := newMover(s, r, now)
 	m.end(CodeOperator, problem)
@@ -269,7 +276,7 @@ func AbortFor(s *policy.State, r policy.Drill, now int64, problem message.Text) 
 	return v
 }
 
-// RefusedFor is a run of which a step was not let do what it does.
+// RefusedFor returns the transition that fails a step whose action was rejected.
 func RefusedFor(s *policy.State, r policy.Drill, now int64, step int, problem message.Text) Move {
 	m := newMover(s, r, now)
 	st := &m.Run.Steps[step]
@@ -282,7 +289,7 @@ func RefusedFor(s *policy.State, r policy.Drill, now int64, step int, problem me
 	return v
 }
 
-// SkipFor is a scheduled run that does not start.
+// SkipFor returns a scheduled run, ended with the reason why it does not start.
 func SkipFor(s *policy.State, r policy.Drill, now int64, code string, problem message.Text) policy.Drill {
 	m := newMover(s, r, now)
 	m.end(code, problem)

@@ -6,10 +6,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// mostMissed is how many missed instants of one schedule are told: of a schedule of every minute a month would be too many.
+// maxMissed limits how many missed start times of one schedule are reported. A month of a per-minute schedule would be
+// too many.
 const mostMissed = 10
 
-// Due are the instants of a plan's schedule after one time and up to another, in order, jitter and all; the last ones where they are many.
+// Due returns the plan's scheduled start times in (from, now], in order and including jitter. It returns only the last
+// maxMissed.
 func Due(plan *policy.DrillPlan, from, now int64) (list []int64) {
 	sched := plan.Schedule
 	at := time.Unix(0, from).Add(-time.Duration(sched.Jitter))

@@ -15,29 +15,31 @@ import (
 const CodeNoLeader = "no-leader"
 
 const (
-	maxTargets = 100 // that a report lists
-	maxNamed   = 4   // that a sentence names
+	maxTargets = 100 // targets listed in a report
+	maxNamed   = 4   // names listed in a sentence
 
-	together  = int64(10 * time.Second) // removals within this time of the first are one failure
-	waitsBack = int64(30 * time.Minute) // how long after its window a report waits for the targets to recover
+	together  = int64(10 * time.Second) // departures within this time of the first are one incident
+	waitsBack = int64(30 * time.Minute) // how long after its TTL window a report waits for the targets to recover
 
-	// judgedWithin is how long a new leader gets to confirm what nodes removed while there was none.
+	// confirmationWait is how long a new leader has to confirm the removals that nodes made while there was no leader.
 	judgedWithin = int64(20 * time.Second)
-	// leaderlessKept is how long after a leaderless period an unconfirmed failure in it is still reported.
-	// Nodes forget their leaders when they restart, so that an old partition would look like such a period.
+	// leaderlessRetention is how long after a leaderless period an unconfirmed failure in it is still reported. Nodes
+	// forget past leaders when they restart, so an old partition would look like such a period.
 	leaderlessKept = int64(10 * time.Minute)
 )
 
-// Noted is what was seen of failures while they lasted, and is not known later.
+// Noted holds observations that the leader makes during a failure and that cannot be reconstructed afterwards.
 type Noted struct {
-	First map[int64]int64  // when the first probe failed, by the time of the decision
+	First map[int64]int64  // time of the first failed probe, keyed by the time of the verdict
 	Local map[string]int64 // the same for removals in island mode, by LocalKey
-	Rules []string         // what safety rules for automation did
+	Rules []string         // descriptions of the interventions of safety rules for automation
 }
 
-// LocalKey identifies a removal in island mode, which has no time that is the same on every look.
+// LocalKey returns the key of a removal in island mode. Such a removal has no timestamp that stays the same between
+// polls.
 func LocalKey(gone *policy.Departure) string { return fmt.Sprint(gone.Endpoint, "@", gone.Index) }
 
+// firstFailure returns the time of the first failed probe that led to the departure, or 0 if it is unknown.
 func (n *Noted) first(gone *policy.Departure) int64 {
 	if gone.Cause == policy.LeftIsland {
 		return n.Local[LocalKey(gone)]
@@ -45,14 +47,16 @@ func (n *Noted) first(gone *policy.Departure) int64 {
 	return n.First[nanos(gone.DecidedAt)]
 }
 
-// incident is the removals that share a report.
+// incident is a group of departures that share one failover report.
 type incident struct {
 	list    []policy.Departure
 	decided int64
-	elected int64 // if it began without a leader: when there was one again
+	elected int64 // if the incident began without a leader, when one was elected
 }
 
-// incidents groups the removals for health. What a node removed while others had a leader is only that node's view.
+// incidents groups the departures caused by failed health checks. It ignores island-mode removals made while the other
+// nodes had a leader, which are only one node's view. pending reports that a leaderless period with removals has not
+// ended.
 func incidents(d *policy.Departures) (all []incident, pending bool) {
 	var verdicts []policy.Departure
 	for _, gone := range d.Items {
@@ -92,11 +96,12 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 	return all, pending
 }
 
-// reported goes by the time of the decision, because nodes may have forgotten the first of very many removals.
+// reported reports whether the state already has a report of the incident. It compares decision times and not IDs,
+// because nodes may have forgotten the first of very many departures.
 func (i *incident) reported(s *policy.State) bool {
 	early := int64(0)
 	if i.elected != 0 {
-		early = int64(2 * time.Second) // such a time is measured anew on each look
+		early = int64(2 * time.Second) // this time is measured again on each poll, so it varies
 	}
 	for _, v := range s.Reports.Refs {
 		if since := i.decided - v.At.Decided; v.Kind == "failover" && v.Result != resultPromoted && since >= -early && since <= together {
@@ -106,8 +111,9 @@ func (i *incident) reported(s *policy.State) bool {
 	return false
 }
 
-// Failovers returns the reports that are due for endpoints that left the answers because they were found down. One is due
-// when its window has closed and the endpoints are back, or have stayed down for half an hour. pending says that others are not due yet.
+// Failovers returns the reports that are due for endpoints that left the answers because they were found down. A report
+// is due when its TTL window has closed and the endpoints have recovered, or have stayed down for half an hour. pending
+// reports whether other reports are not due yet.
 func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (due []policy.EvacuationReport, pending bool) {
 	all, pending := incidents(&d)
 	for _, one := range all {
@@ -125,7 +131,7 @@ func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (du
 	return due, pending
 }
 
-// failover returns the report of one failure, and whether the failure is over.
+// failoverReport returns the report of one incident, and whether the incident is over.
 func failover(s *policy.State, one incident, d *policy.Departures, noted Noted, now int64) (v policy.EvacuationReport, over bool) {
 	endpoints, regions, services, decided := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[int64]bool{}
 	index, back, up := one.list[0].Index, int64(0), true
@@ -185,7 +191,7 @@ func failover(s *policy.State, one incident, d *policy.Departures, noted Noted, 
 	return fit(v), true
 }
 
-// timeline lists the known moments of a failover.
+// failoverTimeline returns the known events of a failover, in order of time.
 func timeline(s *policy.State, v *policy.EvacuationReport, one incident, targets string) (list []policy.DrillNote) {
 	add := func(at int64, phase, text string) {
 		if at != 0 {
@@ -210,7 +216,7 @@ func timeline(s *policy.State, v *policy.EvacuationReport, one incident, targets
 	return list
 }
 
-// fallTime is the longest that one vantage needs to find any of some endpoints down.
+// fallTime returns the longest time that one vantage needs to find any of the endpoints down.
 func fallTime(s *policy.State, endpoints []string) (most int64) {
 	for _, id := range endpoints {
 		pool, e := endpointByID(s, id)
@@ -228,7 +234,7 @@ func fallTime(s *policy.State, endpoints []string) (most int64) {
 	return most
 }
 
-// some names a few of a set.
+// summarizeNames joins the first maxNamed names of a set, and counts the rest.
 func some(set map[string]bool) string {
 	list := slices.Sorted(maps.Keys(set))
 	if len(list) > maxNamed {
@@ -237,7 +243,8 @@ func some(set map[string]bool) string {
 	return strings.Join(list, ", ")
 }
 
-// risen returns an endpoint's region, and since when it has been up. One that is no longer declared counts as up.
+// endpointRecovery returns an endpoint's region, whether it is up, and since when. An endpoint that is no longer
+// declared counts as up.
 func risen(s *policy.State, id string) (region string, since int64, up bool) {
 	pool, e := endpointByID(s, id)
 	if e == nil {

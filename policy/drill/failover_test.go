@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// upSince is a state in which endpoint us/a has been up since a second of the test's clock.
+// upSince returns a state in which endpoint us/a has been up since the given second of the test's clock.
 func upSince(second int) *policy.State {
 	s := policy.NewState()
 	s.Pools.Set("us", policy.Object[policy.Pool]{Spec: policy.Pool{Name: "us", Region: "us", Monitor: "web", Endpoints: []policy.Endpoint{{Name: "a"}}}})
@@ -18,12 +18,14 @@ func upSince(second int) *policy.State {
 	return s
 }
 
+// islandRemoval returns the departure of us/a that a node in island mode made at the given second.
 func islandRemoval(node string, second int) policy.Departure {
 	when := time.Unix(0, at(second))
 	return policy.Departure{Service: "www.example.com", Endpoint: "endpoint/us/a", Cause: policy.LeftIsland, Index: 30, PublishedAt: when,
 		Nodes: []policy.NodeDeparture{{Node: node, Index: 30, PublishedAt: when, MaxTTL: 30, ClosesAt: when.Add(31 * time.Second)}}}
 }
 
+// checkMarkdown fails the test unless the report's Markdown contains all of want.
 func contains(t *testing.T, v *policy.EvacuationReport, want ...string) {
 	t.Helper()
 	text := Markdown(v)

@@ -14,14 +14,14 @@ const notMeasured = "not measured"
 type Outage struct {
 	Total       *time.Duration
 	Detection   *time.Duration // until the decision
-	Publication *time.Duration // until the last node had published it
+	Publication *time.Duration // until the last node had published the decision
 	Caches      *time.Duration // until cached answers had expired
 
-	AtLeast   bool // Total lacks the detection, or the part of some node
+	AtLeast   bool // Total is a lower bound: it lacks the detection time or a node's data
 	Recovered bool // Total ends with the recovery of the targets, which came before the window closed
 }
 
-// OutageOf works out the outage in a failover's report.
+// OutageOf computes the outage from a failover report.
 func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	at, end := v.At, v.At.Closed
 	for _, n := range v.Nodes {
@@ -42,7 +42,7 @@ func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	return o
 }
 
-// facts are the first lines of a failover's report.
+// summaryRows returns the first rows of a failover report's summary, as label and value.
 func (o Outage) facts() [][2]string {
 	text := func(d *time.Duration) string {
 		if d == nil {

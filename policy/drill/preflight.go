@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// The checks of preflight. Those above the line are worked out here, the others by the node that leads.
+// Names of the preflight checks. This package computes the first group, and the leader the second.
 const (
 	CheckTargets  = "targets"
 	CheckFailure  = CodeFailure
@@ -31,10 +31,10 @@ const (
 	CheckServers  = "nameservers"
 )
 
-// longTTL is from when on a TTL that does not change makes preflight warn.
+// longTTL is the longest fixed TTL that preflight accepts without a warning.
 const longTTL = policy.Seconds(300)
 
-// endpoint is one of a pool.
+// endpoint is an endpoint together with its pool.
 type endpoint struct {
 	pool *policy.Pool
 	e    *policy.Endpoint
@@ -42,7 +42,7 @@ type endpoint struct {
 
 func (v endpoint) id() string { return policy.EndpointID(v.pool.Name, v.e.Name) }
 
-// verdicts counts the monitors of an endpoint by what the cluster says.
+// countVerdicts returns how many of the endpoint's checks are up, how many are down, and their total.
 func (v endpoint) verdicts(s *policy.State) (up, down, all int) {
 	names, _ := v.pool.SetOf(v.e).Names()
 	for _, name := range names {
@@ -51,7 +51,7 @@ func (v endpoint) verdicts(s *policy.State) (up, down, all int) {
 		case policy.Up:
 			up++
 		case policy.Down:
-			if o.Standing != nil && o.Standing.Role != "" { // it answers, in another role than its monitor wants
+			if o.Standing != nil && o.Standing.Role != "" { // the server responds, but not in the role that its monitor expects
 				up++
 			} else {
 				down++
@@ -61,16 +61,19 @@ func (v endpoint) verdicts(s *policy.State) (up, down, all int) {
 	return up, down, all
 }
 
+// up reports whether all of the endpoint's checks are up.
 func (v endpoint) up(s *policy.State) bool {
 	up, _, all := v.verdicts(s)
 	return up == all
 }
 
+// down reports whether any of the endpoint's checks is down.
 func (v endpoint) down(s *policy.State) bool {
 	_, down, _ := v.verdicts(s)
 	return down > 0
 }
 
+// allEndpoints iterates over the endpoints of all pools, each with its region or nil.
 func everyEndpoint(s *policy.State) iter.Seq2[endpoint, *policy.Region] {
 	return func(yield func(endpoint, *policy.Region) bool) {
 		for _, o := range s.Pools.All {
@@ -84,6 +87,7 @@ func everyEndpoint(s *policy.State) iter.Seq2[endpoint, *policy.Region] {
 	}
 }
 
+// targetEndpoints iterates over the endpoints that t covers.
 func endpoints(s *policy.State, t policy.Target) iter.Seq[endpoint] {
 	return func(yield func(endpoint) bool) {
 		for v, region := range everyEndpoint(s) {
@@ -94,7 +98,7 @@ func endpoints(s *policy.State, t policy.Target) iter.Seq[endpoint] {
 	}
 }
 
-// concerned are the ids of the endpoints that a plan takes out.
+// affectedEndpoints returns the set of IDs of the endpoints that the plan takes out of service.
 func concerned(s *policy.State, p *policy.DrillPlan) map[string]bool {
 	in := map[string]bool{}
 	for _, id := range p.Targets() {
@@ -107,12 +111,12 @@ func concerned(s *policy.State, p *policy.DrillPlan) map[string]bool {
 	return in
 }
 
-// Endpoints are the ids of the endpoints that a plan takes out, in order.
+// Endpoints returns the sorted IDs of the endpoints that the plan takes out of service.
 func Endpoints(s *policy.State, p *policy.DrillPlan) []string {
 	return slices.Sorted(maps.Keys(concerned(s, p)))
 }
 
-// Concerned lists the services of which a plan takes an endpoint out, in order.
+// Concerned returns the sorted IDs of the services that use an endpoint that the plan takes out of service.
 func Concerned(s *policy.State, p *policy.DrillPlan) (ids []string) {
 	in := concerned(s, p)
 	for id, o := range s.Services.All {
@@ -126,12 +130,14 @@ func Concerned(s *policy.State, p *policy.DrillPlan) (ids []string) {
 	return ids
 }
 
+// poolHasAny reports whether the pool has an endpoint whose ID is in the set.
 func uses(s *policy.State, pool string, in map[string]bool) bool {
 	o, ok := s.Pools.Get(pool)
 	return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return in[policy.EndpointID(pool, e.Name)] })
 }
 
-// FailureText says what of the world that a plan leaves in service is down: more than half of a region or a pool. It is empty if nothing is.
+// FailureText describes real outages outside the plan's targets: regions and pools in which more than half of the
+// remaining endpoints are down. The result is empty if there are none.
 func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 	in := concerned(s, p)
 	count := map[string][2]int{}
@@ -167,7 +173,8 @@ func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 	return message.Sprintf("real outage outside the drill: %s", strings.Join(down, ", ")).WithReason(&policy.Reason{Code: CodeFailure, Args: groups})
 }
 
-// operated says which control of an operator is on what a plan takes out.
+// operatorConflict describes an operator's control on one of the plan's endpoints. The result is empty if there is
+// none.
 func operated(s *policy.State, p *policy.DrillPlan) message.Text {
 	in := concerned(s, p)
 	for _, c := range s.Controls.All {
@@ -175,7 +182,7 @@ func operated(s *policy.State, p *policy.DrillPlan) message.Text {
 			continue
 		}
 		if t, err := policy.ParseTarget(c.Target); err == nil {
-			for pool, e := range s.Covered(t) { // of a service those that it uses
+			for pool, e := range s.Covered(t) { // for a service, the endpoints that it uses
 				if in[policy.EndpointID(pool.Name, e.Name)] {
 					return message.Coded(CodeControl, "%s already has a control on %s (%s, %s)", c.Actor, c.Target, c.Action, c.ID)
 				}
@@ -185,11 +192,13 @@ func operated(s *policy.State, p *policy.DrillPlan) message.Text {
 	return message.Text{}
 }
 
-// Preflight is what State says of a run of a plan at a time. id is of the run, "" of one that is not there.
+// Preflight runs the checks that need only the state, for a run of the plan at the time now. id is the run's ID, or ""
+// if the run does not exist yet.
 func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []policy.DrillCheck {
 	return preflight(s, p, id, now, func(t message.Text) (string, *policy.Reason) { return t.String(), t.Reason() })
 }
 
+// preflight is like [Preflight], but renders the messages with explain.
 func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
 	add := func(name, result string, t message.Text) {
 		text, why := explain(t)
@@ -232,7 +241,8 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 	return list
 }
 
-// WindowsText says whether a plan's windows are against a start.
+// WindowsText returns why the plan's blocked and allowed windows forbid a start at now, or an empty code if they permit
+// it.
 func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.Text) {
 	at := time.Unix(0, now)
 	for _, w := range p.Blocked {
@@ -246,8 +256,9 @@ func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.T
 	return "", problem
 }
 
-// BusyText says which other drill goes on, as seen by the run of an id ("" of one that is not there): one that does something,
-// or that began its preflight before. One at a time goes on in a cluster: two at once prove nothing of either.
+// BusyText describes another drill that blocks the run with the given ID ("" if the run does not exist yet): one that
+// has acted, or that began its preflight earlier. The result is empty if there is none. A cluster runs one drill at a
+// time, because two at once would prove nothing about either.
 func BusyText(s *policy.State, id string) message.Text {
 	me, known := s.Drills.Get(id)
 	for _, r := range s.Drills.All {
@@ -261,6 +272,8 @@ func BusyText(s *policy.State, id string) message.Text {
 	return message.Text{}
 }
 
+// missingTargets describes a target without endpoints, or the plan's nodes that do not exist. The result is empty if
+// all exist.
 func missing(s *policy.State, p *policy.DrillPlan) message.Text {
 	for _, id := range p.Targets() {
 		t, err := policy.ParseTarget(id)
@@ -286,7 +299,7 @@ func missing(s *policy.State, p *policy.DrillPlan) message.Text {
 	return message.Text{}
 }
 
-// Evacuated is the state in the middle of a run: with all that a plan takes out drained.
+// Evacuated returns a copy of s with all the plan's targets drained, as in the middle of a run.
 func Evacuated(s *policy.State, p *policy.DrillPlan) *policy.State {
 	after := s.Clone()
 	for i, t := range p.Targets() {
@@ -296,7 +309,8 @@ func Evacuated(s *policy.State, p *policy.DrillPlan) *policy.State {
 	return after
 }
 
-// last says which service would be left without any endpoint that is up and not drained.
+// strandedServices describes the services that the plan would leave without an endpoint that is up and not drained. The
+// result is empty if there are none.
 func last(s *policy.State, p *policy.DrillPlan) message.Text {
 	in := concerned(s, p)
 	var bad []string
@@ -329,7 +343,8 @@ func last(s *policy.State, p *policy.DrillPlan) message.Text {
 	return message.Coded(CheckLast, "the drill would remove the last healthy endpoints of %s", strings.Join(bad, ", "))
 }
 
-// quickest is how long clients keep what they were answered before a plan takes something out, once it has lowered TTLs.
+// minRecoveryTime returns how long clients can cache answers from before the evacuation, allowing for a step that
+// lowers TTLs first.
 func quickest(s *policy.State, p *policy.DrillPlan) policy.Duration {
 	steps := p.Compile()
 	lowers := slices.ContainsFunc(steps, func(st policy.DrillStepRun) bool { return len(st.LowerTTL) > 0 })
@@ -346,7 +361,8 @@ func quickest(s *policy.State, p *policy.DrillPlan) policy.Duration {
 	return policy.Duration(most) * policy.Duration(time.Second)
 }
 
-// fixed is the longest TTL that cannot be lowered of what a plan concerns.
+// longestFixedTTL returns the longest TTL that cannot be lowered among the affected services, and the service that has
+// it.
 func fixed(s *policy.State, p *policy.DrillPlan) (longest policy.Seconds, of string) {
 	for _, id := range Concerned(s, p) {
 		if o, ok := s.Services.Get(id); ok {

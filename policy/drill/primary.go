@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Evacuates goes through the pools whose primary a plan takes out.
+// Evacuates iterates over the pools whose primary the plan takes out of service.
 func Evacuates(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
 	return func(yield func(*policy.Pool) bool) {
 		if s.Primaries.Len() == 0 {
@@ -27,13 +27,14 @@ func Evacuates(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
 	}
 }
 
-// Out says of the endpoints of a pool which a plan takes out.
+// Out returns a function that reports whether the plan takes an endpoint of the pool out of service.
 func Out(s *policy.State, p *policy.DrillPlan, pool *policy.Pool) func(*policy.Endpoint) bool {
 	in := concerned(s, p)
 	return func(e *policy.Endpoint) bool { return in[policy.EndpointID(pool.Name, e.Name)] }
 }
 
-// primaries says of the pools whose primary a plan takes out whether another member can become it.
+// checkPrimaries adds a preflight check for each pool whose primary the plan takes out of service, which states whether
+// a replica can take over.
 func primaries(s *policy.State, p *policy.DrillPlan, check func(name, result string, t message.Text)) {
 	add := func(result, code, format string, args ...any) {
 		check(CheckPrimary, result, message.Coded(code, format, args...))
@@ -65,7 +66,7 @@ func primaries(s *policy.State, p *policy.DrillPlan, check func(name, result str
 	}
 }
 
-// switching is how long the switchovers of a plan may take.
+// switchoverTime returns an estimate of how long the plan's switchovers take.
 func switching(s *policy.State, p *policy.DrillPlan) (most policy.Duration) {
 	for pool := range Evacuates(s, p) {
 		if pool.OnDrain == policy.DrainSwitchover {
@@ -75,10 +76,11 @@ func switching(s *policy.State, p *policy.DrillPlan) (most policy.Duration) {
 	return most
 }
 
-// usualSwitchover is what a switchover of a healthy cluster takes, about.
+// usualSwitchover is roughly how long a switchover of a healthy database cluster takes.
 const usualSwitchover = 10 * time.Second
 
-// stuck says which switchover of those that a plan makes did not come about.
+// stuckSwitchover describes a switchover that the plan caused and that failed to complete. The result is empty if there
+// is none.
 func stuck(s *policy.State, p *policy.DrillPlan) message.Text {
 	for pool := range Evacuates(s, p) {
 		if h, ok := s.Handovers.Get(pool.Name); ok && h.Phase == policy.HandoverWaiting && pool.OnDrain == policy.DrainSwitchover {
@@ -88,7 +90,7 @@ func stuck(s *policy.State, p *policy.DrillPlan) message.Text {
 	return message.Text{}
 }
 
-// WithoutPrimary is how long a pool that a run concerned had no primary, at the most.
+// WithoutPrimary returns the longest time that a pool affected by the run had no primary.
 func WithoutPrimary(s *policy.State, r *policy.Drill) (most policy.Duration) {
 	in := concerned(s, &r.Plan)
 	for name, is := range s.Primaries.All {
@@ -99,9 +101,11 @@ func WithoutPrimary(s *policy.State, r *policy.Drill) (most policy.Duration) {
 	return most
 }
 
+// resultPromoted is the Result of a report about a change of primary.
 const resultPromoted = "promoted"
 
-// Promotions are the reports that are due of primaries that others took over from, once the window is closed. pending says that there are others.
+// Promotions returns the reports that are due for primaries that another server took over from. A report is due once
+// its TTL window has closed. pending reports whether other reports are not due yet.
 func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.EvacuationReport, pending bool) {
 	by := map[string][]policy.Departure{}
 	for _, gone := range d.Items {
@@ -150,14 +154,14 @@ func (n *Noted) AddFirst(v *policy.EvacuationReport) {
 	}
 }
 
-// endpointOf is the pool and the name of the endpoint that left.
+// endpointOf returns the pool and the name of the departed endpoint.
 func endpointOf(gone policy.Departure) (pool, name string) {
 	pool, name, _ = strings.Cut(strings.TrimPrefix(gone.Endpoint, "endpoint/"), "/")
 	return pool, name
 }
 
-// replaced says whether an endpoint left because another primary took over from it while it was drained, other than by a drill,
-// whose own report has that.
+// replacedWhileDrained reports whether a drained endpoint departed because another primary took over from it. It
+// excludes drains by a drill, which the drill's own report covers.
 func replaced(s *policy.State, gone policy.Departure) bool {
 	pool, name := endpointOf(gone)
 	is, _ := s.Primaries.Get(pool)

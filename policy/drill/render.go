@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// facts are the lines at the head of a report.
+// summaryRows returns the rows of the table at the top of a report, as label and value.
 func facts(v *policy.EvacuationReport) [][2]string {
 	list := [][2]string{{"Kind", v.Kind}, {"Plan", v.Plan}, {"Targets", strings.Join(v.Targets, ", ")}, {"Started by", v.Actor}, {"Reason", v.Reason}, {"Result", v.Result}}
 	list = slices.DeleteFunc(list, func(fact [2]string) bool { return fact[1] == "" })
@@ -77,7 +77,7 @@ func facts(v *policy.EvacuationReport) [][2]string {
 	return list
 }
 
-// unconfirmedText says why a report is incomplete.
+// unconfirmedText explains why a report is incomplete.
 func unconfirmedText(v *policy.EvacuationReport) string {
 	var unreachable, behind, parts []string
 	for _, name := range v.Missing {
@@ -114,7 +114,7 @@ func escape(text string) string {
 	return b.String()
 }
 
-// Markdown is a report to put into a ticket.
+// Markdown renders a report as Markdown, for pasting into a ticket.
 func Markdown(v *policy.EvacuationReport) string {
 	v = shown(v)
 	var b strings.Builder
@@ -146,7 +146,7 @@ func Markdown(v *policy.EvacuationReport) string {
 	return b.String()
 }
 
-// cells are the columns of a node's row, after its name.
+// nodeCells returns the columns that follow the name in a node's table row.
 func cells(n policy.EvacuationNode) []string {
 	row := []string{moment(n.Published), fmt.Sprintf("%d s", n.MaxTTL), moment(n.Closes), moment(n.LastNamed), notMeasured, notMeasured}
 	if n.Published == 0 {
@@ -164,19 +164,20 @@ func cells(n policy.EvacuationNode) []string {
 	return row
 }
 
-// bar is a step in the picture, in its units.
+// chartBar is one step in a report's Gantt chart, in SVG units.
 type bar struct {
 	Name, Class, Title string
 	X, Y, Width        float64
 }
 
+// Dimensions of the Gantt chart, in SVG units.
 const (
 	pictureWidth = 800
 	labelWidth   = 160
 	rowHeight    = 22
 )
 
-// bars places the steps of a report.
+// chartBars lays out a report's steps as a Gantt chart.
 func bars(v *policy.EvacuationReport) (list []bar) {
 	first, last := int64(0), int64(0)
 	steps := v.Steps
@@ -208,7 +209,7 @@ func bars(v *policy.EvacuationReport) (list []bar) {
 	return list
 }
 
-// spans are the times of a failover as steps.
+// failoverSteps converts the phases of a failover to steps, for the chart.
 func spans(at policy.EvacuationTimes) (list []policy.DrillStepRun) {
 	for _, s := range []struct {
 		name     string
@@ -248,7 +249,7 @@ svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}
 </body></html>
 `))
 
-// HTML is a report as one page that needs nothing else and runs nothing.
+// HTML renders a report as a self-contained page without scripts.
 func HTML(v *policy.EvacuationReport) (string, error) {
 	v = shown(v)
 	list := bars(v)

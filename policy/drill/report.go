@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Report is what is known of a run that is over, by what State holds of it.
+// Report builds the report of a finished run from the run's record in the state.
 func Report(r *policy.Drill) policy.EvacuationReport {
 	v := policy.EvacuationReport{
 		ID: r.ID, Kind: "drill", Title: r.Plan.Title, Drill: r.ID, Plan: r.Plan.Name, Targets: append([]string{}, r.Plan.Targets()...), Result: r.Phase, Code: r.Code, Problem: r.Problem,
@@ -26,13 +26,13 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 	restored := false
 	for i := range r.Steps {
 		st := &r.Steps[i]
-		if st.State != policy.StepDone && !st.Restored { // of a drain that was cut short the beginning counts
+		if st.State != policy.StepDone && !st.Restored { // the start of an interrupted drain still counts
 			continue
 		}
 		switch st.Kind {
 		case policy.StepDrain, policy.StepForceDown, policy.StepVantage, policy.StepSilence:
 			if v.At.Decided == 0 {
-				v.At.Decided, v.At.Committed = st.StartedAt, st.StartedAt // one change is both
+				v.At.Decided, v.At.Committed = st.StartedAt, st.StartedAt // one change both decides and commits
 			}
 		case policy.StepWindow:
 			switch {
@@ -49,7 +49,7 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 			}
 		}
 	}
-	if v.At.Restored == 0 && v.At.Decided != 0 { // its end took everything back
+	if v.At.Restored == 0 && v.At.Decided != 0 { // the end of the run restored everything
 		v.At.Restored = r.EndedAt
 	}
 	unsure(&v, v.Missing)
@@ -57,7 +57,7 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 	return fit(v)
 }
 
-// reach works out how long it took, and whether that is what was expected.
+// setRecoveryTime computes the report's recovery time, and whether it met the RTO.
 func reach(v *policy.EvacuationReport) {
 	v.Reached, v.Met = 0, nil
 	if v.At.Closed == 0 {
@@ -70,10 +70,11 @@ func reach(v *policy.EvacuationReport) {
 	}
 }
 
-// fit leaves out what makes a report too large: the middle of its timeline, then its steps.
+// shrinkReport cuts a report down to policy.MaxReport bytes. It drops the middle of the timeline, then the steps, then
+// the checks.
 func fit(v policy.EvacuationReport) policy.EvacuationReport {
 	size := func() int {
-		b, _ := json.Marshal(v) // of numbers and text, which always encode
+		b, _ := json.Marshal(v) // numbers and strings always encode
 		return len(b)
 	}
 	for n := len(v.Timeline); size() > policy.MaxReport && n > 2; n = len(v.Timeline) {
@@ -88,7 +89,7 @@ func fit(v policy.EvacuationReport) policy.EvacuationReport {
 	return v
 }
 
-// moment is a time of State's clock for a person.
+// formatTime formats a time on the state's clock in UTC, or returns "-" for zero.
 func moment(at int64) string {
 	if at == 0 {
 		return "-"

@@ -13,9 +13,10 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/* anew")
 
+// at returns second s of the test's clock, in Unix nanoseconds.
 func at(s int) int64 { return time.Date(2026, 1, 6, 9, 0, s, 0, time.UTC).UnixNano() }
 
-// aRun is one that went well, with what somebody might write into it to do harm.
+// successfulRun returns a finished run whose title contains markup that must be escaped.
 func aRun() policy.Drill {
 	step := func(name, kind string, group, from, to int) policy.DrillStepRun {
 		return policy.DrillStepRun{DrillStep: policy.DrillStep{Name: name}, Kind: kind, Group: group, State: policy.StepDone, StartedAt: at(from), EndedAt: at(to)}
@@ -62,7 +63,7 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// One that was aborted as it drained came to no window, and to no recovery time.
+// A run that was aborted while draining has no closed window and no recovery time.
 func TestReportOfWhatWasAborted(t *testing.T) {
 	r := aRun()
 	r.Phase, r.Code, r.EndedAt = policy.DrillAborted, CodeFailure, at(10)

@@ -11,13 +11,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Ask is something outside of State that a run waits for.
+// Ask identifies a running step that waits for a result from outside the state.
 type Ask struct {
 	Step int
 	Kind string // policy.StepPreflight, StepWindow or StepWebhook
 }
 
-// Asks are what a run waits for from outside.
+// Asks returns the steps of a run that wait for a result from outside the state.
 func Asks(r *policy.Drill) (list []Ask) {
 	if r.Over() {
 		return nil
@@ -39,16 +39,16 @@ func Asks(r *policy.Drill) (list []Ask) {
 	return list
 }
 
-// Result is the answer to an Ask.
+// Result is the leader's answer to an [Ask].
 type Result struct {
-	Checks  []policy.DrillCheck // of preflight: those that State does not say
-	Until   int64               // of the window: when it closes, by State's clock
-	Nodes   []string            // of the window: that cannot be asked
-	Code    int                 // of a webhook
-	Problem string              // "": it went well
+	Checks  []policy.DrillCheck // preflight: the checks that the state alone cannot decide
+	Until   int64               // window: when it closes, on the state's clock
+	Nodes   []string            // window: the unreachable nodes
+	Code    int                 // webhook: the HTTP status
+	Problem string              // empty on success
 }
 
-// Settle brings an answer into a run; false when the step does not wait for it any more.
+// Settle returns the transition that records a step's result, or false if the step no longer waits for one.
 func Settle(s *policy.State, r policy.Drill, now int64, step int, res Result) (Move, bool) {
 	if step < 0 || step >= len(r.Steps) || !slices.ContainsFunc(Asks(&r), func(a Ask) bool { return a.Step == step }) {
 		return Move{}, false
@@ -74,7 +74,7 @@ func Settle(s *policy.State, r policy.Drill, now int64, step int, res Result) (M
 	return m.done()
 }
 
-// checked judges preflight: what State says as it is now, and what the leader saw.
+// finishPreflight decides the preflight step from the checks on the current state and those that the leader ran.
 func (m *mover) checked(step int, res Result) {
 	r := &m.Run
 	if res.Problem != "" {
@@ -101,7 +101,7 @@ func (m *mover) checked(step int, res Result) {
 	}
 }
 
-// foretell ends a practice: when each step would go on, by what is known ahead.
+// simulateSteps ends a practice run, and records for each step an estimate of when it would have run.
 func (m *mover) foretell() {
 	r := &m.Run
 	at, group, longest := m.now, 0, int64(0)
@@ -126,7 +126,8 @@ func (m *mover) foretell() {
 	m.end("", message.Text{})
 }
 
-// ahead is how long before what a plan does answers must be short-lived: the longest TTL of the services it concerns that have a range of them.
+// ttlLeadTime returns how long before the evacuation TTLs must be lowered: the longest TTL among the affected services
+// that have a TTL range.
 func ahead(s *policy.State, p *policy.DrillPlan) policy.Duration {
 	most := policy.Seconds(0)
 	for _, id := range Concerned(s, p) {
@@ -139,8 +140,8 @@ func ahead(s *policy.State, p *policy.DrillPlan) policy.Duration {
 	return policy.Duration(most) * policy.Duration(time.Second)
 }
 
-// Window is how long clients may have an answer that a plan makes old: the longest TTL that a service it concerns
-// hands out, and a second, because resolvers count whole ones.
+// Window returns how long clients may keep an answer that the plan makes stale: the longest TTL of an affected service,
+// plus one second because resolvers count whole seconds.
 func Window(s *policy.State, p *policy.DrillPlan) policy.Duration {
 	most := policy.Seconds(0)
 	for _, id := range Concerned(s, p) {
@@ -152,7 +153,7 @@ func Window(s *policy.State, p *policy.DrillPlan) policy.Duration {
 	return policy.Duration(most)*policy.Duration(time.Second) + policy.Duration(time.Second)
 }
 
-// Approve notes that somebody lets the steps that wait for it go on.
+// Approve returns the transition that records actor's approval of the steps that wait for one.
 func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Move, error) {
 	m := newMover(s, r, now)
 	n := 0
@@ -178,7 +179,7 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Move, er
 	return v, nil
 }
 
-// Webhook is the call that a step makes: the same, with the same key, whoever makes it.
+// Webhook returns the HTTP call for a webhook step. Every leader builds the same call, with the same idempotency key.
 func Webhook(r *policy.Drill, step int) policy.WebhookCall {
 	st := &r.Steps[step]
 	w := st.Webhook

@@ -9,7 +9,7 @@ import (
 // KindPractice marks the displayed copy of a practice run's report. Stored reports have the kind "drill".
 const KindPractice = "practice"
 
-// shown returns a copy of a report for people to read, marked if it was a practice run.
+// displayCopy returns a copy of a report for people to read, marked if it was a practice run.
 func shown(stored *policy.EvacuationReport) *policy.EvacuationReport {
 	v := *stored
 	if v.Kind == KindPractice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepWould }) {
@@ -18,5 +18,5 @@ func shown(stored *policy.EvacuationReport) *policy.EvacuationReport {
 	return &v
 }
 
-// missed reports whether recovery took longer than the plan's target.
+// missedRTO reports whether recovery took longer than the plan's target.
 func missed(v *policy.EvacuationReport) bool { return v.Met != nil && !*v.Met }

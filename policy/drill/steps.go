@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// begin starts a step.
+// startStep starts step i. A step that takes effect at once also finishes here.
 func (m *mover) begin(i int) {
 	st := &m.Run.Steps[i]
 	m.enter(st.Phase)
@@ -64,6 +64,7 @@ func (m *mover) begin(i int) {
 	}
 }
 
+// approvalsText returns "an approval" or "n approvals".
 func approvals(n int) message.Text {
 	if n == 1 {
 		return message.Coded("approvals", "an approval")
@@ -71,7 +72,7 @@ func approvals(n int) message.Text {
 	return message.Coded("approvals", "%d approvals", n)
 }
 
-// timeout is how long a step may take; 0 where it takes what it takes.
+// stepTimeout returns how long a step may take, or 0 if it has no timeout.
 func timeout(st *policy.DrillStepRun) policy.Duration {
 	switch {
 	case st.Kind == policy.StepWait || st.Kind == policy.StepLowerTTL:
@@ -81,14 +82,14 @@ func timeout(st *policy.DrillStepRun) policy.Duration {
 	case st.Kind == policy.StepPreflight:
 		return policy.Duration(2 * time.Minute)
 	case st.Kind == policy.StepWindow:
-		return 0 // its answer says until when
+		return 0 // the leader's result sets the deadline
 	case st.Kind == policy.StepWebhook, st.Kind == policy.StepWaitFor:
 		return policy.Duration(15 * time.Minute)
 	}
 	return 0
 }
 
-// look sees whether a step that goes on is over, and says whether anything became of it.
+// pollStep finishes or fails running step i if it is due, and reports whether the step changed.
 func (m *mover) look(i int) bool {
 	st := &m.Run.Steps[i]
 	due := st.Until != 0 && m.now >= st.Until
@@ -132,6 +133,8 @@ func (m *mover) look(i int) bool {
 	return due
 }
 
+// conditionMet reports whether a waitFor condition holds. "up:TARGET" holds if more than half of the target's endpoints
+// are up.
 func reached(s *policy.State, text string, now int64) bool {
 	if id, ok := strings.CutPrefix(text, "up:"); ok {
 		up, all := 0, 0
@@ -149,6 +152,7 @@ func reached(s *policy.State, text string, now int64) bool {
 	return err == nil && problem == ""
 }
 
+// finishStep marks step i as done, and adds text to the timeline unless it is empty.
 func (m *mover) finish(i int, text message.Text) {
 	st := &m.Run.Steps[i]
 	st.State, st.EndedAt = policy.StepDone, m.now
@@ -157,7 +161,7 @@ func (m *mover) finish(i int, text message.Text) {
 	}
 }
 
-// fail ends a step badly, and the run too unless the step says to go on.
+// failStep marks step i as failed, and ends the run unless the step has onFailure: continue.
 func (m *mover) fail(i int, code string, problem message.Text) {
 	st := &m.Run.Steps[i]
 	st.State, st.EndedAt = policy.StepFailed, m.now
@@ -168,11 +172,11 @@ func (m *mover) fail(i int, code string, problem message.Text) {
 	}
 }
 
-// put has a step make controls.
+// addControls creates a control on each target for step i.
 func (m *mover) put(i int, targets []string, action policy.Action, phase policy.Phase) {
 	r := &m.Run
 	for _, t := range targets {
-		if phase == policy.InForce { // what was ahead of it is over
+		if phase == policy.InForce { // replaces the control that lowered the TTL
 			m.lift(func(c *policy.Control) bool { return c.Phase == policy.Near && c.Target == t })
 		}
 		c := policy.Control{
@@ -180,21 +184,22 @@ func (m *mover) put(i int, targets []string, action policy.Action, phase policy.
 			ExpiresAt: r.ExpiresAt, Phase: phase, Source: policy.ByDrill, Drill: r.ID,
 		}
 		if phase == policy.Near {
-			c.StartsAt = r.ExpiresAt // never by itself
+			c.StartsAt = r.ExpiresAt // so that it never starts by itself
 		}
 		if ramp := r.Steps[i].Ramp; ramp != nil {
-			c.Ramp, _ = ramp.Ramp(0) // the plan was checked
+			c.Ramp, _ = ramp.Ramp(0) // the plan has been validated
 		}
 		m.Put = append(m.Put, Put{i, c})
 	}
 }
 
-// drained sees how far a drain in steps is. What holds it is noted once.
+// pollDrain checks the progress of gradual drain step i, and reports whether the step changed. A pause is noted only
+// once.
 func (m *mover) drained(i int) bool {
 	st := &m.Run.Steps[i]
 	problem, going := message.Text{}, false
 	for _, id := range st.Controls {
-		c, _ := m.s.Controls.Get(id) // one that is lifted has ended the run
+		c, _ := m.s.Controls.Get(id) // a lifted control would already have ended the run
 		going = going || c.Phase != policy.InForce
 		if problem.Empty() && c.Phase == policy.Paused {
 			problem = message.Coded("ramp-paused", "%s is paused at %d %%: %s", c.Target, c.Kept(), message.Raw(c.Problem).WithReason(c.Why))
@@ -216,7 +221,8 @@ func (m *mover) drained(i int) bool {
 	return true
 }
 
-// restore takes back what a step did, or all of them: in steps where it says so, and can be.
+// restore undoes the step that the restore step names, or all steps. Drains are undone gradually if the restore step
+// has a duration.
 func (m *mover) restore(by *policy.DrillStepRun) {
 	r := &m.Run
 	for i := range r.Steps {
@@ -238,7 +244,7 @@ func (m *mover) restore(by *policy.DrillStepRun) {
 	}
 }
 
-// returned sees whether all that goes back in steps is back.
+// pollRestore finishes a gradual restore step once all its controls are gone, and reports whether it did.
 func (m *mover) returned(by int) bool {
 	r := &m.Run
 	back := func(st *policy.DrillStepRun) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Controls are those that a run has made, "control/c17".
+// Controls returns the IDs of the controls that the run created, such as "control/c17".
 func Controls(r *policy.Drill) (ids []string) {
 	for i := range r.Steps {
 		for _, id := range r.Steps[i].Controls {
@@ -20,7 +20,7 @@ func Controls(r *policy.Drill) (ids []string) {
 	return ids
 }
 
-// Told adds to the report of a run what the nodes told of what left their answers by its controls.
+// Told returns v with the nodes' records of the departures that the run's controls caused.
 func Told(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) policy.EvacuationReport {
 	by := map[string]bool{}
 	for _, id := range Controls(r) {
@@ -39,17 +39,17 @@ func Told(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) polic
 		unconfirmed = joined(&v, own, seen, &d)
 	}
 	if len(own) > 0 {
-		if v.At.Closed > v.At.Restored { // it was back before
+		if v.At.Closed > v.At.Restored { // the targets were restored before the window closed
 			v.At.Closed = 0
 		}
-		v.Missing = nil // a node that was unreachable during the run may have told of its part since
+		v.Missing = nil // a node that was unreachable during the run may have reported since
 		unsure(&v, unconfirmed)
 		reach(&v)
 	}
 	return fit(v)
 }
 
-// After adds to a report who came although the window was closed.
+// After returns v with the residual traffic: the clients that still connected after the TTL window had closed.
 func After(v policy.EvacuationReport, list []policy.Residual) policy.EvacuationReport {
 	r := &policy.EvacuationResidual{Top: list[:min(len(list), maxNamed)]}
 	clients := map[netip.Prefix]bool{}
@@ -62,15 +62,17 @@ func After(v policy.EvacuationReport, list []policy.Residual) policy.EvacuationR
 	return fit(v)
 }
 
-// unsure takes back what is true of every node, where some did not confirm the removal: they may have answered as before all the time.
+// markIncomplete clears the report's cluster-wide times if some nodes did not confirm the removal. Those nodes may have
+// served the old answers throughout.
 func unsure(v *policy.EvacuationReport, missing []string) {
 	if len(missing) > 0 {
 		v.At.Published, v.At.Closed, v.Missing = 0, 0, missing
 	}
 }
 
-// joined is when some departures were committed and published, on each node, until when clients may have known what left,
-// and what the nodes saw of each other. It returns the nodes that did not confirm all of the departures.
+// mergeDepartures adds to v when the departures were committed, when each node published them, when the TTL windows
+// closed, and the nodes' observations of each other's answers. It returns the nodes that did not confirm all of the
+// departures.
 func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.Outlook, d *policy.Departures) []string {
 	list, unconfirmed := confirm(list, d)
 	nodes := map[string]policy.EvacuationNode{}
@@ -94,7 +96,7 @@ func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.O
 	}
 	for _, o := range seen {
 		e := nodes[o.Node]
-		e.Reachable = e.Reachable || e.Node == "" // it may be silent; that it could not be asked is in missing
+		e.Reachable = e.Reachable || e.Node == "" // it may be silenced; d.Missing lists the unreachable nodes
 		e.Node, e.Asked, e.Answered, e.LastSeen = o.Node, e.Asked+o.Asked, e.Answered+o.Answered, max(e.LastSeen, nanos(o.Named))
 		nodes[o.Node] = e
 	}
@@ -107,8 +109,8 @@ func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.O
 	return unconfirmed
 }
 
-// confirm adds to some departures those that leaderless nodes made in their place. It also returns the nodes that
-// may have gone on returning any of the endpoints. A node that published a state also followed all decisions before it.
+// confirmDepartures returns list plus the equivalent removals by nodes in island mode, and the nodes that may have gone
+// on returning any of the endpoints. A node that published a state has also followed all earlier decisions.
 func confirm(list []policy.Departure, d *policy.Departures) (all []policy.Departure, unconfirmed []string) {
 	all, unconfirmed = slices.Clone(list), slices.Clone(d.Missing)
 	for _, other := range d.Items {
@@ -117,7 +119,7 @@ func confirm(list []policy.Departure, d *policy.Departures) (all []policy.Depart
 		}
 	}
 	for _, node := range d.Asked {
-		reached, removed := uint64(0), map[[2]string]bool{} // by service too: another one may keep the endpoint as its last resort
+		reached, removed := uint64(0), map[[2]string]bool{} // keyed by service too: another service may keep the endpoint as its last resort
 		for _, gone := range all {
 			for _, n := range gone.Nodes {
 				if n.Node == node && gone.Cause == policy.LeftIsland {
@@ -137,6 +139,7 @@ func confirm(list []policy.Departure, d *policy.Departures) (all []policy.Depart
 	return all, unconfirmed
 }
 
+// nanos is like t.UnixNano, but returns 0 for the zero time.
 func nanos(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -144,7 +147,8 @@ func nanos(t time.Time) int64 {
 	return t.UnixNano()
 }
 
-// standsFor reports whether a removal in island mode is a node's part in gone, and not in an earlier failure of the endpoint.
+// sameFailure reports whether a removal in island mode belongs to the same failure as dep, and not to an earlier
+// failure of the endpoint.
 func standsFor(removal, gone *policy.Departure, d *policy.Departures) bool {
 	return removal.Replaces(gone) && !slices.ContainsFunc(d.Items, func(earlier policy.Departure) bool {
 		return earlier.Cause == policy.LeftVerdict && earlier.Index < gone.Index && removal.Replaces(&earlier) && removal.PublishedAt.Before(gone.DecidedAt)

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// leaves is an endpoint that left at a second of the test's clock, on two nodes, with a TTL of 30 s.
+// departure returns the departure of an endpoint at second s of the test's clock, on two nodes, with a TTL of 30 s.
 func leaves(endpoint, cause, by string, index uint64, s int) policy.Departure {
 	when := func(s int) time.Time { return time.Unix(0, at(s)) }
 	node := func(name string, later int) policy.NodeDeparture {
@@ -21,7 +21,7 @@ func leaves(endpoint, cause, by string, index uint64, s int) policy.Departure {
 	return policy.Departure{Service: "www.example.com", Endpoint: endpoint, Cause: cause, By: by, Index: index, DecidedAt: when(s), CommittedAt: when(s), Nodes: []policy.NodeDeparture{node("ns1", 0), node("ns2", 1)}}
 }
 
-// TestTold: what left by the run's own controls counts, and nothing else does.
+// A drill's report counts only the departures that the run's own controls caused.
 func TestTold(t *testing.T) {
 	r := aRun()
 	r.Steps[1].Controls = []string{"c9"}
@@ -29,7 +29,7 @@ func TestTold(t *testing.T) {
 		leaves("endpoint/us/a", "drain", "control/c9", 40, 1), leaves("endpoint/eu/a", "drain", "control/c8", 30, 50), leaves("endpoint/us/b", policy.LeftVerdict, "", 50, 60),
 	}}
 	v := Told(Report(&r), &r, d)
-	if v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0 || v.Met != nil { // ns3 may have answered as before
+	if v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0 || v.Met != nil { // ns3 may have served the old answers
 		t.Errorf("published at %s and closed at %s, in %v", moment(v.At.Published), moment(v.At.Closed), v.Reached)
 	}
 	if all := Told(Report(&r), &r, policy.Departures{Items: d.Items}); all.At.Published != at(2) || all.At.Closed != at(33) || all.Met == nil {
@@ -48,7 +48,8 @@ func TestTold(t *testing.T) {
 	}
 }
 
-// TestFailovers: one report for what failed together, once it is back and its window is closed; one for what stays away, after its time.
+// Endpoints that fail together get one report, once they have recovered and the window has closed. Endpoints that stay
+// down get one after recoveryWait.
 func TestFailovers(t *testing.T) {
 	s := policy.NewState()
 	s.Regions.Set("us", policy.Object[policy.Region]{Spec: policy.Region{Name: "us"}})
@@ -78,7 +79,7 @@ func TestFailovers(t *testing.T) {
 	if v.ID != "f40" || v.Result != "recovered" || !slices.Equal(v.Targets, []string{"endpoint/us/a", "endpoint/us/b"}) {
 		t.Errorf("the report is %s, %s of %v", v.ID, v.Result, v.Targets)
 	}
-	if want := (policy.EvacuationTimes{Decided: at(1), Committed: at(1), Published: at(10), Restored: at(30), Ended: at(41)}); v.At != want || v.Reached != 0 { // it was back before its window had closed
+	if want := (policy.EvacuationTimes{Decided: at(1), Committed: at(1), Published: at(10), Restored: at(30), Ended: at(41)}); v.At != want || v.Reached != 0 { // they recovered before the window closed
 		t.Errorf("the times are %+v, not %+v, and it took %v", v.At, want, v.Reached)
 	}
 	verdict("b", policy.Up, 42)
@@ -86,7 +87,7 @@ func TestFailovers(t *testing.T) {
 		t.Errorf("what came back later is reported as %+v", late)
 	}
 	s.Reports.Set(v.ID, v)
-	d.Items[0].Index, d.Items[1].Index = 43, 42 // the node that was first has been restarted, and tells of nothing any more
+	d.Items[0].Index, d.Items[1].Index = 43, 42 // the node that reported first has restarted and forgotten its departures
 	if due, pending := Failovers(s, d, Noted{}, at(50)); len(due) != 0 || pending {
 		t.Errorf("it is reported twice: %+v", due)
 	}
@@ -97,7 +98,7 @@ func TestFailovers(t *testing.T) {
 	}
 }
 
-// TestAMassFailureFits: however much fails at once, its report can be brought in.
+// A report stays within the size limit however many endpoints fail at once.
 func TestAMassFailureFits(t *testing.T) {
 	var d policy.Departures
 	for i := range 3000 {
@@ -117,7 +118,7 @@ func TestAMassFailureFits(t *testing.T) {
 	}
 }
 
-// What the nodes saw of each other, who came late, and what is known only while a failure lasts is in reports.
+// Reports include the nodes' observations of each other, residual traffic, and observations made during the failure.
 func TestSeenFromOutside(t *testing.T) {
 	s := policy.NewState()
 	d := policy.Departures{Items: []policy.Departure{leaves("endpoint/web/a", policy.LeftVerdict, "", 40, 1)}, Missing: []string{"ns9"}}
