@@ -7,10 +7,10 @@ const CheckDetection = "detection"
 
 // detectionTime returns the slowest monitor of the plan's endpoints, and its detection time. The time is 0 if none of
 // them is probed.
-func detection(s *policy.State, p *policy.DrillPlan) (monitor string, longest policy.Duration) {
-	in := concerned(s, p)
-	for v := range everyEndpoint(s) {
-		if !in[v.id()] {
+func detectionTime(s *policy.State, p *policy.DrillPlan) (monitor string, longest policy.Duration) {
+	affected := affectedEndpoints(s, p)
+	for v := range allEndpoints(s) {
+		if !affected[v.id()] {
 			continue
 		}
 		names, _ := v.pool.SetOf(v.e).Names()

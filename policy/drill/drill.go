@@ -73,7 +73,7 @@ type Put struct {
 }
 
 // runner computes one transition of a drill run.
-type mover struct {
+type runner struct {
 	now int64
 	Move
 }
@@ -83,15 +83,15 @@ func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 	if r.Over() {
 		return Move{}, false
 	}
-	m := newMover(s, r, now)
-	if code, problem := m.ended(); code != "" {
+	m := newRunner(s, r, now)
+	if code, problem := m.stopReason(); code != "" {
 		m.end(code, problem)
-		return m.done()
+		return m.result()
 	}
-	group, going := m.group()
-	if !going {
+	group, unfinished := m.currentGroup()
+	if !unfinished {
 		m.end("", message.Text{})
-		return m.done()
+		return m.result()
 	}
 	moved := false
 	for i := range m.Run.Steps {
@@ -100,34 +100,34 @@ func Next(s *policy.State, r policy.Drill, now int64) (Move, bool) {
 		}
 		switch m.Run.Steps[i].State {
 		case "":
-			m.begin(i)
+			m.startStep(i)
 			moved = true
 		case policy.StepRunning:
-			moved = m.look(i) || moved
+			moved = m.pollStep(i) || moved
 		}
 	}
 	if !moved {
 		return Move{}, false
 	}
-	return m.done()
+	return m.result()
 }
 
-func newMover(s *policy.State, r policy.Drill, now int64) *mover {
+func newRunner(s *policy.State, r policy.Drill, now int64) *runner {
 	r.Steps = slices.Clone(r.Steps)
 	r.Timeline = slices.Clip(r.Timeline)
-	return &mover{now: now, Move: Move{Run: r, s: s}}
+	return &runner{now: now, Move: Move{Run: r, s: s}}
 }
 
 // result increments the run's sequence number and returns the transition.
-func (m *mover) done() (Move, bool) {
-	m.Run.Seq++
-	return m.Move, true
+func (rn *runner) result() (Move, bool) {
+	rn.Run.Seq++
+	return rn.Move, true
 }
 
 // currentGroup returns the first group that has an unfinished step, or false if all steps have finished.
-func (m *mover) group() (int, bool) {
-	for i := range m.Run.Steps {
-		if st := &m.Run.Steps[i]; st.State == "" || st.State == policy.StepRunning {
+func (rn *runner) currentGroup() (int, bool) {
+	for i := range rn.Run.Steps {
+		if st := &rn.Run.Steps[i]; st.State == "" || st.State == policy.StepRunning {
 			return st.Group, true
 		}
 	}
@@ -135,22 +135,22 @@ func (m *mover) group() (int, bool) {
 }
 
 // note appends an entry to the timeline. Beyond policy.MaxDrillNotes entries, it drops those in the middle.
-func (m *mover) note(code, format string, args ...any) {
-	text, why := explain(m.s, message.Coded(code, format, args...))
-	m.Run.Timeline = append(m.Run.Timeline, policy.DrillNote{At: m.now, Phase: m.Run.Phase, Text: text, Why: why})
-	if n := len(m.Run.Timeline); n > policy.MaxDrillNotes {
-		m.Run.Timeline = slices.Delete(slices.Clone(m.Run.Timeline), policy.MaxDrillNotes/2, n-policy.MaxDrillNotes/2)
+func (rn *runner) note(code, format string, args ...any) {
+	text, why := explain(rn.s, message.Coded(code, format, args...))
+	rn.Run.Timeline = append(rn.Run.Timeline, policy.DrillNote{At: rn.now, Phase: rn.Run.Phase, Text: text, Why: why})
+	if n := len(rn.Run.Timeline); n > policy.MaxDrillNotes {
+		rn.Run.Timeline = slices.Delete(slices.Clone(rn.Run.Timeline), policy.MaxDrillNotes/2, n-policy.MaxDrillNotes/2)
 	}
 }
 
 // explain is like State.Explain, but limits the length.
 func explain(s *policy.State, t message.Text) (string, *policy.Reason) {
 	text, why := s.Explain(t)
-	return cut(text), why
+	return truncate(text), why
 }
 
 // truncate shortens text to policy.MaxDrillText bytes and an ellipsis.
-func cut(text string) string {
+func truncate(text string) string {
 	if len(text) > policy.MaxDrillText {
 		return strings.ToValidUTF8(text[:policy.MaxDrillText], "") + "…"
 	}
@@ -158,33 +158,33 @@ func cut(text string) string {
 }
 
 // enterPhase sets the run's phase, and records the time if the phase changed.
-func (m *mover) enter(phase string) {
-	if m.Run.Phase != phase {
-		m.Run.Phase, m.Run.PhaseAt = phase, m.now
+func (rn *runner) enterPhase(phase string) {
+	if rn.Run.Phase != phase {
+		rn.Run.Phase, rn.Run.PhaseAt = phase, rn.now
 	}
 }
 
 // stopReason returns why the run must stop, or an empty code if it may continue.
-func (m *mover) ended() (code string, problem message.Text) {
-	r := &m.Run
-	if m.now >= r.ExpiresAt {
+func (rn *runner) stopReason() (code string, problem message.Text) {
+	r := &rn.Run
+	if rn.now >= r.ExpiresAt {
 		return CodeExpired, message.Coded(CodeExpired, "the run reached its time limit of %v", time.Duration(r.ExpiresAt-max(r.StartedAt, r.CreatedAt)).Round(time.Second))
 	}
 	if r.StartedAt == 0 || r.Practice { // the run has changed nothing yet, and preflight checks the rest
 		return "", problem
 	}
 	for _, text := range r.Plan.AbortWhen {
-		if problem := m.s.Violation(text, m.now); !problem.Empty() {
+		if problem := rn.s.Violation(text, rn.now); !problem.Empty() {
 			return CodeCondition, problem
 		}
 	}
 	if !r.Acts() {
 		return "", problem
 	}
-	if problem := FailureText(m.s, &r.Plan); !problem.Empty() {
+	if problem := FailureText(rn.s, &r.Plan); !problem.Empty() {
 		return CodeFailure, problem
 	}
-	if problem := operated(m.s, &r.Plan); !problem.Empty() {
+	if problem := operatorConflict(rn.s, &r.Plan); !problem.Empty() {
 		return CodeControl, problem
 	}
 	for i := range r.Steps {
@@ -192,7 +192,7 @@ func (m *mover) ended() (code string, problem message.Text) {
 			if r.Steps[i].Restored || r.Steps[i].Returning {
 				continue
 			}
-			if c, ok := m.s.Controls.Get(id); !ok || c.Phase == policy.Returning {
+			if c, ok := rn.s.Controls.Get(id); !ok || c.Phase == policy.Returning {
 				return CodeLifted, message.Coded(CodeLifted, "control %s of step %s was lifted", id, r.Steps[i].Name)
 			}
 		}
@@ -202,16 +202,16 @@ func (m *mover) ended() (code string, problem message.Text) {
 
 // lift lifts the run's controls that match. A restored step keeps their IDs, which the report needs to find the
 // departures that they caused.
-func (m *mover) lift(which func(*policy.Control) bool) {
-	for id, c := range m.s.Controls.All {
-		if c.Drill == m.Run.ID && which(&c) && !slices.Contains(m.Lift, id) {
-			m.Lift = append(m.Lift, id)
+func (rn *runner) lift(match func(*policy.Control) bool) {
+	for id, c := range rn.s.Controls.All {
+		if c.Drill == rn.Run.ID && match(&c) && !slices.Contains(rn.Lift, id) {
+			rn.Lift = append(rn.Lift, id)
 		}
 	}
-	for i := range m.Run.Steps {
-		st := &m.Run.Steps[i]
-		if !st.Restored && slices.ContainsFunc(st.Controls, func(id string) bool { return slices.Contains(m.Lift, id) }) {
-			st.Controls = slices.DeleteFunc(slices.Clone(st.Controls), func(id string) bool { return slices.Contains(m.Lift, id) })
+	for i := range rn.Run.Steps {
+		st := &rn.Run.Steps[i]
+		if !st.Restored && slices.ContainsFunc(st.Controls, func(id string) bool { return slices.Contains(rn.Lift, id) }) {
+			st.Controls = slices.DeleteFunc(slices.Clone(st.Controls), func(id string) bool { return slices.Contains(rn.Lift, id) })
 		}
 	}
 }
@@ -222,8 +222,8 @@ func without(list []string, one string) []string {
 }
 
 // end finishes the run and undoes all its effects. An empty code means success.
-func (m *mover) end(code string, problem message.Text) {
-	r := &m.Run
+func (rn *runner) end(code string, problem message.Text) {
+	r := &rn.Run
 	phase := policy.DrillDone
 	switch {
 	case code == CodeExpired:
@@ -241,8 +241,8 @@ func (m *mover) end(code string, problem message.Text) {
 	for i := range r.Steps {
 		r.Steps[i].Restored = r.Steps[i].Restored || len(r.Steps[i].Controls) > 0
 	}
-	m.lift(func(*policy.Control) bool { return true })
-	m.Put, m.Back, r.Vantages, r.Silent = nil, nil, nil, nil
+	rn.lift(func(*policy.Control) bool { return true })
+	rn.Put, rn.Back, r.Vantages, r.Silent = nil, nil, nil, nil
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		st.Returning = false
@@ -250,48 +250,48 @@ func (m *mover) end(code string, problem message.Text) {
 		case "":
 			st.State = policy.StepSkipped
 		case policy.StepRunning:
-			st.State, st.EndedAt = policy.StepSkipped, m.now
+			st.State, st.EndedAt = policy.StepSkipped, rn.now
 			if st.Kind == policy.StepWebhook {
 				st.State = policy.StepFailed
-				st.Problem, st.Why = explain(m.s, message.Coded("webhook-interrupted", "the run ended during the webhook call, which may have taken effect"))
+				st.Problem, st.Why = explain(rn.s, message.Coded("webhook-interrupted", "the run ended during the webhook call, which may have taken effect"))
 			}
 		}
 	}
 	r.Code = code
-	r.Problem, r.Why = explain(m.s, problem)
-	m.enter(phase)
-	r.EndedAt = m.now
+	r.Problem, r.Why = explain(rn.s, problem)
+	rn.enterPhase(phase)
+	r.EndedAt = rn.now
 	if !problem.Empty() {
-		m.note("ended", "%s: %s", phase, problem)
+		rn.note("ended", "%s: %s", phase, problem)
 	} else {
-		m.note("ended", "%s", phase)
+		rn.note("ended", "%s", phase)
 	}
 }
 
 // AbortFor returns the transition that ends a run at an operator's request, in any phase.
 func AbortFor(s *policy.State, r policy.Drill, now int64, problem message.Text) Move {
-	m := newMover(s, r, now)
+	m := newRunner(s, r, now)
 	m.end(CodeOperator, problem)
-	v, _ := m.done()
+	v, _ := m.result()
 	return v
 }
 
 // RefusedFor returns the transition that fails a step whose action was rejected.
 func RefusedFor(s *policy.State, r policy.Drill, now int64, step int, problem message.Text) Move {
-	m := newMover(s, r, now)
+	m := newRunner(s, r, now)
 	st := &m.Run.Steps[step]
 	if st.State == "" {
-		m.enter(st.Phase)
+		m.enterPhase(st.Phase)
 		st.StartedAt = m.now
 	}
-	m.fail(step, CodeNotAllowed, problem)
-	v, _ := m.done()
+	m.failStep(step, CodeNotAllowed, problem)
+	v, _ := m.result()
 	return v
 }
 
 // SkipFor returns a scheduled run, ended with the reason why it does not start.
 func SkipFor(s *policy.State, r policy.Drill, now int64, code string, problem message.Text) policy.Drill {
-	m := newMover(s, r, now)
+	m := newRunner(s, r, now)
 	m.end(code, problem)
 	return m.Run
 }

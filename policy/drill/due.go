@@ -8,7 +8,7 @@ import (
 
 // maxMissed limits how many missed start times of one schedule are reported. A month of a per-minute schedule would be
 // too many.
-const mostMissed = 10
+const maxMissed = 10
 
 // Due returns the plan's scheduled start times in (from, now], in order and including jitter. It returns only the last
 // maxMissed.
@@ -25,8 +25,8 @@ func Due(plan *policy.DrillPlan, from, now int64) (list []int64) {
 			list = append(list, v)
 		}
 	}
-	if n := len(list); n > mostMissed {
-		list = list[n-mostMissed:]
+	if n := len(list); n > maxMissed {
+		list = list[n-maxMissed:]
 	}
 	return list
 }

@@ -18,14 +18,14 @@ const (
 	maxTargets = 100 // targets listed in a report
 	maxNamed   = 4   // names listed in a sentence
 
-	together  = int64(10 * time.Second) // departures within this time of the first are one incident
-	waitsBack = int64(30 * time.Minute) // how long after its TTL window a report waits for the targets to recover
+	incidentSpan = int64(10 * time.Second) // departures within this time of the first are one incident
+	recoveryWait = int64(30 * time.Minute) // how long after its TTL window a report waits for the targets to recover
 
 	// confirmationWait is how long a new leader has to confirm the removals that nodes made while there was no leader.
-	judgedWithin = int64(20 * time.Second)
+	confirmationWait = int64(20 * time.Second)
 	// leaderlessRetention is how long after a leaderless period an unconfirmed failure in it is still reported. Nodes
 	// forget past leaders when they restart, so an old partition would look like such a period.
-	leaderlessKept = int64(10 * time.Minute)
+	leaderlessRetention = int64(10 * time.Minute)
 )
 
 // Noted holds observations that the leader makes during a failure and that cannot be reconstructed afterwards.
@@ -37,21 +37,21 @@ type Noted struct {
 
 // LocalKey returns the key of a removal in island mode. Such a removal has no timestamp that stays the same between
 // polls.
-func LocalKey(gone *policy.Departure) string { return fmt.Sprint(gone.Endpoint, "@", gone.Index) }
+func LocalKey(dep *policy.Departure) string { return fmt.Sprint(dep.Endpoint, "@", dep.Index) }
 
 // firstFailure returns the time of the first failed probe that led to the departure, or 0 if it is unknown.
-func (n *Noted) first(gone *policy.Departure) int64 {
-	if gone.Cause == policy.LeftIsland {
-		return n.Local[LocalKey(gone)]
+func (n *Noted) firstFailure(dep *policy.Departure) int64 {
+	if dep.Cause == policy.LeftIsland {
+		return n.Local[LocalKey(dep)]
 	}
-	return n.First[nanos(gone.DecidedAt)]
+	return n.First[nanos(dep.DecidedAt)]
 }
 
 // incident is a group of departures that share one failover report.
 type incident struct {
-	list    []policy.Departure
-	decided int64
-	elected int64 // if the incident began without a leader, when one was elected
+	departures []policy.Departure
+	decided    int64
+	elected    int64 // if the incident began without a leader, when one was elected
 }
 
 // incidents groups the departures caused by failed health checks. It ignores island-mode removals made while the other
@@ -59,28 +59,28 @@ type incident struct {
 // ended.
 func incidents(d *policy.Departures) (all []incident, pending bool) {
 	var verdicts []policy.Departure
-	for _, gone := range d.Items {
-		if gone.Cause == policy.LeftVerdict && !gone.DecidedAt.IsZero() {
-			verdicts = append(verdicts, gone)
+	for _, dep := range d.Items {
+		if dep.Cause == policy.LeftVerdict && !dep.DecidedAt.IsZero() {
+			verdicts = append(verdicts, dep)
 		}
 	}
 	slices.SortStableFunc(verdicts, func(a, b policy.Departure) int { return a.DecidedAt.Compare(b.DecidedAt) })
 	for _, period := range d.Leaderless {
 		one, endpoints := incident{elected: nanos(period.To)}, map[string]bool{}
-		for _, gone := range d.Items {
-			if at := nanos(gone.PublishedAt); gone.Cause == policy.LeftIsland && at >= nanos(period.From) && (one.elected == 0 || at <= one.elected) {
-				one.list, one.decided, endpoints[gone.Endpoint] = append(one.list, gone), min(cmp.Or(one.decided, at), at), true
+		for _, dep := range d.Items {
+			if at := nanos(dep.PublishedAt); dep.Cause == policy.LeftIsland && at >= nanos(period.From) && (one.elected == 0 || at <= one.elected) {
+				one.departures, one.decided, endpoints[dep.Endpoint] = append(one.departures, dep), min(cmp.Or(one.decided, at), at), true
 			}
 		}
-		if len(one.list) == 0 || one.elected == 0 {
-			pending = pending || len(one.list) > 0
+		if len(one.departures) == 0 || one.elected == 0 {
+			pending = pending || len(one.departures) > 0
 			continue
 		}
-		verdicts = slices.DeleteFunc(verdicts, func(gone policy.Departure) bool {
-			at := nanos(gone.DecidedAt)
-			confirms := endpoints[gone.Endpoint] && at >= one.decided && at <= one.elected+judgedWithin
+		verdicts = slices.DeleteFunc(verdicts, func(dep policy.Departure) bool {
+			at := nanos(dep.DecidedAt)
+			confirms := endpoints[dep.Endpoint] && at >= one.decided && at <= one.elected+confirmationWait
 			if confirms {
-				one.list = append(one.list, gone)
+				one.departures = append(one.departures, dep)
 			}
 			return confirms
 		})
@@ -88,10 +88,10 @@ func incidents(d *policy.Departures) (all []incident, pending bool) {
 	}
 	for len(verdicts) > 0 {
 		first, n := nanos(verdicts[0].DecidedAt), 1
-		for n < len(verdicts) && nanos(verdicts[n].DecidedAt)-first <= together {
+		for n < len(verdicts) && nanos(verdicts[n].DecidedAt)-first <= incidentSpan {
 			n++
 		}
-		all, verdicts = append(all, incident{list: verdicts[:n:n], decided: first}), verdicts[n:]
+		all, verdicts = append(all, incident{departures: verdicts[:n:n], decided: first}), verdicts[n:]
 	}
 	return all, pending
 }
@@ -104,7 +104,7 @@ func (i *incident) reported(s *policy.State) bool {
 		early = int64(2 * time.Second) // this time is measured again on each poll, so it varies
 	}
 	for _, v := range s.Reports.Refs {
-		if since := i.decided - v.At.Decided; v.Kind == "failover" && v.Result != resultPromoted && since >= -early && since <= together {
+		if since := i.decided - v.At.Decided; v.Kind == "failover" && v.Result != resultPromoted && since >= -early && since <= incidentSpan {
 			return true
 		}
 	}
@@ -120,11 +120,11 @@ func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (du
 		if one.reported(s) {
 			continue
 		}
-		v, over := failover(s, one, &d, noted, now)
+		v, over := failoverReport(s, one, &d, noted, now)
 		switch {
 		case !over:
 			pending = true
-		case v.Code != CodeNoLeader || now-one.elected < leaderlessKept+max(0, v.At.Ended-one.elected):
+		case v.Code != CodeNoLeader || now-one.elected < leaderlessRetention+max(0, v.At.Ended-one.elected):
 			due = append(due, v)
 		}
 	}
@@ -132,21 +132,21 @@ func Failovers(s *policy.State, d policy.Departures, noted Noted, now int64) (du
 }
 
 // failoverReport returns the report of one incident, and whether the incident is over.
-func failover(s *policy.State, one incident, d *policy.Departures, noted Noted, now int64) (v policy.EvacuationReport, over bool) {
+func failoverReport(s *policy.State, one incident, d *policy.Departures, noted Noted, now int64) (v policy.EvacuationReport, over bool) {
 	endpoints, regions, services, decided := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[int64]bool{}
-	index, back, up := one.list[0].Index, int64(0), true
+	index, back, up := one.departures[0].Index, int64(0), true
 	v.At.Decided = one.decided
-	for _, gone := range one.list {
-		index, services[gone.Service], decided[nanos(gone.DecidedAt)] = min(index, gone.Index), true, true
-		if first := noted.first(&gone); first != 0 && first <= one.decided {
+	for _, dep := range one.departures {
+		index, services[dep.Service], decided[nanos(dep.DecidedAt)] = min(index, dep.Index), true, true
+		if first := noted.firstFailure(&dep); first != 0 && first <= one.decided {
 			v.At.First = min(cmp.Or(v.At.First, first), first)
 		}
-		if endpoints[gone.Endpoint] {
+		if endpoints[dep.Endpoint] {
 			continue
 		}
-		endpoints[gone.Endpoint] = true
-		region, since, ok := risen(s, gone.Endpoint)
-		regions[cmp.Or(region, gone.Endpoint)] = true
+		endpoints[dep.Endpoint] = true
+		region, since, ok := endpointRecovery(s, dep.Endpoint)
+		regions[cmp.Or(region, dep.Endpoint)] = true
 		if up = up && ok; ok && since > one.decided {
 			back = max(back, since)
 		}
@@ -159,9 +159,9 @@ func failover(s *policy.State, one incident, d *policy.Departures, noted Noted, 
 		index++
 	}
 	v.ID, v.Kind, v.Result = fmt.Sprintf("f%d", index), "failover", "recovered"
-	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", some(regions), len(endpoints), some(services))
+	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", summarizeNames(regions), len(endpoints), summarizeNames(services))
 	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.Outlook) bool { return o.Cause != policy.LeftVerdict || !decided[o.Decided] })
-	unconfirmed := joined(&v, one.list, seen, d)
+	unconfirmed := mergeDepartures(&v, one.departures, seen, d)
 	for _, text := range noted.Rules {
 		v.Checks = append(v.Checks, policy.DrillCheck{Name: CheckSafety, Result: policy.CheckWarn, Text: text})
 	}
@@ -169,11 +169,11 @@ func failover(s *policy.State, one incident, d *policy.Departures, noted Noted, 
 		v.Checks = []policy.DrillCheck{{Name: CheckSafety, Result: policy.CheckOK, Text: "no safety rule was seen to intervene"}}
 	}
 	switch {
-	case now < v.At.Closed || one.elected != 0 && now < one.elected+judgedWithin:
+	case now < v.At.Closed || one.elected != 0 && now < one.elected+confirmationWait:
 		return v, false
 	case up:
 		v.At.Restored, v.At.Ended = back, max(back, v.At.Closed, one.elected)
-	case now-v.At.Closed >= waitsBack:
+	case now-v.At.Closed >= recoveryWait:
 		v.Result, v.At.Ended, back = "ended", now, 0
 		v.Problem = "some endpoints were still down 30 minutes after the TTL window closed"
 	default:
@@ -185,14 +185,14 @@ func failover(s *policy.State, one incident, d *policy.Departures, noted Noted, 
 	if back != 0 && back < v.At.Closed { // the endpoints were back before the window could close
 		v.At.Closed = 0
 	}
-	unsure(&v, unconfirmed)
-	reach(&v)
-	v.Timeline = timeline(s, &v, one, some(endpoints))
-	return fit(v), true
+	markIncomplete(&v, unconfirmed)
+	setRecoveryTime(&v)
+	v.Timeline = failoverTimeline(s, &v, one, summarizeNames(endpoints))
+	return shrinkReport(v), true
 }
 
 // failoverTimeline returns the known events of a failover, in order of time.
-func timeline(s *policy.State, v *policy.EvacuationReport, one incident, targets string) (list []policy.DrillNote) {
+func failoverTimeline(s *policy.State, v *policy.EvacuationReport, one incident, targets string) (list []policy.DrillNote) {
 	add := func(at int64, phase, text string) {
 		if at != 0 {
 			list = append(list, policy.DrillNote{At: at, Phase: phase, Text: text})
@@ -217,7 +217,7 @@ func timeline(s *policy.State, v *policy.EvacuationReport, one incident, targets
 }
 
 // fallTime returns the longest time that one vantage needs to find any of the endpoints down.
-func fallTime(s *policy.State, endpoints []string) (most int64) {
+func fallTime(s *policy.State, endpoints []string) (longest int64) {
 	for _, id := range endpoints {
 		pool, e := endpointByID(s, id)
 		if e == nil {
@@ -227,15 +227,15 @@ func fallTime(s *policy.State, endpoints []string) (most int64) {
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
 				m := o.Spec.WithDefaults()
-				most = max(most, int64(m.Interval)*int64(m.Fall)+int64(m.Timeout))
+				longest = max(longest, int64(m.Interval)*int64(m.Fall)+int64(m.Timeout))
 			}
 		}
 	}
-	return most
+	return longest
 }
 
 // summarizeNames joins the first maxNamed names of a set, and counts the rest.
-func some(set map[string]bool) string {
+func summarizeNames(set map[string]bool) string {
 	list := slices.Sorted(maps.Keys(set))
 	if len(list) > maxNamed {
 		return fmt.Sprintf("%s and %d more", strings.Join(list[:maxNamed], ", "), len(list)-maxNamed)
@@ -245,7 +245,7 @@ func some(set map[string]bool) string {
 
 // endpointRecovery returns an endpoint's region, whether it is up, and since when. An endpoint that is no longer
 // declared counts as up.
-func risen(s *policy.State, id string) (region string, since int64, up bool) {
+func endpointRecovery(s *policy.State, id string) (region string, since int64, up bool) {
 	pool, e := endpointByID(s, id)
 	if e == nil {
 		return "", 0, true

@@ -26,7 +26,7 @@ func islandRemoval(node string, second int) policy.Departure {
 }
 
 // checkMarkdown fails the test unless the report's Markdown contains all of want.
-func contains(t *testing.T, v *policy.EvacuationReport, want ...string) {
+func checkMarkdown(t *testing.T, v *policy.EvacuationReport, want ...string) {
 	t.Helper()
 	text := Markdown(v)
 	for _, part := range want {
@@ -37,7 +37,7 @@ func contains(t *testing.T, v *policy.EvacuationReport, want ...string) {
 }
 
 func TestReportLeadsWithOutage(t *testing.T) {
-	gone := leaves("endpoint/us/a", policy.LeftVerdict, "check/us/a@web", 40, 64)
+	dep := departure("endpoint/us/a", policy.LeftVerdict, "check/us/a@web", 40, 64)
 	known := Noted{First: map[int64]int64{at(64): at(0)}}
 	for name, c := range map[string]struct {
 		up    int
@@ -59,11 +59,11 @@ func TestReportLeadsWithOutage(t *testing.T) {
 			want: []string{"| 1m55s |", "| Publication | 20s |"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			due, _ := Failovers(upSince(c.up), policy.Departures{Items: append(c.more, gone), Asked: c.asked}, c.noted, at(300))
+			due, _ := Failovers(upSince(c.up), policy.Departures{Items: append(c.more, dep), Asked: c.asked}, c.noted, at(300))
 			if len(due) != 1 {
 				t.Fatalf("got %d reports", len(due))
 			}
-			contains(t, &due[0], c.want...)
+			checkMarkdown(t, &due[0], c.want...)
 			if v := due[0]; len(v.Missing) > 0 && (v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0) {
 				t.Errorf("an incomplete report has times: %+v", v)
 			}
@@ -86,25 +86,25 @@ func TestFailureWithoutLeader(t *testing.T) {
 	if len(due) != 1 || due[0].ID != "f31" || due[0].Code != CodeNoLeader || due[0].At.Restored != 0 || !slices.Equal(due[0].Missing, []string{"ns2"}) {
 		t.Fatalf("got %+v", due)
 	}
-	contains(t, &due[0], "| at least 49s |", "| Detection | 18s |", "island mode")
+	checkMarkdown(t, &due[0], "| at least 49s |", "| Detection | 18s |", "island mode")
 	s.Reports.Set(due[0].ID, due[0])
 	if due, pending := Failovers(s, d, Noted{}, at(101)); len(due) != 0 || pending {
 		t.Errorf("reported twice: %+v", due)
 	}
-	d.Items = append(d.Items, leaves("endpoint/us/a", policy.LeftVerdict, "check/us/a@web", 40, 62))
+	d.Items = append(d.Items, departure("endpoint/us/a", policy.LeftVerdict, "check/us/a@web", 40, 62))
 	if due, _ := Failovers(upSince(200), d, Noted{}, at(300)); len(due) != 1 || due[0].Code != "" || due[0].At.Decided != at(20) || len(due[0].Missing) != 0 {
 		t.Errorf("with a verdict afterwards: %+v", due)
 	}
 }
 
 func TestIncompleteDrillHasNoRecoveryTime(t *testing.T) {
-	r := aRun()
+	r := successfulRun()
 	r.Steps[2].Nodes = []string{"ns3"}
 	v := Told(Report(&r), &r, policy.Departures{})
 	if v.At.Closed != 0 || v.Met != nil {
 		t.Errorf("got %+v", v)
 	}
-	contains(t, &v, "could not reach ns3", "| Recovery time | not measured |")
+	checkMarkdown(t, &v, "could not reach ns3", "| Recovery time | not measured |")
 }
 
 func TestMarkdownKeepsTextLiteral(t *testing.T) {

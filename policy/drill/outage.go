@@ -43,7 +43,7 @@ func OutageOf(v *policy.EvacuationReport) (o Outage) {
 }
 
 // summaryRows returns the first rows of a failover report's summary, as label and value.
-func (o Outage) facts() [][2]string {
+func (o Outage) summaryRows() [][2]string {
 	text := func(d *time.Duration) string {
 		if d == nil {
 			return notMeasured

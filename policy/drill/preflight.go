@@ -43,7 +43,7 @@ type endpoint struct {
 func (v endpoint) id() string { return policy.EndpointID(v.pool.Name, v.e.Name) }
 
 // countVerdicts returns how many of the endpoint's checks are up, how many are down, and their total.
-func (v endpoint) verdicts(s *policy.State) (up, down, all int) {
+func (v endpoint) countVerdicts(s *policy.State) (up, down, all int) {
 	names, _ := v.pool.SetOf(v.e).Names()
 	for _, name := range names {
 		all++
@@ -63,18 +63,18 @@ func (v endpoint) verdicts(s *policy.State) (up, down, all int) {
 
 // up reports whether all of the endpoint's checks are up.
 func (v endpoint) up(s *policy.State) bool {
-	up, _, all := v.verdicts(s)
+	up, _, all := v.countVerdicts(s)
 	return up == all
 }
 
 // down reports whether any of the endpoint's checks is down.
 func (v endpoint) down(s *policy.State) bool {
-	_, down, _ := v.verdicts(s)
+	_, down, _ := v.countVerdicts(s)
 	return down > 0
 }
 
 // allEndpoints iterates over the endpoints of all pools, each with its region or nil.
-func everyEndpoint(s *policy.State) iter.Seq2[endpoint, *policy.Region] {
+func allEndpoints(s *policy.State) iter.Seq2[endpoint, *policy.Region] {
 	return func(yield func(endpoint, *policy.Region) bool) {
 		for _, o := range s.Pools.All {
 			for i := range o.Spec.Endpoints {
@@ -88,9 +88,9 @@ func everyEndpoint(s *policy.State) iter.Seq2[endpoint, *policy.Region] {
 }
 
 // targetEndpoints iterates over the endpoints that t covers.
-func endpoints(s *policy.State, t policy.Target) iter.Seq[endpoint] {
+func targetEndpoints(s *policy.State, t policy.Target) iter.Seq[endpoint] {
 	return func(yield func(endpoint) bool) {
-		for v, region := range everyEndpoint(s) {
+		for v, region := range allEndpoints(s) {
 			if t.Covers(region, v.pool, v.e) && !yield(v) {
 				return
 			}
@@ -99,29 +99,29 @@ func endpoints(s *policy.State, t policy.Target) iter.Seq[endpoint] {
 }
 
 // affectedEndpoints returns the set of IDs of the endpoints that the plan takes out of service.
-func concerned(s *policy.State, p *policy.DrillPlan) map[string]bool {
-	in := map[string]bool{}
+func affectedEndpoints(s *policy.State, p *policy.DrillPlan) map[string]bool {
+	affected := map[string]bool{}
 	for _, id := range p.Targets() {
 		if t, err := policy.ParseTarget(id); err == nil {
-			for v := range endpoints(s, t) {
-				in[v.id()] = true
+			for v := range targetEndpoints(s, t) {
+				affected[v.id()] = true
 			}
 		}
 	}
-	return in
+	return affected
 }
 
 // Endpoints returns the sorted IDs of the endpoints that the plan takes out of service.
 func Endpoints(s *policy.State, p *policy.DrillPlan) []string {
-	return slices.Sorted(maps.Keys(concerned(s, p)))
+	return slices.Sorted(maps.Keys(affectedEndpoints(s, p)))
 }
 
 // Concerned returns the sorted IDs of the services that use an endpoint that the plan takes out of service.
 func Concerned(s *policy.State, p *policy.DrillPlan) (ids []string) {
-	in := concerned(s, p)
+	affected := affectedEndpoints(s, p)
 	for id, o := range s.Services.All {
 		for pool := range s.PoolsOf(&o.Spec) {
-			if uses(s, pool, in) {
+			if poolHasAny(s, pool, affected) {
 				ids = append(ids, id)
 				break
 			}
@@ -131,18 +131,18 @@ func Concerned(s *policy.State, p *policy.DrillPlan) (ids []string) {
 }
 
 // poolHasAny reports whether the pool has an endpoint whose ID is in the set.
-func uses(s *policy.State, pool string, in map[string]bool) bool {
+func poolHasAny(s *policy.State, pool string, affected map[string]bool) bool {
 	o, ok := s.Pools.Get(pool)
-	return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return in[policy.EndpointID(pool, e.Name)] })
+	return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return affected[policy.EndpointID(pool, e.Name)] })
 }
 
 // FailureText describes real outages outside the plan's targets: regions and pools in which more than half of the
 // remaining endpoints are down. The result is empty if there are none.
 func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
-	in := concerned(s, p)
+	affected := affectedEndpoints(s, p)
 	count := map[string][2]int{}
-	for v, region := range everyEndpoint(s) {
-		if in[v.id()] {
+	for v, region := range allEndpoints(s) {
+		if affected[v.id()] {
 			continue
 		}
 		groups := []string{"pool/" + v.pool.Name}
@@ -175,15 +175,15 @@ func FailureText(s *policy.State, p *policy.DrillPlan) message.Text {
 
 // operatorConflict describes an operator's control on one of the plan's endpoints. The result is empty if there is
 // none.
-func operated(s *policy.State, p *policy.DrillPlan) message.Text {
-	in := concerned(s, p)
+func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
+	affected := affectedEndpoints(s, p)
 	for _, c := range s.Controls.All {
 		if c.Source != policy.ByOperator || c.Phase == policy.Refused {
 			continue
 		}
 		if t, err := policy.ParseTarget(c.Target); err == nil {
 			for pool, e := range s.Covered(t) { // for a service, the endpoints that it uses
-				if in[policy.EndpointID(pool.Name, e.Name)] {
+				if affected[policy.EndpointID(pool.Name, e.Name)] {
 					return message.Coded(CodeControl, "%s already has a control on %s (%s, %s)", c.Actor, c.Target, c.Action, c.ID)
 				}
 			}
@@ -202,7 +202,7 @@ func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []pol
 func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
 	add := func(name, result string, t message.Text) {
 		text, why := explain(t)
-		list = append(list, policy.DrillCheck{Name: name, Result: result, Text: cut(text), Why: why})
+		list = append(list, policy.DrillCheck{Name: name, Result: result, Text: truncate(text), Why: why})
 	}
 	check := func(name string, problem, fine message.Text) {
 		if problem.Empty() {
@@ -214,9 +214,9 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 	code, problem := WindowsText(p, now)
 	check(cmp.Or(code, "windows"), problem, message.Sprintf("no time window blocks the drill"))
 	check(CheckBusy, BusyText(s, id), message.Sprintf("no other drill is running"))
-	check(CheckTargets, missing(s, p), message.Sprintf("all targets exist"))
+	check(CheckTargets, missingTargets(s, p), message.Sprintf("all targets exist"))
 	check(CheckFailure, FailureText(s, p), message.Sprintf("nothing else is down"))
-	check(CheckControl, operated(s, p), message.Sprintf("no operator has a control on the targets"))
+	check(CheckControl, operatorConflict(s, p), message.Sprintf("no operator has a control on the targets"))
 	for _, text := range p.AbortWhen {
 		check(CheckAbort, s.Violation(text, now), message.Sprintf("abort condition %s is not met", text))
 	}
@@ -225,17 +225,17 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, expla
 		unsafe = message.Of(err)
 	}
 	check(CheckSafety, unsafe, message.Sprintf("no safety rule blocks the drill"))
-	check(CheckLast, last(s, p), message.Sprintf("each service keeps an endpoint that is up"))
-	primaries(s, p, add)
-	if longest, of := fixed(s, p); longest > longTTL {
+	check(CheckLast, strandedServices(s, p), message.Sprintf("each service keeps an endpoint that is up"))
+	checkPrimaries(s, p, add)
+	if longest, of := longestFixedTTL(s, p); longest > longTTL {
 		add(CheckTTL, policy.CheckWarn, message.Coded("fixed-ttl", "%s has a fixed TTL of %ds, so its clients can take that long to move", of, longest))
 	} else {
-		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds", max(longest, policy.Seconds(ahead(s, p)/policy.Duration(time.Second)))))
+		add(CheckTTL, policy.CheckOK, message.Coded("clients-follow", "clients move within %ds", max(longest, policy.Seconds(ttlLeadTime(s, p)/policy.Duration(time.Second)))))
 	}
-	if monitor, longest := detection(s, p); longest > 0 && s.Feature >= policy.FeatureFailover {
+	if monitor, longest := detectionTime(s, p); longest > 0 && s.Feature >= policy.FeatureFailover {
 		add(CheckDetection, policy.CheckOK, message.Coded("detection", "a real failure would take up to %s longer, until monitor %s detects it", longest.Brief(), monitor))
 	}
-	if least := quickest(s, p) + switching(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= policy.FeatureRestore { // State keeps the list, and earlier versions lack this check
+	if least := minRecoveryTime(s, p) + switchoverTime(s, p); p.RTO > 0 && p.RTO < least && s.Feature >= policy.FeatureRestore { // State keeps the list, and earlier versions lack this check
 		add(CheckRTO, policy.CheckWarn, message.Coded("rto-too-short", "the drill will miss its recovery target of %s: clients can cache answers for %s", p.RTO, least))
 	}
 	return list
@@ -274,18 +274,18 @@ func BusyText(s *policy.State, id string) message.Text {
 
 // missingTargets describes a target without endpoints, or the plan's nodes that do not exist. The result is empty if
 // all exist.
-func missing(s *policy.State, p *policy.DrillPlan) message.Text {
+func missingTargets(s *policy.State, p *policy.DrillPlan) message.Text {
 	for _, id := range p.Targets() {
 		t, err := policy.ParseTarget(id)
 		if err != nil {
 			return message.Of(err)
 		}
-		there := false
-		for range endpoints(s, t) {
-			there = true
+		found := false
+		for range targetEndpoints(s, t) {
+			found = true
 			break
 		}
-		if !there {
+		if !found {
 			return message.Coded("no-endpoints", "%s no longer has any endpoints", id)
 		}
 	}
@@ -311,8 +311,8 @@ func Evacuated(s *policy.State, p *policy.DrillPlan) *policy.State {
 
 // strandedServices describes the services that the plan would leave without an endpoint that is up and not drained. The
 // result is empty if there are none.
-func last(s *policy.State, p *policy.DrillPlan) message.Text {
-	in := concerned(s, p)
+func strandedServices(s *policy.State, p *policy.DrillPlan) message.Text {
+	affected := affectedEndpoints(s, p)
 	var bad []string
 	for id, o := range s.Services.All {
 		before, after := 0, 0
@@ -328,7 +328,7 @@ func last(s *policy.State, p *policy.DrillPlan) message.Text {
 					continue
 				}
 				before++
-				if !in[v.id()] {
+				if !affected[v.id()] {
 					after++
 				}
 			}
@@ -345,25 +345,25 @@ func last(s *policy.State, p *policy.DrillPlan) message.Text {
 
 // minRecoveryTime returns how long clients can cache answers from before the evacuation, allowing for a step that
 // lowers TTLs first.
-func quickest(s *policy.State, p *policy.DrillPlan) policy.Duration {
+func minRecoveryTime(s *policy.State, p *policy.DrillPlan) policy.Duration {
 	steps := p.Compile()
 	lowers := slices.ContainsFunc(steps, func(st policy.DrillStepRun) bool { return len(st.LowerTTL) > 0 })
-	most := policy.Seconds(0)
+	longest := policy.Seconds(0)
 	for _, id := range Concerned(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			ttl := o.Spec.TTLRange()
 			if lowers {
 				ttl.Max = ttl.Min
 			}
-			most = max(most, ttl.Max)
+			longest = max(longest, ttl.Max)
 		}
 	}
-	return policy.Duration(most) * policy.Duration(time.Second)
+	return policy.Duration(longest) * policy.Duration(time.Second)
 }
 
 // longestFixedTTL returns the longest TTL that cannot be lowered among the affected services, and the service that has
 // it.
-func fixed(s *policy.State, p *policy.DrillPlan) (longest policy.Seconds, of string) {
+func longestFixedTTL(s *policy.State, p *policy.DrillPlan) (longest policy.Seconds, of string) {
 	for _, id := range Concerned(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			if t := o.Spec.TTLRange(); t.Fixed() && t.Max > longest {

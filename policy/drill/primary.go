@@ -18,9 +18,9 @@ func Evacuates(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
 		if s.Primaries.Len() == 0 {
 			return
 		}
-		in := concerned(s, p)
-		for name, is := range s.Primaries.All {
-			if o, ok := s.Pools.Get(name); ok && in[policy.EndpointID(name, is.Endpoint)] && !yield(&o.Spec) {
+		affected := affectedEndpoints(s, p)
+		for name, primary := range s.Primaries.All {
+			if o, ok := s.Pools.Get(name); ok && affected[policy.EndpointID(name, primary.Endpoint)] && !yield(&o.Spec) {
 				return
 			}
 		}
@@ -29,18 +29,18 @@ func Evacuates(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
 
 // Out returns a function that reports whether the plan takes an endpoint of the pool out of service.
 func Out(s *policy.State, p *policy.DrillPlan, pool *policy.Pool) func(*policy.Endpoint) bool {
-	in := concerned(s, p)
-	return func(e *policy.Endpoint) bool { return in[policy.EndpointID(pool.Name, e.Name)] }
+	affected := affectedEndpoints(s, p)
+	return func(e *policy.Endpoint) bool { return affected[policy.EndpointID(pool.Name, e.Name)] }
 }
 
 // checkPrimaries adds a preflight check for each pool whose primary the plan takes out of service, which states whether
 // a replica can take over.
-func primaries(s *policy.State, p *policy.DrillPlan, check func(name, result string, t message.Text)) {
+func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, result string, t message.Text)) {
 	add := func(result, code, format string, args ...any) {
 		check(CheckPrimary, result, message.Coded(code, format, args...))
 	}
 	for pool := range Evacuates(s, p) {
-		is, _ := s.Primaries.Get(pool.Name)
+		primary, _ := s.Primaries.Get(pool.Name)
 		out := Out(s, p, pool)
 		to, why := s.Successor(pool, out)
 		readers := false
@@ -50,30 +50,30 @@ func primaries(s *policy.State, p *policy.DrillPlan, check func(name, result str
 			readers = readers || !out(e) && e.Name != to && st != nil && st.Role == policy.RoleReplica
 		}
 		switch {
-		case is.Lost != 0:
+		case primary.Lost != 0:
 			add(policy.CheckFail, "no-primary", "pool %s has no primary now", pool.Name)
 		case pool.OnDrain == policy.DrainRefuse:
-			add(policy.CheckFail, "drain-refused", "%s is the primary of pool %s, which has onDrain: refuse; promote another server first", is.Endpoint, pool.Name)
+			add(policy.CheckFail, "drain-refused", "%s is the primary of pool %s, which has onDrain: refuse; promote another server first", primary.Endpoint, pool.Name)
 		case to == "":
-			add(policy.CheckFail, "no-successor", "%s is the primary of pool %s, and no replica can take over: %s", is.Endpoint, pool.Name, message.Raw(strings.Join(why, ", ")))
+			add(policy.CheckFail, "no-successor", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, pool.Name, message.Raw(strings.Join(why, ", ")))
 		case pool.OnDrain != policy.DrainSwitchover:
-			add(policy.CheckWarn, "manual-promotion", "%s is the primary of pool %s and keeps receiving writes until another server, such as %s, is promoted; add a step that promotes it, or set onDrain: switchover", is.Endpoint, pool.Name, to)
+			add(policy.CheckWarn, "manual-promotion", "%s is the primary of pool %s and keeps receiving writes until another server, such as %s, is promoted; add a step that promotes it, or set onDrain: switchover", primary.Endpoint, pool.Name, to)
 		case !readers:
 			add(policy.CheckWarn, "no-readers", "pool %s will have no replica for reads once %s is the primary", pool.Name, to)
 		default:
-			add(policy.CheckOK, "successor", "%s can take over pool %s from %s", to, pool.Name, is.Endpoint)
+			add(policy.CheckOK, "successor", "%s can take over pool %s from %s", to, pool.Name, primary.Endpoint)
 		}
 	}
 }
 
 // switchoverTime returns an estimate of how long the plan's switchovers take.
-func switching(s *policy.State, p *policy.DrillPlan) (most policy.Duration) {
+func switchoverTime(s *policy.State, p *policy.DrillPlan) (longest policy.Duration) {
 	for pool := range Evacuates(s, p) {
 		if pool.OnDrain == policy.DrainSwitchover {
-			most = max(most, policy.Duration(usualSwitchover))
+			longest = max(longest, policy.Duration(usualSwitchover))
 		}
 	}
-	return most
+	return longest
 }
 
 // usualSwitchover is roughly how long a switchover of a healthy database cluster takes.
@@ -81,7 +81,7 @@ const usualSwitchover = 10 * time.Second
 
 // stuckSwitchover describes a switchover that the plan caused and that failed to complete. The result is empty if there
 // is none.
-func stuck(s *policy.State, p *policy.DrillPlan) message.Text {
+func stuckSwitchover(s *policy.State, p *policy.DrillPlan) message.Text {
 	for pool := range Evacuates(s, p) {
 		if h, ok := s.Handovers.Get(pool.Name); ok && h.Phase == policy.HandoverWaiting && pool.OnDrain == policy.DrainSwitchover {
 			return message.Coded("switchover-stuck", "pool %s: %s", pool.Name, message.Raw(h.Problem).WithReason(h.Why))
@@ -91,14 +91,14 @@ func stuck(s *policy.State, p *policy.DrillPlan) message.Text {
 }
 
 // WithoutPrimary returns the longest time that a pool affected by the run had no primary.
-func WithoutPrimary(s *policy.State, r *policy.Drill) (most policy.Duration) {
-	in := concerned(s, &r.Plan)
-	for name, is := range s.Primaries.All {
-		if is.Since >= r.StartedAt && r.StartedAt != 0 && (in[policy.EndpointID(name, is.Before)] || in[policy.EndpointID(name, is.Endpoint)]) {
-			most = max(most, is.Gap)
+func WithoutPrimary(s *policy.State, r *policy.Drill) (longest policy.Duration) {
+	affected := affectedEndpoints(s, &r.Plan)
+	for name, primary := range s.Primaries.All {
+		if primary.Since >= r.StartedAt && r.StartedAt != 0 && (affected[policy.EndpointID(name, primary.Before)] || affected[policy.EndpointID(name, primary.Endpoint)]) {
+			longest = max(longest, primary.Gap)
 		}
 	}
-	return most
+	return longest
 }
 
 // resultPromoted is the Result of a report about a change of primary.
@@ -108,10 +108,10 @@ const resultPromoted = "promoted"
 // its TTL window has closed. pending reports whether other reports are not due yet.
 func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.EvacuationReport, pending bool) {
 	by := map[string][]policy.Departure{}
-	for _, gone := range d.Items {
-		if gone.Cause == policy.LeftPromotion || gone.Cause == string(policy.Drain) && replaced(s, gone) {
-			id := fmt.Sprintf("p%d", gone.Index)
-			by[id] = append(by[id], gone)
+	for _, dep := range d.Items {
+		if dep.Cause == policy.LeftPromotion || dep.Cause == string(policy.Drain) && replacedWhileDrained(s, dep) {
+			id := fmt.Sprintf("p%d", dep.Index)
+			by[id] = append(by[id], dep)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(by)) {
@@ -122,15 +122,15 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 		pool, _ := endpointOf(list[0])
 		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: resultPromoted, Targets: []string{list[0].Endpoint}}
 		v.At.Decided = list[0].DecidedAt.UnixNano()
-		unconfirmed := joined(&v, list, nil, &d)
+		unconfirmed := mergeDepartures(&v, list, nil, &d)
 		if now < v.At.Closed {
 			pending = true
 			continue
 		}
 		v.Title = fmt.Sprintf("pool %s: another primary took over from %s", pool, strings.TrimPrefix(list[0].Endpoint, "endpoint/"+pool+"/"))
-		if is, _ := s.Primaries.Get(pool); is.Since == v.At.Decided {
-			v.Title = fmt.Sprintf("pool %s: %s took over from %s", pool, is.Endpoint, is.Before)
-			v.WithoutPrimary = is.Gap
+		if primary, _ := s.Primaries.Get(pool); primary.Since == v.At.Decided {
+			v.Title = fmt.Sprintf("pool %s: %s took over from %s", pool, primary.Endpoint, primary.Before)
+			v.WithoutPrimary = primary.Gap
 		}
 		v.At.Ended = max(v.At.Closed, v.At.Decided)
 		v.Timeline = []policy.DrillNote{
@@ -138,10 +138,10 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 			{At: v.At.Published, Phase: "published", Text: "all nodes return the new primary"},
 			{At: v.At.Closed, Phase: "closed", Text: "the TTL window closed"},
 		}
-		unsure(&v, unconfirmed)
-		reach(&v)
+		markIncomplete(&v, unconfirmed)
+		setRecoveryTime(&v)
 		v.Timeline = slices.DeleteFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase != "promoted" && v.At.Closed == 0 })
-		due = append(due, fit(v))
+		due = append(due, shrinkReport(v))
 	}
 	return due, pending
 }
@@ -155,21 +155,21 @@ func (n *Noted) AddFirst(v *policy.EvacuationReport) {
 }
 
 // endpointOf returns the pool and the name of the departed endpoint.
-func endpointOf(gone policy.Departure) (pool, name string) {
-	pool, name, _ = strings.Cut(strings.TrimPrefix(gone.Endpoint, "endpoint/"), "/")
+func endpointOf(dep policy.Departure) (pool, name string) {
+	pool, name, _ = strings.Cut(strings.TrimPrefix(dep.Endpoint, "endpoint/"), "/")
 	return pool, name
 }
 
 // replacedWhileDrained reports whether a drained endpoint departed because another primary took over from it. It
 // excludes drains by a drill, which the drill's own report covers.
-func replaced(s *policy.State, gone policy.Departure) bool {
-	pool, name := endpointOf(gone)
-	is, _ := s.Primaries.Get(pool)
-	if is.Before != name || is.Since != gone.DecidedAt.UnixNano() {
+func replacedWhileDrained(s *policy.State, dep policy.Departure) bool {
+	pool, name := endpointOf(dep)
+	primary, _ := s.Primaries.Get(pool)
+	if primary.Before != name || primary.Since != dep.DecidedAt.UnixNano() {
 		return false
 	}
 	for _, r := range s.Drills.All {
-		if r.StartedAt != 0 && r.StartedAt <= is.Since && (!r.Over() || is.Since <= r.EndedAt) && concerned(s, &r.Plan)[policy.EndpointID(pool, name)] {
+		if r.StartedAt != 0 && r.StartedAt <= primary.Since && (!r.Over() || primary.Since <= r.EndedAt) && affectedEndpoints(s, &r.Plan)[policy.EndpointID(pool, name)] {
 			return false
 		}
 	}

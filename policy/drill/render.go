@@ -12,14 +12,14 @@ import (
 )
 
 // summaryRows returns the rows of the table at the top of a report, as label and value.
-func facts(v *policy.EvacuationReport) [][2]string {
+func summaryRows(v *policy.EvacuationReport) [][2]string {
 	list := [][2]string{{"Kind", v.Kind}, {"Plan", v.Plan}, {"Targets", strings.Join(v.Targets, ", ")}, {"Started by", v.Actor}, {"Reason", v.Reason}, {"Result", v.Result}}
 	list = slices.DeleteFunc(list, func(fact [2]string) bool { return fact[1] == "" })
-	if missed(v) {
+	if missedRTO(v) {
 		list[len(list)-1][1] += ", but missed the recovery target"
 	}
 	if v.Kind == "failover" {
-		list = append(OutageOf(v).facts(), list...)
+		list = append(OutageOf(v).summaryRows(), list...)
 	}
 	if v.Result == "recovered" {
 		list = append(list, [2]string{"Note", "If a target recovered within its TTL window, the last answers below may date from after its return."})
@@ -37,7 +37,7 @@ func facts(v *policy.EvacuationReport) [][2]string {
 		{"TTL window closed", v.At.Closed}, {"Restored", v.At.Restored}, {"Recovered", v.At.Recovered}, {"Ended", v.At.Ended},
 	} {
 		if t.at != 0 {
-			list = append(list, [2]string{t.name, moment(t.at)})
+			list = append(list, [2]string{t.name, formatTime(t.at)})
 		}
 	}
 	if len(v.Missing) > 0 {
@@ -116,10 +116,10 @@ func escape(text string) string {
 
 // Markdown renders a report as Markdown, for pasting into a ticket.
 func Markdown(v *policy.EvacuationReport) string {
-	v = shown(v)
+	v = displayCopy(v)
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s (%s)\n\n| | |\n|---|---|\n", escape(v.Title), escape(v.ID))
-	for _, f := range facts(v) {
+	for _, f := range summaryRows(v) {
 		fmt.Fprintf(&b, "| %s | %s |\n", f[0], escape(f[1]))
 	}
 	if len(v.Checks) > 0 {
@@ -131,13 +131,13 @@ func Markdown(v *policy.EvacuationReport) string {
 	if len(v.Nodes) > 0 {
 		b.WriteString("\n## Nodes (UTC)\n\n| node | published | largest TTL | window closed | last answer with a target | test queries answered | last test answer with a target |\n|---|---|---|---|---|---|---|\n")
 		for _, n := range v.Nodes {
-			fmt.Fprintf(&b, "| %s | %s |\n", escape(n.Node), strings.Join(cells(n), " | "))
+			fmt.Fprintf(&b, "| %s | %s |\n", escape(n.Node), strings.Join(nodeCells(n), " | "))
 		}
 	}
 	if len(v.Timeline) > 0 {
 		b.WriteString("\n## Timeline (UTC)\n\n| at | phase | |\n|---|---|---|\n")
 		for _, n := range v.Timeline {
-			fmt.Fprintf(&b, "| %s | %s | %s |\n", moment(n.At), escape(n.Phase), escape(n.Text))
+			fmt.Fprintf(&b, "| %s | %s | %s |\n", formatTime(n.At), escape(n.Phase), escape(n.Text))
 		}
 	}
 	if v.Cut {
@@ -147,8 +147,8 @@ func Markdown(v *policy.EvacuationReport) string {
 }
 
 // nodeCells returns the columns that follow the name in a node's table row.
-func cells(n policy.EvacuationNode) []string {
-	row := []string{moment(n.Published), fmt.Sprintf("%d s", n.MaxTTL), moment(n.Closes), moment(n.LastNamed), notMeasured, notMeasured}
+func nodeCells(n policy.EvacuationNode) []string {
+	row := []string{formatTime(n.Published), fmt.Sprintf("%d s", n.MaxTTL), formatTime(n.Closes), formatTime(n.LastNamed), notMeasured, notMeasured}
 	if n.Published == 0 {
 		copy(row, []string{"not confirmed", notMeasured, notMeasured, notMeasured})
 	}
@@ -159,30 +159,30 @@ func cells(n policy.EvacuationNode) []string {
 		row[4] = fmt.Sprintf("%d of %d", n.Answered, n.Asked)
 	}
 	if n.Answered > 0 {
-		row[5] = moment(n.LastSeen)
+		row[5] = formatTime(n.LastSeen)
 	}
 	return row
 }
 
 // chartBar is one step in a report's Gantt chart, in SVG units.
-type bar struct {
+type chartBar struct {
 	Name, Class, Title string
 	X, Y, Width        float64
 }
 
 // Dimensions of the Gantt chart, in SVG units.
 const (
-	pictureWidth = 800
-	labelWidth   = 160
-	rowHeight    = 22
+	chartWidth = 800
+	labelWidth = 160
+	rowHeight  = 22
 )
 
 // chartBars lays out a report's steps as a Gantt chart.
-func bars(v *policy.EvacuationReport) (list []bar) {
+func chartBars(v *policy.EvacuationReport) (list []chartBar) {
 	first, last := int64(0), int64(0)
 	steps := v.Steps
 	if v.Kind == "failover" {
-		steps = spans(v.At)
+		steps = failoverSteps(v.At)
 	}
 	for i := range steps {
 		st := &steps[i]
@@ -200,17 +200,17 @@ func bars(v *policy.EvacuationReport) (list []bar) {
 		if st.StartedAt == 0 {
 			continue
 		}
-		width := float64(max(st.EndedAt-st.StartedAt, 0)) / span * (pictureWidth - labelWidth - 10)
-		list = append(list, bar{
-			Name: st.Name, Class: st.State, Title: fmt.Sprintf("%s, %s to %s: %s", st.Name, moment(st.StartedAt), moment(st.EndedAt), st.State),
-			X: labelWidth + float64(st.StartedAt-first)/span*(pictureWidth-labelWidth-10), Y: float64(len(list) * rowHeight), Width: max(width, 2),
+		width := float64(max(st.EndedAt-st.StartedAt, 0)) / span * (chartWidth - labelWidth - 10)
+		list = append(list, chartBar{
+			Name: st.Name, Class: st.State, Title: fmt.Sprintf("%s, %s to %s: %s", st.Name, formatTime(st.StartedAt), formatTime(st.EndedAt), st.State),
+			X: labelWidth + float64(st.StartedAt-first)/span*(chartWidth-labelWidth-10), Y: float64(len(list) * rowHeight), Width: max(width, 2),
 		})
 	}
 	return list
 }
 
 // failoverSteps converts the phases of a failover to steps, for the chart.
-func spans(at policy.EvacuationTimes) (list []policy.DrillStepRun) {
+func failoverSteps(at policy.EvacuationTimes) (list []policy.DrillStepRun) {
 	for _, s := range []struct {
 		name     string
 		from, to int64
@@ -222,8 +222,8 @@ func spans(at policy.EvacuationTimes) (list []policy.DrillStepRun) {
 	return list
 }
 
-var page = template.Must(template.New("report").Funcs(template.FuncMap{
-	"missed": missed, "moment": moment, "cells": cells,
+var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
+	"missed": missedRTO, "moment": formatTime, "cells": nodeCells,
 	"add": func(a float64, b float64) float64 { return a + b }, "number": func(f float64) string { return fmt.Sprintf("%.1f", f) },
 }).Parse(`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><title>{{.V.Title}} ({{.V.ID}})</title>
@@ -251,9 +251,9 @@ svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}
 
 // HTML renders a report as a self-contained page without scripts.
 func HTML(v *policy.EvacuationReport) (string, error) {
-	v = shown(v)
-	list := bars(v)
+	v = displayCopy(v)
+	list := chartBars(v)
 	var b strings.Builder
-	err := page.Execute(&b, map[string]any{"V": v, "Facts": facts(v), "Bars": list, "Height": float64(len(list)*rowHeight + 4)})
+	err := reportTemplate.Execute(&b, map[string]any{"V": v, "Facts": summaryRows(v), "Bars": list, "Height": float64(len(list)*rowHeight + 4)})
 	return b.String(), err
 }

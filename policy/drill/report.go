@@ -52,13 +52,13 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 	if v.At.Restored == 0 && v.At.Decided != 0 { // the end of the run restored everything
 		v.At.Restored = r.EndedAt
 	}
-	unsure(&v, v.Missing)
-	reach(&v)
-	return fit(v)
+	markIncomplete(&v, v.Missing)
+	setRecoveryTime(&v)
+	return shrinkReport(v)
 }
 
 // setRecoveryTime computes the report's recovery time, and whether it met the RTO.
-func reach(v *policy.EvacuationReport) {
+func setRecoveryTime(v *policy.EvacuationReport) {
 	v.Reached, v.Met = 0, nil
 	if v.At.Closed == 0 {
 		return
@@ -72,7 +72,7 @@ func reach(v *policy.EvacuationReport) {
 
 // shrinkReport cuts a report down to policy.MaxReport bytes. It drops the middle of the timeline, then the steps, then
 // the checks.
-func fit(v policy.EvacuationReport) policy.EvacuationReport {
+func shrinkReport(v policy.EvacuationReport) policy.EvacuationReport {
 	size := func() int {
 		b, _ := json.Marshal(v) // numbers and strings always encode
 		return len(b)
@@ -90,7 +90,7 @@ func fit(v policy.EvacuationReport) policy.EvacuationReport {
 }
 
 // formatTime formats a time on the state's clock in UTC, or returns "-" for zero.
-func moment(at int64) string {
+func formatTime(at int64) string {
 	if at == 0 {
 		return "-"
 	}

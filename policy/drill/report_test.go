@@ -17,7 +17,7 @@ var update = flag.Bool("update", false, "write testdata/* anew")
 func at(s int) int64 { return time.Date(2026, 1, 6, 9, 0, s, 0, time.UTC).UnixNano() }
 
 // successfulRun returns a finished run whose title contains markup that must be escaped.
-func aRun() policy.Drill {
+func successfulRun() policy.Drill {
 	step := func(name, kind string, group, from, to int) policy.DrillStepRun {
 		return policy.DrillStepRun{DrillStep: policy.DrillStep{Name: name}, Kind: kind, Group: group, State: policy.StepDone, StartedAt: at(from), EndedAt: at(to)}
 	}
@@ -36,7 +36,7 @@ func aRun() policy.Drill {
 }
 
 func TestReport(t *testing.T) {
-	r := aRun()
+	r := successfulRun()
 	v := Report(&r)
 	if want := (policy.EvacuationTimes{Decided: at(1), Committed: at(1), Closed: at(32), Restored: at(92), Recovered: at(140), Ended: at(140)}); v.At != want {
 		t.Errorf("the times are %+v, not %+v", v.At, want)
@@ -64,8 +64,8 @@ func TestReport(t *testing.T) {
 }
 
 // A run that was aborted while draining has no closed window and no recovery time.
-func TestReportOfWhatWasAborted(t *testing.T) {
-	r := aRun()
+func TestReportOfAbortedRun(t *testing.T) {
+	r := successfulRun()
 	r.Phase, r.Code, r.EndedAt = policy.DrillAborted, CodeFailure, at(10)
 	for i := 2; i < len(r.Steps); i++ {
 		r.Steps[i].State = policy.StepSkipped
@@ -77,7 +77,7 @@ func TestReportOfWhatWasAborted(t *testing.T) {
 }
 
 func TestReportIsBounded(t *testing.T) {
-	r := aRun()
+	r := successfulRun()
 	for range policy.MaxDrillNotes {
 		r.Timeline = append(r.Timeline, policy.DrillNote{At: at(5), Text: strings.Repeat("x", policy.MaxDrillText)})
 	}
@@ -89,7 +89,7 @@ func TestReportIsBounded(t *testing.T) {
 
 func TestPracticeRunIsMarked(t *testing.T) {
 	const stored = "no window is against it"
-	r := aRun()
+	r := successfulRun()
 	r.Steps[1].State, r.Checks[0].Text = policy.StepWould, stored
 	v := Report(&r)
 	page, err := HTML(&v)

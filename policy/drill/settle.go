@@ -53,14 +53,14 @@ func Settle(s *policy.State, r policy.Drill, now int64, step int, res Result) (M
 	if step < 0 || step >= len(r.Steps) || !slices.ContainsFunc(Asks(&r), func(a Ask) bool { return a.Step == step }) {
 		return Move{}, false
 	}
-	m := newMover(s, r, now)
+	m := newRunner(s, r, now)
 	st := &m.Run.Steps[step]
 	st.Code, st.Nodes = res.Code, res.Nodes
 	switch {
 	case st.Kind == policy.StepPreflight:
-		m.checked(step, res)
+		m.finishPreflight(step, res)
 	case res.Problem != "":
-		m.fail(step, CodeStep, message.Coded("reported", "%s", res.Problem))
+		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
 		if left := time.Duration(st.Until - now).Round(time.Second); len(res.Nodes) > 0 {
@@ -69,23 +69,23 @@ func Settle(s *policy.State, r policy.Drill, now int64, step int, res Result) (M
 			m.note("window-open", "the TTL window closes in %s", left)
 		}
 	default:
-		m.finish(step, message.Coded("webhook-answered", "the webhook returned %d", res.Code))
+		m.finishStep(step, message.Coded("webhook-answered", "the webhook returned %d", res.Code))
 	}
-	return m.done()
+	return m.result()
 }
 
 // finishPreflight decides the preflight step from the checks on the current state and those that the leader ran.
-func (m *mover) checked(step int, res Result) {
-	r := &m.Run
+func (rn *runner) finishPreflight(step int, res Result) {
+	r := &rn.Run
 	if res.Problem != "" {
-		m.fail(step, CodeStep, message.Coded("reported", "%s", res.Problem))
+		rn.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 		return
 	}
-	r.Checks = append(preflight(m.s, &r.Plan, r.ID, m.now, m.s.Explain), res.Checks...)
+	r.Checks = append(preflight(rn.s, &r.Plan, r.ID, rn.now, rn.s.Explain), res.Checks...)
 	for _, c := range r.Checks {
 		if c.Result == policy.CheckFail {
-			r.Steps[step].State, r.Steps[step].EndedAt, r.Steps[step].Problem, r.Steps[step].Why = policy.StepFailed, m.now, c.Text, c.Why
-			m.end(c.Name, message.Raw(c.Text).WithReason(cmp.Or(c.Why, &policy.Reason{Code: c.Name})))
+			r.Steps[step].State, r.Steps[step].EndedAt, r.Steps[step].Problem, r.Steps[step].Why = policy.StepFailed, rn.now, c.Text, c.Why
+			rn.end(c.Name, message.Raw(c.Text).WithReason(cmp.Or(c.Why, &policy.Reason{Code: c.Name})))
 			return
 		}
 	}
@@ -95,16 +95,16 @@ func (m *mover) checked(step int, res Result) {
 			warned++
 		}
 	}
-	m.finish(step, message.Coded("preflight-passed", "passed (%d checks, %d with warnings)", len(r.Checks), warned))
+	rn.finishStep(step, message.Coded("preflight-passed", "passed (%d checks, %d with warnings)", len(r.Checks), warned))
 	if r.Practice {
-		m.foretell()
+		rn.simulateSteps()
 	}
 }
 
 // simulateSteps ends a practice run, and records for each step an estimate of when it would have run.
-func (m *mover) foretell() {
-	r := &m.Run
-	at, group, longest := m.now, 0, int64(0)
+func (rn *runner) simulateSteps() {
+	r := &rn.Run
+	at, group, longest := rn.now, 0, int64(0)
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		if st.Group != group {
@@ -116,46 +116,46 @@ func (m *mover) foretell() {
 		takes := int64(st.Takes())
 		switch st.Kind {
 		case policy.StepLowerTTL:
-			takes = int64(ahead(m.s, &r.Plan))
+			takes = int64(ttlLeadTime(rn.s, &r.Plan))
 		case policy.StepWindow:
-			takes = int64(Window(m.s, &r.Plan))
+			takes = int64(Window(rn.s, &r.Plan))
 		}
 		st.State, st.StartedAt, st.EndedAt = policy.StepWould, at, at+takes
 		longest = max(longest, takes)
 	}
-	m.end("", message.Text{})
+	rn.end("", message.Text{})
 }
 
 // ttlLeadTime returns how long before the evacuation TTLs must be lowered: the longest TTL among the affected services
 // that have a TTL range.
-func ahead(s *policy.State, p *policy.DrillPlan) policy.Duration {
-	most := policy.Seconds(0)
+func ttlLeadTime(s *policy.State, p *policy.DrillPlan) policy.Duration {
+	longest := policy.Seconds(0)
 	for _, id := range Concerned(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			if t := o.Spec.TTLRange(); !t.Fixed() {
-				most = max(most, t.Max)
+				longest = max(longest, t.Max)
 			}
 		}
 	}
-	return policy.Duration(most) * policy.Duration(time.Second)
+	return policy.Duration(longest) * policy.Duration(time.Second)
 }
 
 // Window returns how long clients may keep an answer that the plan makes stale: the longest TTL of an affected service,
 // plus one second because resolvers count whole seconds.
 func Window(s *policy.State, p *policy.DrillPlan) policy.Duration {
-	most := policy.Seconds(0)
+	longest := policy.Seconds(0)
 	for _, id := range Concerned(s, p) {
 		if o, ok := s.Services.Get(id); ok {
 			t := o.Spec.TTLRange()
-			most = max(most, t.Max)
+			longest = max(longest, t.Max)
 		}
 	}
-	return policy.Duration(most)*policy.Duration(time.Second) + policy.Duration(time.Second)
+	return policy.Duration(longest)*policy.Duration(time.Second) + policy.Duration(time.Second)
 }
 
 // Approve returns the transition that records actor's approval of the steps that wait for one.
 func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Move, error) {
-	m := newMover(s, r, now)
+	m := newRunner(s, r, now)
 	n := 0
 	for i := range m.Run.Steps {
 		st := &m.Run.Steps[i]
@@ -175,7 +175,7 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Move, er
 	case actor == r.Actor:
 		return Move{}, policy.Errorf(policy.Conflict, "%s started drill %s, so someone else must approve it", actor, r.ID)
 	}
-	v, _ := m.done()
+	v, _ := m.result()
 	return v, nil
 }
 

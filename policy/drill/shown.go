@@ -10,7 +10,7 @@ import (
 const KindPractice = "practice"
 
 // displayCopy returns a copy of a report for people to read, marked if it was a practice run.
-func shown(stored *policy.EvacuationReport) *policy.EvacuationReport {
+func displayCopy(stored *policy.EvacuationReport) *policy.EvacuationReport {
 	v := *stored
 	if v.Kind == KindPractice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepWould }) {
 		v.Kind, v.Title = "practice run: no traffic was moved, and step times are estimates", "Practice run: "+v.Title
@@ -19,4 +19,4 @@ func shown(stored *policy.EvacuationReport) *policy.EvacuationReport {
 }
 
 // missedRTO reports whether recovery took longer than the plan's target.
-func missed(v *policy.EvacuationReport) bool { return v.Met != nil && !*v.Met }
+func missedRTO(v *policy.EvacuationReport) bool { return v.Met != nil && !*v.Met }

@@ -27,26 +27,26 @@ func Told(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) polic
 		by[id] = true
 	}
 	var own []policy.Departure
-	for _, gone := range d.Items {
-		if by[gone.By] {
-			own = append(own, gone)
+	for _, dep := range d.Items {
+		if by[dep.By] {
+			own = append(own, dep)
 		}
 	}
 	by["drill/"+r.ID] = true
 	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.Outlook) bool { return !by[o.By] })
 	var unconfirmed []string
 	if len(own)+len(seen) > 0 {
-		unconfirmed = joined(&v, own, seen, &d)
+		unconfirmed = mergeDepartures(&v, own, seen, &d)
 	}
 	if len(own) > 0 {
 		if v.At.Closed > v.At.Restored { // the targets were restored before the window closed
 			v.At.Closed = 0
 		}
 		v.Missing = nil // a node that was unreachable during the run may have reported since
-		unsure(&v, unconfirmed)
-		reach(&v)
+		markIncomplete(&v, unconfirmed)
+		setRecoveryTime(&v)
 	}
-	return fit(v)
+	return shrinkReport(v)
 }
 
 // After returns v with the residual traffic: the clients that still connected after the TTL window had closed.
@@ -59,12 +59,12 @@ func After(v policy.EvacuationReport, list []policy.Residual) policy.EvacuationR
 	}
 	r.Clients = len(clients)
 	v.Residual = r
-	return fit(v)
+	return shrinkReport(v)
 }
 
 // markIncomplete clears the report's cluster-wide times if some nodes did not confirm the removal. Those nodes may have
 // served the old answers throughout.
-func unsure(v *policy.EvacuationReport, missing []string) {
+func markIncomplete(v *policy.EvacuationReport, missing []string) {
 	if len(missing) > 0 {
 		v.At.Published, v.At.Closed, v.Missing = 0, 0, missing
 	}
@@ -73,8 +73,8 @@ func unsure(v *policy.EvacuationReport, missing []string) {
 // mergeDepartures adds to v when the departures were committed, when each node published them, when the TTL windows
 // closed, and the nodes' observations of each other's answers. It returns the nodes that did not confirm all of the
 // departures.
-func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.Outlook, d *policy.Departures) []string {
-	list, unconfirmed := confirm(list, d)
+func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen []policy.Outlook, d *policy.Departures) []string {
+	list, unconfirmed := confirmDepartures(list, d)
 	nodes := map[string]policy.EvacuationNode{}
 	for _, name := range unconfirmed {
 		nodes[name] = policy.EvacuationNode{Node: name, Reachable: !slices.Contains(d.Missing, name)}
@@ -82,11 +82,11 @@ func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.O
 	if len(list) > 0 {
 		v.At.Committed, v.At.Published, v.At.Closed = 0, 0, 0
 	}
-	for _, gone := range list {
-		if at := nanos(gone.CommittedAt); at != 0 && gone.Cause != policy.LeftIsland && (v.At.Committed == 0 || at < v.At.Committed) {
+	for _, dep := range list {
+		if at := nanos(dep.CommittedAt); at != 0 && dep.Cause != policy.LeftIsland && (v.At.Committed == 0 || at < v.At.Committed) {
 			v.At.Committed = at
 		}
-		for _, n := range gone.Nodes {
+		for _, n := range dep.Nodes {
 			e := nodes[n.Node]
 			e.Node, e.Reachable, e.MaxTTL = n.Node, true, max(e.MaxTTL, n.MaxTTL)
 			e.Published, e.Closes, e.LastNamed = max(e.Published, nanos(n.PublishedAt)), max(e.Closes, nanos(n.ClosesAt)), max(e.LastNamed, nanos(n.LastAnswer))
@@ -100,7 +100,7 @@ func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.O
 		e.Node, e.Asked, e.Answered, e.LastSeen = o.Node, e.Asked+o.Asked, e.Answered+o.Answered, max(e.LastSeen, nanos(o.Named))
 		nodes[o.Node] = e
 	}
-	if !slices.ContainsFunc(list, func(gone policy.Departure) bool { return gone.Cause == policy.LeftIsland }) {
+	if !slices.ContainsFunc(list, func(dep policy.Departure) bool { return dep.Cause == policy.LeftIsland }) {
 		v.At.Committed = cmp.Or(v.At.Committed, v.At.Decided)
 	}
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
@@ -111,26 +111,26 @@ func joined(v *policy.EvacuationReport, list []policy.Departure, seen []policy.O
 
 // confirmDepartures returns list plus the equivalent removals by nodes in island mode, and the nodes that may have gone
 // on returning any of the endpoints. A node that published a state has also followed all earlier decisions.
-func confirm(list []policy.Departure, d *policy.Departures) (all []policy.Departure, unconfirmed []string) {
+func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []policy.Departure, unconfirmed []string) {
 	all, unconfirmed = slices.Clone(list), slices.Clone(d.Missing)
 	for _, other := range d.Items {
-		if other.Cause == policy.LeftIsland && slices.ContainsFunc(list, func(gone policy.Departure) bool { return standsFor(&other, &gone, d) }) {
+		if other.Cause == policy.LeftIsland && slices.ContainsFunc(list, func(dep policy.Departure) bool { return sameFailure(&other, &dep, d) }) {
 			all = append(all, other)
 		}
 	}
 	for _, node := range d.Asked {
 		reached, removed := uint64(0), map[[2]string]bool{} // keyed by service too: another service may keep the endpoint as its last resort
-		for _, gone := range all {
-			for _, n := range gone.Nodes {
-				if n.Node == node && gone.Cause == policy.LeftIsland {
-					removed[[2]string{gone.Service, gone.Endpoint}] = true
+		for _, dep := range all {
+			for _, n := range dep.Nodes {
+				if n.Node == node && dep.Cause == policy.LeftIsland {
+					removed[[2]string{dep.Service, dep.Endpoint}] = true
 				} else if n.Node == node {
 					reached = max(reached, n.Index)
 				}
 			}
 		}
-		if slices.ContainsFunc(list, func(gone policy.Departure) bool {
-			return gone.Index > reached && !removed[[2]string{gone.Service, gone.Endpoint}]
+		if slices.ContainsFunc(list, func(dep policy.Departure) bool {
+			return dep.Index > reached && !removed[[2]string{dep.Service, dep.Endpoint}]
 		}) {
 			unconfirmed = append(unconfirmed, node)
 		}
@@ -149,8 +149,8 @@ func nanos(t time.Time) int64 {
 
 // sameFailure reports whether a removal in island mode belongs to the same failure as dep, and not to an earlier
 // failure of the endpoint.
-func standsFor(removal, gone *policy.Departure, d *policy.Departures) bool {
-	return removal.Replaces(gone) && !slices.ContainsFunc(d.Items, func(earlier policy.Departure) bool {
-		return earlier.Cause == policy.LeftVerdict && earlier.Index < gone.Index && removal.Replaces(&earlier) && removal.PublishedAt.Before(gone.DecidedAt)
+func sameFailure(removal, dep *policy.Departure, d *policy.Departures) bool {
+	return removal.Replaces(dep) && !slices.ContainsFunc(d.Items, func(earlier policy.Departure) bool {
+		return earlier.Cause == policy.LeftVerdict && earlier.Index < dep.Index && removal.Replaces(&earlier) && removal.PublishedAt.Before(dep.DecidedAt)
 	})
 }

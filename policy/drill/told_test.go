@@ -13,7 +13,7 @@ import (
 )
 
 // departure returns the departure of an endpoint at second s of the test's clock, on two nodes, with a TTL of 30 s.
-func leaves(endpoint, cause, by string, index uint64, s int) policy.Departure {
+func departure(endpoint, cause, by string, index uint64, s int) policy.Departure {
 	when := func(s int) time.Time { return time.Unix(0, at(s)) }
 	node := func(name string, later int) policy.NodeDeparture {
 		return policy.NodeDeparture{Node: name, Index: index, PublishedAt: when(s + later), MaxTTL: 30, ClosesAt: when(s + later + 31), LastAnswer: when(s + later)}
@@ -22,18 +22,18 @@ func leaves(endpoint, cause, by string, index uint64, s int) policy.Departure {
 }
 
 // A drill's report counts only the departures that the run's own controls caused.
-func TestTold(t *testing.T) {
-	r := aRun()
+func TestReportCountsOnlyOwnDepartures(t *testing.T) {
+	r := successfulRun()
 	r.Steps[1].Controls = []string{"c9"}
 	d := policy.Departures{Missing: []string{"ns3"}, Items: []policy.Departure{
-		leaves("endpoint/us/a", "drain", "control/c9", 40, 1), leaves("endpoint/eu/a", "drain", "control/c8", 30, 50), leaves("endpoint/us/b", policy.LeftVerdict, "", 50, 60),
+		departure("endpoint/us/a", "drain", "control/c9", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 50), departure("endpoint/us/b", policy.LeftVerdict, "", 50, 60),
 	}}
 	v := Told(Report(&r), &r, d)
 	if v.At.Published != 0 || v.At.Closed != 0 || v.Reached != 0 || v.Met != nil { // ns3 may have served the old answers
-		t.Errorf("published at %s and closed at %s, in %v", moment(v.At.Published), moment(v.At.Closed), v.Reached)
+		t.Errorf("published at %s and closed at %s, in %v", formatTime(v.At.Published), formatTime(v.At.Closed), v.Reached)
 	}
 	if all := Told(Report(&r), &r, policy.Departures{Items: d.Items}); all.At.Published != at(2) || all.At.Closed != at(33) || all.Met == nil {
-		t.Errorf("where all could be asked: published at %s and closed at %s", moment(all.At.Published), moment(all.At.Closed))
+		t.Errorf("where all could be asked: published at %s and closed at %s", formatTime(all.At.Published), formatTime(all.At.Closed))
 	}
 	want := []policy.EvacuationNode{
 		{Node: "ns1", Reachable: true, Published: at(1), MaxTTL: 30, Closes: at(32), LastNamed: at(1)},
@@ -59,7 +59,7 @@ func TestFailovers(t *testing.T) {
 		s.Verdicts.Set("us/"+endpoint+"@web", policy.Verdict{Check: "us/" + endpoint + "@web", Status: status, Since: at(s1)})
 	}
 	d := policy.Departures{Items: []policy.Departure{
-		leaves("endpoint/us/b", policy.LeftVerdict, "", 41, 9), leaves("endpoint/us/a", policy.LeftVerdict, "", 40, 1), leaves("endpoint/eu/a", "drain", "control/c8", 30, 5),
+		departure("endpoint/us/b", policy.LeftVerdict, "", 41, 9), departure("endpoint/us/a", policy.LeftVerdict, "", 40, 1), departure("endpoint/eu/a", "drain", "control/c8", 30, 5),
 	}}
 	verdict("a", policy.Down, 1)
 	verdict("b", policy.Down, 9)
@@ -93,18 +93,18 @@ func TestFailovers(t *testing.T) {
 	}
 	s.Reports.Delete(v.ID)
 	verdict("b", policy.Down, 35)
-	if due, _ := Failovers(s, d, Noted{}, at(41)+waitsBack); len(due) != 1 || due[0].Result != "ended" || due[0].Problem == "" {
+	if due, _ := Failovers(s, d, Noted{}, at(41)+recoveryWait); len(due) != 1 || due[0].Result != "ended" || due[0].Problem == "" {
 		t.Errorf("what stays away is reported as %+v", due)
 	}
 }
 
 // A report stays within the size limit however many endpoints fail at once.
-func TestAMassFailureFits(t *testing.T) {
+func TestMassFailureReportIsBounded(t *testing.T) {
 	var d policy.Departures
 	for i := range 3000 {
-		gone := leaves(fmt.Sprintf("endpoint/a-pool-with-a-rather-long-name-%04d/one-of-its-endpoints", i), policy.LeftVerdict, "", 40, 1)
-		gone.Service = fmt.Sprintf("service-%04d.with.a.long.name.example.com", i)
-		d.Items = append(d.Items, gone)
+		dep := departure(fmt.Sprintf("endpoint/a-pool-with-a-rather-long-name-%04d/one-of-its-endpoints", i), policy.LeftVerdict, "", 40, 1)
+		dep.Service = fmt.Sprintf("service-%04d.with.a.long.name.example.com", i)
+		d.Items = append(d.Items, dep)
 	}
 	due, _ := Failovers(policy.NewState(), d, Noted{}, at(100))
 	if len(due) != 1 || !due[0].Cut {
@@ -119,9 +119,9 @@ func TestAMassFailureFits(t *testing.T) {
 }
 
 // Reports include the nodes' observations of each other, residual traffic, and observations made during the failure.
-func TestSeenFromOutside(t *testing.T) {
+func TestReportIncludesObservations(t *testing.T) {
 	s := policy.NewState()
-	d := policy.Departures{Items: []policy.Departure{leaves("endpoint/web/a", policy.LeftVerdict, "", 40, 1)}, Missing: []string{"ns9"}}
+	d := policy.Departures{Items: []policy.Departure{departure("endpoint/web/a", policy.LeftVerdict, "", 40, 1)}, Missing: []string{"ns9"}}
 	decided := d.Items[0].DecidedAt.UnixNano()
 	saw := func(observer, node, cause string, decided int64, answered int, named int64) policy.Outlook {
 		return policy.Outlook{Observer: observer, Node: node, Cause: cause, Decided: decided, Asked: 10, Answered: answered, Named: time.Unix(0, named)}
