@@ -20,14 +20,14 @@ import (
 
 const forceUsage = "allow a mass deletion (more than 10 objects and more than 20 % of one kind)"
 
-const mediaYAML = "application/yaml" // which JSON is too, as far as a document goes
+const mediaYAML = "application/yaml" // also used for JSON documents, since JSON is valid YAML
 
-// write is what apply and plan have in common.
+// applyOptions holds the flags that apply and plan share.
 type write struct {
 	file         string
 	prune, force bool
 	revision     uint64
-	given        bool // revision was
+	given        bool // --if-revision was passed
 }
 
 func (a *write) flags(c *cobra.Command) {
@@ -35,7 +35,7 @@ func (a *write) flags(c *cobra.Command) {
 	c.Flags().BoolVar(&a.prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&a.force, "force", false, forceUsage)
 	c.Flags().Uint64Var(&a.revision, "if-revision", 0, "fail unless the configuration is at this revision")
-	_ = c.MarkFlagFilename("file", "yaml", "yml", "json") // the flag is there
+	_ = c.MarkFlagFilename("file", "yaml", "yml", "json") // fails only for an unknown flag
 }
 
 // readFile reads a file, or standard input for "-".
@@ -49,15 +49,16 @@ func readFile(c *cobra.Command, file string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-// readText is readFile for what people write: it may be saved in any way that policy.ReadText reads.
+// readText is like readFile, but normalizes the encoding and line endings of the text. See [policy.PlainText].
 func readText(c *cobra.Command, file string) ([]byte, error) {
 	data, err := readFile(c, file)
 	return policy.PlainText(data), err
 }
 
-// plan asks what the document would change. The answer is of one revision, which is given for If-Match.
+// plan sends the document as a dry run and returns the changes that it would make. The response carries the revision
+// that the plan is based on, for If-Match.
 func (a *write) plan(ctx context.Context, c *client, text []byte) (api.ConfigResult, *reply, error) {
-	c.long(ctx, time.Minute) // whose answers change takes a while to find out
+	c.long(ctx, time.Minute) // computing the effect on answers is slow
 	params := &api.PutConfigParams{DryRun: true, Merge: !a.prune, Force: a.force}
 	if a.given {
 		params.IfMatch = strconv.Quote(strconv.FormatUint(a.revision, 10))
@@ -140,6 +141,7 @@ prints the command that restores it.`,
 	return c
 }
 
+// dryRun reads the document and prints its plan, for apply --dry-run.
 func (a *write) dryRun(cmd *cobra.Command, g *globals) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -152,7 +154,7 @@ func (a *write) dryRun(cmd *cobra.Command, g *globals) error {
 	return a.rehearse(cmd, g, conn, text)
 }
 
-// rehearse says what a document would change.
+// previewDocument prints the changes that a document would make.
 func (a *write) rehearse(cmd *cobra.Command, g *globals, conn *client, text []byte) error {
 	plan, r, err := a.plan(cmd.Context(), conn, text)
 	if err != nil {
@@ -165,6 +167,7 @@ func (a *write) rehearse(cmd *cobra.Command, g *globals, conn *client, text []by
 	return nil
 }
 
+// apply reads the document and applies it.
 func (a *write) apply(cmd *cobra.Command, g *globals, yes bool) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -177,7 +180,8 @@ func (a *write) apply(cmd *cobra.Command, g *globals, yes bool) error {
 	return a.bring(cmd, g, conn, text, yes)
 }
 
-// bring brings in a document, after asking when it deletes something.
+// applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.
+// It saves the previous document so that the change can be undone.
 func (a *write) bring(cmd *cobra.Command, g *globals, conn *client, text []byte, yes bool) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	plan, planned, err := a.plan(ctx, conn, text)
@@ -218,10 +222,11 @@ func (a *write) bring(cmd *cobra.Command, g *globals, conn *client, text []byte,
 	return nil
 }
 
-// mayBeCut reports whether a plan comes from a node that gives no totals, and is as long as such a node lets it be.
+// mayBeTruncated reports whether a plan may be incomplete: it comes from an older node that sends no totals, and it has
+// reached that node's limit of 1,000 changes.
 func mayBeCut(plan api.ConfigResult) bool { return plan.Deletes == nil && len(plan.Changes) >= 1000 }
 
-// changeCount returns the number of a plan's changes, listed or not, with its noun.
+// changeCountText returns a plan's total number of changes, including unlisted ones, as in "3 changes".
 func changeCount(plan api.ConfigResult) string {
 	if mayBeCut(plan) {
 		return "at least " + count(len(plan.Changes), "change")
@@ -229,7 +234,8 @@ func changeCount(plan api.ConfigResult) string {
 	return count(len(plan.Changes)+plan.More, "change")
 }
 
-// removals says which objects a plan deletes, and whose answers change by all of it.
+// deletionSummary describes the objects that a plan deletes and the plan's effect on answers, for a confirmation
+// prompt. It returns "" if the plan deletes no object.
 func removals(plan api.ConfigResult) string {
 	var gone []string
 	for _, e := range plan.Changes {
@@ -269,7 +275,8 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 	printWarnings(w, plan.Warnings)
 }
 
-// unsteered says what clients notice of a change that sends nobody elsewhere.
+// recordChangesText describes the effect of a change that alters no steered answer, given the number of DNS records
+// that it changes.
 func unsteered(records int) string {
 	switch records {
 	case 0:
@@ -280,8 +287,8 @@ func unsteered(records int) string {
 	return fmt.Sprintf("No steered answer changes; %d DNS records change", records)
 }
 
-// printEffects says whose answers change: clients count by the world's address space, and records of zones are answered
-// to all of them alike.
+// printEffects prints the share of each service's clients that would get a different answer, measured in IPv4 address
+// space. Changed zone records affect all clients.
 func printEffects(w io.Writer, effects []api.Effect, records int) {
 	if len(effects) == 0 {
 		fmt.Fprintf(w, "\n%s.\n", unsteered(records))
@@ -308,6 +315,7 @@ func printEffects(w io.Writer, effects []api.Effect, records int) {
 	fmt.Fprintln(w)
 }
 
+// printChanges prints one line per edit, marked with +, - or ~.
 func printChanges(w io.Writer, changes []api.Edit) {
 	for _, e := range changes {
 		sign := map[api.EditOp]string{"add": "+", "remove": "-"}[e.Op]
@@ -333,5 +341,5 @@ func printChanges(w io.Writer, changes []api.Edit) {
 	}
 }
 
-// movesKeys reports whether an edit starts DNSSEC steps, such as a rollover.
+// startsDNSSECSteps reports whether an edit starts DNSSEC steps, such as a rollover.
 func movesKeys(e api.Edit) bool { return e.Field == "dnssec" && strings.HasPrefix(e.Object, "zone/") }

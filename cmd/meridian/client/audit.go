@@ -65,12 +65,12 @@ node.`,
 		},
 	}
 	f.flags(c)
-	_ = c.RegisterFlagCompletionFunc("object", completeObject(g)) // the flag is there
+	_ = c.RegisterFlagCompletionFunc("object", completeObject(g)) // fails only for an unknown flag
 	c.AddCommand(auditExport(g), auditVerify(g), auditNode(g))
 	return c
 }
 
-// auditFilter is which entries are wanted.
+// auditFilter holds the flags that select audit entries.
 type auditFilter struct {
 	actor, object, kind, request, since, until string
 	refused                                    bool
@@ -90,6 +90,7 @@ func (f *auditFilter) flags(c *cobra.Command) {
 	c.Flags().IntVarP(&f.limit, "limit", "n", 20, "number of entries to show, 1 to 1000")
 }
 
+// params converts the flags to the query parameters of ListAudit.
 func (f *auditFilter) params(cmd *cobra.Command) (*api.ListAuditParams, error) {
 	p := &api.ListAuditParams{Actor: f.actor, Object: f.object, Kind: f.kind, Request: f.request, Before: f.before, Limit: f.limit}
 	var err error
@@ -102,7 +103,7 @@ func (f *auditFilter) params(cmd *cobra.Command) (*api.ListAuditParams, error) {
 	return p, err
 }
 
-// timeOrAgo reads a time, or how long ago it was.
+// parseTimeOrAgo parses an RFC 3339 timestamp, or a duration before now. It returns the zero time for "".
 func timeOrAgo(flag, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -200,6 +201,7 @@ you detect later that entries were removed from the end of the log.`,
 	}
 }
 
+// fetchAuditExport downloads the cluster's audit log as JSON lines.
 func exported(cmd *cobra.Command, g *globals) ([]byte, error) {
 	conn, err := g.connect()
 	if err != nil {
@@ -251,7 +253,7 @@ Exits with 2 if verification fails.`,
 	return c
 }
 
-// verified is what an export that is in order holds.
+// verifiedAudit summarizes an audit export that passed verification: its first and last entries and their count.
 type verified struct {
 	first, last policy.AuditLine
 	n           int
@@ -267,7 +269,8 @@ func (v verified) String() string {
 	return fmt.Sprintf("Entries %d to %d", v.first.Seq, v.last.Seq)
 }
 
-// head is what shows later when entries are missing at the end.
+// head returns the last entry as SEQ:HASH. Passing it to a later verification detects entries removed from the end of
+// the log.
 func (v verified) head() string {
 	if v.n == 0 {
 		return "-"
@@ -275,7 +278,8 @@ func (v verified) head() string {
 	return fmt.Sprintf("%d:%s", v.last.Seq, v.last.Hash)
 }
 
-// verifyAudit checks an export, and that it has an entry with a head ("42:5b1f…") that was seen before.
+// verifyAudit checks the hash chain of an audit export. Unless head is empty, the export must also contain that entry
+// ("42:5b1f…").
 func verifyAudit(text []byte, head string) (v verified, err error) {
 	wantSeq, wantHash, given := strings.Cut(head, ":")
 	if head != "" && !given {
@@ -311,7 +315,8 @@ func verifyAudit(text []byte, head string) (v verified, err error) {
 	return v, nil
 }
 
-// checkAuditLine says what is wrong with a line that comes after another.
+// verifyAuditLine checks that l, decoded from text, is unaltered and directly follows last. If first is set, l has no
+// predecessor.
 func checkAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, first bool) error {
 	var again bytes.Buffer
 	enc := json.NewEncoder(&again)
@@ -324,7 +329,7 @@ func checkAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, firs
 	case first && l.Seq == 1 && l.Prev != "":
 		return errors.New("entry 1 refers to an earlier entry, which cannot exist")
 	case enc.Encode(l) != nil || !bytes.Equal(bytes.TrimSpace(again.Bytes()), bytes.TrimSpace(text)):
-		return fmt.Errorf("entry %d contains text that an export never writes", l.Seq) // which somebody else may read instead
+		return fmt.Errorf("entry %d contains text that an export never writes", l.Seq) // another parser might read that text instead
 	}
 	e, err := l.Check(l.Prev)
 	if err != nil {

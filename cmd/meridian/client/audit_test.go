@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/web"
 )
 
-// What was refused is in the audit, and is listed unless somebody asks for the rest.
+// TestAuditListsRefusedChanges checks that refused changes are listed unless --refused=false excludes them.
 func TestTheAuditListsWhatWasRefused(t *testing.T) {
 	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)

@@ -20,7 +20,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// passphrase is where one comes from that seals the credentials of a backup. It is no argument: those show in lists of processes.
+// passphraseSource holds the flags that select where the passphrase of a backup comes from. The passphrase itself is
+// never an argument, because arguments appear in process lists.
 type passphrase struct {
 	file string
 	ask  bool
@@ -30,10 +31,10 @@ const passphraseVariable = "MERIDIAN_PASSPHRASE"
 
 func (p *passphrase) flag(c *cobra.Command) {
 	c.Flags().StringVar(&p.file, "passphrase-file", "", "read the backup's passphrase from this file (or set "+passphraseVariable+")")
-	_ = c.MarkFlagFilename("passphrase-file") // the flag is there
+	_ = c.MarkFlagFilename("passphrase-file") // fails only for an unknown flag
 }
 
-// read gives the passphrase, or "" when there is none.
+// read returns the passphrase from the file, a prompt or the environment, or "" if none was given.
 func (p *passphrase) read(cmd *cobra.Command) (string, error) {
 	secret, from := os.Getenv(passphraseVariable), passphraseVariable
 	switch {
@@ -43,7 +44,7 @@ func (p *passphrase) read(cmd *cobra.Command) (string, error) {
 			return "", err
 		}
 		secret, from = strings.TrimRight(string(text), "\r\n"), p.file
-		if strings.HasPrefix(secret, "\ufeff") { // it stays, because backups may have been made with it
+		if strings.HasPrefix(secret, "\ufeff") { // kept, because existing backups may have been made with it
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s starts with a byte order mark, which counts as part of the passphrase\n", p.file)
 		}
 	case p.ask:
@@ -54,7 +55,7 @@ func (p *passphrase) read(cmd *cobra.Command) (string, error) {
 		from = "your input"
 	}
 	switch {
-	case secret == "" && (p.file != "" || p.ask): // which would make a backup without one
+	case secret == "" && (p.file != "" || p.ask): // the backup would silently have no passphrase
 		return "", fmt.Errorf("there is no passphrase in %s", from)
 	case strings.ContainsFunc(secret, unicode.IsControl):
 		return "", fmt.Errorf("the passphrase in %s must be a single line of text", from)
@@ -117,7 +118,7 @@ FILE appears only once the backup is complete. Use - for standard output.`,
 	return c
 }
 
-// backup has a node write a backup to out.
+// downloadBackup streams a new backup from a node to out, and shows progress on errs.
 func (c *client) backup(ctx context.Context, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
 	c.long(ctx, time.Minute)
 	res, err := c.CreateBackup(ctx, params)
@@ -136,14 +137,15 @@ func (c *client) backup(ctx context.Context, errs io.Writer, params *api.CreateB
 	return err
 }
 
-// backupTo is backup to a file, which is there whole or not at all.
+// backupToFile downloads and verifies a backup, then renames it to file, so a partial backup never appears there. It
+// returns the backup's header and size in bytes.
 func (c *client) backupTo(cmd *cobra.Command, params *api.CreateBackupParams, file string) (h backup.Header, octets int64, err error) {
 	if err := replaceable(file); err != nil {
 		return h, 0, err
 	}
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*") // mode 0600
 	if err != nil {
-		if failed := new(fs.PathError); errors.As(err, &failed) { // its name is that of no file that anybody knows
+		if failed := new(fs.PathError); errors.As(err, &failed) { // hide the temporary file's name, which the user never chose
 			err = failed.Err
 		}
 		return h, 0, fmt.Errorf("cannot write to directory %s: %w", filepath.Dir(file), err)
@@ -156,7 +158,7 @@ func (c *client) backupTo(cmd *cobra.Command, params *api.CreateBackupParams, fi
 			os.Remove(f.Name())
 		}
 	}()
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // so that nothing is left behind
+	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // remove the temporary file on interrupt
 	defer stop()
 	if err = c.backup(ctx, cmd.ErrOrStderr(), params, f); err == nil {
 		err = f.Sync()
@@ -173,7 +175,8 @@ func (c *client) backupTo(cmd *cobra.Command, params *api.CreateBackupParams, fi
 	return h, octets, err
 }
 
-// replaceable refuses to write over what is no backup: a name is soon mistyped.
+// checkBackupDestination returns an error unless file is missing, empty or an earlier backup, so that a mistyped name
+// cannot destroy another file.
 func replaceable(file string) error {
 	if file == "" {
 		return errors.New("the file name is empty")

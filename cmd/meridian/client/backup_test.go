@@ -40,12 +40,12 @@ func TestBackupAndRestore(t *testing.T) {
 		want(0, "- service/www.example.com", append(strings.Fields(undo), "--yes")...)
 	}
 
-	// A record that was made since goes, too, so it asks.
+	// A restore also deletes records created since the backup, so it asks for confirmation.
 	want(0, "", "zone", "set", "example.com", "new.example.com", "300", "A", "192.0.2.1")
 	want(1, "This deletes 1 set of records", "restore", file)
 	want(0, "Restored", "restore", file, "--yes")
 
-	// Through pipes, and under a passphrase.
+	// Back up and restore through pipes, with a passphrase.
 	t.Setenv("MERIDIAN_PASSPHRASE", "correct horse battery")
 	whole := want(0, "MERIDIAN BACKUP 1\n", "backup", "-")
 	other := apiServer(t, webtest.New()).URL
@@ -54,7 +54,7 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 	t.Setenv("MERIDIAN_PASSPHRASE", "")
 
-	// What is no backup is neither restored nor written over.
+	// A file that is not a backup is neither restored nor overwritten.
 	text := filepath.Join(dir, "config.yaml")
 	for name, content := range map[string]string{text: "regions: []\n" + strings.Repeat("# more\n", 100), filepath.Join(dir, "cut"): whole[:len(whole)-1], filepath.Join(dir, "none"): ""} {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
@@ -73,7 +73,7 @@ func TestBackupAndRestore(t *testing.T) {
 	want(1, "no such file", "backup", filepath.Join(dir, "new"), "--passphrase-file", filepath.Join(dir, "nowhere"))
 	want(1, "there is no passphrase in ", "backup", filepath.Join(dir, "new"), "--passphrase-file", filepath.Join(dir, "none"))
 
-	// What cannot be is named by what somebody gave, before a node is asked.
+	// Invalid input is reported in the user's own terms, before any request is sent.
 	lines := filepath.Join(dir, "lines")
 	if err := os.WriteFile(lines, []byte("correct horse\nbattery staple\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -85,6 +85,6 @@ func TestBackupAndRestore(t *testing.T) {
 	if code := execute(t.Context(), []string{"backup", filepath.Join(dir, "new"), "--addr", addr, "--token", "one\ntwo"}, nil, &said, &said); code != 1 || !strings.Contains(said.String(), "the API token contains a line break") {
 		t.Errorf("exit code %d: %s", code, said.String())
 	}
-	addr += "/api/v1/" // as it stands in the documentation of the API
+	addr += "/api/v1/" // the form that the API documentation shows
 	want(0, "Wrote", "backup", file)
 }

@@ -28,24 +28,24 @@ import (
 
 const defaultAddr = "http://127.0.0.1:8080"
 
-// globals are the flags that every client command has.
+// globalFlags holds the flags that all client commands share, and the API client built from them.
 type globals struct {
 	addr, token, ca, output, context string
 
-	socket   string   // of a node, which is asked before the address
-	reason   string   // of what the command changes
-	override []string // safety rules that it may break
+	socket   string   // a node's Unix socket, tried before addr
+	reason   string   // --reason, for the audit log
+	override []string // safety rules that the change may break
 
-	conn *client // made once
+	conn *client // cached by connect
 }
 
-// client talks to the API of one node or another.
+// apiClient calls the REST API, and fails over between the configured addresses.
 type client struct {
 	*api.Client
 	rotation *rotation
 }
 
-// get reads what is at a path, each part of it given by itself.
+// get sends a GET request for the path made of the given segments, which it escapes.
 func (c *client) get(ctx context.Context, path ...string) (*http.Response, error) {
 	at := strings.TrimSuffix(c.Server, "/")
 	for _, part := range path {
@@ -58,7 +58,7 @@ func (c *client) get(ctx context.Context, path ...string) (*http.Response, error
 	return c.rotation.Do(req)
 }
 
-// connect gives the client that flags, environment and context ask for. It opens no connection yet.
+// connect returns the API client configured by the flags, environment and context. It does not open a connection.
 func (g *globals) connect() (*client, error) {
 	if g.conn != nil {
 		return g.conn, nil
@@ -97,7 +97,7 @@ func (g *globals) connect() (*client, error) {
 			return nil, fmt.Errorf("%s contains no PEM certificate (--ca or MERIDIAN_CA)", s.ca)
 		}
 	}
-	c, err := api.NewClient("http://node/api/v1", api.WithHTTPClient(r)) // the rotation puts the real address in
+	c, err := api.NewClient("http://node/api/v1", api.WithHTTPClient(r)) // the transport substitutes the real address
 	g.conn = &client{c, r}
 	return g.conn, err
 }
@@ -110,7 +110,7 @@ func (g *globals) checkOutput() error {
 	return fmt.Errorf("-o %q is not table, json or yaml", g.output)
 }
 
-// apiAddresses reads one address of an API, or several with commas between.
+// parseAPIAddresses parses a comma-separated list of HTTP, HTTPS or Unix socket addresses.
 func apiAddresses(text string) (list []*url.URL, _ error) {
 	for a := range strings.SplitSeq(text, ",") {
 		a = strings.TrimSpace(a)
@@ -121,7 +121,7 @@ func apiAddresses(text string) (list []*url.URL, _ error) {
 		if err != nil || !(u.Host != "" && (u.Scheme == "http" || u.Scheme == "https") || u.Scheme == "unix" && u.Host == "" && strings.HasPrefix(u.Path, "/")) {
 			return nil, fmt.Errorf("%q is not a valid API address; set --addr or MERIDIAN_ADDR to a URL such as %s", a, defaultAddr)
 		}
-		if u.Scheme != "unix" { // the routes bring that along
+		if u.Scheme != "unix" { // request paths already start with /api/v1
 			u.Path = strings.TrimSuffix(strings.TrimSuffix(u.Path, "/"), "/api/v1")
 		}
 		list = append(list, u)
@@ -129,38 +129,37 @@ func apiAddresses(text string) (list []*url.URL, _ error) {
 	return list, nil
 }
 
-// rotation sends a request to the first address that can serve it, beginning with
-// the one that did last. Writes carry an Idempotency-Key, so that one that got lost
-// on the way to an answer can be sent again.
+// failoverTransport sends a request to the first address that can serve it, starting with the one that served the
+// previous request. Writes carry an Idempotency-Key, so they can be retried safely when a response is lost.
 type rotation struct {
 	bases    []*url.URL
 	token    string
-	reason   string // that goes with every write
-	override string // likewise: safety rules
+	reason   string // sent with every write
+	override string // safety rules to override, sent with every write
 	roots    *x509.CertPool
-	patience time.Duration // until an answer begins, at each address
+	patience time.Duration // wait for response headers, per address
 
 	forPeople bool // responses are formatted as text, not printed as JSON or YAML
 
 	once sync.Once
-	http []*http.Client // by address
-	last atomic.Int32   // which address served the last request
+	http []*http.Client // one per address
+	last atomic.Int32   // index of the address that served the last request
 
-	withhold bool // writes are noted instead of sent
+	withhold bool // for --dry-run: record writes instead of sending them
 	withheld *withheld
 }
 
-// long makes calls of the client patient, once an address is found that answers
-// at all: a node that hangs would be waited for as long.
+// extendTimeout raises the response timeout for slow calls. It first finds a responsive address with the short timeout,
+// so that a hung node does not use up the long one.
 func (c *client) long(ctx context.Context, patience time.Duration) {
 	if len(c.rotation.bases) > 1 {
-		_, _ = read(c.GetCluster(ctx)) // what is wrong the call itself will say
+		_, _ = read(c.GetCluster(ctx)) // the real call reports any error
 	}
 	c.rotation.patience = patience
 	c.rotation.once = sync.Once{}
 }
 
-// Do is api.HttpRequestDoer.
+// Do implements [api.HttpRequestDoer]. It tries the next address after a network error or a 503 response.
 func (r *rotation) Do(req *http.Request) (*http.Response, error) {
 	if r.withhold && req.Method != http.MethodGet {
 		var err error
@@ -187,7 +186,7 @@ func (r *rotation) Do(req *http.Request) (*http.Response, error) {
 			}
 			r.http = append(r.http, &http.Client{
 				Transport:     t,
-				CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // the token is for this address only
+				CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to another address
 			})
 		}
 	})
@@ -241,7 +240,7 @@ func (r *rotation) Do(req *http.Request) (*http.Response, error) {
 	return nil, errors.Join(failed...)
 }
 
-// unreachable says what happened at an address and what to do.
+// unreachableError turns a network error at base into a message that suggests a remedy.
 func unreachable(base *url.URL, err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {
@@ -260,17 +259,18 @@ func unreachable(base *url.URL, err error) error {
 	return fmt.Errorf("%s cannot be reached: %w (check --addr or MERIDIAN_ADDR)", base, err)
 }
 
-// reply is an answer that is no refusal.
+// apiResponse is a successful API response, read in full.
 type reply struct {
 	header    http.Header
 	body      []byte
 	forPeople bool
 }
 
-// forPeopleKey is the context key that carries rotation.forPeople from a request to its reply.
+// textOutputKey is the context key that carries failoverTransport.textOutput from a request to its response.
 type forPeopleKey struct{}
 
-// shown returns the JSON body to decode for printing. If that is for people, its strings have no control characters.
+// displayBody returns the JSON body to decode for printing. For text output, control characters in its strings are
+// escaped.
 func (r *reply) shown() []byte {
 	if r.forPeople {
 		return escapeJSON(r.body)
@@ -278,16 +278,16 @@ func (r *reply) shown() []byte {
 	return r.body
 }
 
-// revision is what the answer's ETag says, as If-Match wants it.
+// revision returns the response's ETag, quoted as If-Match requires.
 func (r *reply) revision() string { return r.header.Get("ETag") }
 
-// unquoted is a revision without the quotes of an entity tag.
+// unquoteETag removes the quotes from an entity tag.
 func unquoted(tag string) string { return strings.Trim(tag, `"`) }
 
-// refusal is a problem that the API answered.
+// apiError is an error response from the API, in the form of problem details.
 type refusal struct {
 	api.Problem
-	file string // that was sent, for the lines of mistakes
+	file string // name of the uploaded file, printed with line numbers
 }
 
 func (r *refusal) Error() string {
@@ -312,13 +312,14 @@ func (r *refusal) Error() string {
 	return b.String()
 }
 
-// isKind says whether an error is a refusal of a kind.
+// isErrorKind reports whether err is an API error of the given kind, such as "not-found".
 func isKind(err error, kind string) bool {
 	var r *refusal
 	return errors.As(err, &r) && r.Kind == kind
 }
 
-// in gives the mistakes of a refusal the name of the file that was sent.
+// withFileName records the uploaded file's name in an API error, so that its problems print as file:line. It returns
+// err.
 func in(file string, err error) error {
 	var r *refusal
 	if errors.As(err, &r) {
@@ -327,7 +328,8 @@ func in(file string, err error) error {
 	return err
 }
 
-// read takes in what a call of api.Client gave.
+// readResponse reads and closes the response of an [api.Client] call. It returns an *apiError if the API reported a
+// problem.
 func read(res *http.Response, err error) (*reply, error) {
 	if err != nil {
 		return nil, err
@@ -348,13 +350,14 @@ func read(res *http.Response, err error) (*reply, error) {
 		return nil, fmt.Errorf("%s returned %s, which is not a Meridian API response; check --addr or MERIDIAN_ADDR", res.Request.URL.Host, res.Status)
 	}
 	r.Code = cmp.Or(r.Code, message.LegacyCode(r.Detail))
-	if r.Code == message.NoRoute { // commands ask for nothing else than what their version has
+	if r.Code == message.NoRoute { // this version of the API has every route that commands use
 		r.Detail = "the node at " + res.Request.URL.Host + " runs an older version that lacks this feature: upgrade it or use another node"
 	}
 	return nil, r
 }
 
-// decode parses a reply for printing, as by shown. Free text that is saved or sent back must come from the body itself.
+// decode unmarshals a response's displayBody, passing any earlier error through. The result is for printing: free text
+// that is saved or sent back must come from the raw body.
 func decode[T any](r *reply, err error) (v T, _ *reply, _ error) {
 	if err != nil {
 		return v, nil, err
@@ -365,7 +368,7 @@ func decode[T any](r *reply, err error) (v T, _ *reply, _ error) {
 	return v, r, nil
 }
 
-// header sets a header of one call.
+// withHeader returns a request editor that sets a header on one call.
 func header(name, value string) api.RequestEditorFn {
 	return func(_ context.Context, req *http.Request) error {
 		req.Header.Set(name, value)
@@ -373,7 +376,7 @@ func header(name, value string) api.RequestEditorFn {
 	}
 }
 
-// config is the configuration, decoded.
+// config fetches and decodes the cluster's configuration.
 func (c *client) config(ctx context.Context) (cfg policy.Config, err error) {
 	r, err := read(c.GetConfig(ctx, header("Accept", "application/json")))
 	if err != nil {
@@ -382,10 +385,10 @@ func (c *client) config(ctx context.Context) (cfg policy.Config, err error) {
 	return cfg, json.Unmarshal(r.body, &cfg)
 }
 
-// pages reads a list page by page, limit of its items at most, or all for 0.
-// next is where to go on if there is more.
+// fetchPages calls page repeatedly and returns up to limit items, or all items if limit is 0. If more remain, next is
+// the cursor at which to continue.
 func pages[T any](limit int, after string, page func(most int, after string) (items []T, next string, err error)) (all []T, next string, err error) {
-	const most = 1000 // of one page
+	const most = 1000 // items per page
 	all = []T{}
 	for {
 		want := most

@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// TestTheNextAddressTakesOver is A-10: any node that is left takes a drain.
+// TestFailoverToNextAddress checks that any surviving node accepts a drain.
 func TestTheNextAddressTakesOver(t *testing.T) {
 	node := loadedNode(t)
 	good := apiServer(t, node)
@@ -36,7 +36,8 @@ func TestTheNextAddressTakesOver(t *testing.T) {
 	}
 }
 
-// TestALostAnswerIsNotASecondWrite cuts the connection after the write was done: the next node is asked with the same key.
+// TestRetryAfterLostResponseWritesOnce drops the connection after a write has committed. The retry at the next node
+// must use the same idempotency key.
 func TestALostAnswerIsNotASecondWrite(t *testing.T) {
 	node := loadedNode(t)
 	inner := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
@@ -56,7 +57,7 @@ func TestALostAnswerIsNotASecondWrite(t *testing.T) {
 	}
 }
 
-// TestAnAddressThatHangsIsPassedOver has a server that accepts and says nothing.
+// TestHungAddressIsSkipped uses a server that accepts connections but never responds.
 func TestAnAddressThatHangsIsPassedOver(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -74,7 +75,7 @@ func TestAnAddressThatHangsIsPassedOver(t *testing.T) {
 	}
 }
 
-// TestALongWriteIsNotHeldUpByANodeThatHangs looks who answers before it becomes patient.
+// TestExtendTimeoutSkipsHungNode checks that the client finds a responsive node before it raises its timeout.
 func TestALongWriteIsNotHeldUpByANodeThatHangs(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -93,7 +94,7 @@ func TestALongWriteIsNotHeldUpByANodeThatHangs(t *testing.T) {
 	}
 }
 
-// TestApplyOverwritesNobody has somebody else's change come between the plan and the write (I-03).
+// TestApplyFailsOnConcurrentChange commits another user's change between the plan and the write (I-03).
 func TestApplyOverwritesNobody(t *testing.T) {
 	node := loadedNode(t)
 	inner := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
@@ -120,7 +121,7 @@ func TestApplyOverwritesNobody(t *testing.T) {
 	}
 }
 
-// A node of the version before lacks routes that a command asks for.
+// TestMissingRouteReportsOlderNode simulates an older node that lacks a route which the command needs.
 func TestTheNodeIsOfAnEarlierVersion(t *testing.T) {
 	inner := web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)})
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -133,9 +134,10 @@ func TestTheNodeIsOfAnEarlierVersion(t *testing.T) {
 	}
 }
 
-// TestBreakGlassGoesOverTheSocket that is beside the token, and without one to the address.
+// TestBreakGlassUsesUnixSocket checks that --break-glass uses the socket next to the token file, or the address if
+// there is no socket.
 func TestBreakGlassGoesOverTheSocket(t *testing.T) {
-	dir, err := os.MkdirTemp("", "glass") // a test's own directory may have too long a name
+	dir, err := os.MkdirTemp("", "glass") // t.TempDir may be too long for a socket path
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,22 +17,23 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// reasonFlag is --reason of a command that changes something: it goes with every write, for the audit.
+// addReasonFlag adds --reason to a command. Its value is sent with every write, for the audit log.
 func reasonFlag(c *cobra.Command, g *globals) {
 	c.Flags().StringVar(&g.reason, "reason", "", "reason to record in the audit log")
 }
 
-// overrideFlag is --override of a command that safety rules may refuse.
+// addOverrideFlag adds --override to a command that safety rules may reject.
 func overrideFlag(c *cobra.Command, g *globals) {
 	c.Flags().StringSliceVar(&g.override, "override", nil, "override this safety rule (admins only); list exactly the rules the change breaks")
 }
 
-// overrideHint is how to make a refused call all the same: the flags, exactly.
+// overrideHint returns a hint with the exact --override flags that would get a rejected request accepted, or "" if no
+// flags would.
 func overrideHint(p []api.Mistake) string {
 	var flags []string
 	for _, m := range p {
 		if m.Rule == "" {
-			return "" // there is more against it than rules, which nobody can override
+			return "" // this problem is not a safety rule, so it cannot be overridden
 		}
 		flags = append(flags, "--override "+m.Rule)
 	}
@@ -42,12 +43,13 @@ func overrideHint(p []api.Mistake) string {
 	return "\nAn admin can override this with: " + strings.Join(flags, " ")
 }
 
-// yesFlag is -y of a command that asks before it does something dangerous.
+// addYesFlag adds --yes (-y) to a command that asks for confirmation.
 func yesFlag(c *cobra.Command, yes *bool) {
 	c.Flags().BoolVarP(yes, "yes", "y", false, "skip the confirmation prompt")
 }
 
-// Confirm asks whoever is at the terminal, after saying what goes. Without a terminal only --yes will do.
+// Confirm prints a warning and asks the user whether to continue. It returns nil if yes is set or the user agrees.
+// Without a terminal, it fails unless yes is set.
 func Confirm(cmd *cobra.Command, yes bool, goes string) error {
 	if yes {
 		return nil
@@ -56,7 +58,7 @@ func Confirm(cmd *cobra.Command, yes bool, goes string) error {
 		return fmt.Errorf("%s\nNothing was changed. To confirm without a terminal, pass --yes (-y)", goes)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s\nContinue? [y/N] ", goes)
-	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // an end of input is a no
+	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // end of input means no
 	switch strings.ToLower(strings.TrimSpace(answer)) {
 	case "y", "yes":
 		return nil
@@ -64,30 +66,32 @@ func Confirm(cmd *cobra.Command, yes bool, goes string) error {
 	return errors.New("cancelled; nothing was changed")
 }
 
-// dry is --dry-run of a command whose call the API cannot rehearse: the call is
-// shown instead of sent, beside what it would touch, as far as reading tells.
+// dryRunner implements --dry-run for calls that have no dry run in the API. It prints the request instead of sending
+// it, along with the impact that the command worked out by reading.
 type dry struct {
 	on  bool
-	ask func() error // whether the cluster would take the call, where the API can say so
+	ask func() error // optional: asks the API whether it would accept the request
 }
 
+// addDryRunFlag adds --dry-run to a command and returns the dryRunner that the flag enables.
 func dryFlag(c *cobra.Command) *dry {
 	d := &dry{}
 	c.Flags().BoolVar(&d.on, "dry-run", false, "show the request and what it affects, without changing anything")
 	return d
 }
 
-// withheld is a request that was shown instead of sent.
+// capturedRequest is a write that --dry-run prints instead of sending.
 type withheld struct {
 	Method string          `json:"method"`
 	Path   string          `json:"path"`
-	Reason string          `json:"reason,omitempty"` // beside the body
+	Reason string          `json:"reason,omitempty"` // sent as a header
 	Body   json.RawMessage `json:"body,omitempty"`
 }
 
+// errRequestCaptured is returned by the transport in place of a response when it captures a write for --dry-run.
 var errWithheld = errors.New("the request was withheld")
 
-// withhold notes a request. A body that is no JSON is told by its size.
+// captureRequest records a request for printing. A body that is not JSON is replaced by its size and type.
 func withhold(req *http.Request) (*withheld, error) {
 	w := &withheld{Method: req.Method, Path: req.URL.RequestURI()}
 	if req.Body == nil {
@@ -105,7 +109,8 @@ func withhold(req *http.Request) (*withheld, error) {
 	return w, err
 }
 
-// show shows the call that was made while on, and what it touches. done is false without --dry-run.
+// preview implements --dry-run: it runs call with writes captured, then prints the request and its impact. Without
+// --dry-run, it does nothing and done is false.
 func (d *dry) show(cmd *cobra.Command, g *globals, conn *client, call func() (*http.Response, error), touches ...string) (done bool, err error) {
 	if !d.on {
 		return false, nil
@@ -156,7 +161,8 @@ func (d *dry) show(cmd *cobra.Command, g *globals, conn *client, call func() (*h
 	return true, nil
 }
 
-// changed makes a call and says what became of it, and then how to take it back.
+// sendWrite makes a write call and prints its result: as JSON or YAML, or as the message done followed by the nodes'
+// status and the output of printUndoHint.
 func changed(cmd *cobra.Command, g *globals, call func() (*http.Response, error), done string, back func(io.Writer)) error {
 	result, r, err := decode[api.WriteResult](read(call()))
 	if err != nil {
@@ -172,7 +178,7 @@ func changed(cmd *cobra.Command, g *globals, call func() (*http.Response, error)
 	return nil
 }
 
-// undo says which command takes a change back.
+// printUndo prints the command line that reverses a change.
 func undo(w io.Writer, words ...string) {
 	quoted := make([]string, len(words))
 	for i, word := range words {
@@ -181,13 +187,13 @@ func undo(w io.Writer, words ...string) {
 	fmt.Fprintf(w, "Undo: meridian %s\n", strings.Join(quoted, " "))
 }
 
-// noUndo says why nothing takes it back, and what to do instead.
+// printNoUndo prints why a change cannot be undone, or what to do instead.
 func noUndo(w io.Writer, why string) { fmt.Fprintf(w, "No undo: %s\n", why) }
 
-// maxKept is the largest text kept for undoing, in bytes.
+// maxUndoFileSize is the size limit of a file saved for undo, in bytes.
 const maxKept = 64 << 20
 
-// cache is the directory of what is kept for undoing.
+// undoDir returns the cache directory for files saved for undo, creating it if needed.
 func cache() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -197,8 +203,8 @@ func cache() (string, error) {
 	return dir, os.MkdirAll(dir, 0o700)
 }
 
-// keep puts what a write replaces where it can be put back from. It gives ""
-// when that is not possible, which is no reason not to write.
+// saveForUndo saves the content that a write replaces and returns the file's path. It returns "" on failure, which must
+// not stop the write.
 func keep(name string, text []byte) string {
 	dir, err := cache()
 	if err != nil || len(text) > maxKept {

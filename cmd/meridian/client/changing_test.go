@@ -16,14 +16,14 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// changing are command lines of every command that changes the cluster, in an
-// order in which they work, each with what comes in at standard input.
+// writeCommands lists command lines that change the cluster, with their standard input, in an order in which they
+// succeed.
 var changing = []struct{ line, input string }{
 	{"zone import -", strings.Replace(webtest.Zone, " 1 7200", " 2 7200", 1)},
 	{"zone import - --name example.org", strings.ReplaceAll(webtest.Zone, "example.com", "example.org")},
 	{"zone delete example.org -y", ""},
 	{"zone set example.com new.example.com 300 A 192.0.2.9", ""},
-	{"zone set example.com mail.example.com 300 MX 20.mx2.example.net.", ""}, // the dot is a space, see below
+	{"zone set example.com mail.example.com 300 MX 20.mx2.example.net.", ""}, // runLine turns the dot after 20 into a space
 	{"zone unset example.com mail.example.com MX", ""},
 	{"apply -f -", strings.Replace(webtest.Document, "ttl: 30", "ttl: 20", 1)},
 	{"apply --prune -y -f -", strings.Replace(webtest.Document, "ttl: 30", "ttl: 25", 1)},
@@ -67,7 +67,7 @@ var changing = []struct{ line, input string }{
 
 const oidcDocument = "issuer: https://id.example.com\nclientID: meridian\nredirectURL: https://gtm.example.com/api/v1/auth/oidc/callback\nroles: [{group: dns, role: viewer}]\n"
 
-// TestADryRunSendsNothing holds every command that changes something to --dry-run, and that to its word.
+// TestDryRunSendsNoWrites checks that every command that changes the cluster has --dry-run, and sends no write with it.
 func TestADryRunSendsNothing(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)
@@ -97,7 +97,7 @@ func TestADryRunSendsNothing(t *testing.T) {
 	sent = ""
 	seen := map[string]bool{}
 	lines := changing
-	for _, line := range []string{ // a rehearsal needs no draft to be there
+	for _, line := range []string{ // a dry run does not need the draft to exist
 		"draft create --title t --rollback 1", "draft approve d17", "draft reject d17 --comment why", "draft canary d17 --node ns1 --for 1m", "draft publish d17", "draft withdraw d17",
 		"zone secondary add example.com --primary 192.0.2.1", "zone secondary refresh example.net", "zone secondary approve example.net", "zone secondary promote example.net", "zone secondary remove example.net",
 		"drill start away", "drill abort d17", "drill approve d17", "delete service/www.example.com", "secret bind bound --to 192.0.2.0/24", "secret unbind bound",
@@ -133,7 +133,7 @@ func TestADryRunSendsNothing(t *testing.T) {
 			walk(sub)
 		}
 		path := strings.TrimPrefix(c.CommandPath(), "meridian ")
-		if f := c.Flags().Lookup("dry-run"); f != nil && !seen[path] && !slices.Contains([]string{"rollback", "undo", "restore", "cluster upgrade"}, path) { // they ask the API, and have tests of their own
+		if f := c.Flags().Lookup("dry-run"); f != nil && !seen[path] && !slices.Contains([]string{"rollback", "undo", "restore", "cluster upgrade"}, path) { // these use the API's dry run and have their own tests
 			t.Errorf("%s has --dry-run and is not tried here", path)
 		}
 		if c.HasParent() && !c.HasSubCommands() && seen[path] && c.Flags().Lookup("dry-run") == nil {
@@ -146,7 +146,8 @@ func TestADryRunSendsNothing(t *testing.T) {
 	walk(rootCommand())
 }
 
-// TestUndoTakesBack does each thing, then what it says to be its undoing, and compares what there is.
+// TestPrintedUndoRestoresState runs each write command and the undo command that it prints, and compares the state
+// before and after.
 func TestUndoTakesBack(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)
@@ -160,11 +161,11 @@ func TestUndoTakesBack(t *testing.T) {
 			}
 			all += out
 		}
-		for _, line := range []string{"zone export example.com", "zone export example.org", "oidc show"} { // what may not be there
+		for _, line := range []string{"zone export example.com", "zone export example.org", "oidc show"} { // these may not exist
 			out, _ := cli(t, addr, line, "")
 			all += out
 		}
-		var steady []string // no revisions, times and ids of new controls
+		var steady []string // lines without revisions, times and generated IDs
 		for l := range strings.Lines(all) {
 			if !strings.Contains(l, "revision") {
 				steady = append(steady, volatile.ReplaceAllString(l, "…"))
@@ -184,7 +185,7 @@ func TestUndoTakesBack(t *testing.T) {
 		before := everything()
 		out, code := cli(t, addr, line, c.input)
 		switch {
-		case strings.HasPrefix(line, "resume"): // nothing waits there; what it prints is in the transcripts
+		case strings.HasPrefix(line, "resume"): // no endpoint is held here; the transcripts cover the output
 			continue
 		case strings.HasPrefix(line, "cluster remove"):
 			if !strings.Contains(out, "ns2 is alive") {
@@ -195,7 +196,7 @@ func TestUndoTakesBack(t *testing.T) {
 			t.Fatalf("meridian %s: exit code %d: %s", line, code, out)
 		}
 		after := everything()
-		if after == before && !strings.HasPrefix(line, "user passwd") { // of a password nothing is shown
+		if after == before && !strings.HasPrefix(line, "user passwd") { // passwords are never shown
 			t.Errorf("meridian %s changes nothing that is compared here", line)
 		}
 		undone := false
@@ -222,14 +223,15 @@ func TestUndoTakesBack(t *testing.T) {
 			if got := everything(); got != before {
 				t.Errorf("meridian %s is not undone by what it says:\n%s%s", line, out, difference(before, got))
 			}
-			if out, code := cli(t, addr, line, c.input); code != 0 && !strings.Contains(line, "$TOKEN") { // for what comes after it
+			if out, code := cli(t, addr, line, c.input); code != 0 && !strings.Contains(line, "$TOKEN") { // redo it, since later commands depend on it
 				t.Fatalf("meridian %s, again: %s", line, out)
 			}
 		}
 	}
 }
 
-// TestDangerIsRefusedWithoutATerminal has each such command refuse with exit code 1, and change nothing.
+// TestConfirmationFailsWithoutTerminal checks that destructive commands exit with 1 and change nothing when they cannot
+// prompt.
 func TestDangerIsRefusedWithoutATerminal(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)
@@ -258,10 +260,10 @@ func TestDangerIsRefusedWithoutATerminal(t *testing.T) {
 	}
 }
 
-// volatile is what a change and its undoing may leave otherwise: times, and ids that are new each time.
+// volatile matches output that may differ after a change and its undo: times and generated IDs.
 var volatile = regexp.MustCompile(`"?\d{4}-\d\d-\d\dT[\d:.]+Z"?|\bc\d+\b|(age|startsIn|samples): \S+|\b[0-9a-f]{8}\b`)
 
-// shellWords splits a line that undo wrote as a shell would.
+// shellWords splits a line from printUndo as a shell would.
 func shellWords(line string) []string {
 	var list []string
 	for i, part := range strings.Split(strings.TrimSpace(line), "'") {
@@ -274,7 +276,7 @@ func shellWords(line string) []string {
 	return list
 }
 
-// cautious says whether a command line asks before it does something.
+// asksConfirmation reports whether the command in args has a --yes flag.
 func cautious(args []string) bool {
 	c, _, err := rootCommand().Find(args)
 	return err == nil && c.Flags().Lookup("yes") != nil

@@ -98,8 +98,8 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 	return c
 }
 
-// checked prints what a check found: as -o says it, or mistakes and warnings line by line. It
-// is done unless a table is wanted and there are no mistakes.
+// printCheckResult prints the errors and warnings found in a file, in the -o format. It returns errFound if there are
+// errors. If done is false, the caller prints its own success message.
 func (g *globals) checked(w io.Writer, file string, found, warnings []string) (done bool, err error) {
 	none := []string{}
 	done, err = g.structure(w, map[string]any{"file": file, "ok": len(found) == 0, "mistakes": append(none, found...), "warnings": append(none, warnings...)})
@@ -120,7 +120,7 @@ func (g *globals) checked(w io.Writer, file string, found, warnings []string) (d
 	return done, nil
 }
 
-// mistakes are the lines of what is wrong with an input; none when the error is of another sort.
+// validationProblems returns one line per problem in a validation error, or nil for any other error.
 func mistakes(err error) []string {
 	var e *policy.Error
 	if !errors.As(err, &e) || e.Kind != policy.Invalid {

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// chainCheck holds the flags of zone check --dnssec.
+// dnssecCheckFlags holds the flags of zone check --dnssec.
 type chainCheck struct {
 	on                   bool
 	resolver, anchorFile string
@@ -30,7 +30,7 @@ func (k *chainCheck) addFlags(c *cobra.Command) {
 	c.MarkFlagsMutuallyExclusive("dnssec", "name")
 }
 
-// args checks the arguments of either form of zone check.
+// validateArgs checks the arguments of either form of zone check.
 func (k *chainCheck) args(cmd *cobra.Command, args []string) error {
 	if k.on {
 		return exactly("ZONE", "such as example.com")(cmd, args)
@@ -41,6 +41,7 @@ func (k *chainCheck) args(cmd *cobra.Command, args []string) error {
 	return exactly("FILE", "a zone file, or - for standard input")(cmd, args)
 }
 
+// run validates the live zone's DNSSEC and prints the report. It returns errFound unless the zone is secure.
 func (k *chainCheck) run(cmd *cobra.Command, g *globals, name string) error {
 	zone, err := policy.ParseName(name)
 	if err != nil {
@@ -67,6 +68,7 @@ func (k *chainCheck) run(cmd *cobra.Command, g *globals, name string) error {
 	return nil
 }
 
+// options converts the flags to checker options. The defaults are the root trust anchors and the system's resolver.
 func (k *chainCheck) options(cmd *cobra.Command) (o dnscheck.Options, err error) {
 	anchors := []byte(dnscheck.RootAnchors)
 	if k.anchorFile != "" {

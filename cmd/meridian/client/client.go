@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// The exit codes of every command.
+// Exit codes shared by all commands.
 const (
 	exitOK    = 0
 	exitError = 1
@@ -23,10 +23,10 @@ const (
 // groupRun is the help group of the commands that run servers.
 const groupRun = "run"
 
-// errFound ends a command with exitFound. What was found has been printed.
+// errFound ends a command with exitFound, after it has printed its findings.
 var errFound error = exit{code: exitFound}
 
-// exit ends a command with a code of its own. Without a cause, what there is to say has been printed.
+// exitCodeError ends a command with a specific exit code. If cause is nil, no error message is printed.
 type exit struct {
 	code  int
 	cause error
@@ -34,7 +34,7 @@ type exit struct {
 
 func (e exit) Error() string { return fmt.Sprintf("exit code %d: %v", e.code, e.cause) }
 
-// Run runs one command line of root and gives its exit code.
+// Run executes one command line of root and returns its exit code.
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
 	root.SetArgs(joinWatch(args))
 	root.SetIn(in)
@@ -55,8 +55,8 @@ func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, 
 	return end.code
 }
 
-// Command is the program's command line: own, which are the commands that run nodes, and
-// the client's. commit is what the version was built from, if that is known.
+// Command returns the root command, with the client commands and own, the commands that run nodes. commit identifies
+// the source of the build, and may be empty.
 func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "meridian",
@@ -98,7 +98,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	f.StringVar(&g.ca, "ca", "", "CA certificate file for an HTTPS API (MERIDIAN_CA; default: system roots)")
 	f.StringVar(&g.context, "context", "", "saved context to use (MERIDIAN_CONTEXT; see meridian context)")
 	f.StringVarP(&g.output, "output", "o", "table", "output format: table, json or yaml")
-	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json", "yaml"}, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
+	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json", "yaml"}, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		return completeContexts(cmd, nil, begun)
 	})
@@ -146,7 +146,7 @@ func versionCommand(g *globals, version, commit string) *cobra.Command {
 	}
 }
 
-// writeVersion is version as -o says it.
+// writeVersion prints the version information as JSON or YAML.
 func writeVersion(w io.Writer, g *globals, version, commit string) error {
 	t, err := geo.Embedded()
 	if err != nil {

@@ -16,14 +16,14 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// rootCommand is the command line without the commands that run nodes.
+// rootCommand returns the root command without the commands that run nodes.
 func rootCommand() *cobra.Command { return Command("v0.0.0", "") }
 
 func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
 	return Run(ctx, rootCommand(), args, in, out, errs)
 }
 
-// meridianAt runs a command line against addresses.
+// runArgs runs a command against the API at addr, and returns its combined output and exit code.
 func meridianAt(t *testing.T, addr string, args ...string) (out string, code int) {
 	t.Helper()
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
@@ -33,7 +33,7 @@ func meridianAt(t *testing.T, addr string, args ...string) (out string, code int
 	return b.String(), code
 }
 
-// cli runs a command line with an input.
+// runLine is like runArgs, but takes a space-separated command line and standard input.
 func cli(t *testing.T, addr, line, input string) (out string, code int) {
 	t.Helper()
 	var b bytes.Buffer
@@ -45,13 +45,14 @@ func cli(t *testing.T, addr, line, input string) (out string, code int) {
 	return b.String(), code
 }
 
+// apiServer starts an HTTP server for a test node's API.
 func apiServer(t *testing.T, node *webtest.Node) *httptest.Server {
 	s := httptest.NewServer(web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)
 	return s
 }
 
-// loadedNode is a node with a zone and a configuration, brought in by the commands themselves.
+// loadedNode returns a test node with a zone and a configuration, loaded through the CLI.
 func loadedNode(t *testing.T) *webtest.Node {
 	t.Helper()
 	node := webtest.New()

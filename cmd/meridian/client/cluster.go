@@ -65,11 +65,11 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 	return c
 }
 
-// printTrying says which nodes answer by a draft that is not published.
+// printCanaryWarnings prints a warning for each running canary, naming the nodes that serve its draft.
 func printTrying(ctx context.Context, out io.Writer, conn *client) {
 	drafts, _, err := decode[api.DraftList](read(conn.ListDrafts(ctx)))
 	if err != nil {
-		return // the status stands without it
+		return // the status is useful without this
 	}
 	for _, v := range drafts.Items {
 		if v.State == "open" && v.Canary != nil && v.Canary.State == "running" {
@@ -102,7 +102,7 @@ the node you are connected to. Agents can be removed while they run.`,
 			if err != nil {
 				return err
 			}
-			if goes := removal(status, args[0]); goes != "" { // of nobody the cluster says so better
+			if goes := removal(status, args[0]); goes != "" { // for an unknown member, the API's error is better
 				if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
 					return err
 				}
@@ -121,7 +121,7 @@ the node you are connected to. Agents can be removed while they run.`,
 	return c
 }
 
-// removal says what the cluster loses with a member; nothing when there is no such member.
+// memberRemovalImpact describes the effect of removing a member. It returns "" if there is no such member.
 func removal(s api.ClusterStatus, name string) string {
 	i := slices.IndexFunc(s.Members, func(m api.MemberStatus) bool { return m.Node == name || m.Id == name })
 	if i < 0 {
@@ -183,7 +183,7 @@ func printCluster(w io.Writer, s api.ClusterStatus) {
 	table(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)
 }
 
-// clockText is how far a member's clock is ahead of that of the node that was asked.
+// clockOffsetText formats how far a member's clock is ahead of the queried node's.
 func clockText(m api.MemberStatus) string {
 	if m.Clock == nil {
 		return "-"
@@ -195,7 +195,7 @@ func clockText(m api.MemberStatus) string {
 	return sign + rounded(m.Clock.Difference)
 }
 
-// certificateText is the day on which a certificate runs out.
+// certificateExpiryText formats the date on which a node's certificate expires.
 func certificateText(c *api.NodeCertificate) string {
 	if c == nil {
 		return "-"

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// The exit codes of cluster check are those that monitoring plugins have.
+// Exit codes of cluster check, which follow the monitoring plugin convention.
 const (
 	checkWarning  = 1
 	checkCritical = 2
@@ -78,7 +78,8 @@ cluster could not be queried.`,
 	return c
 }
 
-// amiss divides what a node says is amiss. One of an earlier version does not say what is critical.
+// splitAlarms divides the alarms in a cluster status into critical ones and warnings. Older nodes do not mark alarms as
+// critical, so it derives those from their status.
 func amiss(s api.ClusterStatus) (critical, warnings []string) {
 	critical = s.Critical
 	if s.Spare == nil {
@@ -104,7 +105,7 @@ func printAmiss(w io.Writer, critical, warnings []string) {
 	printWarnings(w, warnings)
 }
 
-// printSpare says how many more members may go.
+// printFailureTolerance prints how many more voters and vantages the cluster can lose.
 func printSpare(w io.Writer, s api.ClusterStatus) {
 	if s.Spare != nil {
 		spare := policy.Spare{Voters: s.Spare.Voters, Vantages: s.Spare.Vantages}

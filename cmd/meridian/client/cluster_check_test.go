@@ -10,7 +10,7 @@ import (
 
 func TestClusterCheck(t *testing.T) {
 	for name, c := range map[string]struct {
-		status string // what the node answers beside the rest
+		status string // extra fields of the status response
 		code   int
 		want   string
 	}{

@@ -14,13 +14,14 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// completionPatience is how long a shell waits for names. There are none when it takes longer.
+// completionTimeout limits how long shell completion waits for the API. After that, it offers no candidates.
 const completionPatience = time.Second
 
-// source gives the names that may stand in some place, each perhaps with a tab and what it is.
+// completionSource returns candidates for shell completion. Each may be followed by a tab and a description.
 type source func(ctx context.Context, c *client) []string
 
-// names asks a source within the shell's patience. Whatever goes wrong there are no names: a shell has no place for errors.
+// completions returns a source's candidates within completionTimeout. It returns none on any error, because a shell
+// cannot show errors.
 func (g *globals) names(ctx context.Context, from source) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionPatience)
 	defer cancel()
@@ -32,7 +33,7 @@ func (g *globals) names(ctx context.Context, from source) []string {
 	return from(ctx, c)
 }
 
-// complete completes the arguments of a command, one source for each.
+// completeArgs returns a function that completes each positional argument from its own source.
 func complete(g *globals, sources ...source) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		if len(args) >= len(sources) {
@@ -42,33 +43,34 @@ func complete(g *globals, sources ...source) cobra.CompletionFunc {
 	}
 }
 
-// completeEach completes every argument from one source.
+// completeEach returns a function that completes every argument from the same source.
 func completeEach(g *globals, from source) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		return starting(g.names(cmd.Context(), from), begun), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
+// filterByPrefix removes the names that do not start with prefix, in place.
 func starting(names []string, begun string) []string {
 	return slices.DeleteFunc(names, func(n string) bool { return !strings.HasPrefix(n, begun) })
 }
 
-// fixed are names that need no API.
+// fixedNames returns a completion source for a constant list.
 func fixed(names ...string) source {
 	return func(context.Context, *client) []string { return slices.Clone(names) }
 }
 
-// listed are the names of a kind that get shows.
+// listedNames returns a completion source for the names in the list of a resource kind.
 func listed(k kind) source {
 	return func(ctx context.Context, c *client) []string {
 		list, _, err := decode[struct {
 			Items []struct {
 				ID, Name, Endpoint, Target string
-				CIDR                       string // of places, or
+				CIDR                       string // places have a CIDR or an ASN
 				ASN                        uint32
 				Names                      []string
-				Action, Reason             string // of controls
-				Role                       string // of tokens
+				Action, Reason             string // controls only
+				Role                       string // tokens only
 			}
 		}](read(k.list(c, ctx)))
 		if err != nil {
@@ -98,7 +100,7 @@ func listed(k kind) source {
 	}
 }
 
-// kindNames are the names of a kind of getKinds.
+// kindNames returns a completion source for the objects of the named kind in getKinds.
 func kindNames(name string) source {
 	return func(ctx context.Context, c *client) []string {
 		if k, ok := kindNamed(name); ok {
@@ -108,6 +110,7 @@ func kindNames(name string) source {
 	}
 }
 
+// endpointNames lists all endpoints as POOL/NAME, for completion.
 func endpointNames(ctx context.Context, c *client) []string { return kindNames("health")(ctx, c) }
 
 func zoneNames(ctx context.Context, c *client) []string { return kindNames("zones")(ctx, c) }
@@ -129,7 +132,7 @@ func memberNames(ctx context.Context, c *client) []string {
 	return names
 }
 
-// targetNames are all that a control may be on.
+// targetNames lists every target that a control can apply to, for completion.
 func targetNames(ctx context.Context, c *client) []string {
 	cfg, err := c.config(ctx)
 	if err != nil {
@@ -161,7 +164,7 @@ func targetNames(ctx context.Context, c *client) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// loadNames are all that has a load.
+// loadTargetNames lists the targets that can have a reported load, for completion.
 func loadNames(ctx context.Context, c *client) (names []string) {
 	for _, n := range targetNames(ctx, c) {
 		if !strings.HasPrefix(n, "provider/") && !strings.HasPrefix(n, "az/") && !strings.HasPrefix(n, "label/") {
@@ -171,7 +174,8 @@ func loadNames(ctx context.Context, c *client) (names []string) {
 	return names
 }
 
-// drainedNames are what undrain and lift take: controls of an action, or with "" of any, and what they are on.
+// controlNames returns a completion source for the IDs and targets of controls with the given action, or of all
+// controls if action is "".
 func drainedNames(action string) source {
 	return func(ctx context.Context, c *client) []string {
 		list, _, err := decode[api.ControlList](read(c.ListControls(ctx)))
@@ -188,6 +192,7 @@ func drainedNames(action string) source {
 	}
 }
 
+// completeGet completes the kind and name arguments of get.
 func completeGet(g *globals, kinds []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 0 {
@@ -204,7 +209,7 @@ func completeGet(g *globals, kinds []string) cobra.CompletionFunc {
 	}
 }
 
-// completeExplain completes names of services, and fields while what is begun is one.
+// completeExplain completes the arguments of explain: a service name or configuration field path, then a record type.
 func completeExplain(g *globals) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 1 {
@@ -235,6 +240,7 @@ func completeExplain(g *globals) cobra.CompletionFunc {
 	}
 }
 
+// completeAssume completes the ACTION:TARGET value of explain --assume.
 func completeAssume(g *globals) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		what, _, ok := strings.Cut(begun, ":")
@@ -249,7 +255,7 @@ func completeAssume(g *globals) cobra.CompletionFunc {
 	}
 }
 
-// completeContexts completes a context's name, from the file alone.
+// completeContexts completes a context's name from the contexts file, without calling the API.
 func completeContexts(_ *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 	p, _, err := readContexts()
 	if err != nil || len(args) > 0 {
@@ -262,7 +268,8 @@ func completeContexts(_ *cobra.Command, args []string, begun string) ([]string, 
 	return starting(names, begun), cobra.ShellCompDirectiveNoFileComp
 }
 
-// completeAssignments completes NAME= of arguments such as us-east=12.5, after so many others.
+// completeAssignments completes the NAME= part of arguments such as us-east=12.5, once at least after other arguments
+// are given.
 func completeAssignments(g *globals, after int, from source) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		if len(args) < after || strings.Contains(begun, "=") {

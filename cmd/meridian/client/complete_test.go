@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestCompletionIsSilent asks where nobody answers, where nobody listens, and with no token.
+// TestCompletionIsSilent checks that completion prints no error for a hung node, a closed port, a missing token or a
+// bad address.
 func TestCompletionIsSilent(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

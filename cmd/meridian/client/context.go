@@ -126,7 +126,8 @@ func contextUse(*globals) *cobra.Command {
 	}
 }
 
-// shown is a context as it is listed. Its token is not in it.
+// contextView is a context as context list and context show print it. It names the token's source, but never prints the
+// token.
 type shown struct {
 	Name    string `json:"name"`
 	Current bool   `json:"current"`
@@ -134,6 +135,7 @@ type shown struct {
 	TokenFrom string `json:"tokenFrom"`
 }
 
+// view returns the printable form of the named context.
 func (p contexts) shown(name string) shown {
 	v := p.Contexts[name]
 	s := shown{Name: name, Current: name == p.Current, apiContext: v, TokenFrom: "nowhere"}
@@ -148,7 +150,7 @@ func (p contexts) shown(name string) shown {
 	return s
 }
 
-// tilde is a file as a person writes it.
+// abbreviateHome replaces the home directory at the start of a path with ~.
 func tilde(file string) string {
 	home, err := os.UserHomeDir()
 	if rest, ok := strings.CutPrefix(file, home+string(filepath.Separator)); err == nil && ok {

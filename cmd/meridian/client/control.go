@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// controlFlags are those of every command that puts a control in force.
+// controlFlags holds the flags shared by the commands that create a control: drain, share and force.
 type controlFlags struct {
 	body          api.ControlRequest
 	lasts, begins string
@@ -37,6 +37,7 @@ func (f *controlFlags) add(c *cobra.Command, g *globals) {
 	c.Flags().StringVar(&f.lasts, "for", "", "lift automatically after this long, such as 2h (default: never)")
 }
 
+// addRampFlags adds the flags for a gradual change.
 func (f *controlFlags) addRamp(c *cobra.Command) {
 	c.Flags().StringVar(&f.over, "over", "", "move clients in even steps over this period, such as 10m (default: all at once)")
 	c.Flags().IntSliceVar(&f.steps, "steps", nil, "percentage of its clients the target keeps after each step, such as 75,50,25,0")
@@ -45,7 +46,7 @@ func (f *controlFlags) addRamp(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.back, "back-when", nil, "roll back and lift the control when this condition is true (repeatable)")
 }
 
-// run puts the control in force.
+// run validates the flags and creates the control on target.
 func (f *controlFlags) run(cmd *cobra.Command, g *globals, target string) error {
 	body := f.body
 	if strings.TrimSpace(body.Reason) == "" {
@@ -79,7 +80,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globals, target string) error 
 	return control(cmd, g, body, f.rehearse, f.wait, !f.yes && !f.glass.on && body.Action != "force-up")
 }
 
-// ramp is the plan that the flags make, nil without any.
+// rampPlan returns the ramp that the flags describe, or nil if the change is not gradual.
 func (f *controlFlags) ramp() (*api.RampPlan, error) {
 	if f.over == "" && len(f.steps) == 0 {
 		if f.every != "" || len(f.pause) > 0 || len(f.back) > 0 {
@@ -98,7 +99,7 @@ func (f *controlFlags) ramp() (*api.RampPlan, error) {
 	return p, err
 }
 
-// ahead reads a flag's time to come.
+// parsePositiveDuration validates a flag's duration and returns it in the API's format.
 func ahead(flag, text string) (string, error) {
 	var d policy.Duration
 	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
@@ -168,7 +169,8 @@ A service cannot be the target, because its clients have nowhere else to go.`,
 	return c
 }
 
-// control puts a control in force and says what came of it.
+// createControl creates a control and prints the result. If ask is set, it first confirms any outage that the control
+// would cause. If wait is set, it waits for the TTL window to close.
 func control(cmd *cobra.Command, g *globals, body api.ControlRequest, rehearse *dry, wait, ask bool) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -207,7 +209,7 @@ func control(cmd *cobra.Command, g *globals, body api.ControlRequest, rehearse *
 	}
 	out := cmd.OutOrStdout()
 	if done, err := g.structured(out, r.body); done || err != nil {
-		if err == nil && wait { // the same, when it is over
+		if err == nil && wait { // wait as with text output, but silently
 			return awaitQuietly(cmd, conn, made.Id)
 		}
 		return err
@@ -257,7 +259,7 @@ func control(cmd *cobra.Command, g *globals, body api.ControlRequest, rehearse *
 	return nil
 }
 
-// phrases are what a control does to its target, and what it has done.
+// actionVerbs returns the infinitive and past tense of a control's action, such as "drain" and "Drained".
 func phrases(v api.ControlCreated) (does, did string) {
 	switch v.Action {
 	case "force-up":
@@ -274,7 +276,7 @@ func phrases(v api.ControlCreated) (does, did string) {
 	return "drain", "Drained"
 }
 
-// commandOf is the command that makes a control like one there is.
+// controlCommandLine returns the arguments of the command that would create a control like v.
 func commandOf(v api.Control) []string {
 	switch v.Action {
 	case "force-up", "force-down":
@@ -290,7 +292,7 @@ func commandOf(v api.Control) []string {
 	return []string{"drain", v.Target}
 }
 
-// describeControl shows a control with what it covers and which others stand against it.
+// describeControl prints a control with the endpoints that it covers, the controls that overlap it, and its TTL window.
 func describeControl(cmd *cobra.Command, g *globals, conn *client, id string) error {
 	v, r, err := decode[api.Control](read(conn.GetControl(cmd.Context(), id)))
 	if err != nil {
@@ -307,7 +309,7 @@ func describeControl(cmd *cobra.Command, g *globals, conn *client, id string) er
 	return nil
 }
 
-// printControl shows of a control what a row does not.
+// printControlDetails prints the details of a control that its table row omits.
 func printControl(w io.Writer, v api.Control) {
 	if v.Problem != "" {
 		fmt.Fprintf(w, "\nProblem: %s\n", v.Problem)

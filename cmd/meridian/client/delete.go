@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// objectIDs are the kinds of object, as their ids begin.
+// objectKindIDs returns the sorted KIND prefixes of object IDs, such as "pool".
 func objectIDs() (list []string) {
 	for _, k := range policy.ObjectKinds {
 		list = append(list, k.ID)
@@ -52,6 +52,7 @@ zones use meridian zone delete, and for records meridian zone unset.`,
 	return c
 }
 
+// deleteObjects removes objects from the current configuration and applies the result.
 func deleteObjects(cmd *cobra.Command, g *globals, objects []string, force, dryRun, yes bool) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -71,7 +72,7 @@ func deleteObjects(cmd *cobra.Command, g *globals, objects []string, force, dryR
 		switch {
 		case kind == "zone" && ok:
 			return fmt.Errorf("to delete a zone, run meridian zone delete %s", name)
-		case !ok || !known || kind != dropped.ID || name == "": // the API has safetyRule besides, the command safety-rule alone
+		case !ok || !known || kind != dropped.ID || name == "": // the API also accepts safetyRule, but this command only safety-rule
 			return fmt.Errorf("%q is not a valid KIND/NAME; the kinds are %s", object, strings.Join(objectIDs(), ", "))
 		case !dropped.Remove(&cfg, dropped.Plain(name)):
 			return fmt.Errorf("there is no %s", object)
@@ -85,7 +86,7 @@ func deleteObjects(cmd *cobra.Command, g *globals, objects []string, force, dryR
 	if err != nil {
 		return err
 	}
-	// The document without them, on that very revision: what somebody else adds meanwhile is not deleted.
+	// Apply the reduced document at the revision that was read, so that concurrent additions are not pruned.
 	a := &write{prune: true, force: force, revision: revision, given: true}
 	if dryRun {
 		return users(a.rehearse(cmd, g, conn, text), text)
@@ -93,7 +94,8 @@ func deleteObjects(cmd *cobra.Command, g *globals, objects []string, force, dryR
 	return users(a.bring(cmd, g, conn, text, yes), text)
 }
 
-// users says which objects name what would go, where a refusal points into the document without it, which nobody has seen.
+// explainStillInUse rewrites an API error to name the objects that still refer to a deleted one. The original error
+// points into text, a generated document that the user has not seen.
 func users(err error, text []byte) error {
 	var r *refusal
 	var doc map[string][]struct {
@@ -104,7 +106,7 @@ func users(err error, text []byte) error {
 		return err
 	}
 	for i, p := range r.Problems {
-		parts := strings.SplitN(p.Pointer, "/", 4) // "", the list, the place in it, the rest
+		parts := strings.SplitN(p.Pointer, "/", 4) // "", list name, index, remainder
 		if len(parts) < 3 {
 			continue
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// describableForms lists the object IDs that describe accepts, for help and errors.
 const describable = "region/NAME, pool/NAME, endpoint/POOL/NAME, service/NAME, zone/NAME or monitor/NAME"
 
 func describeCommand(g *globals) *cobra.Command {
@@ -59,10 +60,10 @@ OBJECT is control/ID or one of
 	return c
 }
 
-// described is all there is to know of an object.
+// objectDescription is the output of describe for one object.
 type described struct {
 	Object    string               `json:"object"`
-	Revision  uint64               `json:"revision"` // of the configuration, or of the zone, that changed it last
+	Revision  uint64               `json:"revision"` // the configuration or zone revision that last changed it
 	Spec      json.RawMessage      `json:"spec"`
 	Uses      []string             `json:"uses"`
 	UsedBy    []string             `json:"usedBy"`
@@ -71,10 +72,10 @@ type described struct {
 	Answers   []answered           `json:"answers"`
 	Detection *detection           `json:"detection,omitempty"`
 
-	alone bool // one endpoint, whose health is shown in full
+	alone bool // the object is one endpoint, so its health is shown in full
 }
 
-// answered is what some clients are answered now.
+// countryAnswer is one answer that clients in a sample country currently get, with its probability.
 type answered struct {
 	Service   string   `json:"service"`
 	Type      string   `json:"type"`
@@ -84,6 +85,7 @@ type answered struct {
 	Endpoints []string `json:"endpoints"`
 }
 
+// describe collects the spec, references, health, controls and current answers of an object given as KIND/NAME.
 func (c *client) describe(ctx context.Context, object string) (*described, error) {
 	kind, name, _ := strings.Cut(object, "/")
 	if name == "" {
@@ -134,7 +136,7 @@ func (c *client) describe(ctx context.Context, object string) (*described, error
 	return d, d.answers(ctx, c, what.services)
 }
 
-// spec takes in an object as it is declared.
+// loadSpec sets the object's spec and revision from an API response.
 func (d *described) spec(res *http.Response, err error) error {
 	r, err := read(res, err)
 	if err != nil {
@@ -145,7 +147,7 @@ func (d *described) spec(res *http.Response, err error) error {
 	return nil
 }
 
-// endpoint takes the endpoint out of its pool.
+// loadEndpoint fetches the pool of POOL/NAME and sets the spec to that endpoint's.
 func (d *described) endpoint(ctx context.Context, c *client, name string) error {
 	pool, endpoint, _ := strings.Cut(name, "/")
 	if err := d.spec(c.GetPool(ctx, pool)); err != nil {
@@ -172,7 +174,7 @@ func (d *described) endpoint(ctx context.Context, c *client, name string) error 
 	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, some(names))
 }
 
-// service is what the service's pools reach.
+// serviceCoverage returns the pools and endpoints that the described service uses.
 func (d *described) service(cfg *policy.Config) reach {
 	var s policy.Service
 	if json.Unmarshal(d.Spec, &s) != nil {
@@ -184,7 +186,7 @@ func (d *described) service(cfg *policy.Config) reach {
 	return r
 }
 
-// zone takes in what is at the apex, and finds the services with a name in the zone.
+// loadZone sets the spec to the zone's apex records, and returns the services that have a name in the zone.
 func (d *described) zone(ctx context.Context, c *client, cfg *policy.Config, name string) (r reach, err error) {
 	list, _, err := decode[api.ZoneList](read(c.ListZones(ctx)))
 	if err != nil {
@@ -221,6 +223,7 @@ func (d *described) zone(ctx context.Context, c *client, cfg *policy.Config, nam
 	return r, err
 }
 
+// checkedBy reports whether the monitor checks endpoint e, either directly or as the default of pool p.
 func checkedBy(p *policy.Pool, e *policy.Endpoint, monitor string) bool {
 	one, several := p.Monitor, p.Monitors
 	if e.Monitor != "" || e.Monitors != nil {
@@ -229,7 +232,7 @@ func checkedBy(p *policy.Pool, e *policy.Endpoint, monitor string) bool {
 	return one == monitor || several != nil && slices.Contains(slices.Concat(several.All, several.Any, several.Of), monitor)
 }
 
-// relate says what the object uses and who uses it.
+// setReferences fills in Uses and UsedBy.
 func (d *described) relate(cfg *policy.Config, kind string, what reach) {
 	var pools []string
 	for _, p := range what.pools {
@@ -249,7 +252,7 @@ func (d *described) relate(cfg *policy.Config, kind string, what reach) {
 	}
 }
 
-// uses are the regions and monitors of a pool and its endpoints.
+// poolDependencies returns the IDs of the regions and monitors that a pool's endpoints use.
 func uses(cfg *policy.Config, object string) (list []string) {
 	for i := range cfg.Pools {
 		p := &cfg.Pools[i]
@@ -270,6 +273,8 @@ func uses(cfg *policy.Config, object string) (list []string) {
 	return list
 }
 
+// loadHealth fetches the health of the endpoints that the object covers. For a monitor, it keeps only that monitor's
+// checks.
 func (d *described) health(ctx context.Context, c *client, kind, name string, what reach) error {
 	if d.alone {
 		h, _, err := decode[api.EndpointHealth](read(c.GetHealth(ctx, name)))
@@ -292,7 +297,7 @@ func (d *described) health(ctx context.Context, c *client, kind, name string, wh
 	return err
 }
 
-// controls finds those on the object, on what it is in and on parts of it.
+// loadControls fetches the controls that target the object or any endpoint that it covers.
 func (d *described) controls(ctx context.Context, c *client, cfg *policy.Config, what reach) error {
 	list, _, err := decode[api.ControlList](read(c.ListControls(ctx)))
 	for _, v := range list.Items {
@@ -304,12 +309,14 @@ func (d *described) controls(ctx context.Context, c *client, cfg *policy.Config,
 	return err
 }
 
-// sampled are the countries whose clients are shown, one or two of each continent.
+// sampleCountries are the countries for which describe shows answers, one per continent.
 var sampled = []string{"US", "BR", "DE", "ZA", "SG", "AU"}
 
-// maxServices is of how many services the answers are shown.
+// maxDescribedServices limits the number of services for which describe shows answers.
 const maxServices = 4
 
+// loadAnswers fetches each service's current answers for the sample countries. It tries AAAA only if there is no A
+// answer.
 func (d *described) answers(ctx context.Context, c *client, services []string) error {
 	for _, s := range services[:min(len(services), maxServices)] {
 		for _, typ := range []string{"A", "AAAA"} {

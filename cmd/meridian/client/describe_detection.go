@@ -9,13 +9,14 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// detection is how long a monitor takes to find that an endpoint hangs.
+// detectionTime is how long a monitor takes to detect a hung endpoint.
 type detection struct {
 	Expected policy.Duration `json:"expected"` // while the vantages that vote now keep working
 	AtMost   policy.Duration `json:"atMost"`   // when some of them are lost too
 }
 
-// detectionOf returns nil unless object is a monitor that probes. endpoints must hold only that monitor's checks.
+// detectionTimeOf returns the detection time of object, or nil unless it is a monitor that probes. endpoints must hold
+// only that monitor's checks.
 func detectionOf(cfg *policy.Config, object string, endpoints []api.EndpointHealth) *detection {
 	i := slices.IndexFunc(cfg.Monitors, func(m policy.Monitor) bool { return object == "monitor/"+m.Name })
 	if i < 0 || cfg.Monitors[i].Signal != nil {

@@ -62,7 +62,7 @@ func (d *described) print(cmd *cobra.Command) error {
 	return nil
 }
 
-// onAPage is health with the last few samples only.
+// trimSamples returns a copy of h with at most three samples per check and vantage.
 func onAPage(h api.EndpointHealth) api.EndpointHealth {
 	const most = 3
 	h.Checks = slices.Clone(h.Checks)
@@ -76,7 +76,7 @@ func onAPage(h api.EndpointHealth) api.EndpointHealth {
 	return h
 }
 
-// ballotRows says who voted what, check by check.
+// ballotRows returns one table row per check, with its verdict and the vantages' votes.
 func ballotRows(list []api.EndpointHealth) (rows [][]string) {
 	for _, h := range list {
 		for _, c := range h.Checks {
@@ -86,7 +86,7 @@ func ballotRows(list []api.EndpointHealth) (rows [][]string) {
 	return rows
 }
 
-// ballotText is who voted what, in one line.
+// ballotText formats the vantages' votes on one line.
 func ballotText(ballots []api.Ballot) string {
 	var votes []string
 	for _, b := range ballots {
@@ -111,7 +111,7 @@ func (d *described) printControls(w io.Writer) {
 	table(w, controlHeading, rows)
 }
 
-// printAnswers shows what clients are answered; countries that are answered alike share a row.
+// printAnswers prints the current answers. Countries that get the same answer share a row.
 func (d *described) printAnswers(w io.Writer) {
 	if len(d.Answers) == 0 {
 		return

@@ -23,7 +23,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// digQuery is what dig asks.
+// digQuery holds the question and flags of the dig command.
 type digQuery struct {
 	servers []string
 	client  string
@@ -32,7 +32,7 @@ type digQuery struct {
 	qtype   uint16
 }
 
-// digAnswer is what one server answered.
+// digAnswer is one server's response to a digQuery.
 type digAnswer struct {
 	Node    string   `json:"node,omitempty"`
 	Server  string   `json:"server"`
@@ -85,6 +85,7 @@ Exits with 1 if a node does not respond.`,
 	return c
 }
 
+// run queries all servers in parallel and prints their answers. It fails if any server does not respond.
 func (q *digQuery) run(cmd *cobra.Command, g *globals) error {
 	msg, err := q.message()
 	if err != nil {
@@ -119,7 +120,7 @@ func (q *digQuery) run(cmd *cobra.Command, g *globals) error {
 	return nil
 }
 
-// message is the query, with a client subnet if one is given.
+// message builds the DNS query, with an EDNS Client Subnet option if --client is set.
 func (q *digQuery) message() (*dns.Msg, error) {
 	m := new(dns.Msg)
 	m.SetQuestion(q.name, q.qtype)
@@ -146,7 +147,8 @@ func (q *digQuery) message() (*dns.Msg, error) {
 	return m, nil
 }
 
-// targets are the servers to ask: those of the command line, or each member's first.
+// targets returns an empty digAnswer for each server to query: those in --server, or else the first DNS address of each
+// node.
 func (q *digQuery) targets(ctx context.Context, g *globals) ([]digAnswer, error) {
 	var list []digAnswer
 	for _, s := range q.servers {
@@ -174,7 +176,8 @@ func (q *digQuery) targets(ctx context.Context, g *globals) ([]digAnswer, error)
 	return list, nil
 }
 
-// reachableAt is where a node that listens on every address can be asked: at the address of its cluster port.
+// dialableAddress returns the address at which to query a DNS listener. If the node listens on all addresses, it uses
+// the host of the node's cluster address.
 func reachableAt(listen, cluster string) string {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {
@@ -189,7 +192,7 @@ func reachableAt(listen, cluster string) string {
 	return net.JoinHostPort(host, port)
 }
 
-// ask fills in what a server answers. An answer that was cut short is asked for again over TCP.
+// exchange sends msg to a.Server and stores the response in a. It retries a truncated response over TCP.
 func (q *digQuery) ask(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -226,6 +229,7 @@ func (q *digQuery) ask(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 	}
 }
 
+// printDigAnswers prints each server's answer, and whether the answers agree.
 func printDig(w io.Writer, list []digAnswer) {
 	var rows [][]string
 	said := map[string][]string{}

@@ -10,7 +10,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// nameServer answers A for everything with one address, and scope 20 when there is a client subnet.
+// startNameServer starts a DNS server that answers every query with one A record, and with scope 20 if it has a client
+// subnet. It returns the server's address.
 func nameServer(t *testing.T, address string) string {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")

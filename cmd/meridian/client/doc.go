@@ -1,15 +1,23 @@
-// Package client is the commands that operators use. They know a cluster by its REST API
-// alone (package web/api): whatever a command does, any program can do.
+// Package client implements the operator commands of the meridian CLI. It must know a
+// cluster only through the REST API (package web/api), so that any program can do what a
+// command does.
 //
-// [Command] is the whole command line and [Run] runs one. A command is in the file of its
-// name, or of what it is about: undrain in drain.go, rollback in history.go. What they share:
+// Start reading at [Command], which builds the command tree, and [Run], which executes a
+// command line. resume.go is a short example of a command. Each command is in the file of
+// its name, except that undrain is in lift.go and undo in rollback.go. The shared code is in:
 //
-//	settings.go   where the API is: flags, environment, contexts
-//	call.go       calls to the API, at one node or the next, and its refusals
-//	print.go      answers as tables, JSON or YAML
-//	text.go       numbers, times and lists as people read them
-//	changing.go   what every change has: --reason, --override, --yes, --dry-run, and its undoing
-//	watch.go      -w
-//	complete.go   completion for shells
-//	reach.go      which endpoints and services a target covers
+//	api_client.go           the API client and global flags
+//	api_failover.go         retrying a request at the next node
+//	api_response.go         decoding responses and API errors
+//	connection_settings.go  the address and token, from flags, environment or context
+//	arguments.go            validating arguments and flag values
+//	completion.go           shell completion
+//	write_commands.go       --reason, --override, --yes, and sending a write
+//	dry_run.go              --dry-run
+//	undo_hints.go           printing how to undo a change
+//	target_coverage.go      the endpoints and services that a target covers
+//	output.go               tables, JSON, YAML and colours
+//	output_escaping.go      escaping control characters in untrusted text
+//	format.go               numbers, times and lists as text
+//	watch.go                --watch
 package client

@@ -68,6 +68,7 @@ func draftState(v api.Draft) string {
 	return string(v.State)
 }
 
+// reviewsText lists a draft's reviewers, with + for an approval and - for a rejection.
 func reviewsText(v api.Draft) string {
 	var list []string
 	for _, r := range v.Reviews {
@@ -80,13 +81,13 @@ func reviewsText(v api.Draft) string {
 	return orDash(strings.Join(list, " "))
 }
 
-// draftArgs makes a command take a draft.
+// withDraftIDArg makes c require and complete a draft ID, and returns c.
 func draftArgs(g *globals, c *cobra.Command) *cobra.Command {
 	c.Args, c.ValidArgsFunction = exactly("ID", "from meridian draft list"), complete(g, draftNames)
 	return c
 }
 
-// draftNames are the open drafts, with their titles.
+// draftNames lists the open drafts with their titles, for completion.
 func draftNames(ctx context.Context, c *client) (names []string) {
 	list, _, err := decode[api.DraftList](read(c.ListDrafts(ctx)))
 	if err != nil {
@@ -150,7 +151,8 @@ func draftShow(g *globals) *cobra.Command {
 	})
 }
 
-// printBehind shows how healthy what is behind the changed services is, and how the conditions of a canary stand.
+// printDraftHealth prints the available endpoints of the services that a draft changes, and the state of its canary's
+// abort conditions.
 func printBehind(out io.Writer, v api.DraftShown) {
 	if len(v.Health) > 0 {
 		fmt.Fprintln(out, "Available endpoints (up and not drained):")
@@ -257,7 +259,8 @@ func sendDraft(cmd *cobra.Command, g *globals, rehearse *dry, into string, body 
 	return nil
 }
 
-// draftAct is a command that does one thing with a draft.
+// draftActionCommand makes c a command that takes a draft ID, sends call, and prints the result with after. --dry-run
+// prints impact.
 func draftAct(g *globals, c *cobra.Command, touches string, call func(cmd *cobra.Command, conn *client, id string) (*http.Response, error), after func(cmd *cobra.Command, id string, w api.WriteResult)) *cobra.Command {
 	var rehearse *dry
 	c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -284,6 +287,7 @@ func draftAct(g *globals, c *cobra.Command, touches string, call func(cmd *cobra
 	return draftArgs(g, c)
 }
 
+// draftReviewCommand returns draft approve or draft reject, depending on verdict.
 func draftReview(g *globals, verdict string) *cobra.Command {
 	var comment string
 	done, short := "Approved", "Approve someone else's draft"

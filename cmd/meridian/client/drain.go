@@ -16,9 +16,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// targetForms lists the forms of a control's target, for help and errors.
 const targets = policy.TargetForms
 
-// targetLines is targets where lines are short.
+// targetFormsHelp is targetForms, wrapped and indented for help texts.
 var targetLines = "  " + strings.Replace(targets, " endpoint/", "\n  endpoint/", 1)
 
 func drainCommand(g *globals) *cobra.Command {
@@ -59,9 +60,10 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 	return c
 }
 
+// conditionFormsHelp lists the conditions that --pause-when and --back-when accept.
 const conditions = "  down:TARGET, signal:NAME, load:pool/NAME>90 (percent of its capacity),\n  load:region/NAME>90 or latency:region/NAME>250ms"
 
-// exactly is one argument, explained when it is missing.
+// exactlyOneArg returns a validator that requires one argument. Its error gives the argument's name and the hint what.
 func exactly(name, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
@@ -95,7 +97,8 @@ down. Other controls that cover the same endpoints still apply.`,
 	}, "", "under any control")
 }
 
-// lifting makes a command that lifts the controls of an action, or with "" of any.
+// liftControlsCommand makes c a command that lifts controls by ID or target. A target matches controls with the given
+// action, or all controls if action is "". word completes the error "TARGET is not ...".
 func lifting(g *globals, c *cobra.Command, action, word string) *cobra.Command {
 	var glass breakGlassFlags
 	var over string
@@ -140,9 +143,10 @@ func lifting(g *globals, c *cobra.Command, action, word string) *cobra.Command {
 	return c
 }
 
-// left is how long it is until a time, for a flag.
+// durationUntil formats the time until at as a flag value, in whole seconds and at least 1s.
 func left(at time.Time) string { return max(time.Second, time.Until(at).Round(time.Second)).String() }
 
+// gradualLiftParams converts --over to the parameters of DeleteControl. It returns nil if over is empty.
 func overParams(over string) (*api.DeleteControlParams, error) {
 	if over == "" {
 		return nil, nil
@@ -151,6 +155,7 @@ func overParams(over string) (*api.DeleteControlParams, error) {
 	return &api.DeleteControlParams{Over: d}, err
 }
 
+// liftControls deletes the given controls, and prints the commands that would create them again.
 func lift(cmd *cobra.Command, g *globals, conn *client, found []api.Control, params *api.DeleteControlParams, rehearse *dry) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	var bodies []json.RawMessage
@@ -185,11 +190,11 @@ func lift(cmd *cobra.Command, g *globals, conn *client, found []api.Control, par
 			if v.Phase == "planned" || v.Phase == "near" {
 				again = append(again, "--in", left(v.StartsAt))
 			}
-			if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // from where it was
+			if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // resume the ramp at its current step
 				steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
 				again = append(again, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
 			}
-			if !v.ExpiresAt.IsZero() { // as long as it would have gone on
+			if !v.ExpiresAt.IsZero() { // keep the remaining duration
 				lasts := left(v.ExpiresAt)
 				if v.StartsAt.After(time.Now()) {
 					lasts = v.ExpiresAt.Sub(v.StartsAt).String()
@@ -208,7 +213,8 @@ func lift(cmd *cobra.Command, g *globals, conn *client, found []api.Control, par
 	return err
 }
 
-// breakGlassFlags let a command use a node's own token, on that node, when the cluster cannot be asked.
+// breakGlassFlags holds the flags that let a command act on a single node with that node's own token, while the cluster
+// has no leader.
 type breakGlassFlags struct {
 	on   bool
 	file string
@@ -219,7 +225,7 @@ func (b *breakGlassFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&b.file, "token-file", "", "for --break-glass: path to breakglass.token in the node's data directory")
 }
 
-// apply puts the node's token in the place of the caller's.
+// apply replaces the user's token in g with the node's break-glass token, if --break-glass is set.
 func (b *breakGlassFlags) apply(g *globals) error {
 	switch {
 	case !b.on && b.file == "":
@@ -234,7 +240,8 @@ func (b *breakGlassFlags) apply(g *globals) error {
 		return fmt.Errorf("cannot read the break-glass token: %w", err)
 	}
 	g.token = strings.TrimSpace(string(data))
-	// The socket beside it proves where we are. A node of an older version has none, and a copy of the token neither.
+	// Using the socket next to the token proves that the caller is on the node. There is none for an older node or a
+	// copied token.
 	if at, err := filepath.Abs(filepath.Join(filepath.Dir(b.file), policy.SocketName)); err == nil {
 		if f, err := os.Stat(at); err == nil && f.Mode()&os.ModeSocket != 0 {
 			g.socket = at

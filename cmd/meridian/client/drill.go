@@ -59,7 +59,7 @@ func drillPlans(g *globals) *cobra.Command {
 	}
 }
 
-// planText is what a plan does, in a few words.
+// drillPlanSummary describes a drill plan in a few words.
 func planText(p *api.DrillPlan) string {
 	switch m := p.Simulate; {
 	case len(p.Evacuate) > 0:
@@ -75,7 +75,7 @@ func planText(p *api.DrillPlan) string {
 	}
 }
 
-// drillPlanNames are the plans, with their titles.
+// drillPlanNames lists the drill plans with their titles, for completion.
 func drillPlanNames(ctx context.Context, c *client) (names []string) {
 	list, _, err := decode[api.DrillPlanList](read(c.ListDrillPlans(ctx)))
 	if err != nil {
@@ -87,7 +87,7 @@ func drillPlanNames(ctx context.Context, c *client) (names []string) {
 	return names
 }
 
-// drillNames are the runs that go on.
+// activeDrillNames lists the unfinished drill runs, for completion.
 func drillNames(ctx context.Context, c *client) (names []string) {
 	list, _, err := decode[api.DrillList](read(c.ListDrills(ctx)))
 	if err != nil {
@@ -188,7 +188,8 @@ watching. To stop the drill, run meridian drill abort.`,
 	return c
 }
 
-// followDrill shows a run's timeline as it grows, until the run is over.
+// followDrill prints a run's timeline as it grows, until the run ends. It returns an error if the run fails or is
+// aborted.
 func followDrill(cmd *cobra.Command, conn *client, id string) error {
 	out := cmd.OutOrStdout()
 	shown, index := 0, ""
@@ -197,7 +198,7 @@ func followDrill(cmd *cobra.Command, conn *client, id string) error {
 		query := func(_ context.Context, req *http.Request) error {
 			if index != "" {
 				q := req.URL.Query()
-				q.Set("wait", "5s") // well within the time that an answer may take
+				q.Set("wait", "5s") // well below the response timeout
 				q.Set("index", index)
 				req.URL.RawQuery = q.Encode()
 			}
@@ -242,7 +243,7 @@ func followDrill(cmd *cobra.Command, conn *client, id string) error {
 	}
 }
 
-// markPractice labels a text that is about a practice run.
+// markPractice appends " (practice)" to text if practice is set.
 func markPractice(text string, practice bool) string {
 	if practice {
 		return text + " (practice)"
@@ -334,7 +335,7 @@ func printSchedule(out io.Writer, r api.Drill) {
 	table(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
 }
 
-// printNote prints a line of a drill's timeline. A note that only marks the start of a phase has no text of its own.
+// printTimelineEntry prints a line of a drill's timeline. It omits text that only repeats the phase.
 func printNote(out io.Writer, at time.Time, width int, phase, text string) {
 	if text == phase {
 		width, text = 0, ""
@@ -342,7 +343,7 @@ func printNote(out io.Writer, at time.Time, width int, phase, text string) {
 	fmt.Fprintln(out, strings.TrimSpace(fmt.Sprintf("%s  %-*s %s", at.UTC().Format("15:04:05.0"), width, phase, text)))
 }
 
-// drillAct is a command that aborts or approves a run.
+// drillActionCommand returns drill abort or drill approve, depending on verb.
 func drillAct(g *globals, verb string) *cobra.Command {
 	short, done, back := "Stop a drill and roll back its changes", "Aborted", "start another drill"
 	if verb == "approve" {

@@ -65,7 +65,7 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 			met = map[bool]string{true: "yes", false: "no"}[*v.Met]
 		}
 		achieved := orDash(rounded(v.Achieved))
-		if o := v.Outage; o != nil && o.Total != "" { // a failover counts from its first failed probe
+		if o := v.Outage; o != nil && o.Total != "" { // a failover is timed from its first failed probe
 			if achieved = rounded(o.Total); o.AtLeast {
 				achieved = "at least " + achieved
 			}
@@ -75,7 +75,7 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 	table(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
 }
 
-// awaitReport gives the report of a run that is over, or an empty one when that takes long.
+// awaitReport polls for the report of a finished run. It returns an empty report after 5 seconds.
 func awaitReport(ctx context.Context, conn *client, id string) (report api.Report) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// durationFlag is a flag that takes durations as documents do, so days work too.
+// durationFlag is a flag value that parses durations as configuration documents do, so it also accepts days.
 type durationFlag time.Duration
 
 func (d *durationFlag) Set(text string) error {

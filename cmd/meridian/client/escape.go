@@ -10,13 +10,15 @@ import (
 	"unicode/utf8"
 )
 
-// Output for people contains text from other users and from probed servers, which must not control the terminal or
-// forge a line. Two layers see to that. A textWriter escapes the control characters in everything a command prints,
-// but cannot tell whose line breaks it sees. So escapeJSON escapes those in API responses before they are formatted.
+// Text output contains strings from other users and from probed servers, which must not control the terminal or forge a
+// line. Two layers prevent that. An escapingWriter escapes the control characters in everything a command prints, but
+// cannot tell the command's line breaks from foreign ones. So escapeJSON escapes those in API responses before they are
+// formatted.
 
-// A textWriter escapes control characters, except for line breaks, tabs and the colours that painted adds.
+// escapingWriter escapes control characters, except for line breaks, tabs and the colours that colourStatus adds.
 type textWriter struct{ w io.Writer }
 
+// colouredWord matches a word in the escape sequences that colourStatus writes.
 var paintedWord = regexp.MustCompile(`\x1b\[(\d+)m([a-z-]+)\x1b\[0m`)
 
 func (t textWriter) Write(p []byte) (int, error) {
@@ -37,7 +39,7 @@ func (t textWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// verbatim returns w without its escaping. It is for JSON, YAML, exports and backups, and for moving the cursor.
+// unescapedWriter returns w without its escaping. It is for JSON, YAML, exports and backups, and for moving the cursor.
 func verbatim(w io.Writer) io.Writer {
 	if t, ok := w.(textWriter); ok {
 		return t.w
@@ -64,10 +66,10 @@ func escapeExcept(s, keep string) string {
 	return b.String()
 }
 
-// jsonEscape matches the escape sequences of JSON, which are the only way for a line break to be in one of its strings.
+// jsonEscape matches JSON escape sequences, which are the only way for a JSON string to contain a line break.
 var jsonEscape = regexp.MustCompile(`\\(u00[01][0-9a-fA-F]|.)`)
 
-// escapeJSON returns a document like body in whose strings the ASCII control characters are escaped as by escape.
+// escapeJSON returns a copy of a JSON document in which the strings' ASCII control characters are escaped as by escape.
 func escapeJSON(body []byte) []byte {
 	return jsonEscape.ReplaceAllFunc(body, func(sequence []byte) []byte {
 		var s string

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
+// hostileText contains terminal escape sequences and a forged line.
 const hostile = "x\x1b]0;title\x07\u009b2K\u202e\r\nFORGED"
 
 func TestOtherUsersTextStaysText(t *testing.T) {

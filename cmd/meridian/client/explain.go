@@ -61,11 +61,13 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 	c.Flags().StringVar(&from, "client", "", "address, prefix, city/Paris, country/DE or AS64500 (default: your address as the node sees it)")
 	c.Flags().StringVar(&draft, "draft", "", "answer as if this YAML or JSON document were applied (- for standard input)")
 	c.Flags().StringArrayVar(&assume, "assume", nil, "simulate down:TARGET, up:TARGET or drain:TARGET (repeatable)")
-	_ = c.RegisterFlagCompletionFunc("assume", completeAssume(g)) // the flags are there
+	_ = c.RegisterFlagCompletionFunc("assume", completeAssume(g)) // fails only for an unknown flag
 	_ = c.MarkFlagFilename("draft", "yaml", "yml", "json")
 	return c
 }
 
+// explainAnswer asks the API to explain the answer to a query, optionally under a draft document, and prints the
+// explanation.
 func explain(cmd *cobra.Command, g *globals, args []string, from, draft string, assume []string) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -101,6 +103,7 @@ func explain(cmd *cobra.Command, g *globals, args []string, from, draft string, 
 	return err
 }
 
+// nameAndTypeArgs validates arguments of the form NAME [TYPE].
 func nameAndType(cmd *cobra.Command, args []string) error {
 	if len(args) < 1 || len(args) > 2 {
 		return fmt.Errorf("%s takes a name and an optional record type, for example: %s www.example.com AAAA", cmd.CommandPath(), cmd.CommandPath())

@@ -64,7 +64,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 	return c
 }
 
-// serveHTTP serves at the address that a flag gave, until ctx ends.
+// serveHTTP serves h at addr until ctx is done. flag names the option that set addr, for messages.
 func serveHTTP(ctx context.Context, flag, addr string, h http.Handler, log *slog.Logger) error {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
@@ -79,7 +79,7 @@ func serveHTTP(ctx context.Context, flag, addr string, h http.Handler, log *slog
 	return nil
 }
 
-// webhookCluster is an externaldns.Cluster.
+// webhookCluster implements [externaldns.Cluster] with an API client.
 type webhookCluster struct{ conn *client }
 
 func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*reply, error) {
@@ -99,7 +99,7 @@ func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64,
 	if err == nil && into != nil {
 		err = json.Unmarshal(r.body, into)
 	}
-	if err != nil || path == "/session" { // which has no revision
+	if err != nil || path == "/session" { // a session has no revision
 		return 0, err
 	}
 	return strconv.ParseUint(unquoted(strings.TrimPrefix(r.revision(), "W/")), 10, 64)
@@ -115,7 +115,7 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 	if !ok || r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests {
 		return err
 	}
-	for i := range r.Problems { // positions in a request that the operator never sees
+	for i := range r.Problems { // these positions refer to a request that the operator never sees
 		r.Problems[i].Line, r.Problems[i].Pointer = 0, ""
 	}
 	return fmt.Errorf("%w: %w", externaldns.ErrRejected, r)

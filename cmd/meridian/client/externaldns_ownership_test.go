@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
+// wantRejected checks that creating the records fails with the message why, and leaves the pools unchanged.
 func (w *webhook) rejects(why string, records ...string) {
 	w.t.Helper()
 	before := w.node.State().Pools.Sum()
@@ -72,7 +73,7 @@ func TestWebhookKeepsNamesOutOfEachOthersPools(t *testing.T) {
 	w.operator("apply -f -", "services: [{name: front.example.com, steer: {pool: shop}}]")
 	w.rejects("belongs to shop.example.com", at("evil", "192.0.2.66"))
 
-	// Sharing an endpoint gives a name no say in the pool.
+	// Sharing an endpoint gives a name no control over the pool.
 	w.write("create", http.StatusNoContent, at("guest", "192.0.2.7"))
 	move("192.0.2.7", "192.0.2.66", http.StatusInternalServerError, "guest")
 	move("192.0.2.7", "192.0.2.8", http.StatusInternalServerError, "store")

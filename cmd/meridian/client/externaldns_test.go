@@ -16,7 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// webhook is a provider in front of a node. Tests call it by the published contract, as ExternalDNS does.
+// webhookFixture is an ExternalDNS provider in front of a test node. Tests call it through the webhook protocol, as
+// ExternalDNS does.
 type webhook struct {
 	t         *testing.T
 	node      *webtest.Node
@@ -52,6 +53,7 @@ func newWebhook(t *testing.T) *webhook {
 	return w
 }
 
+// call sends a webhook request, requires the given status, and returns the response body.
 func (w *webhook) call(method, path, body string, status int) string {
 	w.t.Helper()
 	req, res := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
@@ -62,18 +64,21 @@ func (w *webhook) call(method, path, body string, status int) string {
 	return strings.TrimSpace(res.Body.String())
 }
 
+// write posts a plan that has the records under verb, such as "create".
 func (w *webhook) write(verb string, status int, records ...string) string {
 	w.t.Helper()
 	return w.call(http.MethodPost, "/records", fmt.Sprintf(`{%q:[%s]}`, verb, strings.Join(records, ",")), status)
 }
 
-// has reports whether a record reads back exactly as the provider adjusts it, which is when ExternalDNS leaves it alone.
+// has reports whether a record reads back exactly as the provider adjusts it. ExternalDNS rewrites any record that does
+// not.
 func (w *webhook) has(record string) bool {
 	w.t.Helper()
 	adjusted := w.call(http.MethodPost, "/adjustendpoints", "["+record+"]", http.StatusOK)
 	return adjusted != "[]" && strings.Contains(w.call(http.MethodGet, "/records", "", http.StatusOK), adjusted[1:len(adjusted)-1])
 }
 
+// runAsOperator runs a CLI command directly against the node, bypassing the provider.
 func (w *webhook) operator(line, input string) {
 	w.t.Helper()
 	if out, code := cli(w.t, w.addr, line, input); code != 0 {
@@ -89,7 +94,8 @@ func (w *webhook) wantSteering(name, want string) {
 	}
 }
 
-// webhookRecord is a record in example.com. Annotations are like "pool=eu", or "set=eu" for the set identifier.
+// webhookRecord returns the JSON of a record in example.com. Annotations have the form "pool=eu", or "set=eu" for the
+// set identifier.
 func webhookRecord(name, typ, target string, annotations ...string) string {
 	var set string
 	var properties []string

@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// schema is what the contract says of a value, as far as it is told to people.
+// schema holds the parts of an OpenAPI schema that explain prints.
 type schema struct {
 	Ref         string      `yaml:"$ref"`
 	Type        typeNames   `yaml:"type"`
@@ -39,10 +39,10 @@ type schema struct {
 	MinLength *int     `yaml:"minLength"`
 	MaxLength *int     `yaml:"maxLength"`
 
-	name string // of the schema, when it has one
+	name string // component name, if the schema has one
 }
 
-// typeNames is a type, or several.
+// typeNames is a schema's type keyword, which holds one name or a list.
 type typeNames []string
 
 func (t *typeNames) UnmarshalYAML(n *yaml.Node) error {
@@ -53,9 +53,10 @@ func (t *typeNames) UnmarshalYAML(n *yaml.Node) error {
 	return n.Decode((*[]string)(t))
 }
 
-// properties are fields in the order in which they are written down.
+// properties lists the fields of an object schema in document order.
 type properties []property
 
+// property is a named field of an object schema.
 type property struct {
 	name string
 	*schema
@@ -72,7 +73,7 @@ func (p *properties) UnmarshalYAML(n *yaml.Node) error {
 	return nil
 }
 
-// schemas are all of them by name.
+// loadSchemas parses the embedded OpenAPI document once and returns its schemas by name.
 var schemas = sync.OnceValues(func() (map[string]*schema, error) {
 	var doc struct {
 		Components struct {
@@ -86,7 +87,8 @@ var schemas = sync.OnceValues(func() (map[string]*schema, error) {
 	return doc.Components.Schemas, err
 })
 
-// resolved follows a reference. What stands beside it takes the place of what it leads to.
+// resolve follows $ref and single-element allOf. A description, examples or default next to a reference override those
+// of its target.
 func (s *schema) resolved(all map[string]*schema) *schema {
 	for s.Ref != "" || len(s.AllOf) == 1 && s.Properties == nil {
 		beside := s
@@ -113,7 +115,7 @@ func (s *schema) resolved(all map[string]*schema) *schema {
 	return s
 }
 
-// fields are the children of a value: its own, those of its alternatives, and those of a list's items.
+// fields returns a schema's properties, including those of its alternatives and of its list items.
 func (s *schema) fields(all map[string]*schema) (list properties) {
 	s = s.resolved(all)
 	list = slices.Clone(s.Properties)
@@ -130,7 +132,7 @@ func (s *schema) fields(all map[string]*schema) (list properties) {
 	return list
 }
 
-// needs are the children that must be given.
+// requiredFields returns the names of the required properties of a schema, or of its list items.
 func (s *schema) needs(all map[string]*schema) []string {
 	s = s.resolved(all)
 	if s.Items != nil {
@@ -139,7 +141,8 @@ func (s *schema) needs(all map[string]*schema) []string {
 	return s.Required
 }
 
-// objectKinds are the kinds that a path may begin with: what the document lists, and what else is written.
+// rootFields returns the names that can start a field path: the configuration's object kinds, and the other request
+// bodies that users write.
 func objectKinds(all map[string]*schema) properties {
 	list := properties{}
 	for _, p := range all["Config"].fields(all) {
@@ -155,7 +158,7 @@ func objectKinds(all map[string]*schema) properties {
 	return list
 }
 
-// objectKind finds a kind of object of the configuration by any of its names, singular or plural.
+// findObjectKind finds a kind of configuration object by any of its names, singular or plural.
 func objectKind(name string) (policy.ObjectKind, bool) {
 	for _, k := range policy.ObjectKinds {
 		if slices.Contains([]string{k.Name, k.List, k.ID, k.Path}, name) {
@@ -165,7 +168,8 @@ func objectKind(name string) (policy.ObjectKind, bool) {
 	return policy.ObjectKind{}, false
 }
 
-// fieldAt finds what a path such as pool.endpoints.weight leads to. ok is false when it is none.
+// lookupField returns the schema at a path such as pool.endpoints.weight, and whether that field is required. ok is
+// false if there is no such field.
 func fieldAt(path string) (at *schema, needed, ok bool, err error) {
 	all, err := schemas()
 	if err != nil {
@@ -188,7 +192,8 @@ func fieldAt(path string) (at *schema, needed, ok bool, err error) {
 	return at.resolved(all), needed, true, nil
 }
 
-// almostField says where a path leaves the schema, when so much of it is one that it was hardly meant as a DNS name.
+// mistypedFieldHint returns a hint that names the first unknown part of a path whose first two parts are a valid field,
+// and so is unlikely to be meant as a DNS name. Otherwise it returns "".
 func almostField(path string) string {
 	i := strings.LastIndexByte(path, '.')
 	if i < 0 || !strings.Contains(path[:i], ".") {
@@ -198,7 +203,7 @@ func almostField(path string) string {
 	if !ok || err != nil {
 		return almostField(path[:i])
 	}
-	all, _ := schemas() // read before
+	all, _ := schemas() // cached, and loaded without error above
 	var names []string
 	for _, p := range at.fields(all) {
 		names = append(names, p.name)
@@ -207,7 +212,7 @@ func almostField(path string) string {
 	return fmt.Sprintf("%s has no field %q, so this is treated as a DNS name; available fields: %s", path[:i], last, cmp.Or(strings.Join(names, ", "), "none"))
 }
 
-// field is what is told of a value.
+// fieldDoc is the documentation of a configuration field, as explain prints it.
 type field struct {
 	Path        string  `json:"path"`
 	Type        string  `json:"type"`
@@ -220,22 +225,22 @@ type field struct {
 	Example     any     `json:"example,omitempty"`
 	Fields      []field `json:"fields,omitempty"`
 
-	example string // in its own order
+	example string // Example as YAML, with its keys in the original order
 }
 
-// told makes what is told of a value, with its children but not theirs.
+// doc returns the documentation of the field at path, without its subfields.
 func (s *schema) told(path string, needed bool) field {
-	all, _ := schemas() // read before
+	all, _ := schemas() // cached; the caller has checked the error
 	r := s.resolved(all)
 	f := field{Path: path, Type: r.typeText(all), Required: needed, Description: r.meaning(all), Unit: r.unit(), Range: r.limits(all), Values: r.Enum, Default: r.Default}
 	if len(r.Examples) > 0 {
-		_ = r.Examples[0].Decode(&f.Example) // it was read as YAML before
+		_ = r.Examples[0].Decode(&f.Example) // already parsed as YAML
 		f.example = exampleText(r.Examples[0])
 	}
 	return f
 }
 
-// meaning is the description, of a list without one that of its items.
+// descriptionText returns the schema's description. A list without one uses that of its items.
 func (s *schema) meaning(all map[string]*schema) string {
 	if s.Description == "" && s.Items != nil {
 		return s.Items.resolved(all).meaning(all)
@@ -243,6 +248,7 @@ func (s *schema) meaning(all map[string]*schema) string {
 	return strings.TrimSpace(s.Description)
 }
 
+// typeText returns a readable name for the schema's type, such as "list of duration".
 func (s *schema) typeText(all map[string]*schema) string {
 	r := s.resolved(all)
 	switch {
@@ -271,7 +277,7 @@ func (s *schema) typeText(all map[string]*schema) string {
 	return cmp.Or(strings.Join(r.Type, " or "), "any")
 }
 
-// unit is the unit of values that have one by their type.
+// unitText describes the notation of durations, percentages and timestamps. It returns "" for other types.
 func (s *schema) unit() string {
 	switch {
 	case s.name == "Duration":
@@ -284,7 +290,7 @@ func (s *schema) unit() string {
 	return ""
 }
 
-// limits are the bounds of a value, of its items or of its alternatives.
+// rangeText describes the bounds on the value, length or item count of a schema and its alternatives.
 func (s *schema) limits(all map[string]*schema) string {
 	r := s.resolved(all)
 	var parts []string

@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// tellField tells of a value and lists its children.
+// printFieldDoc prints the documentation of a configuration field and lists its subfields.
 func tellField(g *globals, w io.Writer, path string, s *schema, needed bool) error {
 	all, err := schemas()
 	if err != nil {
@@ -59,6 +59,7 @@ func tellField(g *globals, w io.Writer, path string, s *schema, needed bool) err
 	return nil
 }
 
+// joinValues formats values as a comma-separated list.
 func listText(list []any) string {
 	var texts []string
 	for _, v := range list {
@@ -67,7 +68,7 @@ func listText(list []any) string {
 	return strings.Join(texts, ", ")
 }
 
-// valueText is a value on one line, as YAML's flow form.
+// flowYAML formats a value as one line of YAML in flow style.
 func valueText(v any) string {
 	if v == nil {
 		return ""
@@ -87,7 +88,7 @@ func valueText(v any) string {
 	return strings.TrimSpace(string(text))
 }
 
-// exampleText is an example as YAML in its own order: on one line if it fits.
+// exampleText formats an example as YAML with its keys in the original order, on one line if it fits.
 func exampleText(n yaml.Node) string {
 	var plain func(n *yaml.Node, style yaml.Style)
 	plain = func(n *yaml.Node, style yaml.Style) {
@@ -115,7 +116,7 @@ func exampleText(n yaml.Node) string {
 	return strings.TrimSpace(string(text))
 }
 
-// wrapped is a text in lines of at most so many characters.
+// wrapText splits text at spaces into lines of at most width characters.
 func wrapped(text string, most int) (lines []string) {
 	line := ""
 	for _, word := range strings.Fields(text) {

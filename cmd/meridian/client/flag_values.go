@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// trimmed drops the spaces in a list flag that was typed as "a, b".
+// trimEach trims the spaces around each item of a list flag that was typed as "a, b".
 func trimmed(list []string) (out []string) {
 	for _, item := range list {
 		out = append(out, strings.TrimSpace(item))
@@ -15,7 +15,8 @@ func trimmed(list []string) (out []string) {
 	return out
 }
 
-// fromFlags drops line numbers from the refusal of a request that was built from flags, which the user never saw.
+// withoutLineNumbers removes line numbers from the API error for a request that was built from flags, since the user
+// never saw its body.
 func fromFlags(err error) error {
 	if r, ok := errors.AsType[*refusal](err); ok {
 		if r.Code == message.Unreadable {

@@ -34,6 +34,7 @@ override in the configuration.`,
 	return c
 }
 
+// lookupPlaces asks the node for the location of each address and prints the results.
 func lookupPlaces(cmd *cobra.Command, g *globals, addresses []string) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -103,5 +104,5 @@ func printPlaces(w io.Writer, places []api.Where) {
 	}
 }
 
-// sourceText is a database and its date.
+// geoSourceText formats a geographic database's name and build date.
 func sourceText(s api.GeoSource) string { return s.Name + " of " + s.Built.UTC().Format("2006-01-02") }

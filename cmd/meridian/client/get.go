@@ -19,17 +19,17 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// kind is something that get shows.
+// resourceKind describes how get fetches and prints one kind of resource.
 type kind struct {
 	name string
 	list func(*client, context.Context) (*http.Response, error)
 	one  func(c *client, ctx context.Context, name string) (*http.Response, error)
-	// rows fills a table from a list, or from one object made into a list of one.
+	// heading and rows define the table. A single object is printed as a list of one.
 	heading []string
-	usual   string // the last column is left out if every row has this in it
+	usual   string // the last column is omitted if every row has this value
 	rows    func(items []json.RawMessage) ([][]string, error)
-	detail  func(w io.Writer, body []byte) error             // of one object, after its row
-	below   func(w io.Writer, items []json.RawMessage) error // a list, after its table
+	detail  func(w io.Writer, body []byte) error             // prints more about a single object, after its row
+	below   func(w io.Writer, items []json.RawMessage) error // prints notes after the table of a list
 }
 
 func getCommand(g *globals) *cobra.Command {
@@ -97,6 +97,7 @@ goes down, it reports that once and tries the next address or waits.`,
 	return c
 }
 
+// runGet prints the resource that args name. names lists the valid kinds, for errors.
 func show(cmd *cobra.Command, g *globals, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, back time.Duration) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -125,7 +126,7 @@ func show(cmd *cobra.Command, g *globals, args, names []string, records api.List
 	return fmt.Errorf("cannot get %q; the kinds are %s", strings.Join(args, " "), strings.Join(names, ", "))
 }
 
-// kindNamed finds a kind by its name or the singular of it.
+// findKind finds a resource kind by its plural or singular name.
 func kindNamed(name string) (k kind, ok bool) {
 	for _, k := range getKinds {
 		if name == k.name || name+"s" == k.name || strings.TrimSuffix(name, "y")+"ies" == k.name {
@@ -135,7 +136,7 @@ func kindNamed(name string) (k kind, ok bool) {
 	return k, false
 }
 
-// getConfig prints the document: YAML, in which there are no tables.
+// printConfig prints the configuration document as YAML, or as JSON with -o json.
 func getConfig(cmd *cobra.Command, g *globals, conn *client) error {
 	media := mediaYAML
 	if g.output == "json" {
@@ -149,6 +150,7 @@ func getConfig(cmd *cobra.Command, g *globals, conn *client) error {
 	return err
 }
 
+// fetchAndPrint prints all objects of the kind, or only the first in names.
 func (k kind) get(cmd *cobra.Command, g *globals, conn *client, names []string) error {
 	out := cmd.OutOrStdout()
 	call := func() (*http.Response, error) { return k.list(conn, cmd.Context()) }
@@ -200,7 +202,7 @@ func (k kind) get(cmd *cobra.Command, g *globals, conn *client, names []string) 
 	return nil
 }
 
-// othersThan adds to a refusal which objects there are, when it does not say so itself.
+// withAvailableNames appends the names of the existing objects to a not-found error, unless it already lists them.
 func (k kind) othersThan(ctx context.Context, conn *client, err error) error {
 	if strings.Contains(err.Error(), ";") {
 		return err
@@ -213,7 +215,7 @@ func (k kind) othersThan(ctx context.Context, conn *client, err error) error {
 	return fmt.Errorf("%w; available: %s", err, cmp.Or(some(names), "none"))
 }
 
-// each makes rows of items, one by one.
+// rowPerItem returns a resourceKind.rows function that decodes each item as a T and formats it with row.
 func each[T any](row func(T) []string) func([]json.RawMessage) ([][]string, error) {
 	return func(items []json.RawMessage) ([][]string, error) {
 		var rows [][]string

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// getKinds are what get shows, beside the document, records and latencies.
+// getKinds lists the resource kinds that get prints, other than config, records and latency.
 var getKinds = func() []kind {
 	list := otherKinds
 	for _, o := range policy.ObjectKinds {
@@ -33,7 +33,7 @@ var getKinds = func() []kind {
 	return list
 }()
 
-// objectColumns are the tables of kinds of object that have columns of their own.
+// objectColumns holds the table layouts of configuration objects, by API path. Other objects use genericRows.
 var objectColumns = map[string]kind{
 	"regions": {
 		heading: []string{"NAME", "PLACE", "PROVIDER", "AZS"},
@@ -97,7 +97,8 @@ var objectColumns = map[string]kind{
 	},
 }
 
-// contents shows objects of a kind by their names, with the beginning of what else they say.
+// genericRows returns a resourceKind.rows function that shows each object's name and the start of its other fields as
+// JSON.
 func contents(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error) {
 	return func(items []json.RawMessage) ([][]string, error) {
 		var rows [][]string
@@ -125,7 +126,8 @@ func contents(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error) {
 	}
 }
 
-// otherKinds are those that are no object of the configuration, and notifications, which are shown with how they fare.
+// statusKinds lists the resource kinds that are not configuration objects, and notifications, which are shown with
+// their delivery status.
 var otherKinds = []kind{
 	{
 		name: "notifications",
@@ -184,7 +186,7 @@ var otherKinds = []kind{
 		name: "loads",
 		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListLoad(ctx) },
 
-		heading: []string{"TARGET", "LOAD", "SINCE", "UNTIL"}, // by the cluster's clock, UTC
+		heading: []string{"TARGET", "LOAD", "SINCE", "UNTIL"}, // times are UTC, by the cluster's clock
 		rows: each(func(l api.Load) []string {
 			return []string{l.Target, decimal(l.Value), second(l.At), second(l.ExpiresAt)}
 		}),
@@ -194,7 +196,7 @@ var otherKinds = []kind{
 		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },
 		one:  func(c *client, ctx context.Context, n string) (*http.Response, error) { return c.GetSignal(ctx, n) },
 
-		heading: []string{"NAME", "STATUS", "BY", "SINCE", "UNTIL", "REASON"}, // by the cluster's clock, UTC
+		heading: []string{"NAME", "STATUS", "BY", "SINCE", "UNTIL", "REASON"}, // times are UTC, by the cluster's clock
 		rows: each(func(v api.Signal) []string {
 			status := string(v.Status)
 			if v.Stale {
@@ -211,7 +213,7 @@ var otherKinds = []kind{
 	},
 }
 
-var controlHeading = []string{"ID", "ACTION", "TARGET", "STATE", "BY", "SINCE", "UNTIL", "REASON"} // by the cluster's clock, UTC
+var controlHeading = []string{"ID", "ACTION", "TARGET", "STATE", "BY", "SINCE", "UNTIL", "REASON"} // times are UTC, by the cluster's clock
 
 func controlRow(v api.Control) []string {
 	until := "lifted"
@@ -220,9 +222,9 @@ func controlRow(v api.Control) []string {
 	}
 	state := string(v.Window.State)
 	if v.Window.State == api.WindowStateDrained && v.Action != "drain" && v.Action != "force-down" {
-		state = "published" // it takes nothing out of answers by itself
+		state = "published" // this action does not itself remove endpoints from answers
 	}
-	for _, h := range v.Handovers { // one word for all: meridian get primaries has each
+	for _, h := range v.Handovers { // one state for all; meridian get primaries shows each
 		state = handoverState(h)
 	}
 	if v.Phase != "in-force" {
@@ -239,11 +241,12 @@ func controlRow(v api.Control) []string {
 	return []string{v.Id, v.Action, v.Target, state, cmp.Or(v.ActorName, v.Actor), v.CreatedAt.UTC().Format("Jan 2 15:04Z"), until, v.Reason}
 }
 
-// wantsText lists what a safety rule requires.
+// ruleRequirementsText lists what a safety rule requires.
 func wantsText(r *policy.SafetyRule) string {
 	return strings.Join(r.Wants(), "; ")
 }
 
+// placeText formats a place as its IATA code, cloud region or coordinates.
 func placeText(p *policy.Place) string {
 	switch {
 	case p == nil:
@@ -258,7 +261,7 @@ func placeText(p *policy.Place) string {
 	return ""
 }
 
-// steerText is a steering tree on one line: nearest(web-us-east, failover(web-eu, web-us-east)).
+// steeringText formats a steering tree on one line: nearest(web-us-east, failover(web-eu, web-us-east)).
 func steerText(s *policy.Steering) string {
 	name, children := s.Kind()
 	switch name {
@@ -289,7 +292,7 @@ func steerText(s *policy.Steering) string {
 	return name + "(" + strings.Join(parts, ", ") + ")"
 }
 
-// matchText is whom a branch of geo is for, cut short.
+// matchText formats the first three client selectors of a geo branch.
 func matchText(m *policy.Match) string {
 	if m == nil {
 		return "default"
@@ -308,7 +311,7 @@ func matchText(m *policy.Match) string {
 	return strings.Join(parts, "/")
 }
 
-// ttlText is a TTL in seconds, or its bounds.
+// ttlText formats a TTL in seconds, or its bounds if it varies.
 func ttlText(t policy.TTL) string {
 	if t.Fixed() {
 		return strconv.Itoa(int(t.Max))
@@ -316,7 +319,7 @@ func ttlText(t policy.TTL) string {
 	return fmt.Sprintf("%d-%d", t.Min, t.Max)
 }
 
-// needs is how many available endpoints a pool takes.
+// minAvailableText formats the number of available endpoints that a pool requires.
 func needs(p *policy.Pool) string {
 	n := strconv.Itoa(p.MinAvailable.Of(len(p.Endpoints)))
 	if p.MinAvailable.Share != 0 {

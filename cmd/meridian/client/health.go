@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// circuits is the circuits of an endpoint's checks, as a table shows them.
+// circuitsText lists the circuit breaker state of each of an endpoint's checks.
 func circuits(h api.EndpointHealth) string {
 	var list []string
 	for _, c := range h.Checks {
@@ -23,8 +23,8 @@ func circuits(h api.EndpointHealth) string {
 	return orDash(strings.Join(list, ","))
 }
 
-// agreeing says how many of the vantages see now what the verdicts say, check by
-// check. Ballots are those of the moment a verdict was reached, when a majority was enough.
+// agreementText formats, for each check, how many vantages currently agree with its verdict. It counts reports, because
+// ballots date from the moment of the verdict, when a majority was enough.
 func agreeing(h api.EndpointHealth) string {
 	var list []string
 	for _, c := range h.Checks {
@@ -39,6 +39,8 @@ func agreeing(h api.EndpointHealth) string {
 	return orDash(strings.Join(list, ","))
 }
 
+// printEndpointHealth prints the details of one endpoint's health from a JSON response: its verdicts, reports, samples
+// and recent changes.
 func healthDetail(w io.Writer, body []byte) error {
 	var h api.EndpointHealth
 	if err := json.Unmarshal(body, &h); err != nil {
@@ -81,7 +83,7 @@ func healthDetail(w io.Writer, body []byte) error {
 	return nil
 }
 
-// unresolvedNames says below a list of endpoints which of their host names cannot be resolved, and their warnings, each once.
+// printHealthWarnings prints the distinct hostname resolution errors and warnings of a list of endpoints.
 func unresolvedNames(w io.Writer, items []json.RawMessage) error {
 	var told []string
 	for _, item := range items {
@@ -101,6 +103,7 @@ func unresolvedNames(w io.Writer, items []json.RawMessage) error {
 	return nil
 }
 
+// voteText returns a ballot's status, or the reason why the vantage did not vote.
 func voted(b api.Ballot) string {
 	if b.Absent != "" {
 		return b.Absent
@@ -108,7 +111,7 @@ func voted(b api.Ballot) string {
 	return string(b.Status)
 }
 
-// printWaits says what keeps a check down though the vantages agree that it is up, and who else claims what it does.
+// printHoldReason prints why a check is held down although the vantages see it up, and lists its rival endpoints.
 func printWaits(w io.Writer, endpoint string, v api.Verdict) {
 	switch {
 	case v.Resumed:
@@ -125,6 +128,7 @@ func printWaits(w io.Writer, endpoint string, v api.Verdict) {
 	}
 }
 
+// printVantageReports prints each vantage's current opinion of a check, next to its ballot.
 func printReports(w io.Writer, c api.CheckHealth) {
 	if len(c.Reports) == 1 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVoice) {
 		printSignal(w, c.Reports[0])
@@ -149,11 +153,11 @@ func printReports(w io.Writer, c api.CheckHealth) {
 		rows = append(rows, []string{v.Vantage, sees, orDash(ballots[v.Vantage]), orDash(rounded(v.Latency)), rounded(v.Age) + " ago", orDash(v.Error)})
 	}
 	if len(rows) > 0 {
-		tableWithin(w, 3*columns, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows) // an error ends with its remedy
+		tableWithin(w, 3*columns, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows) // wide, because an error ends with its remedy
 	}
 }
 
-// printSignal shows a signal in the place of what vantages report.
+// printSignal prints the state of a signal, which takes the place of vantage reports for a signal monitor.
 func printSignal(w io.Writer, v api.HealthVoice) {
 	says, given := string(v.Status), rounded(v.Age)+" ago"
 	switch {
@@ -165,6 +169,7 @@ func printSignal(w io.Writer, v api.HealthVoice) {
 	table(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVoice), says, given, orDash(v.Error)}})
 }
 
+// printSamples prints the timings of each vantage's latest probes.
 func printSamples(w io.Writer, c api.CheckHealth) {
 	var rows [][]string
 	for _, v := range c.Samples {
@@ -185,6 +190,7 @@ func printSamples(w io.Writer, c api.CheckHealth) {
 	}
 }
 
+// probeResultText returns "ok" or the probe's error.
 func outcome(s api.Evidence) string {
 	switch {
 	case s.Ok:
@@ -195,7 +201,7 @@ func outcome(s api.Evidence) string {
 	return "failed"
 }
 
-// expiry says when the certificate that was shown expires, when that is soon.
+// certificateExpiryNote returns a note if the probed server's certificate expires within 30 days, or else "".
 func expiry(s api.Evidence) string {
 	if s.TlsExpiry.IsZero() || s.TlsExpiry.Sub(s.At) > 30*24*time.Hour {
 		return ""
@@ -214,7 +220,7 @@ func printEdges(w io.Writer, title string, edges []api.VerdictEdge) {
 	}
 }
 
-// getPast shows an endpoint's health over the time before now.
+// getHealthHistory prints an endpoint's health over the given period before now.
 func getPast(cmd *cobra.Command, g *globals, conn *client, args []string, back time.Duration) error {
 	if k, _ := kindNamed(args[0]); k.name != "health" || len(args) != 2 {
 		return fmt.Errorf("--history needs one endpoint: meridian get health POOL/ENDPOINT --history %v", back)
@@ -256,7 +262,7 @@ func printPast(w io.Writer, h api.EndpointHistory) {
 	}
 }
 
-// uptime is the share of the time of which something is known that it was not down.
+// uptimeText formats the share of time that a check was not down, ignoring periods without data.
 func uptime(line []api.TimelinePoint) string {
 	known, down := 0, 0.0
 	for _, p := range line {
@@ -271,7 +277,8 @@ func uptime(line []api.TimelinePoint) string {
 	return fmt.Sprintf("up %.2f %% of the recorded time", 100*(1-down/float64(known)))
 }
 
-// pastBar is a time line in 60 characters, each of them as the worst of its time was, so that no short failure is lost.
+// timelineBar draws a health timeline in 60 characters. Each shows the worst status of its period, so short failures
+// stay visible.
 func pastBar(line []api.TimelinePoint, from, to time.Time, step time.Duration) string {
 	const width = 60
 	bar := []byte(strings.Repeat(" ", width))
@@ -293,7 +300,7 @@ func pastBar(line []api.TimelinePoint, from, to time.Time, step time.Duration) s
 	return string(bar)
 }
 
-// measured is what a vantage measured, all in all.
+// vantageSummaryRow returns a table row with a vantage's mean latency, maximum latency and loss.
 func measured(v api.VantageHistory) []string {
 	var sum, longest time.Duration
 	good, lost := 0, 0.0

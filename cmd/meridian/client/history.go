@@ -48,7 +48,7 @@ creates a revision; health verdicts do not.
 	return c
 }
 
-var revisionHeading = []string{"REVISION", "AT", "WHO", "WHAT", "OBJECT", "WHY"} // by the cluster's clock, UTC
+var revisionHeading = []string{"REVISION", "AT", "WHO", "WHAT", "OBJECT", "WHY"} // times are UTC, by the cluster's clock
 
 func revisionRow(v api.Revision) []string {
 	return []string{
@@ -56,7 +56,7 @@ func revisionRow(v api.Revision) []string {
 	}
 }
 
-// objectText is a changed object for display: a token goes by its name, and a practice run is marked.
+// objectText formats a changed object's ID for display. It shows a token by name, and marks a practice run.
 func objectText(object, tokenName string, practice bool) string {
 	if tokenName != "" {
 		return "token/" + tokenName
@@ -64,7 +64,7 @@ func objectText(object, tokenName string, practice bool) string {
 	return markPractice(object, practice)
 }
 
-// revisionNames are the newest revisions, with what each was.
+// revisionNames lists the newest revisions with their kind, author and reason, for completion.
 func revisionNames(ctx context.Context, c *client) []string {
 	page, _, err := decode[api.RevisionPage](read(c.ListRevisions(ctx, nil)))
 	if err != nil {
@@ -81,7 +81,7 @@ func revisionNames(ctx context.Context, c *client) []string {
 	return names
 }
 
-// revisionArg reads a revision that was given as an argument.
+// parseRevision parses a revision argument, such as 17 or r17.
 func revisionArg(text string) (uint64, error) {
 	rev, err := strconv.ParseUint(strings.TrimPrefix(text, "r"), 10, 64)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// importing is what the formats of import have in common.
+// importOptions holds the flags that all import formats share.
 type importing struct {
 	output, zones string
 }
@@ -47,7 +47,7 @@ Exit codes: 0 fully translated, 2 partly translated, 1 error.`,
 	}
 	c.PersistentFlags().StringVarP(&i.output, "output", "o", "", "write the document to this file (default standard output)")
 	c.PersistentFlags().StringVar(&i.zones, "zones", "", "write zone files to this directory, creating it if needed")
-	_ = c.MarkPersistentFlagDirname("zones") // the flag is there
+	_ = c.MarkPersistentFlagDirname("zones") // fails only for an unknown flag
 	c.AddCommand(i.gdnsd(), i.route53(), i.octodns(), i.powerDNS())
 	return c
 }
@@ -106,7 +106,7 @@ and AAAA records become one service if they use the same routing.`,
 	return c
 }
 
-// named is a format whose file is of one zone, which --name may name.
+// singleZoneCommand makes c an import command for a format whose file holds one zone, and adds --name.
 func (i *importing) named(c *cobra.Command, translate func(text []byte, file string, name policy.Name) (*migrate.Result, error)) *cobra.Command {
 	var zone string
 	c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -154,7 +154,8 @@ pickclosest, and if statements that test country, continent, asnum or netmask.`,
 	}, migrate.PowerDNS)
 }
 
-// write puts a translation where it belongs and says what is not in it.
+// writeResult writes an importer's document and zones, and prints its notes. It returns errFound if some input was not
+// translated.
 func (i *importing) write(cmd *cobra.Command, r *migrate.Result, err error) error {
 	if err != nil {
 		return err
@@ -188,6 +189,7 @@ func (i *importing) write(cmd *cobra.Command, r *migrate.Result, err error) erro
 	return err
 }
 
+// writeZone writes a zone file into the --zones directory, or reports that the zone was skipped.
 func (i *importing) writeZone(cmd *cobra.Command, z *policy.Zone) error {
 	errs := cmd.ErrOrStderr()
 	if i.zones == "" {

@@ -125,8 +125,8 @@ func latencyForget(g *globals) *cobra.Command {
 	return c
 }
 
-// latencyBefore tells how to put back what is known of a subject: all of it, or
-// what a write of some regions replaces.
+// latencyUndoCommands returns the command lines that restore a subject's current latencies after written is stored, or
+// after the subject is deleted if written is nil.
 func (c *client) latencyBefore(ctx context.Context, subject string, written []api.Measurement) (back [][]string, err error) {
 	s, err := policy.ParseSubject(subject)
 	if err != nil {
@@ -212,7 +212,7 @@ report it again.`,
 	return c
 }
 
-// loadBefore tells how to put back the loads that a write replaces.
+// loadUndoCommands returns the command lines that restore the loads which written replaces.
 func (c *client) loadBefore(ctx context.Context, written []api.LoadValue) (back [][]string, err error) {
 	list, _, err := decode[api.LoadList](read(c.ListLoad(ctx)))
 	words := []string{"load", "set"}
@@ -227,7 +227,7 @@ func (c *client) loadBefore(ctx context.Context, written []api.LoadValue) (back 
 	return back, err
 }
 
-// subjectOf is a measurement that names its clients and nothing else.
+// measurementForSubject parses a network, country or AS number into a measurement that has no region or value.
 func subjectOf(text string) (m api.Measurement, err error) {
 	s, err := policy.ParseSubject(text)
 	if s.Prefix.IsValid() {
@@ -237,7 +237,7 @@ func subjectOf(text string) (m api.Measurement, err error) {
 	return m, err
 }
 
-// assignment reads NAME=NUMBER.
+// parseAssignment parses NAME=NUMBER. form describes the syntax in errors.
 func assignment(arg, form string) (name string, value float64, err error) {
 	i := strings.LastIndexByte(arg, '=')
 	if i < 1 {
@@ -249,6 +249,7 @@ func assignment(arg, form string) (name string, value float64, err error) {
 	return arg[:i], value, nil
 }
 
+// parseMaxAge validates --max-age and returns it in the API's format. It returns "" if the flag is empty.
 func maxAge(text string) (string, error) {
 	if text == "" {
 		return "", nil
@@ -260,8 +261,8 @@ func maxAge(text string) (string, error) {
 	return d.String(), nil
 }
 
-// putMeasured makes a write of one item for each argument, by which its mistakes are named.
-// before reads what the write replaces and gives the lines that tell how to undo it.
+// sendMeasurements sends a write that has one item per argument, and prints the result. Errors in an item name its
+// argument. before runs first, and returns the command lines that undo the write.
 func putMeasured(cmd *cobra.Command, g *globals, rehearse *dry, args []string, done string, before func(*client) (undo [][]string, err error), put func(*client) (*http.Response, error)) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -280,7 +281,7 @@ func putMeasured(cmd *cobra.Command, g *globals, rehearse *dry, args []string, d
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
-			p.Line = 0 // of a body that nobody has seen
+			p.Line = 0 // the user never saw the request body
 			if parts := strings.Split(p.Pointer, "/"); len(parts) > 2 {
 				if n, err := strconv.Atoi(parts[2]); err == nil && n < len(args) {
 					p.Pointer = args[n]
@@ -306,7 +307,7 @@ func putMeasured(cmd *cobra.Command, g *globals, rehearse *dry, args []string, d
 	return nil
 }
 
-// getLatency shows latencies, of one subject or page by page up to a limit.
+// getLatency prints the latencies of one subject, or of up to limit subjects.
 func getLatency(cmd *cobra.Command, g *globals, args []string, after string, limit int) error {
 	if limit < 0 {
 		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)

@@ -47,7 +47,7 @@ func notifyList(g *globals) *cobra.Command {
 	}
 }
 
-var receiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAILING"} // by the cluster's clock, UTC
+var receiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAILING"} // times are UTC, by the cluster's clock
 
 func receiverRow(v api.ReceiverStatus) []string {
 	return []string{v.Name, string(v.Kind), whenOrDash(v.LastSuccess), whenOrDash(v.LastFailure), orDash(v.Failing)}

@@ -42,6 +42,7 @@ func oidcShow(g *globals) *cobra.Command {
 	}
 }
 
+// formatYAML encodes v as YAML. On failure, it returns the error as a YAML comment.
 func yamlOf(v any) string {
 	text, err := document.EncodeValue(v, document.YAML)
 	if err != nil {
@@ -50,7 +51,7 @@ func yamlOf(v any) string {
 	return string(text)
 }
 
-// oidcGoes says what a change of it does to whoever is logged in.
+// oidcLogoutImpact describes the effect of changing the OIDC settings on current sessions.
 const oidcGoes = "all OIDC users are logged out"
 
 func oidcSet(g *globals) *cobra.Command {
@@ -70,7 +71,7 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			}
 			var to policy.OIDC
 			if err = document.DecodeInto(text, file, &to); err == nil {
-				err = document.Locate(text, file, to.Check()) // before an empty list becomes none
+				err = document.Locate(text, file, to.Check()) // check before marshalling drops an empty list
 			}
 			if err != nil {
 				return err
@@ -136,7 +137,7 @@ func oidcDelete(g *globals) *cobra.Command {
 	return c
 }
 
-// undoOIDC tells how to come back to what there is now.
+// prepareOIDCUndo reads the current OIDC settings and returns a function that prints how to restore them.
 func undoOIDC(ctx context.Context, conn *client) (func(io.Writer), error) {
 	r, err := read(conn.GetOIDC(ctx))
 	if isKind(err, "not-found") {

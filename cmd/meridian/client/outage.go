@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// confirmOutages asks a person at a terminal before a control leaves a service with no working endpoint.
-// Scripts get the warning with the result.
+// confirmOutages asks for confirmation on a terminal before a control leaves a service with no working endpoint.
+// Scripts get the warning with the result instead.
 func confirmOutages(cmd *cobra.Command, conn *client, body api.ControlRequest) error {
 	if !onTerminal(cmd.InOrStdin()) {
 		return nil
@@ -22,7 +22,7 @@ func confirmOutages(cmd *cobra.Command, conn *client, body api.ControlRequest) e
 	return Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(would.Outages, "\n  ")))
 }
 
-// unsafeToPowerOff returns an error if a service has no working endpoint beside those that a control covers.
+// checkSafeToPowerOff returns an error if a service has no working endpoint other than those that the control covers.
 func unsafeToPowerOff(v api.Control) error {
 	if len(v.Outages) == 0 {
 		return nil

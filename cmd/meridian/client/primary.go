@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// primariesKind is who gets the writers of pools.
+// primariesKind defines get primaries, which shows the endpoint that receives each pool's database writes.
 var primariesKind = kind{
 	name: "primaries",
 	list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListPrimaries(ctx) },
@@ -23,7 +23,7 @@ var primariesKind = kind{
 	}),
 }
 
-// primaryState is how a pool's primary stands, in a few words.
+// primaryStateText summarizes the state of a pool's primary: lost, contested, being handed over, or normal.
 func primaryState(p api.Primary, now time.Time) string {
 	var list []string
 	if !p.LostAt.IsZero() {
@@ -41,7 +41,7 @@ func primaryState(p api.Primary, now time.Time) string {
 	return strings.Join(list, "; ")
 }
 
-// handoverState is how far a handover is, in the words of a control's states.
+// handoverStateText formats a handover's phase for the STATE column of a control.
 func handoverState(h api.Handover) string {
 	if h.Phase == policy.HandoverWaiting {
 		return "waiting for a primary"
@@ -49,7 +49,7 @@ func handoverState(h api.Handover) string {
 	return string(h.Phase)
 }
 
-// handoverText is how far a drained primary is from being replaced.
+// handoverText describes the progress of replacing a drained primary.
 func handoverText(h api.Handover) string {
 	switch {
 	case h.Phase == policy.HandoverLowering:
@@ -62,7 +62,7 @@ func handoverText(h api.Handover) string {
 	return fmt.Sprintf("waiting for a primary: writers stay with %s/%s until another one is promoted", h.Pool, h.From)
 }
 
-// handoverBrief is handoverText beside the names of the pool and its primary.
+// handoverBrief is like handoverText, but omits the names of the pool and its primary.
 func handoverBrief(h api.Handover) string {
 	switch {
 	case h.Phase == policy.HandoverLowering:
@@ -75,10 +75,11 @@ func handoverBrief(h api.Handover) string {
 	return "waiting for a primary: promote one"
 }
 
-// waitForPrimary is how long a drain is waited for that nobody promotes another primary for.
+// promotionTimeout is how long drain --wait waits for a new primary to be promoted.
 const waitForPrimary = 15 * time.Minute
 
-// handedOver is what to show of a control's handovers, if there are any, and the error when they take too long.
+// handoverProgress describes a control's handovers, or returns "" if it has none. The error is set once a handover has
+// waited for promotionTimeout.
 func handedOver(v api.Control, now time.Time) (text string, err error) {
 	var list []string
 	for _, h := range v.Handovers {
@@ -90,7 +91,7 @@ func handedOver(v api.Control, now time.Time) (text string, err error) {
 	return strings.Join(list, "; "), err
 }
 
-// measuredText is the measured status of an endpoint, with the role of a database server.
+// measuredStatusText formats an endpoint's measured status, with its role if it is a database server.
 func measuredText(h api.EndpointHealth) string {
 	text := string(h.Measured)
 	switch {

@@ -20,15 +20,16 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// columns is how wide a table may be.
+// maxLineWidth is the width limit of tables and other text output, in characters.
 const columns = 100
 
-// wholeColumns are cut last: half a time is none, and neither is half of what the next command takes.
+// truncateLast holds the headings of columns that are truncated last, because a partial time or ID is useless.
 var wholeColumns = map[string]bool{"ID": true, "SINCE": true, "UNTIL": true, "AT": true, "PUBLISHED": true, "ON DISK": true, "CREATED": true, "EXPIRES": true}
 
-// table prints rows under a heading, in at most 100 columns: the widest columns are cut until it fits.
+// printTable prints rows under a heading. It truncates the widest columns until the table fits maxLineWidth.
 func table(w io.Writer, heading []string, rows [][]string) { tableWithin(w, columns, heading, rows) }
 
+// printTableWithin is like printTable, with the given width limit.
 func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 	all := append([][]string{heading}, rows...)
 	width := make([]int, len(heading))
@@ -57,7 +58,7 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 		break
 	}
 	for n, row := range all {
-		line, gap := "", 0 // a gap is filled when something follows
+		line, gap := "", 0 // padding is written only if another cell follows
 		for i, cell := range row {
 			cell = escape(cell)
 			if n := utf8.RuneCountInString(cell); n > width[i] {
@@ -76,7 +77,8 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 	}
 }
 
-// structured prints an answer as -o json or yaml; ok is false for a table.
+// printStructured prints a JSON body as JSON or YAML, as selected by -o. For -o table, it prints nothing and ok is
+// false.
 func (g *globals) structured(w io.Writer, body []byte) (ok bool, err error) {
 	switch g.output {
 	case "json":
@@ -92,7 +94,7 @@ func (g *globals) structured(w io.Writer, body []byte) (ok bool, err error) {
 	return true, err
 }
 
-// structure is structured of a value that did not come from the API.
+// printStructuredValue is like printStructured for a Go value.
 func (g *globals) structure(out io.Writer, v any) (done bool, err error) {
 	if err := g.checkOutput(); err != nil {
 		return true, err
@@ -107,7 +109,8 @@ func (g *globals) structure(out io.Writer, v any) (done bool, err error) {
 	return g.structured(out, append(body, '\n'))
 }
 
-// present asks the API and prints what it answers: as -o says, or as print does.
+// callAndPrint makes an API call and prints the response: as JSON or YAML if -o asks for it, or else decoded and passed
+// to print.
 func present[T any](cmd *cobra.Command, g *globals, ask func(context.Context, *client) (*http.Response, error), print func(io.Writer, T)) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -125,7 +128,7 @@ func present[T any](cmd *cobra.Command, g *globals, ask func(context.Context, *c
 	return nil
 }
 
-// printNodes says which node answers by a change since when.
+// printPublications prints when each node began to serve a change, and when it saved it to disk.
 func printNodes(w io.Writer, nodes []api.Publication) {
 	var rows [][]string
 	for _, n := range slices.SortedFunc(slices.Values(nodes), func(a, b api.Publication) int { return strings.Compare(a.Node, b.Node) }) {
@@ -143,7 +146,8 @@ func printNodes(w io.Writer, nodes []api.Publication) {
 	}
 }
 
-// printAfter says what a write left to say: warnings, and nodes that are behind.
+// printWriteStatus prints the outcome of a write: each node's publication, the nodes that have not applied it, and any
+// warnings.
 func printAfter(w io.Writer, nodes []api.Publication, unpublished, warnings []string) {
 	printNodes(w, nodes)
 	if len(unpublished) > 0 {
@@ -152,7 +156,8 @@ func printAfter(w io.Writer, nodes []api.Publication, unpublished, warnings []st
 	printWarnings(w, warnings)
 }
 
-// warningsWith returns the warnings that have a code. An older node does not send codes.
+// warningsWithCode returns the warnings that have the given code. Older nodes send no codes, so their warnings are
+// matched by text.
 func warningsWith(code string, r api.ConfigResult) (list []string) {
 	for _, w := range r.Warnings {
 		if slices.Contains(r.WarningCodes, api.WarningCode{Code: code, Message: w}) || r.WarningCodes == nil && message.LegacyCode(w) == code {
@@ -168,7 +173,7 @@ func printWarnings(w io.Writer, warnings []string) {
 	}
 }
 
-// onTerminal says whether a stream of the command is a terminal.
+// isTerminal reports whether an input or output stream is a terminal.
 func onTerminal(stream any) bool {
 	if w, ok := stream.(io.Writer); ok {
 		stream = verbatim(w)
@@ -177,7 +182,8 @@ func onTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// colourful says whether status words are coloured on it: on a terminal that can, unless NO_COLOR asks for none.
+// supportsColour reports whether output to w is coloured: it goes to a terminal, NO_COLOR is empty, and TERM is not
+// dumb.
 func colourful(w io.Writer) bool {
 	switch v := verbatim(w).(type) {
 	case *page:
@@ -188,26 +194,26 @@ func colourful(w io.Writer) bool {
 	return false
 }
 
-// page is output that is collected before it is shown, in the colours of where it goes.
+// pageBuffer collects one screen of output. colour records whether its destination supports colour.
 type page struct {
 	bytes.Buffer
 	colour bool
 }
 
-// Colours of the words that say how something is, as SGR parameters. Nothing else has a colour.
+// statusColours maps status words to SGR colour parameters. No other output is coloured.
 var statusColours = map[string]string{
 	"up": "32", "closed": "32", "yes": "32", "ok": "32", "published": "32",
 	"down": "31", "open": "31", "no": "31", "refused": "31", "incomplete": "31",
 	"unknown": "33", "half-open": "33", "drained": "33", "planned": "33", "near": "33", "publishing": "33", "draining": "33", "abstains": "33", "silent": "33", "stale": "33",
 }
 
-// statusColumns are the headings of columns whose cells begin with such a word.
+// statusColumns holds the headings of columns whose cells start with a status word.
 var statusColumns = map[string]bool{
 	"MEASURED": true, "EFFECTIVE": true, "CIRCUIT": true, "STATUS": true, "SEES": true, "SAYS": true, "VOTED": true,
 	"WAS": true, "IS": true, "STATE": true, "REACHED": true,
 }
 
-// painted is a text whose first word says how something is, coloured if w takes colours.
+// colourStatus colours the status word at the start of text, if w supports colour.
 func painted(w io.Writer, text string) string {
 	if !colourful(w) {
 		return text

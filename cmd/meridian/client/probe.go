@@ -55,12 +55,12 @@ Exits with 2 if the probe fails.`,
 	}
 	c.Flags().StringVar(&ask.Vantage, "vantage", "", "node to probe from (default: the node you are connected to)")
 	c.Flags().StringVar(&ask.Monitor, "monitor", "", "monitor to use, if the endpoint has several")
-	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, memberNames)) // the flags are there
+	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, memberNames)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("monitor", completeEach(g, kindNames("monitors")))
 	return c
 }
 
-// printProbe prints a probe as a small timeline: one bar for each part of its time.
+// printProbe prints a probe's result, with one timeline bar for each phase.
 func printProbe(w io.Writer, p api.ProbeResult) {
 	e := p.Evidence
 	fmt.Fprintf(w, "%s from %s, monitor %s (%s): %s\n", strings.TrimPrefix(p.Endpoint, "endpoint/"), p.Vantage, p.Monitor, p.Kind, outcome(e))

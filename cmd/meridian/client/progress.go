@@ -7,15 +7,16 @@ import (
 	"time"
 )
 
-// progress says on a terminal how far something long is. Elsewhere it says nothing.
+// progressMeter counts the bytes of a long transfer and shows its progress on a terminal.
 type progress struct {
 	out   io.Writer
-	done  atomic.Int64 // octets
+	done  atomic.Int64 // bytes transferred
 	ended chan struct{}
-	quiet chan struct{} // closed when nothing is printed any more
+	quiet chan struct{} // closed once the meter has stopped printing
 }
 
-// follow begins to say what is done: text makes a line of the octets and the seconds so far. stop ends that.
+// startProgress starts a progress meter that shows the line returned by text until stop is called. It prints nothing
+// unless out is a terminal.
 func follow(out io.Writer, text func(octets int64, seconds int) string) (p *progress, stop func()) {
 	p = &progress{out: out, ended: make(chan struct{}), quiet: make(chan struct{})}
 	if !onTerminal(out) {
@@ -38,13 +39,13 @@ func follow(out io.Writer, text func(octets int64, seconds int) string) (p *prog
 	return p, func() { close(p.ended); <-p.quiet }
 }
 
-// Write counts what goes by.
+// Write counts the bytes in b and discards them.
 func (p *progress) Write(b []byte) (int, error) {
 	p.done.Add(int64(len(b)))
 	return len(b), nil
 }
 
-// size is a number of octets for reading.
+// formatSize formats a number of bytes, as in "1.5 MiB".
 func size(octets int64) string {
 	switch {
 	case octets >= 10<<20:

@@ -7,15 +7,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// reach is what of the configuration a target covers, and who is answered by it.
+// coverage lists the endpoints that a target covers, and the pools and services that depend on them.
 type reach struct {
 	target    string
 	endpoints []string // POOL/ENDPOINT
-	pools     []string // that have one of them
-	services  []string // that use one of those
+	pools     []string // pools with a covered endpoint
+	services  []string // services that use one of those pools
 }
 
-// reachOf finds what a target covers.
+// coverageOf returns the coverage of a target such as region/us-east.
 func reachOf(cfg *policy.Config, target string) (r reach, err error) {
 	t, err := policy.ParseTarget(target)
 	if err != nil {
@@ -27,7 +27,7 @@ func reachOf(cfg *policy.Config, target string) (r reach, err error) {
 	return reachWhere(cfg, target, t.Covers), nil
 }
 
-// reachOfService is what one service uses, and no other service.
+// coverageOfService returns the pools and endpoints that one service uses. It omits other services that share them.
 func reachOfService(cfg *policy.Config, target, id string) reach {
 	used := map[string]bool{}
 	for i := range cfg.Services {
@@ -44,7 +44,7 @@ func reachOfService(cfg *policy.Config, target, id string) reach {
 	return r
 }
 
-// reachWhere finds the endpoints that a condition holds for.
+// coverageWhere returns the coverage of the endpoints for which covers returns true.
 func reachWhere(cfg *policy.Config, target string, covers func(*policy.Region, *policy.Pool, *policy.Endpoint) bool) reach {
 	r := reach{target: target}
 	regions, pools := map[string]*policy.Region{}, map[string]bool{}
@@ -77,7 +77,7 @@ func reachWhere(cfg *policy.Config, target string, covers func(*policy.Region, *
 	return r
 }
 
-// String says it in a sentence without its end.
+// String describes the coverage as a sentence without a final period.
 func (r reach) String() string {
 	if len(r.endpoints) == 0 {
 		return r.target + " covers no endpoint"
@@ -89,7 +89,7 @@ func (r reach) String() string {
 	return text + ", used by " + some(r.services)
 }
 
-// covers says whether a target covers an endpoint of this reach.
+// covers reports whether the endpoint, with or without the endpoint/ prefix, is covered.
 func (r reach) covers(endpoint string) bool {
 	for _, e := range r.endpoints {
 		if e == strings.TrimPrefix(endpoint, "endpoint/") {

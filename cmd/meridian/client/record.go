@@ -110,7 +110,7 @@ func completeRecord(g *globals) cobra.CompletionFunc {
 	}
 }
 
-// seconds reads a TTL: 300, or 5m.
+// parseTTL parses a TTL such as 300 or 5m, and returns it in seconds.
 func seconds(text string) (uint32, error) {
 	if n, err := strconv.ParseUint(text, 10, 32); err == nil && n <= policy.MaxTTL {
 		return uint32(n), nil
@@ -122,7 +122,8 @@ func seconds(text string) (uint32, error) {
 	return uint32(int64(d) / 1e9), nil
 }
 
-// checkRData finds records that cannot be read, and says so when they are one whose quotes the shell took.
+// validateRData checks that each text is valid record data of the given type. If the texts are valid only when joined,
+// the error suggests quoting them.
 func checkRData(typ string, texts []string) error {
 	t, err := zonefile.ParseType(typ)
 	if err != nil {
@@ -140,7 +141,8 @@ func checkRData(typ string, texts []string) error {
 	return nil
 }
 
-// editRRset makes one edit, provided that the RRset is still as it was when it was read here.
+// editRRset applies one update and prints the result. The update fails if the RRset changes between being read and
+// written.
 func editRRset(cmd *cobra.Command, g *globals, zone string, update api.Update, reason string, rehearse *dry) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -197,7 +199,8 @@ func editRRset(cmd *cobra.Command, g *globals, zone string, update api.Update, r
 	return nil
 }
 
-// plain is a refusal of what a command made by itself: what is wrong, without where that stands in a body nobody wrote.
+// withoutPositions reduces an API error to its problem messages. It is for requests that a command generated, where
+// positions in the body mean nothing to the user.
 func plain(err error) error {
 	var r *refusal
 	if !errors.As(err, &r) || len(r.Problems) == 0 {
@@ -213,7 +216,7 @@ func plain(err error) error {
 	return errors.New(strings.Join(list, "\n"))
 }
 
-// showRRset prints an RRset as it is now.
+// printRRset fetches and prints the RRset that u updated.
 func showRRset(ctx context.Context, out io.Writer, conn *client, zone string, u api.Update) error {
 	now, _, err := decode[api.RRset](read(conn.GetRRset(ctx, zone, u.Name, u.Type)))
 	if err != nil {
@@ -234,7 +237,7 @@ func recordRows(sets []api.RRset) (rows [][]string) {
 	return rows
 }
 
-// getRecords shows records of a zone, page by page up to a limit.
+// getRecords prints a zone's records, up to limit RRsets.
 func getRecords(cmd *cobra.Command, g *globals, args []string, params api.ListRRsetsParams, limit int) error {
 	if len(args) < 1 {
 		return fmt.Errorf("a zone is required: meridian get records ZONE [NAME]")

@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// restoring is a backup on its way into a cluster.
+// restoreJob holds the flags and the open backup file of one restore command.
 type restoring struct {
 	access, controls, force, yes bool
 	passphrase                   passphrase
@@ -86,7 +86,7 @@ rules.`,
 	return c
 }
 
-// open reads the backup once, so that nothing is asked of a cluster with a file that is damaged.
+// open opens and verifies the backup and reads its passphrase, so that a damaged file is never sent to the cluster.
 func (r *restoring) open(cmd *cobra.Command, name string) (err error) {
 	if name == "-" {
 		r.file, err = spooled(cmd.InOrStdin())
@@ -112,7 +112,7 @@ func (r *restoring) open(cmd *cobra.Command, name string) (err error) {
 	return nil
 }
 
-// spooled is what comes in, as a file without a name: it is sent more than once.
+// spoolToTempFile copies in to an unlinked temporary file, because the backup is sent more than once.
 func spooled(in io.Reader) (*os.File, error) {
 	f, err := os.CreateTemp("", "meridian-restore-*")
 	if err != nil {
@@ -128,7 +128,7 @@ func spooled(in io.Reader) (*os.File, error) {
 	return f, err
 }
 
-// send has a node restore the backup, or say what that would change.
+// send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
 func (r *restoring) send(cmd *cobra.Command, conn *client, params *api.RestoreParams) (api.ConfigResult, *reply, error) {
 	conn.long(cmd.Context(), 15*time.Minute)
 	params.Access, params.Controls, params.Force, params.XPassphrase = r.access, &r.controls, r.force, r.secret
@@ -144,12 +144,13 @@ func (r *restoring) send(cmd *cobra.Command, conn *client, params *api.RestorePa
 		return io.NopCloser(io.TeeReader(io.NewSectionReader(r.file, 0, r.octets), p)), nil
 	}
 	return decode[api.ConfigResult](read(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
-		req.GetBody, req.ContentLength = body, r.octets // it may go to another node
+		req.GetBody, req.ContentLength = body, r.octets // GetBody allows a retry at another node
 		return nil
 	})))
 }
 
-// restore makes the change that was planned, on the revision that it was planned on.
+// restore confirms and applies a planned restore, and prints the result. It fails if the cluster is no longer at
+// revision.
 func (r *restoring) restore(cmd *cobra.Command, g *globals, conn *client, plan api.ConfigResult, revision string) error {
 	if why := warningsWith(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
@@ -194,7 +195,8 @@ func (r *restoring) restore(cmd *cobra.Command, g *globals, conn *client, plan a
 	return nil
 }
 
-// goes says what somebody should know before it is done: what is deleted, and what is forced again.
+// confirmationText lists what the restore deletes and which controls it brings back. It returns "" if there is nothing
+// to confirm.
 func (r *restoring) goes(plan api.ConfigResult) string {
 	var lines []string
 	if gone := removals(plan); gone != "" {
@@ -206,7 +208,7 @@ func (r *restoring) goes(plan api.ConfigResult) string {
 	return strings.Join(append(lines, warningsWith(message.ControlBack, plan)...), "\n")
 }
 
-// recordsGone counts the record sets that are gone from zones which stay.
+// countDeletedRRsets returns the number of RRsets that a plan deletes from zones that remain.
 func recordsGone(plan api.ConfigResult) (n int) {
 	if plan.Deletes != nil {
 		return plan.Deletes.RecordSets
@@ -224,7 +226,8 @@ func recordsGone(plan api.ConfigResult) (n int) {
 	return n
 }
 
-// keep keeps what a restore replaces, for undoing it. That the cluster was empty is known only then.
+// backUpCurrentState saves a backup of the cluster so that the restore can be undone. empty reports that this backup
+// has no zones or services.
 func (r *restoring) keep(cmd *cobra.Command, conn *client, plan api.ConfigResult) (file string, kept, empty bool) {
 	dir, err := cache()
 	if err != nil || len(plan.Changes) == 0 {

@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// revert is what rollback and undo share: preview, confirm, then write on the previewed revision.
+// revertAction holds the parts and flags that rollback and undo share. Both preview, confirm, and then write at the
+// previewed revision.
 type revert struct {
 	send      func(context.Context, *client, uint64, api.RollbackParams) (*http.Response, error)
 	back      func(created uint64) uint64 // the argument with which the same command reverses this one
@@ -69,7 +70,7 @@ deleting objects. If a review rule applies, use meridian draft create --undo.`,
 	})
 }
 
-// command adds the argument, flags and action to a command's help.
+// command adds the argument, flags and action to c, which supplies the help text.
 func (v *revert) command(g *globals, c *cobra.Command) *cobra.Command {
 	c.Args, c.ValidArgsFunction = exactly("REVISION", "from meridian history"), complete(g, revisionNames)
 	c.RunE = func(cmd *cobra.Command, args []string) error { return v.run(cmd, g, args[0]) }
@@ -81,6 +82,7 @@ func (v *revert) command(g *globals, c *cobra.Command) *cobra.Command {
 	return c
 }
 
+// run previews, confirms and applies the rollback or undo of the revision in arg.
 func (v *revert) run(cmd *cobra.Command, g *globals, arg string) error {
 	rev, err := revisionArg(arg)
 	if err != nil {

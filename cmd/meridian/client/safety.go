@@ -76,6 +76,7 @@ func switchCommand(g *globals) *cobra.Command {
 	return c
 }
 
+// switchSetCommand returns switch on or switch off.
 func switchThrow(g *globals, word string, on bool) *cobra.Command {
 	var reason string
 	var rehearse *dry
@@ -120,6 +121,7 @@ it covers only while that switch is on.`,
 	return c
 }
 
+// switches fetches all switches, keyed by name.
 func (c *client) switches(cmd *cobra.Command) (map[string]api.Switch, error) {
 	list, _, err := decode[api.SwitchList](read(c.ListSwitches(cmd.Context())))
 	found := map[string]api.Switch{}
@@ -129,7 +131,7 @@ func (c *client) switches(cmd *cobra.Command) (map[string]api.Switch, error) {
 	return found, err
 }
 
-// switchBefore is the command that puts a switch back as it is now.
+// switchUndoCommand returns the command line that restores a switch to its current state.
 func (c *client) switchBefore(cmd *cobra.Command, name string) ([]string, error) {
 	all, err := c.switches(cmd)
 	v, ok := all[name]
@@ -142,6 +144,7 @@ func (c *client) switchBefore(cmd *cobra.Command, name string) ([]string, error)
 	return []string{"switch", "off", name, "--reason", v.Reason}, err
 }
 
+// switchImpact describes the safety rules that a switch gates.
 func (c *client) switchReach(cmd *cobra.Command, name string) (string, error) {
 	cfg, err := c.config(cmd.Context())
 	if err != nil {

@@ -29,7 +29,7 @@ under the primary's control, and your services steer names on top of them.`,
 	return c
 }
 
-// secondaryWrite is a command that changes one secondary zone.
+// secondaryWrite holds the state of a command that changes one secondary zone.
 type secondaryWrite struct {
 	g        *globals
 	cmd      *cobra.Command
@@ -40,6 +40,7 @@ type secondaryWrite struct {
 	timeout  time.Duration
 }
 
+// command gives c a ZONE argument and the common flags, and makes it connect and call run.
 func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Command {
 	c.Args, c.ValidArgsFunction = exactly("ZONE", "such as example.com"), complete(w.g, kindNames("secondary-zones"))
 	c.RunE = func(_ *cobra.Command, args []string) error {
@@ -62,12 +63,14 @@ func (w *secondaryWrite) timeoutFlag() {
 	w.cmd.Flags().DurationVar(&w.timeout, "timeout", time.Minute, "how long to wait for the transfer; 0 returns at once")
 }
 
+// status fetches the zone's transfer status.
 func (w *secondaryWrite) status() (api.SecondaryStatus, error) {
 	status, _, err := decode[api.SecondaryStatus](read(w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
 	return status, err
 }
 
-// send makes the call, after confirming the danger if there is one. If the command has --timeout, it waits for the transfer.
+// send makes the write call, after asking to confirm danger unless it is empty. If the command has --timeout, it then
+// waits for the transfer.
 func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done string, back func(io.Writer)) error {
 	if shown, err := w.rehearse.show(w.cmd, w.g, w.conn, call, "secondary zone "+w.zone); shown || err != nil {
 		return err
@@ -83,6 +86,7 @@ func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done 
 	return w.await()
 }
 
+// awaitTransfer polls until the zone's pending transfer succeeds, fails or times out.
 func (w *secondaryWrite) await() error {
 	for deadline := time.Now().Add(w.timeout); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		status, err := w.status()
@@ -101,7 +105,7 @@ func (w *secondaryWrite) await() error {
 	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, Quote(w.zone))
 }
 
-// secondaryFlags are the settings of a secondary zone on the command line.
+// secondaryFlags holds the settings of a secondary zone, as given on the command line.
 type secondaryFlags struct {
 	policy.SecondaryZone
 	tls                              bool
@@ -109,6 +113,7 @@ type secondaryFlags struct {
 	allowNotify                      []string
 }
 
+// requestBody validates the flags and returns the secondary zone's settings as JSON.
 func (f *secondaryFlags) document(zone string) (_ []byte, err error) {
 	spec := f.SecondaryZone
 	spec.Primaries = trimmed(spec.Primaries)
@@ -175,6 +180,7 @@ cache directory.`,
 	return c
 }
 
+// add creates or updates the secondary zone. It asks for confirmation if that replaces an ordinary zone's records.
 func (w *secondaryWrite) add(f *secondaryFlags) error {
 	body, err := f.document(w.zone)
 	if err != nil {
@@ -263,6 +269,7 @@ you approve it with --member. Its primary then controls all names at and below i
 	return c
 }
 
+// admitMember approves a catalog's new member zone that is held for approval.
 func (w *secondaryWrite) admit(member string) error {
 	call := func() (*http.Response, error) {
 		return w.conn.AdmitCatalogMember(w.cmd.Context(), w.zone, member, nil)
@@ -312,4 +319,5 @@ func secondaryRemove(g *globals) *cobra.Command {
 	return c
 }
 
+// printReAddHint prints how to make a zone a secondary zone again.
 func addAgain(out io.Writer) { noUndo(out, "to transfer it again, run meridian zone secondary add") }

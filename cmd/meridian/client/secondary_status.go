@@ -52,6 +52,7 @@ func printSecondaryList(w io.Writer, list api.SecondaryStatusList) {
 	table(w, []string{"ZONE", "STATE", "SERIAL", "SIZE", "HIDDEN", "REFRESHED"}, rows)
 }
 
+// secondarySizeText formats the number of zones in a catalog, or of records in a zone.
 func secondarySize(z api.SecondaryStatus) string {
 	if z.Catalog {
 		return count(z.Members, "zone")
@@ -85,7 +86,7 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	}
 }
 
-// awaiting names the new members of a catalog that need approval.
+// awaitingMembersText lists the new members of a catalog that need approval.
 func awaiting(z api.SecondaryStatus) string {
 	return someOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
 }

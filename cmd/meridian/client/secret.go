@@ -69,7 +69,7 @@ its binding.`,
 			}
 			existed := slices.ContainsFunc(list.Items, func(s api.SecretName) bool { return s.Name == args[0] })
 			out := cmd.OutOrStdout()
-			if rehearse.on { // the call is not shown: the value is in it
+			if rehearse.on { // the real request would reveal the value
 				return rehearseSecret(cmd, g, conn, args[0], orNoBinding(binding), existed)
 			}
 			result, r, err := decode[api.WriteResult](read(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value, Binding: orNoBinding(binding)})))
@@ -95,7 +95,8 @@ its binding.`,
 	return c
 }
 
-// credential reads a secret value, without showing it where it is typed.
+// readSecretValue reads a secret from a file or standard input, without trailing newlines. On a terminal, the input is
+// hidden.
 func credential(cmd *cobra.Command, file string) (string, error) {
 	if f, ok := cmd.InOrStdin().(*os.File); ok && file == "-" && onTerminal(f) {
 		fmt.Fprint(cmd.ErrOrStderr(), "Value (not shown): ")
@@ -114,7 +115,7 @@ func credential(cmd *cobra.Command, file string) (string, error) {
 	return value, err
 }
 
-// rehearseSecret shows the call with another value in the place of the credential.
+// previewSecretWrite implements secret set --dry-run. It prints the request with a placeholder for the value.
 func rehearseSecret(cmd *cobra.Command, g *globals, conn *client, name string, binding *api.SecretBinding, existed bool) error {
 	cfg, err := conn.config(cmd.Context())
 	if err != nil {
@@ -130,7 +131,7 @@ func rehearseSecret(cmd *cobra.Command, g *globals, conn *client, name string, b
 	return err
 }
 
-// secretUses says which monitors use a secret.
+// secretUsersText describes the monitors that use a secret.
 func secretUses(cfg *policy.Config, name string) string {
 	var monitors []string
 	for i := range cfg.Monitors {

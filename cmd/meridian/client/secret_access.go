@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// bindingFlags adds --use and --to, and returns the binding that they fill.
+// addBindingFlags adds --use and --to, and returns the binding that they fill.
 func bindingFlags(c *cobra.Command) *api.SecretBinding {
 	b := new(api.SecretBinding)
 	c.Flags().StringSliceVar(&b.Uses, "use", nil, "allow only these uses: probe, switchover, notification, drill, certificate, ca or oidc")
@@ -22,7 +22,7 @@ func bindingFlags(c *cobra.Command) *api.SecretBinding {
 	return b
 }
 
-// orNoBinding returns nil for a binding without limits.
+// bindingOrNil returns b, or nil if b has no limits.
 func orNoBinding(b *api.SecretBinding) *api.SecretBinding {
 	if len(b.Uses)+len(b.Destinations) == 0 {
 		return nil
@@ -78,6 +78,8 @@ that the name may have.`,
 	return c
 }
 
+// addCurrentUses extends b with the secret's current uses and destinations. It fails if the result would not limit the
+// secret.
 func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 	if len(secret.Uses) == 0 {
 		return fmt.Errorf("nothing uses secret %s yet; give --use and --to instead", secret.Name)
@@ -125,6 +127,7 @@ func secretUnbind(g *globals) *cobra.Command {
 	return c
 }
 
+// bindingUndoPrinter returns a function that prints the command which restores a secret's old binding.
 func undoBinding(old api.SecretAccess) func(io.Writer) {
 	return func(out io.Writer) {
 		if old.Binding == nil {
@@ -142,6 +145,7 @@ func undoBinding(old api.SecretAccess) func(io.Writer) {
 	}
 }
 
+// fetchSecretAccess returns the binding, uses and holders of the named secret.
 func accessOf(ctx context.Context, conn *client, name string) (api.SecretAccess, error) {
 	list, _, err := decode[api.SecretAccessList](read(conn.ListSecretAccess(ctx)))
 	if err != nil {
@@ -201,6 +205,7 @@ func printSecretAccess(w io.Writer, list api.SecretAccessList) {
 	}
 }
 
+// holderText describes why a token, user, role or key could redirect a secret.
 func holderText(h api.SecretHolder) string {
 	text := h.Why
 	switch h.Why {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// TestCredential reads values out of files as people save them.
+// TestReadSecretValue reads values from files with various encodings and line endings.
 func TestCredential(t *testing.T) {
 	for _, c := range []struct{ text, want, fails string }{
 		{"hunter2\r\n", "hunter2", ""},

@@ -16,7 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// apiContext says where an API is, and where its token is.
+// apiContext is a saved context: a cluster's API addresses, its CA and the source of its token.
 type apiContext struct {
 	Addr      string `yaml:"addr" json:"addr"`
 	CA        string `yaml:"ca,omitempty" json:"ca,omitempty"`
@@ -25,13 +25,13 @@ type apiContext struct {
 	TokenEnv  string `yaml:"tokenEnv,omitempty" json:"tokenEnv,omitempty"`
 }
 
-// contexts is the file of contexts.
+// contextsFile is the content of the file that stores the contexts.
 type contexts struct {
 	Current  string                `yaml:"current,omitempty"`
 	Contexts map[string]apiContext `yaml:"contexts,omitempty"`
 }
 
-// contextsFile is where contexts are kept.
+// contextsPath returns the path of the contexts file.
 func contextsFile() (string, error) {
 	if f := os.Getenv("MERIDIAN_CONFIG"); f != "" {
 		return f, nil
@@ -43,7 +43,7 @@ func contextsFile() (string, error) {
 	return filepath.Join(dir, "meridian", "config.yaml"), nil
 }
 
-// readContexts reads the contexts; a file that is not there has none.
+// readContexts reads the contexts file and also returns its path. A missing file counts as empty.
 func readContexts() (p contexts, file string, err error) {
 	if file, err = contextsFile(); err != nil {
 		return p, file, err
@@ -62,7 +62,7 @@ func readContexts() (p contexts, file string, err error) {
 	return p, file, nil
 }
 
-// write puts the contexts where their owner alone can read them, whole or not at all.
+// write replaces the contexts file atomically, with mode 0600.
 func (p contexts) write(file string) error {
 	text, err := yaml.Marshal(p)
 	if err != nil {
@@ -83,7 +83,7 @@ func (p contexts) write(file string) error {
 	return os.Rename(f.Name(), file)
 }
 
-// find is a context by its name.
+// find returns the named context, or an error that lists the available ones.
 func (p contexts) find(name string) (apiContext, error) {
 	if v, ok := p.Contexts[name]; ok {
 		return v, nil
@@ -95,7 +95,7 @@ func (p contexts) find(name string) (apiContext, error) {
 	return apiContext{}, fmt.Errorf("there is no context %q; available: %s", name, strings.Join(names, ", "))
 }
 
-// ownersOnly refuses a file with a token that others can read.
+// checkTokenFileMode returns an error if users other than its owner have access to a file that holds a token.
 func ownersOnly(file string) error {
 	info, err := os.Stat(file)
 	if err != nil {
@@ -107,7 +107,8 @@ func ownersOnly(file string) error {
 	return nil
 }
 
-// secret is the context's token; file is that of the contexts.
+// readToken returns the context's token from its variable, its file or the context itself. file is the path of the
+// contexts file.
 func (v apiContext) secret(file string) (string, error) {
 	switch {
 	case v.TokenEnv != "":
@@ -124,7 +125,7 @@ func (v apiContext) secret(file string) (string, error) {
 	return "", nil
 }
 
-// has says whether every address of a text is one of the context's.
+// hasAddresses reports whether every address in a comma-separated list belongs to the context.
 func (v apiContext) has(addr string) bool {
 	mine, err := apiAddresses(v.Addr)
 	if err != nil {
@@ -142,18 +143,17 @@ func (v apiContext) has(addr string) bool {
 	return true
 }
 
-// settings is where the API is and how to get in.
+// connectionSettings holds the resolved address, token and CA file for API calls.
 type settings struct {
 	addr, token, ca string
-	unused          string // why a token that is there was not taken
+	unused          string // why the context's token was not used, for errors
 }
 
-// settings takes each setting from its flag, else the environment, else the
-// context, else the default. A context that --context names counts as a flag. Its
-// token goes to its own addresses only.
+// resolveSettings takes each setting from its flag, the environment, the context or the default, in that order. A
+// context named by --context outranks the environment. A context's token is used only for its own addresses.
 func (g *globals) settings() (s settings, err error) {
 	p, file, err := readContexts()
-	if file == "" && g.context == "" && os.Getenv("MERIDIAN_CONTEXT") == "" { // an empty environment, as in an emergency, has no contexts
+	if file == "" && g.context == "" && os.Getenv("MERIDIAN_CONTEXT") == "" { // work without a home directory, as in an emergency shell
 		err = nil
 	}
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestSettings holds what is taken to flag, environment, context, default, in this order.
+// TestSettingsPrecedence checks the order of flag, environment, context and default.
 func TestSettings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "deep", "config.yaml")
 	t.Setenv("MERIDIAN_CONFIG", file)
@@ -28,8 +28,8 @@ func TestSettings(t *testing.T) {
 	}{
 		{globals{}, nil, "a:1,b:1 of-prod prod.pem"},
 		{globals{addr: "b:1"}, nil, "b:1 of-prod prod.pem"},
-		{globals{addr: "c:1"}, nil, "c:1  "},                 // not one of its own
-		{globals{addr: "https://a:1"}, nil, "https://a:1  "}, // nor is that
+		{globals{addr: "c:1"}, nil, "c:1  "},                 // not one of the context's addresses
+		{globals{addr: "https://a:1"}, nil, "https://a:1  "}, // the scheme differs
 		{globals{addr: "c:1", token: "t"}, nil, "c:1 t "},
 		{globals{}, map[string]string{"MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "c:1 e "},
 		{globals{addr: "d:1", token: "t"}, map[string]string{"MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "d:1 t "},

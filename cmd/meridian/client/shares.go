@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// answerShares formats the share of each answer. Answers to the same query are adjacent.
+// formatAnswerShares formats the share of each answer as a percentage. Answers to the same query must be adjacent.
 func answerShares(answers []answered) (texts []string) {
 	var shares []float64
 	for i, a := range answers {
@@ -22,7 +22,8 @@ func (a answered) sameQuery(b answered) bool {
 	return a.Service == b.Service && a.Type == b.Type && a.Clients == b.Clients
 }
 
-// percents rounds shares to tenths of a percent and keeps their sum: the largest remainders round up.
+// roundPercentages formats shares to tenths of a percent and preserves their sum, by rounding up the largest
+// remainders.
 func percents(shares []float64) []string {
 	tenths, rests, order := make([]float64, len(shares)), make([]float64, len(shares)), make([]int, len(shares))
 	spare := 0.0

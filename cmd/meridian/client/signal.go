@@ -70,7 +70,7 @@ their effect.`,
 	return c
 }
 
-// forgetSignal deletes a signal, once whoever is there has heard what goes by it.
+// deleteSignal deletes a signal, after showing what depends on it and asking for confirmation.
 func forgetSignal(cmd *cobra.Command, g *globals, name string, yes bool, rehearse *dry) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -89,7 +89,7 @@ func forgetSignal(cmd *cobra.Command, g *globals, name string, yes bool, rehears
 	if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
 		return err
 	}
-	if back[2] != "--delete" { // it is there
+	if back[2] != "--delete" { // the signal exists
 		if err := Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+goes+"."); err != nil {
 			return err
 		}
@@ -97,7 +97,7 @@ func forgetSignal(cmd *cobra.Command, g *globals, name string, yes bool, rehears
 	return putMeasured(cmd, g, rehearse, nil, "Deleted signal "+name+".", func(*client) ([][]string, error) { return [][]string{back}, nil }, func(*client) (*http.Response, error) { return call() })
 }
 
-// signalReach says what goes by a signal.
+// signalImpact describes the monitors, endpoints and services that depend on a signal.
 func signalReach(cfg *policy.Config, name string) string {
 	var monitors []string
 	for i := range cfg.Monitors {
@@ -114,7 +114,7 @@ func signalReach(cfg *policy.Config, name string) string {
 	return count(len(monitors), "monitor") + " (" + some(monitors) + ") using this signal; " + r.String()
 }
 
-// signalBefore is the command that puts a signal back as it is now.
+// signalUndoCommand returns the command line that restores a signal to its current state.
 func (c *client) signalBefore(ctx context.Context, name string) ([]string, error) {
 	v, _, err := decode[api.Signal](read(c.GetSignal(ctx, name)))
 	if isKind(err, "not-found") {
@@ -127,6 +127,7 @@ func (c *client) signalBefore(ctx context.Context, name string) ([]string, error
 	return back, err
 }
 
+// sendSignal reports a signal's status and prints the result.
 func giveSignal(cmd *cobra.Command, g *globals, name string, body api.SignalPut, rehearse *dry) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -150,7 +151,7 @@ func giveSignal(cmd *cobra.Command, g *globals, name string, body api.SignalPut,
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
-			p.Line = 0 // of a body that nobody has seen
+			p.Line = 0 // the user never saw the request body
 			if flag, ok := map[string]string{"/maxAge": "--max-age", "/reason": "--reason"}[p.Pointer]; ok {
 				p.Pointer = flag
 			}

@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// terminal opens a pseudoterminal: what is written to the one comes out of the other.
+// openPTY opens a pseudoterminal. Data written to either file can be read from the other.
 func terminal(t *testing.T) (keyboard, tty *os.File) {
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
@@ -39,7 +39,7 @@ func terminal(t *testing.T) (keyboard, tty *os.File) {
 	return keyboard, tty
 }
 
-// onTTY runs a command at a terminal and gives all that the terminal was sent.
+// runOnTTY runs a command on a pseudoterminal and returns everything that it wrote there.
 func onTTY(t *testing.T, addr string, args ...string) string {
 	t.Helper()
 	keyboard, tty := terminal(t)
@@ -50,7 +50,7 @@ func onTTY(t *testing.T, addr string, args ...string) string {
 		t.Errorf("exit code %d", code)
 	}
 	tty.Close()
-	<-done // the terminal's end
+	<-done // wait until all output has been copied
 	return strings.ReplaceAll(shown.String(), "\r\n", "\n")
 }
 
@@ -136,7 +136,7 @@ func TestWatchPaintsATerminal(t *testing.T) {
 	}
 }
 
-// Who asks for a passphrase and types none gets no backup without one.
+// TestEmptyPassphraseIsRejected checks that an empty answer to --passphrase does not produce an unprotected backup.
 func TestEmptyPassphraseIsNone(t *testing.T) {
 	keyboard, tty := terminal(t)
 	shown := newPaper()

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// orDash fills the cell of a table.
+// orDash returns s, or "-" if s is empty, for a table cell.
 func orDash(s string) string {
 	if s == "" {
 		return "-"
@@ -17,7 +17,7 @@ func orDash(s string) string {
 	return s
 }
 
-// count is a number of things: 1 pool, 2 pools.
+// countText formats a number with its noun: 1 pool, 2 pools.
 func count(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
@@ -25,10 +25,10 @@ func count(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// some is a list for a sentence: the first few, and how many more there are.
+// shortList joins the first few items with commas, and adds how many more there are.
 func some(list []string) string { return someOf(list, len(list)) }
 
-// someOf is like some for the start of a longer list of total items.
+// shortListOf is like shortList for the start of a longer list of total items.
 func someOf(list []string, total int) string {
 	const most = 8
 	if list = list[:min(len(list), most)]; total > len(list) {
@@ -37,7 +37,7 @@ func someOf(list []string, total int) string {
 	return strings.Join(list, ", ")
 }
 
-// cut is a line of at most 100 columns.
+// truncateLine shortens a line to maxLineWidth characters.
 func cut(line string) string {
 	if long := []rune(strings.TrimRight(line, " ")); len(long) > columns {
 		return string(long[:columns-1]) + "…"
@@ -55,7 +55,7 @@ func Quote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// percent is a share for reading.
+// formatPercent formats a share between 0 and 1 as a rounded percentage.
 func percent(share float64) string {
 	switch p := share * 100; {
 	case p >= 99.95:
@@ -68,12 +68,13 @@ func percent(share float64) string {
 	return "under 0.1 %"
 }
 
+// formatFloat formats v with as few digits as needed and no exponent.
 func decimal(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// second is a time of the cluster's clock, to the second.
+// formatTime formats a time in UTC, to the second.
 func second(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
-// whenOrDash is second, or a dash for no time.
+// formatTimeOrDash is like formatTime, but returns "-" for the zero time.
 func whenOrDash(t time.Time) string {
 	if t.IsZero() {
 		return "-"
@@ -81,7 +82,7 @@ func whenOrDash(t time.Time) string {
 	return second(t)
 }
 
-// moment is a time of the cluster's clock, to the millisecond.
+// formatTimeMillis formats a time in UTC to the millisecond, or as "-" if it is zero.
 func moment(t time.Time) string {
 	if t.IsZero() {
 		return "-"
@@ -89,7 +90,7 @@ func moment(t time.Time) string {
 	return t.UTC().Format("2006-01-02 15:04:05.000Z")
 }
 
-// clock is a time of day, UTC, as windows are read: to a tenth of a second.
+// formatTimeOfDay formats a UTC time of day to a tenth of a second, or as "-" if it is zero.
 func clock(t time.Time) string {
 	if t.IsZero() {
 		return "-"
@@ -97,7 +98,7 @@ func clock(t time.Time) string {
 	return t.UTC().Format("15:04:05.0Z")
 }
 
-// rounded is a duration as a table shows it: three digits are enough.
+// roundDuration rounds a duration string to about three digits. It returns invalid text unchanged.
 func rounded(text string) string {
 	d, err := time.ParseDuration(text)
 	if err != nil {
@@ -106,7 +107,7 @@ func rounded(text string) string {
 	return policy.Duration(d).Brief()
 }
 
-// both shows a name as it is asked for, and as people read it where that is another.
+// withUnicodeName returns a DNS name, together with its Unicode form if it is internationalized.
 func both(name string) string {
 	if n, err := policy.ParseName(name); err == nil && n.Unicode() != "" {
 		return n.Both()

@@ -94,7 +94,7 @@ attach that secret to a pool, or to change where a pool sends it.`,
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin or node")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	c.Flags().StringVar(&lasts, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	return c
 }
 
@@ -142,7 +142,7 @@ func tokenRevoke(g *globals) *cobra.Command {
 			}
 			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), args[0], nil) }
 			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == args[0] })
-			if i < 0 { // the cluster says so better
+			if i < 0 { // let the API report the unknown token
 				_, err := read(call())
 				return err
 			}
@@ -164,5 +164,5 @@ func tokenRevoke(g *globals) *cobra.Command {
 	return c
 }
 
-// listTokens has the shape of a kind's list.
+// listTokens adapts ListTokens to the signature of resourceKind.list.
 func (c *client) listTokens(ctx context.Context) (*http.Response, error) { return c.ListTokens(ctx) }

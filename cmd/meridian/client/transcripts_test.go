@@ -21,10 +21,9 @@ import (
 
 var updateTranscripts = flag.Bool("update-transcripts", false, "write what the commands print into testdata/cli")
 
-// TestTranscripts runs the command lines of testdata/cli and compares what they
-// print. A file is a session with a new cluster: "$ meridian ..." runs a command
-// (">file" keeps its output, "<file" is its input), "% ..." does something to the
-// cluster, and the files that stand below are there to be used.
+// TestTranscripts runs the command lines in testdata/cli and compares their output. Each file is a session with a new
+// cluster: "$ meridian ..." runs a command (">file" saves its output, "<file" is its input), and "% ..." is a directive
+// that manipulates the cluster. The archive's files are placed in the working directory.
 func TestTranscripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/cli/*.txtar")
 	if err != nil || len(files) == 0 {
@@ -54,6 +53,7 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
+// transcriptSession is the test node and directories in which one transcript runs.
 type session struct {
 	t     *testing.T
 	node  *webtest.Node
@@ -88,10 +88,10 @@ func (s *session) file(name string, text []byte) {
 	}
 }
 
-// play does what the transcript's lines say and gives the transcript as it is now.
+// replay executes a transcript and returns it with the current output.
 func (s *session) play(transcript string) string {
 	var b strings.Builder
-	quiet := true // what is no output: empty lines and comments before a command
+	quiet := true // in a comment block, whose lines are not command output
 	for line := range strings.Lines(transcript) {
 		switch line = strings.TrimSuffix(line, "\n"); {
 		case strings.HasPrefix(line, "$ meridian "):
@@ -110,6 +110,7 @@ func (s *session) play(transcript string) string {
 	return b.String()
 }
 
+// runDirective executes a "% ..." line of a transcript.
 func (s *session) do(words []string) {
 	switch words[0] {
 	case "cutoff":
@@ -128,7 +129,7 @@ func (s *session) do(words []string) {
 		s.node.Verdict(words[1], status)
 	case "judge":
 		state := s.node.State()
-		s.node.Record(health.Step(state, state.Checks(), nil, health.Rule{}, state.Clock)...) // of signals: nobody reports
+		s.node.Record(health.Step(state, state.Checks(), nil, health.Rule{}, state.Clock)...) // evaluates signals only, since there are no reports
 	case "hold":
 		s.node.Hold(words[1], words[2], words[3:]...)
 	case "setenv":
@@ -138,7 +139,7 @@ func (s *session) do(words []string) {
 	}
 }
 
-// run runs a command line and gives what it prints, with the exit code unless that is 0.
+// run executes a command line and returns its output, followed by the exit code unless that is 0.
 func (s *session) run(line string) string {
 	var out, errs bytes.Buffer
 	var input []byte
@@ -168,7 +169,7 @@ func (s *session) run(line string) string {
 	return strings.NewReplacer(s.url, "$URL", s.cache, "$CACHE", s.dir, "$DIR").Replace(text)
 }
 
-// words splits a command line as a shell would, as far as double quotes go.
+// splitDoubleQuoted splits a command line at spaces, keeping text in double quotes together.
 func words(line string) []string {
 	var list []string
 	for i, part := range strings.Split(line, `"`) {
@@ -195,7 +196,7 @@ func words(line string) []string {
 	return full
 }
 
-// difference shows the first line in which two texts differ, with what is around it.
+// firstDifference shows the first line in which two texts differ, with its context.
 func difference(want, got string) string {
 	a, b := strings.Split(want, "\n"), strings.Split(got, "\n")
 	i := 0

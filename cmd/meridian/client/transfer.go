@@ -73,7 +73,7 @@ replaces the flags you pass. Use another --name for secondaries with another key
 	return c
 }
 
-// transferName is the default name of the settings for a zone or wildcard.
+// defaultTransferName derives the name of transfer settings from a zone name or wildcard.
 func transferName(zone string) string {
 	if name, err := policy.ParseName(zone); err == nil {
 		zone = name.String()
@@ -81,6 +81,7 @@ func transferName(zone string) string {
 	return strings.NewReplacer("*", "all", "/", "-").Replace(strings.TrimLeft(zone, "_"))
 }
 
+// enableTransfer merges the flags into the named transfer settings, creating them if needed, and prints the result.
 func enableTransfer(cmd *cobra.Command, g *globals, given api.ZoneTransfer, rehearse *dry) error {
 	if err := policy.CheckLabel(given.Name); err != nil {
 		return fmt.Errorf("%w; choose a name for the settings with --name", err)
@@ -122,7 +123,7 @@ func enableTransfer(cmd *cobra.Command, g *globals, given api.ZoneTransfer, rehe
 	})
 }
 
-// mergeTransfer adds the given zones to the settings, and takes the values of the flags that were passed.
+// mergeTransfer adds the given zones to t, and copies the values of the flags that were passed.
 func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag string) bool) error {
 	t.Name = given.Name
 	for _, zone := range given.Zones {
@@ -195,7 +196,7 @@ first. The zones' serials never fall back.`,
 	return c
 }
 
-// enableWords is the command that creates the settings.
+// transferEnableCommandLine returns the arguments of the command that would create the settings t.
 func enableWords(t api.ZoneTransfer) []string {
 	words := append([]string{"zone", "transfer", "enable"}, t.Zones...)
 	for _, flag := range [][]string{
@@ -214,6 +215,7 @@ func enableWords(t api.ZoneTransfer) []string {
 	return words
 }
 
+// transferPage is one page of the transfer status list.
 type transferPage struct {
 	Items []policy.TransferStatus `json:"items"`
 	Next  string                  `json:"next,omitempty"`
@@ -279,6 +281,7 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 	printWarnings(out, slices.Compact(problems))
 }
 
+// transferColumns is the table layout of get zone-transfers.
 var transferColumns = kind{
 	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
 	rows: each(func(t api.ZoneTransfer) []string {

@@ -39,7 +39,7 @@ func tsigNames(ctx context.Context, c *client) []string {
 	return listed(kind{list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListTSIGKeys(ctx) }})(ctx, c)
 }
 
-// permissionFlags adds the flags that say what a key may update.
+// addTSIGPermissionFlags adds the flags that limit a key's dynamic updates.
 func permissionFlags(c *cobra.Command, key *api.TSIGKeyWrite) {
 	c.Flags().StringArrayVar(&key.Grants, "grant", nil, "what the key may update, such as acme:example.com (repeatable)")
 	c.Flags().IntVar(&key.UpdatesPerMinute, "updates-per-minute", policy.DefaultUpdateRate, "rate limit on each node")
@@ -72,7 +72,7 @@ func tsigList(g *globals) *cobra.Command {
 	}
 }
 
-// findTSIGKey connects and looks up a key.
+// findTSIGKey connects to the API and looks up a TSIG key by name.
 func findTSIGKey(cmd *cobra.Command, g *globals, name string) (*client, api.TSIGKey, error) {
 	conn, err := g.connect()
 	if err != nil {
@@ -132,7 +132,7 @@ func tsigSet(g *globals) *cobra.Command {
 	return c
 }
 
-// tsigSetBack is the command that undoes an edit.
+// tsigUndoCommand returns the command line that undoes an edit of a TSIG key.
 func tsigSetBack(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
 	words := []string{"tsig", "set", old.Name}
 	if edit.Grants != nil {
@@ -176,7 +176,7 @@ func tsigDelete(g *globals) *cobra.Command {
 	})
 }
 
-// tsigRemoval completes a command that destroys a secret.
+// tsigRemovalCommand makes c a command that confirms and then destroys a key or its old secret with remove.
 func tsigRemoval(g *globals, c *cobra.Command, what string, remove func(context.Context, *client, api.TSIGKey) (*http.Response, error)) *cobra.Command {
 	var yes bool
 	rehearse := dryFlag(c)

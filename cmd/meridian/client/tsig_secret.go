@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// tsigFormats write a key for other programs, from its name, algorithm and secret.
+// tsigFormats holds the key file templates for other programs, by --format value.
 var tsigFormats = map[string]string{
 	"bind":    "key \"{name}\" {\n\talgorithm {algorithm};\n\tsecret \"{secret}\";\n};\n",
 	"knot":    "key:\n  - id: {name}\n    algorithm: {algorithm}\n    secret: {secret}\n",
@@ -27,7 +27,7 @@ var tsigFormats = map[string]string{
 	"secret":  "{secret}\n",
 }
 
-// tsigWrite is a command that stores a secret.
+// tsigWrite holds the flags of a command that stores a TSIG secret: create, import or roll.
 type tsigWrite struct {
 	g        *globals
 	rehearse *dry
@@ -42,11 +42,11 @@ func newTSIGWrite(c *cobra.Command, g *globals) *tsigWrite {
 func (w *tsigWrite) formatFlag(c *cobra.Command) {
 	c.Flags().StringVar(&w.format, "format", w.format, "bind (also nsupdate -k), knot, nsd, certbot, lego, line (knsupdate -k) or secret")
 	formats := cobra.FixedCompletions(slices.Sorted(maps.Keys(tsigFormats)), cobra.ShellCompDirectiveNoFileComp)
-	_ = c.RegisterFlagCompletionFunc("format", formats) // the flag is there
+	_ = c.RegisterFlagCompletionFunc("format", formats) // fails only for an unknown flag
 }
 
-// run sends the secret, or asks for a new one if it is "". Only a new secret goes to standard output.
-// done is the closing message, with %[1]s for the key's name.
+// run stores the secret, or has the cluster generate one if it is "". Only a generated secret is printed, to standard
+// output. done is the closing message, with %[1]s for the key's name.
 func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn *client, secret string) (*http.Response, error)) error {
 	if tsigFormats[w.format] == "" {
 		return fmt.Errorf("--format %q is not one of %s", w.format, strings.Join(slices.Sorted(maps.Keys(tsigFormats)), ", "))
@@ -91,6 +91,7 @@ func (w *tsigWrite) create(cmd *cobra.Command, key api.TSIGKeyWrite) error {
 	})
 }
 
+// addTSIGKeyFlags adds the flags that describe a new key, and returns the request that they fill.
 func newTSIGKeyFlags(c *cobra.Command) *api.TSIGKeyWrite {
 	key := new(api.TSIGKeyWrite)
 	permissionFlags(c, key)
@@ -182,7 +183,7 @@ meridian tsig retire, so you can move clients and peers over one at a time.`,
 	return c
 }
 
-// tsigSecret reads a bare secret. An empty one would make the cluster generate its own.
+// readTSIGSecret reads a bare secret. It rejects an empty one, which would make the cluster generate its own.
 func tsigSecret(cmd *cobra.Command, file string) (string, error) {
 	secret, err := credential(cmd, file)
 	switch {
@@ -203,7 +204,8 @@ var keyLine = regexp.MustCompile(`(?im)^\s*(hmac-[^:\s]+):([^:\s]+):(\S+)`)
 // keyFileWord matches a field of a key with its value, or text to skip. A secret may contain //, so it comes first.
 var keyFileWord = regexp.MustCompile(`(?s)\b(key\s|id:|name:|algorithm:?|secret:?)\s*("[^"]*"|[^\s;{]+)|"[^"]*"|/\*.*?\*/|(?:#|//)[^\n]*`)
 
-// pickTSIGKey fills in a key from a nameserver's configuration: the one with the key's name, or else the only one.
+// parseTSIGKeyFile fills in key from a nameserver's configuration. It picks the key with key.Name, or the only key if
+// the name is empty.
 func pickTSIGKey(text string, key *api.TSIGKeyWrite) error {
 	found := []api.TSIGKeyWrite{{}}
 	text = keyLine.ReplaceAllString(text, "\nid: $2 algorithm: $1 secret: $3")

@@ -66,7 +66,7 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 	return c
 }
 
-// levelText says which feature level is in force, and what keeps the next one from it.
+// featureLevelText describes the active feature level, and what the next level is waiting for.
 func levelText(f api.FeatureStatus) string {
 	text := fmt.Sprintf("feature level %d", f.Level)
 	switch {

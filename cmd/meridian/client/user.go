@@ -29,6 +29,7 @@ func userCommand(g *globals) *cobra.Command {
 	return c
 }
 
+// userNameHint describes a valid user name in errors.
 const userName = "letters, digits, dots, dashes and underscores"
 
 func userAdd(g *globals) *cobra.Command {
@@ -66,16 +67,16 @@ create --help.`,
 	}
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // the flag is there
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	rehearse = dryFlag(c)
 	reasonFlag(c, g)
 	return c
 }
 
-// notShown stands where a password would, in a call that is shown.
+// secretPlaceholder replaces a password or secret in a request that --dry-run prints.
 const notShown = "(not shown)"
 
-// userNames are the users, with what they may do.
+// userNames lists the users with their roles, for completion.
 func userNames(ctx context.Context, c *client) []string {
 	list, _, err := decode[api.UserList](read(c.ListUsers(ctx)))
 	if err != nil {
@@ -88,15 +89,15 @@ func userNames(ctx context.Context, c *client) []string {
 	return names
 }
 
-// typed asks at the terminal for something that is not shown.
+// promptHidden reads a line from the terminal without echoing it. Standard input must be a terminal.
 func typed(cmd *cobra.Command, what string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), what+": ")
-	b, err := term.ReadPassword(int(cmd.InOrStdin().(*os.File).Fd())) // onTerminal has said that it is one
+	b, err := term.ReadPassword(int(cmd.InOrStdin().(*os.File).Fd())) // the caller has checked that it is a terminal
 	fmt.Fprintln(cmd.ErrOrStderr())
 	return string(b), err
 }
 
-// readPassword asks for a password twice where there is a terminal, else it takes the first line that comes.
+// readPassword prompts for a password twice on a terminal. Otherwise it reads the first line of standard input.
 func readPassword(cmd *cobra.Command, what string) (string, error) {
 	in, ok := cmd.InOrStdin().(*os.File)
 	if !ok || !term.IsTerminal(int(in.Fd())) {
@@ -172,7 +173,7 @@ ends their sessions and blocks login until you enable them again.`,
 			}
 			to, done, back := api.UserUpdate{}, []string{}, []string{"user", "set", old.Name}
 			if role != "" {
-				to.Role, to.Scopes = api.Role(role), old.Scopes // without them there would be none any more
+				to.Role, to.Scopes = api.Role(role), old.Scopes // omitting the scopes would clear them
 				done, back = append(done, "now has the role "+role), append(back, "--role", string(old.Role))
 			}
 			var touches []string
@@ -195,13 +196,13 @@ ends their sessions and blocks login until you enable them again.`,
 	c.Flags().BoolVar(&disable, "disable", false, "block login and end the user's sessions")
 	c.Flags().BoolVar(&enable, "enable", false, "allow login again")
 	c.MarkFlagsMutuallyExclusive("disable", "enable")
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // the flag is there
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	rehearse = dryFlag(c)
 	reasonFlag(c, g)
 	return c
 }
 
-// userNamed is a user as the cluster has it.
+// findUser fetches the named user, or returns an error that lists the existing ones.
 func userNamed(ctx context.Context, conn *client, name string) (api.User, error) {
 	list, _, err := decode[api.UserList](read(conn.ListUsers(ctx)))
 	if err != nil {
@@ -247,7 +248,7 @@ func userPassword(g *globals) *cobra.Command {
 	return c
 }
 
-// userGoes says what a change does to whoever is logged in.
+// userLogoutImpact describes a change that also ends a user's sessions.
 func userGoes(name, what string) string {
 	return "user " + name + " " + what + " and is logged out everywhere"
 }

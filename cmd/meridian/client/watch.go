@@ -20,13 +20,13 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// watch is -w of a command that shows something: it shows it again, at once when
-// the API says that something happened, and otherwise at an interval.
+// watcher implements --watch (-w). It repeats a command's output after each cluster event, and otherwise at the
+// interval every.
 type watch struct{ every string }
 
 const (
-	watchEvery = "2s"                   // unless -w says another interval
-	watchPace  = 200 * time.Millisecond // between two looks at the least, however much happens
+	watchEvery = "2s"                   // default interval of -w
+	watchPace  = 200 * time.Millisecond // minimum time between refreshes
 )
 
 func watchFlag(c *cobra.Command) *watch {
@@ -36,7 +36,8 @@ func watchFlag(c *cobra.Command) *watch {
 	return w
 }
 
-// joinWatch makes "-w 5s" the one argument that the flags take it as.
+// joinWatchArgs rewrites "-w 5s" as "--watch=5s", because a flag with an optional value does not consume the next
+// argument.
 func joinWatch(args []string) []string {
 	var list []string
 	for i := 0; i < len(args); i++ {
@@ -52,8 +53,8 @@ func joinWatch(args []string) []string {
 	return list
 }
 
-// run draws once, or again and again with -w until it is interrupted. What draw
-// prints with the command's output goes to the screen or, elsewhere, is printed when it has changed.
+// run calls draw once, or with --watch repeatedly until interrupted. On a terminal, draw's output replaces the screen.
+// Elsewhere, it is printed only when it changes.
 func (w *watch) run(cmd *cobra.Command, g *globals, draw func() error) error {
 	if w.every == "" {
 		return draw()
@@ -91,7 +92,7 @@ func (w *watch) run(cmd *cobra.Command, g *globals, draw func() error) error {
 			return nil
 		case <-time.After(time.Duration(every)):
 		case <-woken:
-			select { // what else happens meanwhile is seen with it
+			select { // let a burst of events cause one refresh
 			case <-ctx.Done():
 				return nil
 			case <-time.After(watchPace):
@@ -100,14 +101,14 @@ func (w *watch) run(cmd *cobra.Command, g *globals, draw func() error) error {
 	}
 }
 
-// passes says whether an error may pass by itself: nodes come back, objects that are gone do not.
+// isTransient reports whether a retry may succeed: a node can come back, but a deleted object does not.
 func passes(err error) bool {
 	var r *refusal
 	return !errors.As(err, &r) || r.Kind == "unavailable" || r.Kind == "not-leader" || r.Kind == "rate-limited"
 }
 
-// wake says when something happened in the cluster, as far as a node that can be
-// reached tells: its event stream is taken up again after pause when it ends.
+// subscribeEvents returns a channel that receives a value after cluster events, until ctx is done. If the event stream
+// ends, it reconnects after pause.
 func (c *client) wake(ctx context.Context, pause time.Duration) <-chan struct{} {
 	woken := make(chan struct{}, 1)
 	go func() {
@@ -119,7 +120,7 @@ func (c *client) wake(ctx context.Context, pause time.Duration) <-chan struct{} 
 					}
 					select {
 					case woken <- struct{}{}:
-					default: // it is to look anyway
+					default: // a refresh is already pending
 					}
 				}
 				res.Body.Close()
@@ -133,26 +134,27 @@ func (c *client) wake(ctx context.Context, pause time.Duration) <-chan struct{} 
 	return woken
 }
 
-// screen is where a watch shows what it sees.
+// watchScreen displays the successive pages of a watch, on a terminal or in a pipe.
 type screen struct {
 	out, errs     io.Writer
 	title, format string
-	seen          string // the last page
-	trouble       string // that was told last
+	seen          string // the last page printed
+	trouble       string // the last error reported
 }
 
-// Ages grow while nothing happens, and so does Raft's log, in which reports of health go by; each probe has its latency,
-// and each look at a clock its own.
+// volatileValues matches values that change while nothing happens: ages, probe latencies, clock offsets, and the Raft
+// commit index, which health reports advance.
 var (
 	growing = regexp.MustCompile(`\b[0-9][0-9.a-zµ]*s ago| [+-][0-9.]+[mµn]?s\b|"?(age|lastHeard|stateAge|latency|difference|uncertainty)"?: ?"[^"]*"|\b(age|lastHeard|stateAge|latency|difference|uncertainty): [^,}\n]*|"?\bcommit"?: \d+`)
 	blanks  = regexp.MustCompile(` +`)
 )
 
-// steady is a page without what grows while nothing happens.
+// stripVolatile removes volatileValues from a page, so that two pages can be compared.
 func steady(text string) string {
 	return blanks.ReplaceAllString(growing.ReplaceAllString(text, ""), " ")
 }
 
+// show displays a new page. In a pipe, it skips a page that differs from the last only in volatile values.
 func (s *screen) show(text string) {
 	if onTerminal(s.out) {
 		s.draw(text, "")
@@ -173,7 +175,7 @@ func (s *screen) show(text string) {
 	s.seen = text
 }
 
-// failed keeps the last page and says what is wrong now, once on a pipe.
+// showError reports err and keeps the last page. In a pipe, it does not repeat the same error.
 func (s *screen) failed(err error) {
 	if onTerminal(s.out) {
 		s.draw(s.seen, "Out of date: "+escapeExcept(err.Error(), "\n"))
@@ -183,7 +185,7 @@ func (s *screen) failed(err error) {
 	s.trouble = err.Error()
 }
 
-// draw paints the screen over, as much of the page as it holds.
+// redraw replaces the terminal's content with a title, any error, and as much of the page as fits.
 func (s *screen) draw(text, trouble string) {
 	lines := []string{escape(s.title) + "   " + time.Now().UTC().Format("15:04:05Z") + "   Ctrl-C to quit"}
 	if trouble != "" {

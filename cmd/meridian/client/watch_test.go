@@ -17,11 +17,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// paper is output that can be read while it is written.
+// syncBuffer collects output and can be read while it is being written.
 type paper struct {
 	mu      sync.Mutex
 	b       bytes.Buffer
-	written chan struct{} // holds one when something was written since it was last read
+	written chan struct{} // signalled after each write
 }
 
 func newPaper() *paper { return &paper{written: make(chan struct{}, 1)} }
@@ -42,7 +42,7 @@ func (p *paper) String() string {
 	return p.b.String()
 }
 
-// await returns once a text has been written, and so many times.
+// await waits until text has been written the given number of times.
 func (p *paper) await(t *testing.T, text string, times int) {
 	t.Helper()
 	late := time.After(20 * time.Second)
@@ -55,7 +55,7 @@ func (p *paper) await(t *testing.T, text string, times int) {
 	}
 }
 
-// watching runs a watch until stop is called, which gives its exit code.
+// startWatch runs a watch command until stop is called. stop returns the exit code.
 func watching(t *testing.T, addr string, args ...string) (out, errs *paper, stop func() int) {
 	ctx, cancel := context.WithCancel(t.Context())
 	out, errs = newPaper(), newPaper()
@@ -69,7 +69,7 @@ func watching(t *testing.T, addr string, args ...string) (out, errs *paper, stop
 	}
 }
 
-// TestWatchGoesOnOverLostNodes takes the first node away, then the second too, and brings that back.
+// TestWatchSurvivesNodeLoss stops the first node, then the second, and restarts the second.
 func TestWatchGoesOnOverLostNodes(t *testing.T) {
 	node := loadedNode(t)
 	first, second := apiServer(t, node), apiServer(t, node)
@@ -107,7 +107,8 @@ func TestWatchGoesOnOverLostNodes(t *testing.T) {
 	}
 }
 
-// TestWatchPrintsChangesAlone looks often, while only ages grow, and sees an event at once.
+// TestWatchPrintsOnlyChanges checks that growing ages do not reprint a page, and that an event triggers an immediate
+// refresh.
 func TestWatchPrintsChangesAlone(t *testing.T) {
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
@@ -141,7 +142,7 @@ func TestWatchPrintsChangesAlone(t *testing.T) {
 	}
 }
 
-// TestWatchEndsWithWhatDoesNotComeBack has the first look fail, and the object go.
+// TestWatchStopsOnPermanentError checks that a watch ends if its first request fails or its object is deleted.
 func TestWatchEndsWithWhatDoesNotComeBack(t *testing.T) {
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
@@ -169,7 +170,7 @@ func TestWatchEndsWithWhatDoesNotComeBack(t *testing.T) {
 	}
 }
 
-// TestAgesAreNoChange compares pages that differ in what grows while nothing happens, and in what does not.
+// TestStripVolatile compares pages that differ only in volatile values, and pages that really differ.
 func TestAgesAreNoChange(t *testing.T) {
 	for _, c := range []struct {
 		a, b string

@@ -22,17 +22,18 @@ import (
 )
 
 const (
-	windowLook   = 500 * time.Millisecond // between two looks at a window
-	windowGiveUp = 30 * time.Second       // for nodes that cannot be asked, when no larger TTL is known
+	windowLook   = 500 * time.Millisecond // between polls of a TTL window
+	windowGiveUp = 30 * time.Second       // minimum wait for unreachable nodes
 )
 
-// stayIncomplete is for how long nodes that cannot be asked are waited for: the largest window that is known. Tests do not.
+// unreachableTimeout returns how long to wait for unreachable nodes: the largest known TTL window, or at least
+// minUnreachableWait. Tests replace it.
 var stayIncomplete = func(w api.Window) time.Duration {
 	return max(windowGiveUp, time.Duration(w.MaxTTL+1)*time.Second)
 }
 
-// awaitWindow shows the window of a control until it is closed. It fails when
-// nodes cannot be asked for longer than the largest window, when the control is gone, or when a service has nothing else that works.
+// awaitWindow prints the state of a control's TTL window until it closes. It fails if nodes stay unreachable past
+// unreachableTimeout, the control is lifted, or a service has no other working endpoint.
 func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
@@ -87,7 +88,7 @@ func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
 	}
 }
 
-// awaitQuietly is awaitWindow for programs: it says nothing that is not JSON or YAML.
+// awaitWindowQuietly is like awaitWindow but prints nothing, to keep JSON and YAML output valid.
 func awaitQuietly(cmd *cobra.Command, conn *client, id string) error {
 	out := cmd.OutOrStdout()
 	defer cmd.SetOut(out)
@@ -95,7 +96,8 @@ func awaitQuietly(cmd *cobra.Command, conn *client, id string) error {
 	return awaitWindow(cmd, conn, id)
 }
 
-// windowText is one line about a window; live counts down.
+// windowText describes a TTL window's state on one line. If live is set, it shows a countdown instead of the closing
+// time.
 func windowText(w api.Window, live bool) string {
 	switch w.State {
 	case api.WindowStateDrained:
@@ -127,7 +129,7 @@ func windowText(w api.Window, live bool) string {
 	return "publishing: " + strings.Join(behind, ", ") + " still pending"
 }
 
-// silentNodes are those that cannot be asked and have not said that they published.
+// unconfirmedNodes returns the unreachable nodes that have not confirmed publishing the control.
 func silentNodes(w api.Window) (names []string) {
 	for _, n := range w.Nodes {
 		if !n.Reachable && (n.PublishedAt.IsZero() || n.JournalledAt.IsZero()) {
@@ -138,7 +140,7 @@ func silentNodes(w api.Window) (names []string) {
 	return names
 }
 
-// printWindow shows how far each node is with a control, and what it waits for.
+// printWindow prints each node's progress with a control, and the state of its TTL window.
 func printWindow(w io.Writer, v api.Control) {
 	var rows [][]string
 	for _, n := range slices.SortedFunc(slices.Values(v.Window.Nodes), func(a, b api.NodeWindow) int { return strings.Compare(a.Node, b.Node) }) {
@@ -160,7 +162,7 @@ func printWindow(w io.Writer, v api.Control) {
 	fmt.Fprintln(w, cmp.Or(over, windowText(v.Window, false)))
 }
 
-// windowsKind is what left the answers.
+// windowsKind defines get windows, which lists the endpoints that left the answers and when cached answers expire.
 var windowsKind = kind{
 	name: "windows",
 	list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
@@ -252,7 +254,7 @@ func printResidual(w io.Writer, list api.ResidualList) {
 	}
 }
 
-// controlDetail is a control's window and nodes.
+// printControlAndWindow prints a control's details and TTL window from a JSON response.
 func controlDetail(w io.Writer, body []byte) error {
 	var v api.Control
 	err := json.Unmarshal(body, &v)

@@ -30,7 +30,8 @@ func zoneCommand(g *globals) *cobra.Command {
 	return c
 }
 
-// readZone reads a master file here, for its apex and for mistakes that need no node to be found.
+// parseZoneFile parses a zone file locally, to learn its apex and to find errors without a node. name is the value of
+// --name.
 func readZone(text []byte, file, name string) (*policy.Zone, []policy.Problem, error) {
 	var apex policy.Name
 	if name != "" {
@@ -78,6 +79,8 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 	return c
 }
 
+// importZone uploads a zone file, saves the zone that it replaces, and prints the result. parsed and warnings come from
+// parsing text locally.
 func importZone(cmd *cobra.Command, g *globals, conn *client, parsed *policy.Zone, file string, text []byte, warnings []policy.Problem, rehearse bool) error {
 	zone := parsed.Name.String()
 	conn.long(cmd.Context(), 3*time.Minute)
@@ -101,7 +104,7 @@ func importZone(cmd *cobra.Command, g *globals, conn *client, parsed *policy.Zon
 	if done, err := g.structured(out, r.body); done || err != nil {
 		return err
 	}
-	for _, w := range warnings { // the node says the same, and does not know the file's name
+	for _, w := range warnings { // the node repeats these warnings, but without the file name
 		full := w.String()
 		w.File = ""
 		if i := slices.Index(result.Warnings, w.String()); i >= 0 {
@@ -168,7 +171,7 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 	return c
 }
 
-// exportSigned streams the zone, which signatures make many times larger.
+// exportSignedZone streams a signed zone to the output, since signatures make it too large to buffer.
 func exportSigned(cmd *cobra.Command, g *globals, conn *client, zone string) error {
 	if g.output != "table" {
 		return fmt.Errorf("--signed prints a zone file; omit -o %s", g.output)
@@ -219,6 +222,7 @@ func zoneDelete(g *globals) *cobra.Command {
 	return c
 }
 
+// deleteZone confirms and deletes a zone, after saving a copy for undo.
 func deleteZone(cmd *cobra.Command, g *globals, zone string, yes bool, rehearse *dry) error {
 	conn, err := g.connect()
 	if err != nil {
@@ -275,7 +279,7 @@ func deleteZone(cmd *cobra.Command, g *globals, zone string, yes bool, rehearse 
 	return nil
 }
 
-// zoneDifference is an import that is rehearsed: the zone that is there beside the file, both read here.
+// zoneImportDiff is the output of zone import --dry-run: the records that the file would add and remove.
 type zoneDifference struct {
 	DryRun  bool     `json:"dryRun"`
 	Zone    string   `json:"zone"`
@@ -284,7 +288,7 @@ type zoneDifference struct {
 	Removes []string `json:"removes"`
 }
 
-// rehearseImport says record by record what an import would change.
+// previewZoneImport compares the current zone, if any, with next and prints the records that differ.
 func rehearseImport(cmd *cobra.Command, g *globals, zone string, before *reply, next *policy.Zone) error {
 	d := zoneDifference{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}}
 	var old []string
@@ -330,7 +334,7 @@ func rehearseImport(cmd *cobra.Command, g *globals, zone string, before *reply, 
 	return nil
 }
 
-// recordLines are a zone's records, sorted, each on a line.
+// recordLines returns a zone's records as sorted lines of text.
 func recordLines(z *policy.Zone) (lines []string, err error) {
 	for name, set := range z.Sets {
 		for _, data := range set.Data {
@@ -345,7 +349,7 @@ func recordLines(z *policy.Zone) (lines []string, err error) {
 	return lines, nil
 }
 
-// missing are the lines of a that are not in b; both are sorted.
+// subtractSorted returns the lines of a that are not in b. Both must be sorted.
 func missing(a, b []string) (list []string) {
 	for _, l := range a {
 		if _, ok := slices.BinarySearch(b, l); !ok {
@@ -355,7 +359,7 @@ func missing(a, b []string) (list []string) {
 	return list
 }
 
-// zoneReach says what goes with a zone.
+// zoneDeletionImpact describes a zone's record count and the steered names that would block its deletion.
 func zoneReach(zone api.ZoneSummary, cfg *policy.Config) string {
 	apex, err := policy.ParseName(zone.Name)
 	var steered []string

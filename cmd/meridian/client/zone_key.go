@@ -28,7 +28,7 @@ add-foreign and remove-foreign.`,
 	return c
 }
 
-// zoneAnd accepts a zone and one more argument.
+// zoneAndOneArg returns a validator that requires a zone and one more argument, described by what.
 func zoneAnd(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 2 {
@@ -151,7 +151,7 @@ This is refused if a delegated server is seen to depend on them.`,
 	})
 }
 
-// foreignRecords gives the records that a key tag, "all" or a file name stands for.
+// resolveForeignKeys returns the records of the foreign keys that which selects: a key tag, "all" or a file name.
 func foreignRecords(cmd *cobra.Command, conn *client, zone, which string) (text []byte, _ error) {
 	tag, err := strconv.Atoi(which)
 	if err != nil && which != "all" {

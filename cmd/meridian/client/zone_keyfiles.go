@@ -75,9 +75,10 @@ For a zone that Meridian already signs, this only restores keys that are still i
 	return w.flags(c)
 }
 
-// maxKeyFile is the API's limit on a whole import, in bytes.
+// maxKeyFileSize is the API's limit on a whole import, in bytes.
 const maxKeyFile = 64 << 10
 
+// readKeyFiles reads the key files named for each role: "ksk", "zsk", or "" if unspecified.
 func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.KeyFile, _ error) {
 	for _, role := range slices.Sorted(maps.Keys(byRole)) {
 		for _, name := range withOtherHalves(byRole[role]) {
@@ -94,7 +95,7 @@ func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.K
 	return files, nil
 }
 
-// withOtherHalves lets any file of a BIND key, or its base name, stand for its .key and .private files.
+// expandBINDKeyFiles replaces any file of a BIND key, or its base name, with its .key and .private files.
 func withOtherHalves(names []string) (list []string) {
 	for _, name := range names {
 		base := name
@@ -152,6 +153,7 @@ as they are, and Knot DNS with keymgr import-bind. Existing files are never over
 	return c
 }
 
+// exportKeyBackup fetches a zone's keys, encrypted under the passphrase, and returns them as the content of file.
 func (c *client) keyBackup(cmd *cobra.Command, zone, file string, secret passphrase) (map[string][]byte, error) {
 	text, err := secret.read(cmd)
 	if err != nil {
@@ -167,7 +169,8 @@ func (c *client) keyBackup(cmd *cobra.Command, zone, file string, secret passphr
 	return map[string][]byte{file: r.body}, nil
 }
 
-// bindKeys fetches a backup under a throwaway passphrase, and decrypts it here.
+// exportBINDKeys returns a zone's keys as BIND key files by path, and creates their directory. It fetches a backup
+// under a throwaway passphrase and decrypts it locally.
 func (c *client) bindKeys(ctx context.Context, zone, dir string) (map[string][]byte, error) {
 	status, _, err := decode[api.Dnssec](read(c.GetDnssec(ctx, zone)))
 	switch {
@@ -226,6 +229,7 @@ func writeKeyFiles(cmd *cobra.Command, g *globals, files map[string][]byte) erro
 	return nil
 }
 
+// createPrivateFile writes a new file with mode 0600. It fails if the file exists.
 func createPrivate(name string, text []byte) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {

@@ -15,18 +15,20 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// policyFlags are the flags that edit a signing policy.
+// signingPolicyFlags holds the flags that edit a signing policy.
 type policyFlags struct {
 	given  api.SigningPolicy
 	keyTTL string
 }
 
+// signingPolicyField binds a string field of a signing policy to a flag.
 type policyFlag struct {
 	name  string
 	field *string
 	usage string
 }
 
+// signingPolicyFields returns the string fields of p that flags can set.
 func policyFields(p *api.SigningPolicy) []policyFlag {
 	return []policyFlag{
 		{"algorithm", &p.Algorithm, "ecdsap256sha256 (13, the default), ed25519 (15) or rsasha256 (8)"},
@@ -50,7 +52,8 @@ func (f *policyFlags) add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.given.OtherSigners, "other-signer", nil, "ADDRESS[:PORT] of each server of another signer")
 }
 
-// edit reads a zone's policy and lays the flags over it. The revision is for If-Match.
+// mergedPolicy fetches a zone's signing policy and overrides it with the flags that were passed. The revision is for
+// If-Match.
 func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api.SigningPolicy, revision string, _ error) {
 	status, r, err := decode[api.Dnssec](read(conn.GetDnssec(cmd.Context(), zone)))
 	if err != nil {
@@ -89,7 +92,7 @@ func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api
 	return p, r.revision(), nil
 }
 
-// plainDuration rewrites "90d" in hours, which nodes of earlier versions need. It leaves other text alone.
+// daysToHours rewrites a duration such as "90d" in hours, which older nodes require. It returns other text unchanged.
 func plainDuration(text string) string {
 	var d policy.Duration
 	if strings.HasSuffix(text, "d") && d.UnmarshalText([]byte(text)) == nil {
@@ -98,17 +101,18 @@ func plainDuration(text string) string {
 	return text
 }
 
-// signingWrite is what the commands that change a zone's signing share.
+// signingWrite holds the flags shared by the commands that change a zone's DNSSEC signing.
 type signingWrite struct {
 	g        *globals
 	rehearse *dry
-	title    string // of the draft to create instead
+	title    string // --draft: create a draft with this title instead
 }
 
 func (w *signingWrite) draftFlag(c *cobra.Command) {
 	c.Flags().StringVar(&w.title, "draft", "", "create a draft with this `TITLE` instead, for others to approve")
 }
 
+// addFlags adds --dry-run, --reason and zone completion to c, and returns c.
 func (w *signingWrite) flags(c *cobra.Command) *cobra.Command {
 	c.ValidArgsFunction = complete(w.g, zoneNames)
 	w.rehearse = dryFlag(c)
@@ -116,7 +120,7 @@ func (w *signingWrite) flags(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// send makes a call, and shows where the zone stands after it.
+// send makes a write call, and then prints the zone's DNSSEC state.
 func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.Context, *client) (*http.Response, error)) error {
 	conn, err := w.g.connect()
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 
 var signingStates = []string{"unsigned", "signing", "waiting-for-ds", "secure", "rolling", "leaving"}
 
+// signingPollInterval is the initial interval at which zone status --wait polls.
 const signingPoll = 250 * time.Millisecond
 
 func stateText(state string) string {
@@ -59,6 +60,8 @@ The states are ` + strings.Join(signingStates, ", ") + ".",
 	return c
 }
 
+// awaitSigningState polls until the zone reaches the given DNSSEC state, and prints changes to progress. A limit of 0
+// means no timeout.
 func (c *client) awaitSigning(ctx context.Context, progress io.Writer, zone, state string, limit time.Duration) error {
 	var shown string
 	for began := time.Now(); ; {
@@ -120,6 +123,7 @@ This fails while a DS record would break resolvers that still hold unsigned answ
 	}
 }
 
+// signingWaitText describes what a zone's signing is waiting for, and until when.
 func signingWait(s api.Dnssec) string {
 	if s.Until.IsZero() {
 		return s.Waiting
@@ -190,6 +194,7 @@ func printZoneKeys(w io.Writer, s api.Dnssec) {
 	table(w, []string{"KEY", "ROLE", "ALGORITHM", "USE", "RETIRES"}, rows)
 }
 
+// keyUseText lists whether a key is published and what it signs.
 func keyUse(k api.ZoneKey) string {
 	var uses []string
 	if k.Published {

@@ -27,7 +27,7 @@ var (
 	bindAnchor = regexp.MustCompile(`(?s)/\*.*?\*/|(?:#|//)[^\n]*|"?([\w.-]+)"?\s+(?:(?:static|initial)-(key|ds)\s+)?((?:\d+\s+){3})"([^"]*)"`)
 )
 
-// bindRecords rewrites the anchors of BIND and delv as a master file.
+// bindAnchorsToRecords rewrites trust anchors in the syntax of BIND and delv as zone file records.
 func bindRecords(text string) string {
 	var records strings.Builder
 	for _, m := range bindAnchor.FindAllStringSubmatch(text, -1) {
@@ -45,7 +45,7 @@ func bindRecords(text string) string {
 // digestSizes are the lengths of DS digests, in hex digits.
 var digestSizes = map[uint8]int{dns.SHA1: 40, dns.SHA256: 64, dns.SHA384: 96}
 
-// checkWhole refuses an anchor that was cut short or mistyped, which would make a sound zone look bogus.
+// validateAnchor rejects a truncated or mistyped anchor, which would make a valid zone look bogus.
 func checkWhole(rr dns.RR) error {
 	wire := make([]byte, dns.Len(rr)+1)
 	end, err := dns.PackRR(rr, wire, 0, nil, false)

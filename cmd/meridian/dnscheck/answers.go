@@ -9,7 +9,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// sample is what one server answers for the zone.
+// serverSample holds one server's DNSKEY set and its answers to the sample queries.
 type sample struct {
 	server string
 	keys   rrset
@@ -42,7 +42,8 @@ func (c *checker) checkAnswers(ctx context.Context) error {
 	return err
 }
 
-// verify returns the first error, since one wrong key spoils all sets.
+// verify checks the sample's RRsets against every server's keys. It returns only the first error, since one wrong key
+// fails them all.
 func (s sample) verify(all []sample) error {
 	for _, other := range all {
 		for _, set := range s.sets {
@@ -54,8 +55,8 @@ func (s sample) verify(all []sample) error {
 	return nil
 }
 
-// takeSample asks for the main sets at the apex, and for a name that does not exist.
-// It leaves out NS, for which a resolver may return the parent's unsigned copy.
+// takeSample queries a server for the main RRsets at the apex, and for a name that does not exist. It omits NS, for
+// which a resolver may return the parent's unsigned copy.
 func (c *checker) takeSample(ctx context.Context, server string) (s sample, err error) {
 	zone := c.report.Zone.FQDN()
 	s.server = server
@@ -72,7 +73,7 @@ func (c *checker) takeSample(ctx context.Context, server string) (s sample, err 
 		if err != nil {
 			return s, err
 		}
-		set := pick(response.Answer, zone, dns.TypeDNAME) // its CNAME is never signed
+		set := pick(response.Answer, zone, dns.TypeDNAME) // the CNAME synthesized from a DNAME is never signed
 		if len(set.records) == 0 {
 			set = pick(response.Answer, q.Name, q.Qtype)
 		}

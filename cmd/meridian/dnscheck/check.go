@@ -1,5 +1,8 @@
-// Package dnscheck validates a zone's DNSSEC from a trust anchor down. A resolver fetches the records, but every
-// signature is verified here, by code that shares nothing with Meridian's signer.
+// Package dnscheck validates a live zone's DNSSEC from a trust anchor down, for meridian zone check --dnssec. A
+// resolver fetches the records, but every signature is verified here.
+//
+// The package knows nothing of the cluster or its API, and must share no verification code with Meridian's signer, so
+// that it can find the signer's bugs. Start reading at [Check].
 package dnscheck
 
 import (
@@ -20,7 +23,7 @@ const (
 	Bogus    = "bogus"
 )
 
-// Options say whom to ask and what to trust. Addresses include the port.
+// Options specifies the servers to query and the trust anchors. Addresses include the port.
 type Options struct {
 	Resolver string
 	Servers  []string // nameservers of the zone to query as well
@@ -43,15 +46,15 @@ type Link struct {
 	Result  string      `json:"result"`
 	DS      []uint16    `json:"ds"`
 	Keys    []uint16    `json:"keys"`
-	Expires time.Time   `json:"expires,omitzero"` // of the signature on the keys
+	Expires time.Time   `json:"expires,omitzero"` // when the signature on the DNSKEY set expires
 }
 
-// checker is a check in progress.
+// checker holds the state of one check.
 type checker struct {
 	Options
 	report Report
-	ds     []*dns.DS     // of the last link
-	keys   []*dns.DNSKEY // likewise
+	ds     []*dns.DS     // DS records of the last zone in the chain
+	keys   []*dns.DNSKEY // keys of the last zone in the chain
 }
 
 // Check validates a zone. An error means that the check could not be completed.
@@ -82,7 +85,8 @@ func Check(ctx context.Context, zone policy.Name, options Options) (*Report, err
 	return &c.report, nil
 }
 
-// reject records a validation error, if there is one. Resolvers ignore errors below an insecure delegation.
+// addProblem records a validation error, if err is not nil, and makes a secure result bogus. An insecure result stays,
+// because resolvers ignore errors below an insecure delegation.
 func (c *checker) reject(err error) {
 	if err == nil {
 		return
@@ -93,7 +97,8 @@ func (c *checker) reject(err error) {
 	}
 }
 
-// descend goes down one label, which need not start a zone.
+// descend follows the chain of trust down to name, one label below the previous name. It adds a link only if name
+// starts a zone.
 func (c *checker) descend(ctx context.Context, name policy.Name) error {
 	response, err := ask(ctx, c.Resolver, name.FQDN(), dns.TypeDS)
 	if err != nil {
@@ -117,7 +122,8 @@ func (c *checker) descend(ctx context.Context, name policy.Name) error {
 	return nil
 }
 
-// endChain handles the parent's response that a zone has no DS.
+// checkInsecureDelegation verifies the parent's proof that a zone has no DS record, and marks the result insecure or
+// bogus.
 func (c *checker) endChain(zone policy.Name, response *dns.Msg) {
 	if c.report.Result != Secure {
 		return
@@ -136,7 +142,7 @@ func (c *checker) endChain(zone policy.Name, response *dns.Msg) {
 	}
 }
 
-// enter adds a zone to the chain.
+// addLink fetches a zone's keys, verifies them against the parent's DS records, and appends the zone to the chain.
 func (c *checker) enter(ctx context.Context, zone policy.Name, parent []*dns.DS) error {
 	set, err := lookup(ctx, c.Resolver, zone.FQDN(), dns.TypeDNSKEY)
 	if err != nil {

@@ -23,7 +23,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// signed makes a zone with a new key, signed for an hour from an offset to now, and its DS record.
+// signedZone returns a zone signed with a new key, and its DS record. The signatures are valid for an hour from now
+// plus offset.
 func signed(name, records string, denial policy.Denial, offset time.Duration) (text, ds string) {
 	apex := policy.MustName(name)
 	private, key, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
@@ -45,7 +46,7 @@ func TestCheck(t *testing.T) {
 		name, records string
 		denial        policy.Denial
 		offset        time.Duration
-		find, put     string // damages the signed zone and its DS
+		find, put     string // a regexp replacement that damages the zone and its DS
 		result, says  string
 	}{
 		{name: "good", result: Secure},

@@ -11,7 +11,8 @@ import (
 
 const queryTimeout = 3 * time.Second
 
-// exchange sends a query, and repeats it over TCP if the response is truncated or lost.
+// exchange sends a query, and repeats it over TCP if the response is truncated or lost. checkingDisabled sets the CD
+// bit.
 func exchange(ctx context.Context, server, name string, typ uint16, unchecked bool) (response *dns.Msg, err error) {
 	query := new(dns.Msg).SetQuestion(name, typ).SetEdns0(1232, true)
 	query.CheckingDisabled = unchecked
@@ -27,7 +28,8 @@ func exchange(ctx context.Context, server, name string, typ uint16, unchecked bo
 	return response, nil
 }
 
-// ask fetches records with validation turned off, so that a resolver also hands over those it would reject.
+// queryUnvalidated sends a query with the CD bit set, so that a resolver also returns records that it would reject. Any
+// RCODE but NOERROR and NXDOMAIN is an error.
 func ask(ctx context.Context, server, name string, typ uint16) (*dns.Msg, error) {
 	response, err := exchange(ctx, server, name, typ, true)
 	if err == nil && response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError {
@@ -36,7 +38,7 @@ func ask(ctx context.Context, server, name string, typ uint16) (*dns.Msg, error)
 	return response, err
 }
 
-// lookup asks for one record set, which may turn out empty.
+// lookupRRset queries a server for one RRset, which may be empty.
 func lookup(ctx context.Context, server, name string, typ uint16) (rrset, error) {
 	response, err := ask(ctx, server, name, typ)
 	if err != nil {
@@ -55,7 +57,7 @@ type rrset struct {
 
 func (s rrset) String() string { return s.name + " " + dns.Type(s.typ).String() }
 
-// pick collects a set from a section of a response.
+// extractRRset collects an RRset and its signatures from a section of a response.
 func pick(section []dns.RR, name string, typ uint16) rrset {
 	set := rrset{name: name, typ: typ}
 	for _, rr := range section {
@@ -71,7 +73,7 @@ func pick(section []dns.RR, name string, typ uint16) rrset {
 	return set
 }
 
-// only returns the records of one type.
+// recordsOfType returns the records that have the Go type T.
 func only[T dns.RR](records []dns.RR) (found []T) {
 	for _, rr := range records {
 		if record, ok := rr.(T); ok {

@@ -36,7 +36,7 @@ func (s rrset) verify(keys []*dns.DNSKEY) (expires time.Time, err error) {
 	return expires, err
 }
 
-// fault says what is wrong with a signature, if anything.
+// signatureProblem describes why a signature by key is invalid, or returns "" if it is valid.
 func (s rrset) fault(signature *dns.RRSIG, key *dns.DNSKEY) string {
 	switch err, now := signature.Verify(key, s.records), time.Now(); {
 	case err != nil:
@@ -49,9 +49,11 @@ func (s rrset) fault(signature *dns.RRSIG, key *dns.DNSKEY) string {
 	return "expired at " + moment(signature.Expiration).Format(time.RFC3339)
 }
 
+// signatureTime converts an RRSIG's inception or expiration to a time.
 func moment(seconds uint32) time.Time { return time.Unix(int64(seconds), 0).UTC() }
 
-// verifyKeys checks a DNSKEY set against its DS records. Strict resolvers need a working key for each algorithm there.
+// verifyKeys checks a DNSKEY set against the parent's DS records. Strict resolvers need a valid key for each algorithm
+// in the DS set.
 func (s rrset) verifyKeys(parent []*dns.DS) (expires time.Time, err error) {
 	keys := only[*dns.DNSKEY](s.records)
 	if len(keys) == 0 {
@@ -86,7 +88,7 @@ func keyTags(keys []*dns.DNSKEY) []uint16 {
 	return tags
 }
 
-// proofs are the NSEC and NSEC3 sets of a response.
+// denialRRsets returns the NSEC and NSEC3 RRsets in a response's authority section.
 func proofs(response *dns.Msg) (sets []rrset) {
 	for _, rr := range response.Ns {
 		if h := rr.Header(); h.Rrtype == dns.TypeNSEC || h.Rrtype == dns.TypeNSEC3 {
@@ -96,7 +98,7 @@ func proofs(response *dns.Msg) (sets []rrset) {
 	return sets
 }
 
-// spans reports whether an NSEC or NSEC3 record of the response matches or covers a name.
+// denialCovers reports whether an NSEC or NSEC3 record of the response matches or covers a name.
 func spans(response *dns.Msg, name string) bool {
 	for _, nsec := range only[*dns.NSEC](response.Ns) {
 		from, to, at := sortKey(nsec.Hdr.Name), sortKey(nsec.NextDomain), sortKey(name)
@@ -107,6 +109,7 @@ func spans(response *dns.Msg, name string) bool {
 	return slices.ContainsFunc(only[*dns.NSEC3](response.Ns), func(n *dns.NSEC3) bool { return n.Match(name) || n.Cover(name) })
 }
 
+// canonicalSortKey returns a string that sorts in the canonical DNS order of name.
 func sortKey(name string) string {
 	var wire [policy.MaxName]byte
 	_, _ = dns.PackDomainName(name, wire[:], 0, nil, false) // the name has been in a message, so it packs

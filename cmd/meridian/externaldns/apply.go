@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// plan is the changes that ExternalDNS asks for.
+// plan is the body of POST /records: the changes that ExternalDNS requests.
 type plan struct {
 	Create    []record `json:"create"`
 	UpdateOld []record `json:"updateOld"`
@@ -15,12 +15,13 @@ type plan struct {
 	Delete    []record `json:"delete"`
 }
 
-// nameChange is the part of a plan about one name, with its ownership records. It is applied whole or not at all.
+// nameChange is the part of a plan that concerns one name, including its ownership records. It is applied atomically.
 type nameChange struct {
 	name        string
 	remove, add []record
 }
 
+// groupByName splits a plan into one change per name, with adjusted records.
 func (p plan) byName() (list []*nameChange) {
 	index := map[string]*nameChange{}
 	of := func(r record) *nameChange {

@@ -19,6 +19,7 @@ type batch struct {
 	warnings []string // for the log
 }
 
+// batchItem is one change in a batch. Exactly one of EditZone, Config and DeleteObject is set.
 type batchItem struct {
 	IfMatch      *uint64        `json:"ifMatch,omitempty"`
 	EditZone     *api.ZoneEdit  `json:"editZone,omitempty"`
@@ -26,12 +27,13 @@ type batchItem struct {
 	DeleteObject *api.ObjectRef `json:"deleteObject,omitempty"`
 }
 
+// configWrite is a batch item's configuration document, which is merged into the cluster's.
 type merge struct {
 	Document policy.Config `json:"document"`
 	Merge    bool          `json:"merge"`
 }
 
-// edit holds changed copies of what a mirror has.
+// batchBuilder accumulates a plan's changes in copies of the mirror's RRsets and pools.
 type edit struct {
 	mirror  *mirror
 	rrsets  map[rrsetKey]*api.RRset
@@ -63,6 +65,7 @@ func (m *mirror) batchFor(changes []*nameChange, in intent) (batch, error) {
 	return batch{"ExternalDNS", slices.Concat(e.zoneItems(true), e.configItems(), e.zoneItems(false)), e.warnings}, nil
 }
 
+// validateRecord checks that a record has a valid name and a managed type, and is in a managed zone.
 func (e *edit) check(r record) error {
 	if _, err := policy.ParseName(r.Name); err != nil {
 		return err
@@ -102,7 +105,7 @@ func (e *edit) add(r record) error {
 	return e.addPlain(r)
 }
 
-// zoneItems are the edits that delete RRsets, or those that write them.
+// zoneItems returns the batch items that delete RRsets if deleted is set, or else those that write them.
 func (e *edit) zoneItems(deleted bool) (items []batchItem) {
 	byZone := map[*zone]*api.ZoneEdit{}
 	for _, key := range slices.SortedFunc(maps.Keys(e.rrsets), rrsetKey.compare) {
@@ -119,7 +122,7 @@ func (e *edit) zoneItems(deleted bool) (items []batchItem) {
 	return items
 }
 
-// configItems write the changed pools and services, then delete those that are left empty.
+// configItems returns the batch items that write the changed pools and services, and then delete those left empty.
 func (e *edit) configItems() []batchItem {
 	if len(e.pools) == 0 {
 		return nil

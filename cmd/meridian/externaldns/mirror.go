@@ -17,7 +17,7 @@ type mirror struct {
 	cluster Cluster
 	only    []string      // zones to manage; empty for all
 	shared  []string      // pools that any name may add to
-	scopes  policy.Scopes // of the provider's token
+	scopes  policy.Scopes // scopes of the provider's token
 
 	revision       uint64
 	ahead          []uint64         // later revisions at which records were read, because the zone changed meanwhile
@@ -30,6 +30,7 @@ type mirror struct {
 	users          map[string][]*policy.Service // by pool; filled by usersOf
 }
 
+// mirroredZone holds a zone's RRsets of the managed types, as of a revision.
 type zone struct {
 	name     string
 	revision uint64
@@ -72,8 +73,8 @@ func (m *mirror) refresh(ctx context.Context) error {
 	return nil
 }
 
-// changedSince asks the history which RRsets of each zone changed after the mirror's revision. The history may not reach
-// back that far, or list them all.
+// changedSince returns, by zone, the RRsets that changed between the mirror's revision and the given one. known is
+// false if the history does not reach back that far or does not list them all.
 func (m *mirror) changedSince(ctx context.Context, revision uint64) (changed map[string][]rrsetKey, known bool) {
 	if m.zones == nil || revision < m.revision {
 		return nil, false
@@ -94,6 +95,7 @@ func (m *mirror) changedSince(ctx context.Context, revision uint64) (changed map
 	return changed, true
 }
 
+// reloadRRsets replaces the given RRsets of z with the cluster's current ones.
 func (m *mirror) readAgain(ctx context.Context, z *zone, keys []rrsetKey) error {
 	for _, key := range keys {
 		delete(z.rrsets, key)
@@ -104,7 +106,7 @@ func (m *mirror) readAgain(ctx context.Context, z *zone, keys []rrsetKey) error 
 	return nil
 }
 
-// read adds the RRsets that match a filter to a zone.
+// loadRRsets fetches the RRsets that match filter and adds them to z.
 func (m *mirror) read(ctx context.Context, z *zone, filter url.Values) error {
 	filter.Set("limit", "1000")
 	for {
@@ -149,7 +151,7 @@ func (m *mirror) refreshConfig(ctx context.Context) error {
 	return nil
 }
 
-// zoneFor is the zone that holds a name, or nil unless that zone is managed.
+// zoneFor returns the closest zone that encloses name, or nil if there is none or it is not managed.
 func (m *mirror) zoneFor(name string) *zone {
 	for more := true; more; _, name, more = strings.Cut(name, ".") {
 		if z, ok := m.zones[name]; ok {
@@ -159,7 +161,7 @@ func (m *mirror) zoneFor(name string) *zone {
 	return nil
 }
 
-// rrset finds an RRset of a managed zone. It is empty if there is none.
+// rrset returns an RRset of a managed zone, or an empty one if it does not exist.
 func (m *mirror) rrset(key rrsetKey) api.RRset { return m.zoneFor(key.name).rrsets[key] }
 
 // records lists everything in the managed zones that ExternalDNS understands.

@@ -17,14 +17,17 @@ import (
 // SharePools lets every name add endpoints to the named pools. It must be called before Handler.
 func (p *Provider) SharePools(names []string) { p.mirror.shared = names }
 
-// intent is what a whole plan asks of pools, even while it is applied in parts.
+// planIntent records the pool changes that a whole plan requests, so that ownership checks see them even when the plan
+// is applied in parts.
 type intent struct {
 	wants  map[wish]bool
-	leaves map[wish]bool // without targets
+	leaves map[wish]bool // names that leave a pool; target is empty
 }
 
+// poolRequest identifies a name's request for a target in a pool.
 type wish struct{ name, pool, target string }
 
+// intentOf collects the pool requests of all changes in a plan.
 func intentOf(changes []*nameChange) intent {
 	in := intent{map[wish]bool{}, map[wish]bool{}}
 	for _, c := range changes {
@@ -43,7 +46,7 @@ func intentOf(changes []*nameChange) intent {
 	return in
 }
 
-// owners lists the names that have endpoints in a pool and are not guests.
+// poolOwners returns the names that have endpoints in a pool and are not guests.
 func owners(pool *policy.Pool) []string {
 	names := map[string]bool{}
 	for name, members := range membersOf(map[string]*policy.Pool{pool.Name: pool}) {
@@ -68,7 +71,8 @@ func (m *mirror) usersOf(pool string) []*policy.Service {
 	return m.users[pool]
 }
 
-// admit decides whether a record may have an endpoint in its pool, and whether its name is a guest there.
+// authorizeEndpoint returns an error unless a record may have the endpoint in its pool. guest reports that the record's
+// name does not own the pool.
 func (e *edit) admit(r record, target string, want policy.Endpoint) (guest bool, err error) {
 	pool := e.mirror.pools[r.property(poolProperty)]
 	if pool == nil {
@@ -103,7 +107,8 @@ func (e *edit) admit(r record, target string, want policy.Endpoint) (guest bool,
 	return guest, nil
 }
 
-// objector returns an owner of a pool that does not ask for a target, or "".
+// dissentingOwner returns another owner of the pool that neither requests the target nor leaves the pool, or "" if
+// there is none.
 func (e *edit) objector(owners []string, pool *policy.Pool, asking, target string) string {
 	for _, name := range owners {
 		if name != asking && !e.intent.wants[wish{name, pool.Name, target}] && !e.intent.leaves[wish{name: name, pool: pool.Name}] {
@@ -113,7 +118,8 @@ func (e *edit) objector(owners []string, pool *policy.Pool, asking, target strin
 	return ""
 }
 
-// checkUser refuses a target unless a name of the service asks for it, and the provider's token covers the service.
+// checkServiceConsent rejects a target unless one of the service's names requests it, and the provider's token covers
+// the service.
 func (e *edit) checkUser(service *policy.Service, pool, target string) error {
 	if !slices.ContainsFunc(service.Owners(), func(n policy.Name) bool { return e.intent.wants[wish{n.String(), pool, target}] }) {
 		return foreignPool(pool, "service "+service.ID())
@@ -126,6 +132,7 @@ func (e *edit) checkUser(service *policy.Service, pool, target string) error {
 	return nil
 }
 
+// foreignPoolError returns the error for adding an endpoint to a pool that belongs to another owner.
 func foreignPool(pool, owner string) error {
 	return fmt.Errorf("pool %s belongs to %s; use another pool, or run the provider with --shared-pool %[1]s", pool, owner)
 }

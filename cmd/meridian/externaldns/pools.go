@@ -13,16 +13,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// claimPrefix and a DNS name make the label of an endpoint that ExternalDNS added for that name. A pool has each address
-// once, so the hosts of one Ingress share their endpoints.
+// claimPrefix, followed by a DNS name, is the label key of an endpoint that ExternalDNS added for that name. A pool has
+// each address once, so the hosts of one Ingress share their endpoints.
 const claimPrefix = "external-dns/"
 
-// claim is what such a label says.
+// claim is the decoded value of a claimPrefix label: the record's set identifier and TTL, and ownership flags.
 type claim struct {
 	set        string
 	ttl        uint32
 	ownService bool // the provider created the name's service
-	guest      bool // the pool is not the name's own
+	guest      bool // the name does not own the pool
 }
 
 func (c claim) String() string {
@@ -63,7 +63,7 @@ func membersOf(pools map[string]*policy.Pool) map[string][]member {
 	return all
 }
 
-// answerOf is the type and target that an endpoint stands for.
+// answerOf returns the record type and target that an endpoint stands for.
 func answerOf(e *policy.Endpoint) (typ, target string) {
 	switch {
 	case e.Hostname != "":
@@ -74,7 +74,7 @@ func answerOf(e *policy.Endpoint) (typ, target string) {
 	return "AAAA", e.Address.String()
 }
 
-// steeredRecords gives one record for each type and set identifier among a name's members.
+// steeredRecords returns one record for each type and set identifier among a name's members.
 func steeredRecords(name string, members []member) (list []record) {
 	for _, m := range members {
 		typ, target := answerOf(m.endpoint)
@@ -94,7 +94,7 @@ func steeredRecords(name string, members []member) (list []record) {
 	return list
 }
 
-// pool is the edited copy of a record's pool.
+// editablePool returns the builder's copy of a record's pool, creating it on first use, and marks the name as changed.
 func (e *edit) pool(r record) *policy.Pool {
 	name := r.property(poolProperty)
 	e.steered[r.Name] = true
@@ -112,6 +112,7 @@ func (e *edit) pool(r record) *policy.Pool {
 	return e.pools[name]
 }
 
+// isClaimed reports whether any name has a claim label on the endpoint.
 func claimed(e *policy.Endpoint) bool {
 	for label := range e.Labels {
 		if strings.HasPrefix(label, claimPrefix) {
@@ -121,6 +122,7 @@ func claimed(e *policy.Endpoint) bool {
 	return false
 }
 
+// removeSteered removes a record's claims from its pool, and deletes the endpoints that no name claims any more.
 func (e *edit) removeSteered(r record) {
 	pool := e.pool(r)
 	pool.Endpoints = slices.DeleteFunc(pool.Endpoints, func(endpoint policy.Endpoint) bool {
@@ -133,6 +135,7 @@ func (e *edit) removeSteered(r record) {
 	})
 }
 
+// addSteered claims an endpoint in the record's pool for each target, creating it if needed.
 func (e *edit) addSteered(r record) error {
 	pool := e.pool(r)
 	for _, target := range r.Targets {
@@ -155,14 +158,15 @@ func (e *edit) addSteered(r record) error {
 	return nil
 }
 
-// shareable reports whether an existing endpoint can stand for the one that a record wants.
+// canShareEndpoint reports whether an existing endpoint can stand for the one that a record wants.
 func shareable(old, want policy.Endpoint, r record) bool {
 	label, taken := old.Labels[claimPrefix+r.Name]
 	want.Labels = old.Labels
 	return claimed(&old) && reflect.DeepEqual(old, want) && (!taken || parseClaim(label).set == r.Set)
 }
 
-// newEndpoint is named after its target, so it keeps its health and drains when its annotations change.
+// newEndpoint returns the endpoint for one target of a record. It is named after the target, so it keeps its health and
+// drains when its annotations change.
 func newEndpoint(r record, target string) (e policy.Endpoint, err error) {
 	e = policy.Endpoint{Name: objectName(target), Region: r.property(regionProperty), Monitor: r.property(monitorProperty), Labels: map[string]string{}}
 	if text := r.property(weightProperty); text != "" {

@@ -20,7 +20,7 @@ const (
 	maxValues   = maxBody / 16 // a tiny value decodes to forty times its size
 )
 
-// Cluster is the REST API. Paths are below /api/v1.
+// Cluster calls Meridian's REST API. Paths are relative to /api/v1.
 type Cluster interface {
 	// Get decodes a response into a value, which may be nil, and returns the revision in its ETag.
 	Get(ctx context.Context, path string, into any) (revision uint64, err error)
@@ -37,7 +37,8 @@ type Provider struct {
 	mirror mirror
 }
 
-// New reads the zones to manage: those named, or all.
+// New returns a provider that manages the named zones, or all zones if there are none. It reads them from the cluster
+// first.
 func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger) (*Provider, error) {
 	p := &Provider{log: log, mirror: mirror{cluster: cluster}}
 	for _, name := range zones {
@@ -57,7 +58,7 @@ func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger)
 	return p, nil
 }
 
-// Handler is the routes that ExternalDNS calls.
+// Handler returns the HTTP handler for the routes that ExternalDNS calls.
 func (p *Provider) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", p.negotiate)
@@ -71,7 +72,8 @@ func (p *Provider) Handler() http.Handler {
 // Health answers liveness and readiness probes.
 func Health(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") }
 
-// negotiate sends the domain filter. ExternalDNS reads it only once, so it lists no zones unless they are fixed.
+// handleNegotiate sends the domain filter. ExternalDNS reads it only once, so it lists zones only if they were named at
+// startup.
 func (p *Provider) negotiate(w http.ResponseWriter, _ *http.Request) {
 	p.respond(w, struct {
 		Include []string `json:"include,omitempty"`
@@ -89,10 +91,11 @@ func (p *Provider) list(w http.ResponseWriter, r *http.Request) {
 	p.respond(w, p.mirror.records())
 }
 
-// adjust also drops names outside the managed zones, which another provider may serve.
+// handleAdjustEndpoints returns the records as they would read back once stored. It drops names outside the managed
+// zones, which another provider may serve.
 func (p *Provider) adjust(w http.ResponseWriter, r *http.Request) {
 	var wanted []record
-	p.mu.Lock() // first, so that only one body is in memory
+	p.mu.Lock() // lock first, so that only one body is in memory
 	defer p.mu.Unlock()
 	if !decode(w, r, &wanted) {
 		return
@@ -121,7 +124,8 @@ func (p *Provider) write(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// decode reads a request's body. The protocol has no authentication, so requests from web pages are refused.
+// decodeRequest decodes a JSON request body and reports whether it succeeded; on failure it has sent the error
+// response. The protocol has no authentication, so it refuses requests from web pages.
 func decode(w http.ResponseWriter, r *http.Request, into any) bool {
 	if r.Header.Get("Origin") != "" {
 		http.Error(w, "browsers cannot use the webhook", http.StatusForbidden)
@@ -152,7 +156,8 @@ func (p *Provider) respond(w http.ResponseWriter, body any) {
 	}
 }
 
-// fail answers 500 whatever the cause: ExternalDNS retries that, but exits on a 4xx. It never logs the body.
+// writeError logs err and responds with 500 whatever the cause: ExternalDNS retries that, but exits on a 4xx.
+// ExternalDNS never logs the body.
 func (p *Provider) fail(w http.ResponseWriter, err error) {
 	p.log.Error("request failed; ExternalDNS will retry", "error", err)
 	http.Error(w, err.Error(), http.StatusInternalServerError)

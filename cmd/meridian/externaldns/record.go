@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// record is what ExternalDNS calls an endpoint.
+// record is a DNS record set in the webhook protocol, which calls it an endpoint.
 type record struct {
 	Name       string            `json:"dnsName"`
 	Type       string            `json:"recordType"`
@@ -23,12 +23,14 @@ type record struct {
 	Properties []property        `json:"providerSpecific,omitempty"`
 }
 
+// property is a provider-specific setting of a record, from a Kubernetes annotation.
 type property struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 }
 
-// The steering properties. ExternalDNS makes webhook/pool of the annotation external-dns.alpha.kubernetes.io/webhook-pool.
+// The steering properties. ExternalDNS derives webhook/pool from the annotation
+// external-dns.alpha.kubernetes.io/webhook-pool.
 const (
 	poolProperty    = "webhook/pool"
 	weightProperty  = "webhook/weight"
@@ -44,6 +46,7 @@ var (
 	managedTypes = slices.Concat(hostTypes, []string{"A", "AAAA", "TXT", "SRV", "NAPTR"})
 )
 
+// property returns the trimmed value of the named property, or "".
 func (r *record) property(name string) string {
 	for _, p := range r.Properties {
 		if p.Name == name {
@@ -63,11 +66,11 @@ func (r *record) addProperty(name, value string) {
 // steered reports whether an adjusted record stands for endpoints of a pool.
 func (r *record) steered() bool { return r.property(poolProperty) != "" }
 
-// subject is the name that the record is about: for an ownership record, the name that it owns.
+// subjectName returns the name that the record concerns: its own or, for an ownership record, the name that it owns.
 func (r *record) subject() string { return plainName(cmp.Or(r.Labels["ownedRecord"], r.Name)) }
 
-// adjusted is the record as it reads back once it is stored. Any difference would make ExternalDNS write it again at
-// every interval. Invalid values stay as they are, and are reported when the record is written.
+// adjusted returns the record as it reads back once it is stored. Any difference would make ExternalDNS write it again
+// at every interval. Invalid values are kept, and reported when the record is written.
 func (r record) adjusted() record {
 	out := r
 	out.Name, out.Targets, out.Properties = plainName(r.Name), nil, nil
@@ -97,7 +100,7 @@ func (r record) adjusted() record {
 	return out
 }
 
-// plainName is a DNS name in lower case without the final dot.
+// normalizeName returns a DNS name in lower case without the final dot.
 func plainName(name string) string {
 	if n, err := policy.ParseName(name); err == nil {
 		return n.String()
@@ -105,7 +108,7 @@ func plainName(name string) string {
 	return name
 }
 
-// objectName makes a valid name for a pool or endpoint. Different texts give different names.
+// objectName converts text to a valid name for a pool or endpoint. Different texts give different names.
 func objectName(text string) string {
 	if policy.CheckLabel(text) == nil {
 		return text
@@ -115,7 +118,7 @@ func objectName(text string) string {
 	return strings.TrimPrefix(fmt.Sprintf("%.50s-%x", strings.Join(words, "-"), sum[:4]), "-")
 }
 
-// rdata is a target as the API writes it.
+// targetToRData converts an ExternalDNS target to record data in the API's format.
 func rdata(typ, target string) (string, error) {
 	t, err := zonefile.ParseType(typ)
 	if err != nil {
@@ -131,13 +134,13 @@ func rdata(typ, target string) (string, error) {
 	return zonefile.FormatRData(t, data)
 }
 
-// joinStrings removes the boundaries between the strings of a TXT record, and steps over escapes.
+// txtStringJoiner removes the boundaries between the strings of a TXT record, and leaves escapes intact.
 var joinStrings = strings.NewReplacer(`\\`, `\\`, `\"`, `\"`, `" "`, "")
 
-// targetOf is the reverse of rdata.
+// rdataToTarget is the inverse of targetToRData.
 func targetOf(typ, text string) string {
 	switch {
-	case typ == "TXT": // ExternalDNS knows one string of any length
+	case typ == "TXT": // ExternalDNS expects one string of any length
 		return text[:1] + joinStrings.Replace(text[1:])
 	case slices.Contains(hostTypes, typ) && !strings.HasSuffix(text, " ."):
 		return strings.TrimSuffix(text, ".")

@@ -25,7 +25,7 @@ func (k rrsetKey) compare(other rrsetKey) int {
 	return cmp.Or(cmp.Compare(k.name, other.name), cmp.Compare(k.typ, other.typ))
 }
 
-// cutSet separates a stored record from its set identifier.
+// cutSetIdentifier splits a stored record into its data and its set identifier.
 func cutSet(text string) (rest, set string) {
 	rest, set, _ = strings.Cut(text, setMarker)
 	set, err := url.QueryUnescape(strings.TrimSuffix(set, `"`))
@@ -35,7 +35,7 @@ func cutSet(text string) (rest, set string) {
 	return rest, set
 }
 
-// recordsOf gives one record for each set identifier in an RRset.
+// recordsOf returns one record for each set identifier in an RRset.
 func recordsOf(key rrsetKey, rrset api.RRset) (list []record) {
 	for _, text := range rrset.Records {
 		text, set := cutSet(text)
@@ -48,7 +48,7 @@ func recordsOf(key rrsetKey, rrset api.RRset) (list []record) {
 	return list
 }
 
-// rrset is the edited copy of a record's RRset.
+// editableRRset returns the builder's copy of a record's RRset, creating it on first use.
 func (e *edit) rrset(r record) *api.RRset {
 	key := rrsetKey{r.Name, r.Type}
 	if e.rrsets[key] == nil {
@@ -65,11 +65,13 @@ func (r *record) inSet(text string) bool {
 	return set == r.Set
 }
 
+// removePlain removes the data with r's set identifier from its RRset.
 func (e *edit) removePlain(r record) {
 	rrset := e.rrset(r)
 	rrset.Records = slices.DeleteFunc(rrset.Records, r.inSet)
 }
 
+// addPlain adds an unsteered record to its RRset. It refuses to replace different data with the same set identifier.
 func (e *edit) addPlain(r record) error {
 	if r.Set != "" && r.Type != "TXT" {
 		return errors.New("only A, AAAA and CNAME records can have a set identifier")
@@ -93,7 +95,7 @@ func (e *edit) addPlain(r record) error {
 	return nil
 }
 
-// addUpdate adds the change of one RRset to a zone's edit, on condition that nobody else has changed it.
+// addUpdate adds the change of one RRset to a zone's edit, on condition that the RRset still equals old.
 func addUpdate(to *api.ZoneEdit, key rrsetKey, old, now api.RRset) {
 	condition := api.Prerequisite{Require: "rrsetEquals", Name: key.name + ".", Type: key.typ, Records: old.Records}
 	if len(old.Records) == 0 {

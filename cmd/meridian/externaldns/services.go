@@ -7,10 +7,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// serviceFor is the service that the provider makes for a name. It picks the nearest pool if every member has a region,
-// and otherwise splits traffic by weight.
+// serviceFor builds the service that the provider creates for a name. The service picks the nearest pool if every
+// member has a region, and otherwise splits traffic by weight.
 func serviceFor(name string, members []member) policy.Service {
-	owner, _ := policy.ParseName(name) // edit.check has parsed it
+	owner, _ := policy.ParseName(name) // validateRecord has parsed it
 	service := policy.Service{Name: owner}
 	var branches []policy.Branch
 	for _, m := range members {

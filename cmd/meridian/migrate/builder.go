@@ -12,22 +12,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Result is what an importer made of its input.
+// Result is an importer's output: a configuration, its zones, and notes on the translation.
 type Result struct {
 	Config *policy.Config
 	Zones  []*policy.Zone
 	Notes  []Note
 }
 
-// Note tells of something that could not be translated, or works otherwise now.
+// Note reports input that could not be translated (Left is set), or that behaves differently in Meridian.
 type Note struct {
 	File    string
-	Line    int // 0: of the file as a whole
+	Line    int // 0 for the file as a whole
 	Left    bool
 	Message string
 }
 
-// String is the note as one line.
+// String formats the note as one line, with its file and line number.
 func (n Note) String() string {
 	what := "note: "
 	if n.Left {
@@ -36,22 +36,22 @@ func (n Note) String() string {
 	return policy.Problem{File: n.File, Line: n.Line, Message: what + n.Message}.String()
 }
 
-// LeftOut says whether something could not be translated.
+// LeftOut reports whether any of the input could not be translated.
 func (r *Result) LeftOut() bool {
 	return slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Left })
 }
 
-// place is where in the input something stands.
+// position is a file and line in the input.
 type place struct {
 	file string
 	line int
 }
 
-// builder collects a configuration. Pools, monitors and regions that no service
-// comes to use do not get into it.
+// builder collects the objects of a translated configuration. The result omits pools, monitors and regions that no
+// service uses.
 type builder struct {
-	// prefix is what the names of monitors, pools and regions begin with, so that they are no names of another zone's
-	// translation, nor of anything that a cluster has.
+	// prefix starts the names of monitors, pools and regions, so that they do not clash with those imported from
+	// another zone or already in the cluster.
 	prefix   string
 	regions  []policy.Region
 	monitors []policy.Monitor
@@ -61,12 +61,13 @@ type builder struct {
 	notes    []Note
 }
 
-// candidate is a service that has not been checked yet.
+// pendingService is a translated service that has not been validated yet.
 type candidate struct {
 	at   place
 	spec policy.Service
 }
 
+// addNote records a note, unless an identical one exists.
 func (b *builder) say(at place, left bool, format string, args ...any) {
 	n := Note{File: at.file, Line: at.line, Left: left, Message: fmt.Sprintf(format, args...)}
 	if !slices.Contains(b.notes, n) {
@@ -74,13 +75,13 @@ func (b *builder) say(at place, left bool, format string, args ...any) {
 	}
 }
 
-// left notes what could not be translated.
+// noteSkipped records that some input could not be translated.
 func (b *builder) left(at place, format string, args ...any) { b.say(at, true, format, args...) }
 
-// note notes what works otherwise now.
+// note records that some input behaves differently in Meridian.
 func (b *builder) note(at place, format string, args ...any) { b.say(at, false, format, args...) }
 
-// label makes an object's name of any text, by the rules of policy.CheckLabel.
+// objectName converts any text to an object name that passes [policy.CheckLabel].
 func label(text string) string {
 	name := strings.Map(func(r rune) rune {
 		if r < 0x80 && policy.CheckLabel("x"+string(r)) == nil {
@@ -89,16 +90,16 @@ func label(text string) string {
 		return '-'
 	}, text)
 	name = strings.TrimRight(strings.TrimLeft(name, "-._"), "-._")
-	if len(name) > 56 { // leaves room for a number; what is cut off must still tell names apart
+	if len(name) > 56 { // leave space for a numeric suffix; a hash keeps truncated names distinct
 		sum := fnv.New32a()
-		_, _ = sum.Write([]byte(text)) // a hash takes all
+		_, _ = sum.Write([]byte(text)) // hash writes never fail
 		name = fmt.Sprintf("%s-%08x", strings.TrimRight(name[:47], "-._"), sum.Sum32())
 	}
 	return cmp.Or(name, "unnamed")
 }
 
-// put adds an object under its name, or under its name with a number when
-// another has that. The same object again is found again.
+// addUnique appends spec to list and returns its name, with a numeric suffix if a different object has that name. If an
+// equal object exists, it returns that object's name instead.
 func put[T any](list *[]T, spec T, name func(*T) *string) string {
 	base := label(*name(&spec))
 	for i := 1; ; i++ {
@@ -118,7 +119,7 @@ func put[T any](list *[]T, spec T, name func(*T) *string) string {
 	}
 }
 
-// own is a name of this translation's own.
+// prefixed returns name with the builder's prefix, unless it already has it.
 func (b *builder) own(name string) string {
 	if b.prefix == "" || name == b.prefix || strings.HasPrefix(name, b.prefix+"-") {
 		return name
@@ -126,12 +127,13 @@ func (b *builder) own(name string) string {
 	return b.prefix + "-" + name
 }
 
+// addMonitor adds a monitor and returns its final name.
 func (b *builder) monitor(m policy.Monitor) string {
 	m.Name = b.own(m.Name)
 	return put(&b.monitors, m, func(m *policy.Monitor) *string { return &m.Name })
 }
 
-// pool adds a pool, whose endpoints' names are made good and different.
+// addPool adds a pool and returns its final name. It makes the endpoints' names valid and unique.
 func (b *builder) pool(p policy.Pool) string {
 	var named []policy.Endpoint
 	for _, e := range p.Endpoints {
@@ -141,13 +143,13 @@ func (b *builder) pool(p policy.Pool) string {
 	if p.MinAvailable.Count == 1 {
 		p.MinAvailable.Count = 0 // the default
 	}
-	if !strings.Contains(p.Name, b.prefix) { // those that are called after a name in the zone have it in theirs
+	if !strings.Contains(p.Name, b.prefix) { // a pool named after a name in the zone already contains the prefix
 		p.Name = b.own(p.Name)
 	}
 	return put(&b.pools, p, func(p *policy.Pool) *string { return &p.Name })
 }
 
-// region adds a region, or finds it; the first to give it a place decides.
+// addRegion adds a region unless it exists, and returns its final name. The first non-nil place is kept.
 func (b *builder) region(name string, at *policy.Place) string {
 	name = label(name)
 	for i := range b.regions {
@@ -169,6 +171,7 @@ func (b *builder) findPool(name string) *policy.Pool {
 	return nil
 }
 
+// addService queues a service for validation by finish.
 func (b *builder) service(at place, s policy.Service) {
 	if s.Answers == 1 {
 		s.Answers = 0 // the default
@@ -176,7 +179,7 @@ func (b *builder) service(at place, s policy.Service) {
 	b.services = append(b.services, candidate{at, s})
 }
 
-// finish checks the services one by one and makes the configuration of those that are in order.
+// finish validates each service, and returns a configuration of the valid ones and the objects that they use.
 func (b *builder) finish() (*Result, error) {
 	c := &policy.Config{}
 	owners := map[policy.Name]bool{}
@@ -192,7 +195,7 @@ func (b *builder) finish() (*Result, error) {
 			used[pool] = true
 		}
 		if v4, v6 := b.families(&s.spec); v4 && v6 {
-			s.spec.Families = "independent" // as each of the other servers has it
+			s.spec.Families = "independent" // all source servers steer IPv4 and IPv6 independently
 		}
 		if len(s.spec.Names) == 1 {
 			s.spec.Name, s.spec.Names = s.spec.Names[0], nil
@@ -225,7 +228,7 @@ func (b *builder) finish() (*Result, error) {
 	return &Result{Config: c, Zones: b.zones, Notes: b.notes}, nil
 }
 
-// families says of which address families a service has endpoints.
+// addressFamilies reports whether a service has IPv4 endpoints and IPv6 endpoints.
 func (b *builder) families(s *policy.Service) (v4, v6 bool) {
 	for pool := range poolsOf(s) {
 		for _, e := range b.findPool(pool).Endpoints {
@@ -236,7 +239,8 @@ func (b *builder) families(s *policy.Service) (v4, v6 bool) {
 	return v4, v6
 }
 
-// inOrder checks a service with what it uses, as apply would, and notes why not.
+// validateService reports whether apply would accept a service and its pools, and notes the reasons if not. owners
+// holds the names that earlier services steer.
 func (b *builder) inOrder(s candidate, owners map[policy.Name]bool) bool {
 	name := s.spec.ID()
 	for _, n := range s.spec.Owners() {
@@ -269,7 +273,7 @@ func (b *builder) inOrder(s candidate, owners map[policy.Name]bool) bool {
 	return true
 }
 
-// beside says what forbids a CNAME at a name.
+// cnameConflict returns the reason why a CNAME is not allowed at n, or "" if it is.
 func (b *builder) beside(n policy.Name) string {
 	for _, z := range b.zones {
 		if n == z.Name {
@@ -282,14 +286,14 @@ func (b *builder) beside(n policy.Name) string {
 	return ""
 }
 
-// poolsOf goes through the pools of a service, with repetition.
+// poolsOf returns an iterator over the names of a service's pools, possibly with duplicates.
 func poolsOf(s *policy.Service) func(func(string) bool) {
 	return func(yield func(string) bool) {
 		_ = eachPool(&s.Steer, yield) && eachPool(resort(s.LastResort), yield)
 	}
 }
 
-// resort is the branch that a last resort is, if it is one.
+// lastResortTree returns the steering tree of a last resort, or nil if r is nil or only sets a mode.
 func resort(r *policy.LastResort) *policy.Steering {
 	if r == nil || r.Mode != "" {
 		return nil
@@ -297,6 +301,7 @@ func resort(r *policy.LastResort) *policy.Steering {
 	return &r.Steering
 }
 
+// eachPool calls yield for each pool in a steering tree, and reports whether yield always returned true.
 func eachPool(s *policy.Steering, yield func(string) bool) bool {
 	if s == nil {
 		return true
@@ -316,10 +321,10 @@ func eachPool(s *policy.Steering, yield func(string) bool) bool {
 	return true
 }
 
-// inPool is the branch that is a pool.
+// poolLeaf returns a steering tree that consists of one pool.
 func inPool(name string) policy.Steering { return policy.Steering{Pool: name} }
 
-// failover is a branch that takes the first available of several, or the one there is.
+// failoverTree returns a tree that picks the first available entry of list. A single entry is returned as is.
 func failover(list []policy.Steering) policy.Steering {
 	if len(list) == 1 {
 		return list[0]
@@ -333,5 +338,5 @@ func failover(list []policy.Steering) policy.Steering {
 
 func ptr[T any](v T) *T { return &v }
 
-// at is a point on the globe.
+// placeAt returns a place with the given coordinates.
 func at(lat, lon float64) *policy.Place { return &policy.Place{Lat: &lat, Lon: &lon} }

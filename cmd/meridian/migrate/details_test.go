@@ -48,7 +48,8 @@ func configText(t *testing.T, r *Result) string {
 	return string(text)
 }
 
-// Two zones have no name in common, so that the second changes nothing of the first.
+// TestImportedZonesDoNotClash checks that two zones share no differing object, so applying the second does not change
+// the first.
 func TestZonesKeepApart(t *testing.T) {
 	const octo = "'': {type: NS, value: ns.example.net.}\nwww:\n  type: A\n  dynamic: {pools: {main: {values: [{value: 192.0.2.1}]}}, rules: [{pool: main}]}\n  value: 192.0.2.1\n  octodns: {healthcheck: {protocol: HTTP, port: 8100, path: /ZONE}}\n"
 	const lua = "$ORIGIN ZONE.\n" + soa + "www 60 IN LUA A \"ifportup(443, {'192.0.2.1'}, {timeout=TIME})\"\n"
@@ -97,7 +98,7 @@ func TestZonesKeepApart(t *testing.T) {
 	}
 }
 
-// The values beside octoDNS's pools are served, unchecked, when all pools are down.
+// A dynamic record's top-level values are served, unmonitored, when all its pools are down.
 func TestOctodnsBackupValues(t *testing.T) {
 	const head = "'': {type: NS, value: ns.example.net.}\nwww:\n"
 	const dynamic = "dynamic: {pools: {us: {values: [{value: ONE}]}}, rules: [{pool: us}]}"
@@ -145,7 +146,7 @@ func TestPowerDNSDetails(t *testing.T) {
 	}
 }
 
-// Each $TTL holds from its line on.
+// Each $TTL applies from its line onward.
 func TestGdnsdTTLs(t *testing.T) {
 	r, err := Gdnsd(write(t, map[string]string{
 		"config":            "options => { zones_default_ttl => 100 }\nplugins => { multifo => { www => [ 192.0.2.1 ] } }\n",

@@ -1,9 +1,12 @@
-// Package migrate reads what other servers steer by and writes it as a Meridian
-// configuration: gdnsd's configuration and zones, the record sets of Amazon Route
-// 53, octoDNS's dynamic records and PowerDNS's LUA records.
+// Package migrate translates other DNS servers' steering into a Meridian configuration
+// and zones, for meridian import. It reads gdnsd configurations, Amazon Route 53 record
+// sets, octoDNS dynamic records and PowerDNS LUA records. It works offline, and must not
+// know the cluster or its API.
 //
-// Each format has a reader of its own, which makes trees and pools with the
-// builder. The builder checks every service by itself before it is taken in, so
-// that what comes out always passes policy.Config.Validate, and what does not
-// is named with its line instead. Nothing is left out silently: a Note says it.
+// Each format has an importer that adds pools and steering trees to a shared builder. The
+// builder validates each service separately, so the result always passes
+// [policy.Config.Validate]. Nothing is dropped silently: a [Note] gives the file and line
+// of all input that was not translated.
+//
+// Start reading at builder.go, then at [Gdnsd], [Route53], [Octodns] or [PowerDNS].
 package migrate

@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// pages reads the elements of the lists that JSON objects have under a key. A file has one such object, or several,
-// one after another or in a list, when pages were put together.
+// awsListReader reads the elements of the list under key in the JSON output of the aws command. A file holds one page,
+// or several that are concatenated or in an array.
 type pages[T any] struct {
 	text      []byte
 	file, key string
@@ -20,10 +20,11 @@ type pages[T any] struct {
 	list      []T
 	objects   int
 	found     bool
-	more      string // what the last object says of others after it, if it does
+	more      string // the key by which the last page announced more pages, if any
 }
 
-// elements reads a file of pages. put is told where each element stands.
+// readAWSList returns the elements listed under key in all pages of text. It calls setPosition with each element and
+// its position, and notes a truncated export.
 func elements[T any](b *builder, text []byte, file, key string, put func(*T, place)) ([]T, error) {
 	text = policy.PlainText(text)
 	r := &pages[T]{text: text, file: file, key: key, put: put, d: json.NewDecoder(bytes.NewReader(text))}
@@ -49,13 +50,15 @@ func elements[T any](b *builder, text []byte, file, key string, put func(*T, pla
 	return r.list, nil
 }
 
+// lineAt returns the line number of a byte offset.
 func (r *pages[T]) line(offset int64) int { return 1 + bytes.Count(r.text[:offset], []byte("\n")) }
 
+// errorAtLine prefixes err with the file and the decoder's current line.
 func (r *pages[T]) fail(err error) error {
 	return fmt.Errorf("%s:%d: %w", r.file, r.line(r.d.InputOffset()), err)
 }
 
-// page reads an object, whose brace has been read.
+// readPage reads one JSON object, after its opening brace.
 func (r *pages[T]) page() error {
 	r.objects, r.more = r.objects+1, ""
 	for r.d.More() {
@@ -83,6 +86,7 @@ func (r *pages[T]) page() error {
 	return nil
 }
 
+// readElements reads the array under r.key and appends its elements to r.list.
 func (r *pages[T]) elements() error {
 	if t, err := r.d.Token(); err != nil || t != json.Delim('[') {
 		return r.fail(fmt.Errorf("%s is not a list", r.key))

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// setAddresses writes one address as such and several as a list.
+// setAddresses sets e.Address for one distinct address, or e.Addresses for several.
 func setAddresses(e *policy.Endpoint, addrs ...netip.Addr) {
 	e.Address, e.Addresses = netip.Addr{}, nil
 	var list []netip.Addr
@@ -28,7 +28,7 @@ func setAddresses(e *policy.Endpoint, addrs ...netip.Addr) {
 	}
 }
 
-// endpointAt is an endpoint by an address, or by a host name, which ends in a dot or has letters.
+// parseEndpoint returns an endpoint for text, which is an IP address or else a hostname.
 func endpointAt(name, text string) (policy.Endpoint, error) {
 	e := policy.Endpoint{Name: name}
 	if a, err := netip.ParseAddr(text); err == nil {
@@ -40,7 +40,7 @@ func endpointAt(name, text string) (policy.Endpoint, error) {
 	return e, err
 }
 
-// seconds reads a TTL as master files have it: 300, 30M, 1h30m.
+// parseTTL parses a TTL in zone file syntax: 300, 30M, 1h30m.
 func seconds(text string) (policy.Seconds, bool) {
 	total, n, digits := uint64(0), uint64(0), false
 	for _, c := range strings.ToLower(text) {
@@ -61,10 +61,10 @@ func seconds(text string) (policy.Seconds, bool) {
 	return policy.Seconds(total), text != "" && total <= policy.MaxTTL
 }
 
-// maxTTL is the longest that a service's answers may be kept.
+// maxServiceTTL is the largest TTL of a service, in seconds.
 const maxTTL = 86400
 
-// ttl is a service's, cut to what is allowed.
+// serviceTTL returns a TTL range clamped to the limits of a service, and notes a reduction.
 func (b *builder) ttl(at place, longest, least policy.Seconds) *policy.TTL {
 	if longest > maxTTL {
 		b.note(at, "TTL reduced from %d s to %d s, the maximum for a service", longest, maxTTL)
@@ -77,6 +77,7 @@ func (b *builder) ttl(at place, longest, least policy.Seconds) *policy.TTL {
 	return &policy.TTL{Max: longest, Min: least}
 }
 
+// atoiOr parses an integer, or returns fallback if text is not one.
 func atoi(text string, fallback int) int {
 	if n, err := strconv.Atoi(text); err == nil {
 		return n

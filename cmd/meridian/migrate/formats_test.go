@@ -31,7 +31,7 @@ func TestRoute53Mistakes(t *testing.T) {
 	}
 }
 
-// Records of a name that are not steered alike are said, and so is what an alias cannot be.
+// TestRoute53UntranslatedRecords checks the notes for conflicting routing policies, invalid aliases and missing input.
 func TestRoute53LeavesOut(t *testing.T) {
 	const text = `{"ResourceRecordSets": [
 {"Name": "e.", "Type": "SOA", "TTL": 1, "ResourceRecords": [{"Value": "ns. h. 1 2 3 4 5"}]},
@@ -141,7 +141,7 @@ func TestLuaMistakes(t *testing.T) {
 	}
 }
 
-// FuzzLua: whatever a record says, what comes out is in order.
+// FuzzLua checks that any LUA record yields a valid result.
 func FuzzLua(f *testing.F) {
 	f.Add("ifportup(443, {{'192.0.2.1'}, {'192.0.2.2', '192.0.2.3'}}, {selector='all', interval=-1, minimumFailures=999})")
 	f.Add("ifurlup('https://a:99999/ b', {'192.0.2.1'}, {httpcode='7'})")

@@ -14,22 +14,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// gdnsd is the state of one translation.
+// gdnsdImporter holds the state of one gdnsd translation.
 type gdnsd struct {
 	*builder
 	dir     string
 	types   *value // service_types
 	plugins *value
-	way     []string // of the resources on the way to the one being translated
+	way     []string // resources being translated, outermost first, to detect loops
 }
 
-// resource is what a DYNA or DYNC record asks for.
+// gdnsdResource is a translated plugin resource, the target of a DYNA or DYNC record.
 type resource struct {
 	steer   policy.Steering
-	answers int // endpoints in one answer; 0: nobody has a say
+	answers int // endpoints per answer; 0 if unspecified
 }
 
-// Gdnsd translates the configuration directory of gdnsd, or its file "config".
+// Gdnsd translates a gdnsd configuration. path is its directory or the file "config" in it.
 func Gdnsd(path string) (*Result, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, "config")
@@ -51,7 +51,7 @@ func Gdnsd(path string) (*Result, error) {
 	}
 	for _, z := range zones {
 		if n, err := zoneOf(z); err == nil && g.prefix == "" && !strings.HasPrefix(filepath.Base(z), ".") {
-			g.prefix = n.String() // of several the first: what they share is there once
+			g.prefix = n.String() // use the first zone, so that shared resources are translated once
 		}
 	}
 	ttl := seconds0(root.get("options").get("zones_default_ttl").str(), maxTTL)
@@ -66,6 +66,7 @@ func Gdnsd(path string) (*Result, error) {
 	return g.finish()
 }
 
+// parseTTLOr is like parseTTL, but returns fallback for invalid text.
 func seconds0(text string, fallback policy.Seconds) policy.Seconds {
 	if s, ok := seconds(text); ok {
 		return s
@@ -73,15 +74,16 @@ func seconds0(text string, fallback policy.Seconds) policy.Seconds {
 	return fallback
 }
 
+// gdnsdOriginShortcuts matches @Z and @F, gdnsd's shortcuts for the zone's and the file's origin.
 var shortcutNames = regexp.MustCompile(`(?m)(^|[ \t.])@[ZF]([ \t\r]|$)`)
 
-// zoneOf is the zone that a file is called as.
+// zoneNameOfFile returns the zone name that a gdnsd zone file's name encodes.
 func zoneOf(file string) (policy.Name, error) {
 	return policy.ParseName(strings.ReplaceAll(filepath.Base(file), "@", "/"))
 }
 
-// zoneFile reads a zone whose name is its file's. Names that have the same
-// resource and TTL become one service.
+// importZoneFile reads a zone file and turns its DYNA and DYNC records into services. Names with the same resource and
+// TTL share one service.
 func (g *gdnsd) zoneFile(file string, ttl policy.Seconds) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -109,7 +111,7 @@ func (g *gdnsd) zoneFile(file string, ttl policy.Seconds) error {
 			continue
 		}
 		res, ok := g.reference(r.at, ref)
-		if !ok { // the resource has said why
+		if !ok { // translateReference has noted the reason
 			g.left(r.at, "%s: its resource could not be translated", r.owner)
 			continue
 		}
@@ -119,7 +121,8 @@ func (g *gdnsd) zoneFile(file string, ttl policy.Seconds) error {
 	return nil
 }
 
-// reference resolves plugin!resource, or plugin!resource/datacenter.
+// translateReference translates the resource named by plugin!resource or plugin!resource/datacenter. On failure, it
+// notes the reason and returns false.
 func (g *gdnsd) reference(at place, ref string) (resource, bool) {
 	plugin, name, ok := strings.Cut(strings.TrimPrefix(ref, "%"), "!")
 	if !ok && plugin != "reflect" && plugin != "null" || plugin == "" {
@@ -159,7 +162,8 @@ func (g *gdnsd) reference(at place, ref string) (resource, bool) {
 	return g.simple(plugin, name, scope{res, conf}, "")
 }
 
-// simple translates a resource of a plugin that has addresses itself.
+// translateAddressPlugin translates a resource of a plugin that lists addresses itself: simplefo, multifo, weighted or
+// static.
 func (g *gdnsd) simple(plugin, name string, s scope, region string) (resource, bool) {
 	switch plugin {
 	case "simplefo":
@@ -180,9 +184,10 @@ func (g *gdnsd) simple(plugin, name string, s scope, region string) (resource, b
 	return resource{}, false
 }
 
-// scope are the hashes in which a parameter is looked for, the innermost first.
+// paramScope lists the nested hashes in which a gdnsd parameter is looked up, innermost first.
 type scope []*value
 
+// get returns the innermost value of key, or nil.
 func (s scope) get(key string) *value {
 	for _, v := range s {
 		if i := v.get(key); i != nil {
@@ -192,10 +197,10 @@ func (s scope) get(key string) *value {
 	return nil
 }
 
-// in is the scope with another hash innermost.
+// push returns the scope with v as its innermost hash.
 func (s scope) in(v *value) scope { return append(scope{v}, s...) }
 
-// monitorOf translates the service types of a scope: the name of a monitor, or "" for none.
+// monitorForScope adds a monitor for the scope's service_types and returns its name, or "" if there is none.
 func (g *gdnsd) monitorOf(s scope) string {
 	types := s.get("service_types")
 	name := ""
@@ -219,6 +224,7 @@ func (g *gdnsd) monitorOf(s scope) string {
 	return name
 }
 
+// translateServiceType converts a gdnsd service type to a monitor. ok is false if there is no equivalent.
 func (g *gdnsd) serviceType(name string, at place) (m policy.Monitor, ok bool) {
 	t := g.types.get(name)
 	if t == nil {
@@ -266,7 +272,7 @@ func (g *gdnsd) serviceType(name string, at place) (m policy.Monitor, ok bool) {
 	return m, true
 }
 
-// address reads an address of a hash or an array.
+// parseAddress parses an IP address, and notes an invalid one.
 func (g *gdnsd) address(at place, text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(text)
 	if err != nil {
@@ -275,6 +281,7 @@ func (g *gdnsd) address(at place, text string) (netip.Addr, bool) {
 	return a.Unmap(), err == nil
 }
 
+// fractionOr parses v as a number in (0, 1], or returns fallback.
 func fraction(v *value, fallback float64) float64 {
 	if f, err := strconv.ParseFloat(v.str(), 64); err == nil && f > 0 && f <= 1 {
 		return f

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// meta translates a resource of metafo or geoip, or one datacenter of it.
+// translateMetaResource translates a metafo or geoip resource, or only its datacenter dc if that is not empty.
 func (g *gdnsd) meta(plugin, name, dc string, s scope) (resource, bool) {
 	m := &metaResource{g: g, name: name, plugin: plugin, scope: s, dcs: map[string]resource{}}
 	dcmap := s[0].get("dcmap")
@@ -42,7 +42,7 @@ func (g *gdnsd) meta(plugin, name, dc string, s scope) (resource, bool) {
 		return r, ok
 	}
 	if len(m.dcs) == 0 {
-		return resource{}, false // each datacenter has said why
+		return resource{}, false // the reasons were noted for each datacenter
 	}
 	if v := s.get("skip_first"); v.truth() {
 		m.skip = true
@@ -61,16 +61,18 @@ func (g *gdnsd) meta(plugin, name, dc string, s scope) (resource, bool) {
 	return r, ok
 }
 
+// metaResource holds the state of translating a metafo or geoip resource, which chooses among datacenters.
 type metaResource struct {
 	g            *gdnsd
 	plugin, name string
 	scope        scope
-	conf         *value // of the map of geoip
+	conf         *value // the geoip map; nil for metafo
 	dcs          map[string]resource
 	skip         bool
 }
 
-// combined is what the datacenters have in common as to how many endpoints answers have.
+// mergeAnswerCounts returns a resource with the largest number of endpoints per answer among the datacenters, and notes
+// if they differ.
 func (m *metaResource) combined() (r resource) {
 	for _, d := range m.dcs {
 		if r.answers > 0 && d.answers > 0 && r.answers != d.answers {
@@ -81,7 +83,7 @@ func (m *metaResource) combined() (r resource) {
 	return r
 }
 
-// datacenter translates an entry of dcmap, in a region of its name.
+// translateDatacenter translates an entry of dcmap. Its pools go in a region named after the datacenter.
 func (m *metaResource) datacenter(dc string, v *value) (resource, bool) {
 	g := m.g
 	var where *policy.Place
@@ -120,7 +122,7 @@ func (m *metaResource) datacenter(dc string, v *value) (resource, bool) {
 	return g.simple(plugin, name, inner, g.region(g.own(dc), where))
 }
 
-// list is a failover over datacenters, those that are left out left out.
+// failoverOver returns a failover tree over the named datacenters, skipping those that were not translated.
 func (m *metaResource) list(where place, names []string) (policy.Steering, bool) {
 	var list []policy.Steering
 	for _, n := range names {
@@ -139,7 +141,7 @@ func (m *metaResource) list(where place, names []string) (policy.Steering, bool)
 	return failover(list), true
 }
 
-// mapped is the tree of a geoip resource: by its map and its nets, else the default.
+// geoTree returns the steering tree of a geoip resource: geo branches for its nets and map, and a default.
 func (m *metaResource) mapped(order []string) (policy.Steering, bool) {
 	g := m.g
 	auto := m.conf.get("auto_dc_coords") != nil
@@ -155,7 +157,7 @@ func (m *metaResource) mapped(order []string) (policy.Steering, bool) {
 		fallback = d
 	}
 	geo := policy.Steering{Geo: []policy.Branch{}, Fence: true}
-	found := map[string]int{} // branches by the datacenters they have
+	found := map[string]int{} // branch index by datacenter list
 	add := func(v *value, put func(*policy.Match)) {
 		if v.kind == '[' && len(v.list) == 0 {
 			g.left(v.at, "an empty list (NODATA) is only supported as the default of a whole map; these clients get the default instead")
@@ -189,7 +191,7 @@ func (m *metaResource) mapped(order []string) (policy.Steering, bool) {
 	return geo, ok || empty
 }
 
-// choice is the tree for a list of datacenters, or for "auto".
+// treeForChoice returns the tree for a map entry: a failover for a list of datacenters, or nearest for "auto".
 func (m *metaResource) choice(v *value, order []string) (policy.Steering, bool) {
 	coords := m.conf.get("auto_dc_coords")
 	if v.kind != 's' || v.text != "auto" || coords == nil {
@@ -213,6 +215,7 @@ func (m *metaResource) choice(v *value, order []string) (policy.Steering, bool) 
 	return near, true
 }
 
+// addNets calls add for each network in the map's nets, which are inline or in a file.
 func (m *metaResource) nets(add func(*value, func(*policy.Match))) {
 	nets := m.conf.get("nets")
 	if nets != nil && nets.kind == 's' {
@@ -242,7 +245,8 @@ func (m *metaResource) nets(add func(*value, func(*policy.Match))) {
 
 var subdivision = regexp.MustCompile(`^[A-Z0-9]{1,3}$`)
 
-// places goes through a level of a map. path are the codes on the way to it.
+// walkMap calls add for each location at or below one level of a geoip map. path holds the codes that lead to that
+// level.
 func (m *metaResource) places(level *value, path []string, add func(*value, func(*policy.Match))) {
 	if level == nil {
 		return
@@ -264,6 +268,7 @@ func (m *metaResource) places(level *value, path []string, add func(*value, func
 	}
 }
 
+// addLocation calls add for the continent, country or subdivision at path. It notes cities as untranslatable.
 func (m *metaResource) place(v *value, path []string, add func(*value, func(*policy.Match))) {
 	code := path[len(path)-1]
 	switch {

@@ -11,10 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// parameters are the keys of resources that are no labels of addresses.
+// parameterKeys lists the keys of a resource that are settings, not address labels.
 var parameters = []string{"service_types", "up_thresh", "ignore_health", "multi", "plugin", "addrs_v4", "addrs_v6", "skip_first", "map", "dcmap", "datacenters"}
 
-// families are the hashes of a resource that hold addresses: its addrs_v4 and addrs_v6, or itself.
+// familyScopes returns a scope for each of a resource's addrs_v4 and addrs_v6 hashes, or s itself if it has neither.
 func families(s scope) (list []scope) {
 	for _, key := range []string{"addrs_v4", "addrs_v6"} {
 		if v := s[0].get(key); v != nil {
@@ -27,7 +27,7 @@ func families(s scope) (list []scope) {
 	return list
 }
 
-// monitorOfAll is that of a resource whose families are checked alike; it notes when they are not.
+// monitorForFamilies returns the monitor of a resource's first address family, and notes if another family's differs.
 func (g *gdnsd) monitorOfAll(list []scope) string {
 	m := g.monitorOf(list[0])
 	for _, s := range list[1:] {
@@ -38,6 +38,7 @@ func (g *gdnsd) monitorOfAll(list []scope) string {
 	return m
 }
 
+// translateSimplefo translates a simplefo resource into a failover from a primary pool to a secondary one.
 func (g *gdnsd) simplefo(name string, s scope, region string) (resource, bool) {
 	list := families(s)
 	monitor := g.monitorOfAll(list)
@@ -61,6 +62,7 @@ func (g *gdnsd) simplefo(name string, s scope, region string) (resource, bool) {
 	return resource{steer: failover(trees), answers: 1}, true
 }
 
+// translateMultifo translates a multifo resource into one pool, whose answers hold all available endpoints.
 func (g *gdnsd) multifo(name string, s scope, region string) (resource, bool) {
 	list := families(s)
 	pool := policy.Pool{Name: name, Region: region, Monitor: g.monitorOfAll(list)}
@@ -101,7 +103,7 @@ func (g *gdnsd) multifo(name string, s scope, region string) (resource, bool) {
 	return resource{steer: inPool(g.pool(pool)), answers: policy.MaxAnswers}, true
 }
 
-// weights is a group of a weighted resource.
+// weightedGroup is a group of endpoints in a weighted resource, with their total and largest weight.
 type weights struct {
 	endpoints []policy.Endpoint
 	sum, most int
@@ -114,6 +116,7 @@ func (w *weights) add(e policy.Endpoint, weight int) {
 	w.most = max(w.most, weight)
 }
 
+// translateWeighted translates a weighted resource into one pool per group.
 func (g *gdnsd) weighted(name string, s scope, region string) (resource, bool) {
 	list := families(s)
 	groups, order := map[string]*weights{}, []string{}
@@ -169,7 +172,7 @@ func (g *gdnsd) weighted(name string, s scope, region string) (resource, bool) {
 	return res, true
 }
 
-// weight adds [address or host name, weight] to a group.
+// addWeightedEndpoint parses [address or hostname, weight] and adds the endpoint to a group.
 func (g *gdnsd) weight(w *weights, label string, v *value) {
 	if v.kind != '[' || len(v.list) != 2 {
 		g.left(v.at, "%s: expected [address, weight]", label)
@@ -187,8 +190,8 @@ func (g *gdnsd) weight(w *weights, label string, v *value) {
 	w.add(e, min(n, policy.MaxWeight))
 }
 
-// leastOf is how many endpoints must be available for the weights to reach the
-// threshold, the heaviest ones taken.
+// minAvailableFor converts up_thresh, a share of the total weight, to the smallest number of endpoints per address
+// family that can reach it.
 func (g *gdnsd) leastOf(at place, name string, w *weights, families int, thresh float64) int {
 	var list []int
 	for _, e := range w.endpoints {
@@ -205,7 +208,7 @@ func (g *gdnsd) leastOf(at place, name string, w *weights, families int, thresh 
 	return max(1, n/families)
 }
 
-// coordinates are those of an array of latitude and longitude.
+// parseCoordinates parses an array of latitude and longitude.
 func coordinates(v *value) (lat, lon float64, ok bool) {
 	list := v.strs()
 	if len(list) != 2 {
@@ -216,7 +219,7 @@ func coordinates(v *value) (lat, lon float64, ok bool) {
 	return lat, lon, err == nil && err2 == nil
 }
 
-// network is a key of nets: IPv4-compatible IPv6 stands for IPv4 in gdnsd.
+// parseNetwork parses a key of nets. As in gdnsd, an IPv4-compatible IPv6 prefix stands for an IPv4 prefix.
 func network(text string) (netip.Prefix, bool) {
 	p, err := netip.ParsePrefix(text)
 	if err != nil {

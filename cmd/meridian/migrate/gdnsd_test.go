@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// write makes a directory of files.
+// writeFiles creates a temporary directory with the given files and returns its path.
 func write(t testing.TB, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -110,7 +110,7 @@ func TestGdnsdIncludesAndMistakes(t *testing.T) {
 	}
 }
 
-// FuzzVSCF: whatever stands in the files, what comes out is in order.
+// FuzzVSCF checks that any gdnsd configuration and zone yield a valid result or an input error.
 func FuzzVSCF(f *testing.F) {
 	f.Add("plugins => { multifo => { www => [ 192.0.2.1 ] }, weighted => { w => { a = [ 192.0.2.2, 3 ] } } }", "@ DYNA multifo!www\nw DYNA weighted!w\n")
 	f.Add(`plugins={geoip={maps={m={datacenters=[a b],auto_dc_coords={a=[1 2]},map={EU=[]},nets={::/0=b}}},resources={r={map=m,dcmap={a=192.0.2.1,b=x.}}}}}`, "g 9/3 DYNC geoip!r\n\tTXT x\n")
@@ -121,7 +121,7 @@ func FuzzVSCF(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, config, zone string) {
 		if strings.Contains(config, "include") || strings.Contains(config, "nets") && strings.Contains(config, "/dev") {
-			return // no files but its own
+			return // never read files outside the test's directory
 		}
 		for file, text := range map[string]string{"config": config, "zones/example.com": soa + zone} {
 			if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {

@@ -7,22 +7,22 @@ import (
 	"strings"
 )
 
-// expr is an expression of the part of Lua that LUA records are mostly made of:
-// strings, numbers, true and false, tables and calls. kind is 's', 'n', 'b', '{' or 'c'.
+// luaExpr is an expression in the subset of Lua that most LUA records use. kind is 's' (string), 'n' (number), 'b'
+// (boolean), '{' (table) or 'c' (call).
 type expr struct {
 	kind  byte
-	text  string // of a string or number; the function's name of a call
-	items []expr // of a table; the arguments of a call
+	text  string // a literal's text, or the name of the called function
+	items []expr // a table's elements, or a call's arguments
 	keys  map[string]expr
 }
 
-// arm is one way of an if: what must hold (nil for else), and what it returns.
+// luaBranch is one branch of an if statement: its condition (nil for else) and its body.
 type arm struct {
 	test   *expr
 	result *program
 }
 
-// program is what a LUA record evaluates: an expression, or an if.
+// luaProgram is the code of a LUA record or branch: either an expression or the branches of an if statement.
 type program struct {
 	expr *expr
 	arms []arm
@@ -30,19 +30,20 @@ type program struct {
 
 const maxLuaDepth = 32
 
+// luaParser is a recursive descent parser over the remaining tokens.
 type luaReader struct {
 	tokens []luaToken
 	depth  int
 }
 
-// luaToken is a string ('s'), number ('n'), name ('a') or a sign, which is its own kind.
+// luaToken is a string ('s'), number ('n'), name ('a') or punctuation character, which is its own kind.
 type luaToken struct {
 	kind byte
 	text string
 }
 
-// parseLua reads a record's text. A record that begins with a semicolon is
-// statements; others are an expression.
+// parseLua parses the code of a LUA record. Code that starts with a semicolon is a statement; other code is an
+// expression.
 func parseLua(text string) (*program, error) {
 	tokens, err := luaTokens(text)
 	if err != nil {
@@ -111,7 +112,7 @@ func luaTokens(text string) (list []luaToken, err error) {
 
 func luaLetter(c byte) bool { return c == '_' || c|0x20 >= 'a' && c|0x20 <= 'z' }
 
-// take goes over a sign or a word, if it is next.
+// accept consumes the next token if it is the given keyword or punctuation, and reports whether it did.
 func (r *luaReader) take(text string) bool {
 	if len(r.tokens) > 0 && r.tokens[0].kind != 's' && r.tokens[0].text == text {
 		r.tokens = r.tokens[1:]
@@ -120,6 +121,7 @@ func (r *luaReader) take(text string) bool {
 	return false
 }
 
+// expect is like accept, but returns an error if the token is missing.
 func (r *luaReader) want(text string) error {
 	if r.take(text) {
 		return nil
@@ -127,6 +129,7 @@ func (r *luaReader) want(text string) error {
 	return fmt.Errorf("%q is missing before %s", text, r.next())
 }
 
+// describeNext returns the next token as it appears in error messages.
 func (r *luaReader) next() string {
 	if len(r.tokens) == 0 {
 		return "the end"
@@ -134,7 +137,7 @@ func (r *luaReader) next() string {
 	return strconv.Quote(r.tokens[0].text)
 }
 
-// statement reads "return EXPR" or an if.
+// parseStatement parses "return EXPR" or an if statement.
 func (r *luaReader) statement() (*program, error) {
 	if r.depth++; r.depth > maxLuaDepth {
 		return nil, fmt.Errorf("nested more than %d deep", maxLuaDepth)
@@ -180,7 +183,7 @@ func (r *luaReader) statement() (*program, error) {
 			return nil, err
 		}
 		r.take(";")
-		if r.take("return") { // after an if without else it is the else
+		if r.take("return") { // a return after an if without else acts as the else
 			if p.arms[len(p.arms)-1].test == nil {
 				return nil, fmt.Errorf("a return after an else is never reached")
 			}
@@ -234,7 +237,7 @@ func (r *luaReader) expr() (e expr, err error) {
 	return e, fmt.Errorf("unsupported Lua at %q", t.text)
 }
 
-// table reads what follows a brace.
+// parseTable parses a table constructor, after its opening brace.
 func (r *luaReader) table() (e expr, err error) {
 	e = expr{kind: '{', keys: map[string]expr{}}
 	for !r.take("}") {

@@ -9,11 +9,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// merge puts what the endpoints of a second tree have into those of the first,
-// when both are parallel: the same branches in the same order, over pools of as many
-// endpoints of the same weights and checks. Otherwise nothing changes and it says why not.
+// mergeTrees adds the addresses and records of the second tree's endpoints to those of the first, for example to
+// combine A and AAAA records. The trees must have the same branches in the same order, over pools with the same size,
+// weights and monitors. Otherwise it changes nothing and returns the reason.
 func (b *builder) merge(first, second *policy.Steering) error {
-	pairs := map[string]string{} // pools of first by those of second
+	pairs := map[string]string{} // pool of second to its counterpart in first
 	if err := parallel(first, second, pairs); err != nil {
 		return err
 	}
@@ -38,7 +38,8 @@ func (b *builder) merge(first, second *policy.Steering) error {
 	return nil
 }
 
-// parallel pairs the pools of two trees that are alike but for those.
+// pairPools maps each pool of second to its counterpart in first. It returns an error if the trees differ in anything
+// but their pools.
 func parallel(first, second *policy.Steering, pairs map[string]string) error {
 	kind, own := first.Kind()
 	kind2, others := second.Kind()
@@ -76,7 +77,7 @@ func parallel(first, second *policy.Steering, pairs map[string]string) error {
 	return nil
 }
 
-// union is a pool whose endpoints have also what their counterparts in another have.
+// mergePools returns a copy of p in which each endpoint also has the addresses and records of its counterpart in q.
 func union(p policy.Pool, q *policy.Pool) (policy.Pool, error) {
 	if len(p.Endpoints) != len(q.Endpoints) || p.MinAvailable != q.MinAvailable || p.Region != q.Region {
 		return p, fmt.Errorf("pool %s has %d endpoints and %s has %d", p.Name, len(p.Endpoints), q.Name, len(q.Endpoints))

@@ -25,7 +25,7 @@ func read(t *testing.T, file string) []byte {
 	return b
 }
 
-// inputs are the whole files of each format.
+// sampleImports holds, for each format, a function that imports its sample in testdata.
 var inputs = map[string]func(t *testing.T) (*Result, error){
 	"gdnsd": func(*testing.T) (*Result, error) { return Gdnsd("testdata/gdnsd") },
 	"route53": func(t *testing.T) (*Result, error) {
@@ -51,7 +51,7 @@ func translated(t *testing.T, format string) *Result {
 	return r
 }
 
-// sound holds what every result must be: valid, and the same after a way through its text.
+// checkResult checks that a result is valid, survives a round trip through YAML, and has zones that can be written.
 func sound(t *testing.T, r *Result) {
 	t.Helper()
 	if err := r.Config.Validate(); err != nil {
@@ -61,7 +61,7 @@ func sound(t *testing.T, r *Result) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(text) == "{}\n" { // which Decode takes for no document
+	if string(text) == "{}\n" { // Decode rejects this as an empty document
 		return
 	}
 	again, err := document.Decode(text, "out.yaml")
@@ -94,7 +94,7 @@ func TestResultsAreSound(t *testing.T) {
 	}
 }
 
-// TestNotes: everything that is not translated is said, with its line, and nothing else is.
+// TestNotes checks that exactly the untranslatable input is reported, with its line.
 func TestNotes(t *testing.T) {
 	for format, want := range map[string][]string{
 		"gdnsd": {
@@ -132,7 +132,7 @@ func TestNotes(t *testing.T) {
 	}
 }
 
-// compiled is a result as a node has it.
+// compileSnapshot compiles a result into the snapshot that a node would serve.
 func compiled(t *testing.T, r *Result) *snapshot.Snapshot {
 	t.Helper()
 	s := policy.NewState()
@@ -144,7 +144,7 @@ func compiled(t *testing.T, r *Result) *snapshot.Snapshot {
 		s.Regions.Set(o.Name, policy.Object[policy.Region]{Rev: 1, Spec: o})
 	}
 	for _, o := range r.Config.Pools {
-		o.Monitor = "" // what is not checked is taken to be up
+		o.Monitor = "" // unmonitored endpoints count as up
 		s.Pools.Set(o.Name, policy.Object[policy.Pool]{Rev: 1, Spec: o})
 	}
 	for _, o := range r.Config.Services {
@@ -161,18 +161,18 @@ func compiled(t *testing.T, r *Result) *snapshot.Snapshot {
 	return c
 }
 
-// Clients get what the other server gives them.
+// TestAnswersMatchSourceServer checks that clients get the answers that the original server would give.
 func TestClientsGetTheSame(t *testing.T) {
 	const german, american, office = "91.10.0.1", "8.8.8.8", "203.0.113.5"
 	type question struct {
 		name, typ, client, assume string
-		want                      string // answers, the distributions' parts with | between
+		want                      string // the possible answers, separated by |
 	}
 	for format, list := range map[string][]question{
 		"gdnsd": {
 			{"www.shop.example", "A", german, "", "198.51.100.1 198.51.100.2"},
 			{"shop.example", "A", american, "", "192.0.2.1 192.0.2.2"},
-			{"www.shop.example", "A", office, "down:region/shop.example-europe", "198.51.100.1 198.51.100.2"}, // nets have one datacenter, and keep it
+			{"www.shop.example", "A", office, "down:region/shop.example-europe", "198.51.100.1 198.51.100.2"}, // this network maps to one datacenter, so it cannot fail over
 			{"www.shop.example", "A", german, "down:region/shop.example-europe", "192.0.2.1 192.0.2.2"},
 			{"list.shop.example", "A", german, "", "198.51.100.3"},
 			{"list.shop.example", "A", german, "down:region/shop.example-europe", "192.0.2.3"},
@@ -199,7 +199,7 @@ func TestClientsGetTheSame(t *testing.T) {
 		"octodns": {
 			{"www.shop.example", "A", office, "", "203.0.113.1"},
 			{"www.shop.example", "A", office, "down:pool/www.shop.example-office", "192.0.2.1|192.0.2.2"},
-			{"www.shop.example", "AAAA", american, "", "2001:db8:1::1"}, // the United States are only matched by California
+			{"www.shop.example", "AAAA", american, "", "2001:db8:1::1"}, // in the US, the sample's rules match only California
 		},
 		"pdns-lua": {
 			{"www.shop.example", "AAAA", german, "down:endpoint/www.shop.example/1", "2001:db8::2"},

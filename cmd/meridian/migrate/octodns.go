@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-// octoRecord is a record of octoDNS's YAML, with what matters here.
+// octoRecord is a record in an octoDNS zone file. Others collects the keys that the importer does not support.
 type octoRecord struct {
 	Type    string
 	TTL     *octoNumber
@@ -41,6 +41,7 @@ type octoRecord struct {
 	owner policy.Name
 }
 
+// octoPool is a pool of a dynamic octoDNS record.
 type octoPool struct {
 	Fallback string
 	Values   []struct {
@@ -49,6 +50,7 @@ type octoPool struct {
 	}
 }
 
+// octoRule maps locations and subnets to a pool of a dynamic octoDNS record.
 type octoRule struct {
 	Pool          string
 	Geos, Subnets []string
@@ -60,7 +62,7 @@ type octoCheck struct {
 	Others               map[string]any `yaml:",inline"`
 }
 
-// octoNumber is a number, which may stand in quotes.
+// octoNumber is a non-negative YAML integer, which may be quoted.
 type octoNumber int
 
 func (n *octoNumber) UnmarshalYAML(v *yaml.Node) error {
@@ -72,17 +74,18 @@ func (n *octoNumber) UnmarshalYAML(v *yaml.Node) error {
 	return nil
 }
 
-// octoTTL is that of a record that states none.
+// defaultRecordTTL is the TTL of an octoDNS or PowerDNS record that has none, in seconds.
 const octoTTL = 3600
 
-// octodns is the state of one translation.
+// octodnsImporter holds the state of one octoDNS translation.
 type octodns struct {
 	*builder
 	apex policy.Name
 	zone *policy.Zone
 }
 
-// Octodns translates a zone's file, "example.com.yaml". name is the zone's, by default the file's.
+// Octodns translates an octoDNS zone file such as "example.com.yaml". If name is empty, the zone's name comes from the
+// file's.
 func Octodns(text []byte, file string, name policy.Name) (*Result, error) {
 	if name == "" {
 		n, err := policy.ParseName(strings.TrimSuffix(strings.TrimSuffix(filepath.Base(file), ".yaml"), ".yml"))
@@ -145,7 +148,7 @@ func Octodns(text []byte, file string, name policy.Name) (*Result, error) {
 	return o.finish()
 }
 
-// others names what a record has and nothing here reads.
+// noteUnknownKeys notes each key of a record that the importer does not support.
 func (o *octodns) others(r *octoRecord) {
 	for _, key := range slices.Sorted(maps.Keys(r.Others)) {
 		o.left(r.at, "%s %s: %s", r.owner, r.Type, key)
@@ -160,7 +163,7 @@ func (o *octodns) others(r *octoRecord) {
 	}
 }
 
-// authority gives the zone the SOA record that octoDNS leaves to the provider.
+// finishZone adds the SOA record, which octoDNS leaves to the provider, and adds the zone to the result.
 func (o *octodns) authority(at place) {
 	server := policy.MustName("ns1." + o.apex.FQDN())
 	if len(o.apex)+4 > policy.MaxName {
@@ -179,6 +182,7 @@ func (o *octodns) authority(at place) {
 	o.addZone(at, o.zone)
 }
 
+// addStaticRecord adds a record that is not steered to the zone.
 func (o *octodns) plain(r *octoRecord) {
 	ttl := uint32(octoTTL)
 	if r.TTL != nil {
@@ -193,7 +197,8 @@ func (o *octodns) plain(r *octoRecord) {
 	}
 }
 
-// dynamic makes a service of a record, or merges it into that of another family.
+// addDynamicRecord turns a dynamic record into a service in steered, or merges it into the name's service for another
+// address family.
 func (o *octodns) dynamic(r *octoRecord, steered map[policy.Name]*policy.Service) {
 	if !slices.Contains([]string{"A", "AAAA", "CNAME"}, r.Type) {
 		o.left(r.at, "%s: dynamic %s records are not supported; octoDNS allows A, AAAA and CNAME", r.owner, r.Type)
@@ -219,13 +224,14 @@ func (o *octodns) dynamic(r *octoRecord, steered map[policy.Name]*policy.Service
 	steered[r.owner] = &policy.Service{Names: []policy.Name{r.owner}, TTL: o.ttl(r.at, ttl, ttl), Steer: steer}
 }
 
-// backup makes the values beside the pools what is served, unchecked, when all pools are down.
+// setLastResort makes a dynamic record's top-level values the unmonitored last resort of steer. It reports whether the
+// values are valid.
 func (o *octodns) backup(r *octoRecord, steer *policy.Steering) bool {
 	if (r.Value.IsZero() || r.Value.Tag == "!!null") && r.Values.IsZero() {
 		return true
 	}
 	values, err := octoData(r)
-	all := policy.Endpoint{Name: "all"} // they are one answer
+	all := policy.Endpoint{Name: "all"} // the values form a single answer
 	var addrs []netip.Addr
 	for _, v := range values {
 		e, wrong := endpointAt("", v)
@@ -246,6 +252,7 @@ func (o *octodns) backup(r *octoRecord, steer *policy.Steering) bool {
 	return true
 }
 
+// translateRules returns the steering tree for a dynamic record's rules.
 func (o *octodns) tree(r *octoRecord) (policy.Steering, bool) {
 	var list []policy.Branch
 	var fallback *policy.Steering
@@ -290,7 +297,7 @@ func (o *octodns) tree(r *octoRecord) (policy.Steering, bool) {
 
 var octoGeo = regexp.MustCompile(`^([A-Z]{2})(?:-([A-Z]{2})(?:-([A-Z0-9]{1,3}))?)?$`)
 
-// geo adds "EU", "EU-DE" or "NA-US-CA" to a match.
+// addGeoCode adds a location such as "EU", "EU-DE" or "NA-US-CA" to a match.
 func (o *octodns) geo(at place, code string, m *policy.Match) {
 	p := octoGeo.FindStringSubmatch(code)
 	switch {
@@ -305,7 +312,7 @@ func (o *octodns) geo(at place, code string, m *policy.Match) {
 	}
 }
 
-// chain is a pool and those it falls back to.
+// fallbackChain returns a failover tree over the named pool and its fallbacks.
 func (o *octodns) chain(r *octoRecord, at place, name string) (policy.Steering, bool) {
 	var list []policy.Steering
 	seen := []string{}
@@ -333,6 +340,7 @@ func (o *octodns) chain(r *octoRecord, at place, name string) (policy.Steering, 
 	return failover(list), true
 }
 
+// translatePool adds a pool of a dynamic record and returns its final name.
 func (o *octodns) octoPool(r *octoRecord, at place, name string, p octoPool) (string, bool) {
 	pool := policy.Pool{Name: r.owner.String() + "-" + name}
 	always := 0
@@ -342,7 +350,7 @@ func (o *octodns) octoPool(r *octoRecord, at place, name string, p octoPool) (st
 			o.left(at, "%s: pool %s: %q is not a valid %s value", r.owner, name, v.Value, r.Type)
 			return "", false
 		}
-		if v.Weight != nil && *v.Weight != 1 { // the default
+		if v.Weight != nil && *v.Weight != 1 { // 1 is the default
 			e.Weight = ptr(int(*v.Weight))
 		}
 		switch v.Status {
@@ -367,7 +375,8 @@ func (o *octodns) octoPool(r *octoRecord, at place, name string, p octoPool) (st
 	return o.pool(pool), true
 }
 
-// monitorOf is a record's health check: octoDNS's own is HTTPS, /_dns, of the record's name.
+// monitorFor adds a monitor for a record's health check and returns its name, or "" if it is unsupported. The octoDNS
+// default is GET https://NAME/_dns.
 func (o *octodns) monitorOf(r *octoRecord) string {
 	c := octoCheck{}
 	if r.Octodns.Healthcheck != nil {

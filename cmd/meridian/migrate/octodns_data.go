@@ -7,8 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// octoFields are the keys of the values that are mappings, in the order of the
-// record's data; "old|new" are two names of one key, and a quoted one is written so.
+// octoFields lists, for each record type whose values are mappings, the keys in RDATA order. "old|new" gives two names
+// of one key. A key in quotes has its value quoted.
 var octoFields = map[string][]string{
 	"MX":    {"preference|priority", "exchange|value"},
 	"SRV":   {"priority", "weight", "port", "target"},
@@ -19,7 +19,7 @@ var octoFields = map[string][]string{
 	"NAPTR": {"order", "preference", `"flags"`, `"service"`, `"regexp"`, "replacement"},
 }
 
-// octoData is the data of a record as a master file has it.
+// octoRData returns a record's values in zone file syntax.
 func octoData(r *octoRecord) ([]string, error) {
 	var nodes []*yaml.Node
 	switch {
@@ -43,6 +43,7 @@ func octoData(r *octoRecord) ([]string, error) {
 	return list, nil
 }
 
+// octoValueText converts one octoDNS value to zone file syntax.
 func octoValue(typ string, n *yaml.Node) (string, error) {
 	fields, mapped := octoFields[typ]
 	switch {
@@ -79,11 +80,12 @@ func octoValue(typ string, n *yaml.Node) (string, error) {
 	return n.Value, nil
 }
 
+// quoteString quotes text as a character string in a zone file.
 func quoted(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
 }
 
-// chunks are the strings of a TXT record, of 255 octets at most.
+// splitTXT splits text into the quoted strings of a TXT record, each of at most 255 bytes.
 func chunks(text string) (list []string) {
 	for len(text) > 255 {
 		list = append(list, quoted(text[:255]))

@@ -14,22 +14,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// pdns is the state of one translation.
+// pdnsImporter holds the state of one PowerDNS translation.
 type pdns struct {
 	*builder
-	record zoneRecord // the one being translated
-	base   string     // its pools' names begin with it
+	record zoneRecord // the record being translated
+	base   string     // base name of that record's pools
 }
 
-// luaService is what the service of a name has besides its tree.
+// luaService is a translated LUA record: its steering tree and the settings of its service.
 type luaService struct {
 	steer   policy.Steering
 	answers int
 	sticky  bool
 }
 
-// PowerDNS translates a zone's master file with LUA records. name is the zone's,
-// when the names in the file are relative to it.
+// PowerDNS translates a zone file with LUA records. name is the zone's name, and may be empty unless the file has
+// relative names without $ORIGIN.
 func PowerDNS(text []byte, file string, name policy.Name) (*Result, error) {
 	p := &pdns{builder: &builder{}}
 	made := map[policy.Name]int{}
@@ -74,7 +74,7 @@ func PowerDNS(text []byte, file string, name policy.Name) (*Result, error) {
 	return p.finish()
 }
 
-// second merges another record of a name, of another type, into its service.
+// mergeRecord merges a name's further LUA record, of another type, into the name's service.
 func (p *pdns) second(first *policy.Service, s luaService, typ string) {
 	err := p.merge(&first.Steer, &s.steer)
 	if err == nil && (s.sticky != (first.Sticky != nil) || max(s.answers, 1) != max(first.Answers, 1)) {
@@ -85,7 +85,8 @@ func (p *pdns) second(first *policy.Service, s luaService, typ string) {
 	}
 }
 
-// usual is the TTL of a record that states none.
+// defaultTTL returns the TTL for a record that has none: from $TTL, else from the zone's SOA record, else
+// defaultRecordTTL.
 func (p *pdns) usual(r *zoneRecord) policy.Seconds {
 	if r.usual != "" {
 		return seconds0(r.usual, octoTTL)
@@ -98,6 +99,7 @@ func (p *pdns) usual(r *zoneRecord) policy.Seconds {
 	return octoTTL
 }
 
+// translateLua parses and translates the Lua code of the current record.
 func (p *pdns) translate(words []word) (s luaService, err error) {
 	var b strings.Builder
 	for _, w := range words {
@@ -114,6 +116,7 @@ func (p *pdns) translate(words []word) (s luaService, err error) {
 	return s, err
 }
 
+// translateProgram translates an expression, or an if statement into geo branches. It sets the service's options in s.
 func (p *pdns) program(prog *program, s *luaService) (policy.Steering, error) {
 	if prog.expr != nil {
 		return p.expr(prog.expr, s)
@@ -137,14 +140,15 @@ func (p *pdns) program(prog *program, s *luaService) (policy.Steering, error) {
 			p.note(p.record.at, "%s: Lua uses the first matching condition; Meridian uses the most specific: network, AS number, subdivision, country, continent", p.record.owner)
 		}
 	}
-	tree.Fence = true // Lua looks at no other branch when this one is down
+	tree.Fence = true // Lua does not try another branch when this one is down
 	if tree.Default == nil {
 		p.note(p.record.at, "%s: there is no else, so clients that match no condition get NODATA, as in Lua", p.record.owner)
 	}
 	return tree, nil
 }
 
-// luaMatch translates country('DE'), continent({'EU', 'NA'}), asnum(64500), netmask({'192.0.2.0/24'}).
+// translateCondition converts country('DE'), continent({'EU', 'NA'}), asnum(64500) or netmask({'192.0.2.0/24'}) to a
+// match.
 func luaMatch(e *expr) (*policy.Match, error) {
 	if e.kind != 'c' || len(e.items) != 1 {
 		return nil, fmt.Errorf("a condition must be country, continent, asnum or netmask, with one argument")
@@ -180,7 +184,7 @@ func luaMatch(e *expr) (*policy.Match, error) {
 	return m, nil
 }
 
-// expr translates what a record, or an arm of an if, returns.
+// translateExpr translates the value that a record or a branch returns. It sets the service's options in s.
 func (p *pdns) expr(e *expr, s *luaService) (policy.Steering, error) {
 	switch {
 	case e.kind == 's' || e.kind == '{':
@@ -234,7 +238,8 @@ func (p *pdns) expr(e *expr, s *luaService) (policy.Steering, error) {
 	return policy.Steering{}, fmt.Errorf("the function %s is not supported", e.text)
 }
 
-// monitorOf is PowerDNS's way to check: every 5 s, for 2 s, and one failure is enough.
+// monitorTimings returns a monitor with the timings in options. The PowerDNS defaults are a 5 s interval, a 2 s timeout
+// and one failure.
 func (p *pdns) monitorOf(options *expr) policy.Monitor {
 	m := policy.Monitor{Interval: policy.Duration(5 * time.Second), Timeout: policy.Duration(2 * time.Second), Fall: 1, Rise: 1}
 	for key, to := range map[string]*policy.Duration{"interval": &m.Interval, "timeout": &m.Timeout} {
@@ -249,6 +254,7 @@ func (p *pdns) monitorOf(options *expr) policy.Monitor {
 	return m
 }
 
+// urlMonitor returns the HTTP or HTTPS monitor for an ifurlup call.
 func (p *pdns) urlMonitor(text string, options *expr) (m policy.Monitor, err error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
@@ -257,7 +263,7 @@ func (p *pdns) urlMonitor(text string, options *expr) (m policy.Monitor, err err
 	m = p.monitorOf(options)
 	c := &policy.HTTPCheck{Path: u.RequestURI(), Host: u.Hostname()}
 	if u.Port() != "" {
-		c.Port, _ = strconv.Atoi(u.Port()) // url.Parse takes nothing but digits
+		c.Port, _ = strconv.Atoi(u.Port()) // url.Parse accepts only digits
 	}
 	m.Name = label(u.Scheme + "-" + u.Host)
 	if status, ok := options.keys["httpcode"]; ok {
@@ -273,10 +279,11 @@ func (p *pdns) urlMonitor(text string, options *expr) (m policy.Monitor, err err
 	return m, nil
 }
 
-// luaOptions are those of ifportup and ifurlup that have a counterpart, or make no difference here.
+// luaOptions lists the options of ifportup and ifurlup that Meridian translates or can safely ignore.
 var luaOptions = []string{"selector", "interval", "timeout", "minimumFailures", "httpcode", "useragent", "backupSelector"}
 
-// checked is a tree of checked addresses: a list of them, or lists, the first with one up.
+// monitoredTree translates the addresses of ifportup or ifurlup: one list becomes a monitored pool, and a list of lists
+// becomes a failover.
 func (p *pdns) checked(m policy.Monitor, addrs, options *expr, s *luaService) (policy.Steering, error) {
 	for _, k := range slices.Sorted(maps.Keys(options.keys)) {
 		if !slices.Contains(luaOptions, k) {
@@ -322,7 +329,7 @@ func (p *pdns) checked(m policy.Monitor, addrs, options *expr, s *luaService) (p
 	return tree, nil
 }
 
-// poolOf makes a pool of a string or a table of strings, with weights or without.
+// addressPool adds a pool for a string or a table of strings, and returns its tree. weights may be nil.
 func (p *pdns) poolOf(e *expr, monitor string, weights []int) (policy.Steering, error) {
 	list := e.items
 	if e.kind == 's' {
@@ -348,7 +355,7 @@ func (p *pdns) poolOf(e *expr, monitor string, weights []int) (policy.Steering, 
 	return inPool(p.pool(pool)), nil
 }
 
-// weighted makes a pool of {{weight, address}, ...}.
+// weightedPool adds a pool for {{weight, address}, ...}, and returns its tree.
 func (p *pdns) weighted(e *expr) (policy.Steering, error) {
 	plain := &expr{kind: '{'}
 	weights := []int{}
@@ -366,8 +373,8 @@ func (p *pdns) weighted(e *expr) (policy.Steering, error) {
 	return p.poolOf(plain, "", weights)
 }
 
-// closest makes a branch of a pool for each address, at the place where
-// geographic data has it, which is how PowerDNS does it too.
+// nearestTree translates pickclosest into a nearest tree with one pool per address. Like PowerDNS, it locates each
+// address with geographic data.
 func (p *pdns) closest(e *expr, monitor string) (policy.Steering, error) {
 	table, err := geo.Embedded()
 	if err != nil {

@@ -12,13 +12,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// Route53Files are what the AWS command line lists; all but Records may be nil.
+// Route53Files holds the JSON output of the aws command, and the file names to use in messages. Only Records is
+// required.
 type Route53Files struct {
 	Records, HealthChecks, CIDRBlocks []byte
 	RecordsName, ChecksName, CIDRName string
 }
 
-// recordSet is a ResourceRecordSet.
+// recordSet is a Route 53 ResourceRecordSet.
 type recordSet struct {
 	Name, Type, SetIdentifier, Region, Failover, HealthCheckId string
 	TTL                                                        uint32
@@ -42,32 +43,33 @@ type recordSet struct {
 	owner policy.Name
 }
 
-// steered says whether the set is one of several that are chosen among.
+// hasRoutingPolicy reports whether the set is one of several among which Route 53 chooses.
 func (r *recordSet) steered() bool { return r.SetIdentifier != "" }
 
-// routing reports which of the routing policies with settings the set has.
+// routingPolicies reports which of the routing policies with settings the set has.
 func (r *recordSet) routing() [6]bool {
 	return [...]bool{r.Weight != nil, r.Failover != "", r.Region != "", r.GeoLocation != nil, r.GeoProximityLocation != nil, r.CidrRoutingConfig != nil}
 }
 
-// forService says whether the set has no place in a zone.
+// needsService reports whether the set becomes part of a service instead of the zone: it has a routing policy or is an
+// alias.
 func (r *recordSet) forService() bool { return r.steered() || r.AliasTarget != nil }
 
-// types are those that can be steered.
+// steerableTypes lists the record types that a service can answer with.
 var types = []string{"A", "AAAA", "CNAME", "MX", "TXT", "SRV", "HTTPS", "SVCB"}
 
-// route53 is the state of one translation.
+// route53Importer holds the state of one Route 53 translation.
 type route53 struct {
 	*builder
 	sets   map[policy.Name][]*recordSet
 	checks map[string]*healthCheck
-	cidrs  map[string][]string // blocks by location
+	cidrs  map[string][]string // CIDR blocks by location name
 	given  Route53Files
 	done   map[policy.Name]*tree53
 	way    []policy.Name
 }
 
-// tree53 is what a name is steered by, or nil in done when that failed.
+// route53Tree is the translated steering tree of a name, with its answer count and TTL.
 type tree53 struct {
 	steer   policy.Steering
 	answers int
@@ -117,7 +119,7 @@ func Route53(f Route53Files) (*Result, error) {
 	return r.finish()
 }
 
-// plain makes the zone of the records that are not steered.
+// addStaticZone builds the zone from the record sets that do not need a service.
 func (r *route53) plain(list []recordSet) {
 	i := slices.IndexFunc(list, func(s recordSet) bool { return s.Type == "SOA" })
 	if i < 0 {
@@ -136,10 +138,10 @@ func (r *route53) plain(list []recordSet) {
 	r.addZone(place{file: r.given.RecordsName}, zone)
 }
 
-// parseName53 reads a name of Route 53.
+// parseRoute53Name parses a DNS name with Route 53's octal escapes.
 func parseName53(text string) (policy.Name, error) { return policy.ParseName(decimal(text)) }
 
-// decimal makes the escapes of Route 53, which are octal in names and values, those of master files.
+// octalToDecimalEscapes converts the octal escapes in Route 53's names and values to the decimal escapes of zone files.
 func decimal(text string) string {
 	var b strings.Builder
 	for i := 0; i < len(text); i++ {
@@ -160,7 +162,8 @@ func decimal(text string) string {
 	return b.String()
 }
 
-// zoneOfAll is the name that all names are at or below, or the first if that is the root.
+// commonAncestor returns the closest name that all names are at or below. If that is the root, it returns the first
+// name.
 func zoneOfAll(names []policy.Name) policy.Name {
 	zone := names[0]
 	for _, n := range names {
@@ -174,7 +177,7 @@ func zoneOfAll(names []policy.Name) policy.Name {
 	return zone
 }
 
-// addRecords puts records into a zone by their text.
+// addRecords parses records in zone file syntax and stores them in zone as one RRset.
 func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, data []string) error {
 	t, err := zonefile.ParseType(typ)
 	if err == nil {
@@ -196,7 +199,8 @@ func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, da
 	return zone.Set(owner, set)
 }
 
-// addZone takes a zone in, whose mistakes are noted: it is written all the same, to be repaired.
+// addZone adds a zone to the result and notes its errors. An invalid zone is still written, so that the user can repair
+// it.
 func (b *builder) addZone(at place, zone *policy.Zone) {
 	mistakes, _ := zonefile.Check(zone)
 	for _, p := range mistakes {
@@ -205,6 +209,7 @@ func (b *builder) addZone(at place, zone *policy.Zone) {
 	b.zones = append(b.zones, zone)
 }
 
+// recordValues returns a set's values in zone file syntax.
 func values(s *recordSet) (list []string) {
 	for _, v := range s.ResourceRecords {
 		list = append(list, decimal(v.Value))
@@ -212,7 +217,8 @@ func values(s *recordSet) (list []string) {
 	return list
 }
 
-// tree is what a name is steered by: of each type a tree, merged. nil: it cannot be translated, which has been said.
+// treeForName translates each record type of a name and merges the trees. It returns nil, after noting the reason, if
+// the name cannot be translated. Results are cached.
 func (r *route53) tree(n policy.Name) *tree53 {
 	if t, ok := r.done[n]; ok {
 		return t
@@ -255,8 +261,8 @@ func (r *route53) tree(n policy.Name) *tree53 {
 	return whole
 }
 
-// group is the sets of a name and type that make its tree: what is steered, and
-// where nothing is, as at the target of an alias, the plain addresses.
+// steeredSets returns the sets of a name and type that form its tree: those that need a service or, if the name has
+// none, as for an alias target, its plain A, AAAA or CNAME sets.
 func (r *route53) group(n policy.Name, typ string) (list []*recordSet) {
 	plain := !slices.ContainsFunc(r.sets[n], (*recordSet).forService) && slices.Contains([]string{"A", "AAAA", "CNAME"}, typ)
 	for _, s := range r.sets[n] {
@@ -267,7 +273,8 @@ func (r *route53) group(n policy.Name, typ string) (list []*recordSet) {
 	return list
 }
 
-// together is one pool of the endpoints of several that are checked alike, and a branch over the pools otherwise.
+// multivalueTree translates multivalue routing: one pool of all endpoints if they share a monitor, or else a weighted
+// tree over the branches.
 func (r *route53) together(n policy.Name, branches []policy.Branch) policy.Steering {
 	pool := policy.Pool{Name: n.String()}
 	for i, b := range branches {
@@ -281,7 +288,8 @@ func (r *route53) together(n policy.Name, branches []policy.Branch) policy.Steer
 	return inPool(r.pool(pool))
 }
 
-// ofType is the tree of the sets of one name and type.
+// treeForType translates the record sets of one name and type according to their routing policy. It returns nil on
+// failure.
 func (r *route53) ofType(n policy.Name, typ string, group []*recordSet) *tree53 {
 	t := &tree53{}
 	var branches []policy.Branch
@@ -340,6 +348,7 @@ func (r *route53) ofType(n policy.Name, typ string, group []*recordSet) *tree53 
 	return t
 }
 
+// primaryFirst returns a failover tree with the PRIMARY branches before the SECONDARY ones.
 func primaryFirst(branches []policy.Branch, from []*recordSet) policy.Steering {
 	s := policy.Steering{Failover: []policy.Branch{}}
 	for _, role := range []string{"PRIMARY", "SECONDARY"} {

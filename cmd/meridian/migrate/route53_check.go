@@ -10,10 +10,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// goodStatuses are those of 2xx and 3xx that have a meaning: Route 53 takes them all for healthy.
+// healthyStatuses lists the assigned 2xx and 3xx status codes, all of which Route 53 treats as healthy.
 var goodStatuses = []int{200, 201, 202, 203, 204, 205, 206, 207, 208, 226, 300, 301, 302, 303, 304, 305, 307, 308}
 
-// check gives a pool the health check of its record set.
+// attachHealthCheck sets the monitor and probe address of a record set's pool from its health check.
 func (r *route53) check(s *recordSet, pool *policy.Pool) {
 	if s.HealthCheckId == "" {
 		return
@@ -46,7 +46,7 @@ func (r *route53) check(s *recordSet, pool *policy.Pool) {
 	}
 }
 
-// monitorFor is the monitor of a health check.
+// monitorFor converts a health check to a monitor. ok is false if the check is disabled or has no equivalent.
 func (r *route53) monitorFor(h *healthCheck) (m policy.Monitor, ok bool) {
 	c := &h.HealthCheckConfig
 	interval := max(c.RequestInterval, 10)
@@ -73,7 +73,7 @@ func (r *route53) monitorFor(h *healthCheck) (m policy.Monitor, ok bool) {
 	case "HTTP":
 		m.HTTP = web
 	case "HTTPS":
-		web.Insecure = true // Route 53 does not look at certificates
+		web.Insecure = true // Route 53 does not verify certificates
 		if c.EnableSNI != nil && !*c.EnableSNI {
 			r.note(h.at, "health check %s disables SNI, but Meridian sends it", h.Id)
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// leaf is what one record set answers with: a pool of one endpoint, which has
-// all its values, or for an alias the tree of the name that it is for.
+// translateRecordSet returns the tree for one record set: a pool whose single endpoint has all the values or, for an
+// alias within the zone, the target's tree.
 func (r *route53) leaf(s *recordSet) (tree policy.Steering, answers int, ok bool) {
 	name := s.owner.String()
 	if s.steered() {
@@ -59,10 +59,10 @@ func (r *route53) leaf(s *recordSet) (tree policy.Steering, answers int, ok bool
 		var list []string
 		for _, v := range values(s) {
 			var data []byte
-			if data, err = zonefile.ParseRData(typ, v, policy.Root); err != nil { // names without a dot at their end are absolute there
+			if data, err = zonefile.ParseRData(typ, v, policy.Root); err != nil { // Route 53 treats names without a final dot as absolute
 				break
 			}
-			text, _ := zonefile.FormatRData(typ, data) // it has just been read
+			text, _ := zonefile.FormatRData(typ, data) // cannot fail for data that was just parsed
 			list = append(list, text)
 		}
 		if err != nil {
@@ -75,7 +75,7 @@ func (r *route53) leaf(s *recordSet) (tree policy.Steering, answers int, ok bool
 	return inPool(r.pool(pool)), 0, true
 }
 
-// inZone is the tree of another name of the hosted zone.
+// aliasTree returns the tree of an alias's target within the hosted zone.
 func (r *route53) inZone(s *recordSet, target policy.Name) (policy.Steering, int, bool) {
 	if s.HealthCheckId != "" {
 		r.left(s.at, "%s: the alias's health check is skipped; its target's own checks apply", s.owner)
@@ -88,7 +88,7 @@ func (r *route53) inZone(s *recordSet, target policy.Name) (policy.Steering, int
 	return t.steer, t.answers, true
 }
 
-// cloud is the place of an AWS region, or nil when it is not known.
+// awsRegionPlace returns the place of an AWS region, or nil if it is unknown.
 func (r *route53) cloud(at place, region string) *policy.Place {
 	p := &policy.Place{Cloud: "aws/" + region}
 	if _, _, ok := p.Coordinates(); !ok {
@@ -98,6 +98,7 @@ func (r *route53) cloud(at place, region string) *policy.Place {
 	return p
 }
 
+// latencyTree translates latency-based routing.
 func (r *route53) latency(branches []policy.Branch, from []*recordSet) policy.Steering {
 	for i, f := range from {
 		branches[i].Place = r.cloud(f.at, f.Region)
@@ -105,6 +106,7 @@ func (r *route53) latency(branches []policy.Branch, from []*recordSet) policy.St
 	return policy.Steering{Latency: branches}
 }
 
+// geoproximityTree translates geoproximity routing into a nearest tree.
 func (r *route53) proximity(branches []policy.Branch, from []*recordSet) policy.Steering {
 	for i, f := range from {
 		g := f.GeoProximityLocation
@@ -127,7 +129,8 @@ func (r *route53) proximity(branches []policy.Branch, from []*recordSet) policy.
 	return policy.Steering{Nearest: branches}
 }
 
-// fenced makes a geo branch of branches with a match and one without.
+// geoTree returns a geo tree over branches. Without a fallback, the tree is fenced, so that clients never leave their
+// branch.
 func (r *route53) fenced(branches []policy.Branch, fallback *policy.Steering, at place) policy.Steering {
 	s := policy.Steering{Geo: branches, Default: fallback}
 	if fallback == nil {
@@ -137,6 +140,7 @@ func (r *route53) fenced(branches []policy.Branch, fallback *policy.Steering, at
 	return s
 }
 
+// geolocationTree translates geolocation routing.
 func (r *route53) location(branches []policy.Branch, from []*recordSet) policy.Steering {
 	list := []policy.Branch{}
 	var fallback *policy.Steering
@@ -162,6 +166,7 @@ func (r *route53) location(branches []policy.Branch, from []*recordSet) policy.S
 	return r.fenced(list, fallback, from[0].at)
 }
 
+// cidrTree translates IP-based routing.
 func (r *route53) cidr(branches []policy.Branch, from []*recordSet) policy.Steering {
 	list := []policy.Branch{}
 	var fallback *policy.Steering
@@ -192,7 +197,7 @@ func (r *route53) cidr(branches []policy.Branch, from []*recordSet) policy.Steer
 	return r.fenced(list, fallback, from[0].at)
 }
 
-// healthCheck is an element of HealthChecks.
+// healthCheck is an element of the output of aws route53 list-health-checks.
 type healthCheck struct {
 	Id                string
 	HealthCheckConfig struct {
@@ -205,6 +210,7 @@ type healthCheck struct {
 	at place
 }
 
+// readChecksAndCIDRs parses the optional health check and CIDR block files.
 func (r *route53) readChecks() error {
 	r.checks, r.cidrs = map[string]*healthCheck{}, map[string][]string{}
 	if r.given.HealthChecks != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// wide is a text in UTF-16.
 func wide(order binary.AppendByteOrder, text string) (b []byte) {
 	for _, u := range utf16.Encode([]rune(text)) {
 		b = order.AppendUint16(b, u)
@@ -20,7 +19,7 @@ func wide(order binary.AppendByteOrder, text string) (b []byte) {
 	return b
 }
 
-// saved are the ways in which editors, Windows and spreadsheets save a text again.
+// encodingVariants returns text in the encodings and line endings that editors, Windows and spreadsheets produce.
 func saved(text string) map[string][]byte {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	return map[string][]byte{
@@ -46,7 +45,7 @@ services:
   - {name: bücher.shop.example, steer: {pool: shop}}
 `
 
-// However a file is saved again, it is read alike.
+// TestEncodingsReadTheSame checks that each format parses identically in every encoding variant.
 func TestSavedAgain(t *testing.T) {
 	result := func(r *Result, err error) (string, error) {
 		if err != nil {

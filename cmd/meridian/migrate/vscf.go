@@ -11,8 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// value is one of gdnsd's configuration language, vscf: a string, an array or an
-// ordered hash.
+// vscfValue is a value in vscf, gdnsd's configuration language: a string, an array or an ordered hash.
 type value struct {
 	at    place
 	kind  byte // 's', '[' or '{'
@@ -24,20 +23,20 @@ type value struct {
 
 const (
 	maxNesting  = 64
-	maxIncludes = 16 // deep
+	maxIncludes = 16 // nesting depth of $include
 )
 
-// vscfReader reads one file.
+// vscfParser parses one vscf file.
 type vscfReader struct {
 	file    string
 	text    []byte
 	pos     int
 	line    int
 	depth   int
-	include func(path string) ([]*value, error) // nil: there is no including
+	include func(path string) ([]*value, error) // nil if $include is not allowed
 }
 
-// readVSCF reads a file with those that it includes.
+// readVSCF reads and parses a file and the files that it includes. depth counts the enclosing includes.
 func readVSCF(file string, depth int) (*value, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -74,7 +73,7 @@ func readVSCF(file string, depth int) (*value, error) {
 	})
 }
 
-// parseVSCF reads a text: a hash without braces, or an array.
+// parseVSCF parses a file's content: a hash without braces, or an array.
 func parseVSCF(text []byte, file string, include func(string) ([]*value, error)) (*value, error) {
 	r := &vscfReader{file: file, text: text, line: 1, include: include}
 	r.space()
@@ -91,6 +90,7 @@ func parseVSCF(text []byte, file string, include func(string) ([]*value, error))
 	return v, err
 }
 
+// errorf returns a validation error at the current line.
 func (r *vscfReader) fail(format string, args ...any) error {
 	p := policy.Problem{File: r.file, Line: r.line, Message: fmt.Sprintf(format, args...)}
 	return &policy.Error{Kind: policy.Invalid, Problems: []policy.Problem{p}}
@@ -98,7 +98,7 @@ func (r *vscfReader) fail(format string, args ...any) error {
 
 func (r *vscfReader) here() place { return place{r.file, r.line} }
 
-// peek is the next octet, 0 at the end.
+// peek returns the next byte, or 0 at the end.
 func (r *vscfReader) peek() byte {
 	if r.pos < len(r.text) {
 		return r.text[r.pos]
@@ -106,7 +106,7 @@ func (r *vscfReader) peek() byte {
 	return 0
 }
 
-// space goes over white space and comments.
+// skipSpace skips white space and comments.
 func (r *vscfReader) space() {
 	for ; r.pos < len(r.text); r.pos++ {
 		switch c := r.text[r.pos]; {
@@ -123,7 +123,7 @@ func (r *vscfReader) space() {
 	}
 }
 
-// comma goes over a comma, which may stand after any item.
+// skipComma skips white space and the optional comma after an item.
 func (r *vscfReader) comma() {
 	r.space()
 	if r.peek() == ',' {
@@ -173,7 +173,7 @@ func (r *vscfReader) value() (*value, error) {
 	return &value{at: at, kind: 's', text: text}, err
 }
 
-// hash reads up to the closing octet, which is 0 for the end of the file.
+// parseHash parses entries up to the closing byte, or to the end of the file if closing is 0.
 func (r *vscfReader) hash(closing byte, at place) (*value, error) {
 	v := &value{at: at, kind: '{', items: map[string]*value{}}
 	add := func(key string, item *value) error {
@@ -235,10 +235,12 @@ func (r *vscfReader) hash(closing byte, at place) (*value, error) {
 
 const includeWord = "$include{"
 
+// atInclude reports whether an $include directive comes next.
 func (r *vscfReader) including() bool {
 	return strings.HasPrefix(string(r.text[r.pos:min(len(r.text), r.pos+len(includeWord))]), includeWord)
 }
 
+// parseInclude parses an $include directive and returns the content of the files that it matches.
 func (r *vscfReader) included() ([]*value, error) {
 	r.pos += len(includeWord)
 	r.space()
@@ -257,7 +259,7 @@ func (r *vscfReader) included() ([]*value, error) {
 	return r.include(path)
 }
 
-// word reads a string, quoted or not.
+// parseString parses a quoted or unquoted string.
 func (r *vscfReader) word() (string, error) {
 	var b []byte
 	quoted := r.peek() == '"'
@@ -297,7 +299,8 @@ func (r *vscfReader) word() (string, error) {
 	return string(b), nil
 }
 
-// unescape reads what follows a backslash and says how long it is, 0 when it is nothing.
+// unescape decodes the escape sequence after a backslash, and returns its byte and length. The length is 0 if it is
+// invalid.
 func unescape(text []byte) (c byte, n int) {
 	switch {
 	case len(text) == 0:
@@ -314,7 +317,7 @@ func unescape(text []byte) (c byte, n int) {
 	return byte(v), 3
 }
 
-// get is an item of a hash, or nil; also when v is nil or no hash.
+// get returns a hash's item, or nil if it is missing or v is nil or not a hash.
 func (v *value) get(key string) *value {
 	if v == nil {
 		return nil
@@ -322,7 +325,7 @@ func (v *value) get(key string) *value {
 	return v.items[key]
 }
 
-// str is a string's text.
+// str returns a string's text, or "" if v is nil.
 func (v *value) str() string {
 	if v == nil {
 		return ""
@@ -330,7 +333,7 @@ func (v *value) str() string {
 	return v.text
 }
 
-// strs are the strings of an array; one value counts as an array of itself.
+// strs returns the strings of an array. A single value counts as an array of one.
 func (v *value) strs() (list []string) {
 	switch {
 	case v == nil:
@@ -344,10 +347,10 @@ func (v *value) strs() (list []string) {
 	return list
 }
 
-// truth is a boolean's.
+// isTrue reports whether v is the string "true", in any case.
 func (v *value) truth() bool { return v != nil && strings.EqualFold(v.text, "true") }
 
-// rest are the keys of a hash but for some.
+// keysExcept returns a hash's keys in order, omitting the given ones.
 func (v *value) rest(without ...string) (keys []string) {
 	for _, k := range v.keys {
 		if !slices.Contains(without, k) {

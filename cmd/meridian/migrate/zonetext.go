@@ -11,31 +11,31 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// zoneRecord is a record that is not for the zone but becomes a service.
+// steeredRecord is a zone file record, such as DYNA or LUA, that becomes a service instead of staying in the zone.
 type zoneRecord struct {
 	at    place
 	owner policy.Name
-	ttl   string // as written, "" when it is not
-	usual string // what $TTL says there, "" before any
+	ttl   string // as written; "" if omitted
+	usual string // the $TTL in effect; "" if there is none
 	typ   string
 	data  []word
 }
 
+// zoneToken is a word or quoted string in a zone file.
 type word struct {
 	text   string
 	quoted bool
 }
 
-// entry is a record or a directive of a master file, which may go over several lines.
+// zoneEntry is a record or directive in a zone file. It may span several lines.
 type entry struct {
 	line   int
 	raw    []byte
-	blank  bool // it begins with white space: the owner is that of the record before
+	blank  bool // starts with white space, so it has the previous record's owner
 	tokens []word
 }
 
-// entries cuts a master file at the ends of its records. What is wrong in it
-// zonefile.Parse finds afterwards.
+// splitEntries splits a zone file into entries. It leaves syntax errors for [zonefile.Parse] to find.
 func entries(text []byte) (list []entry) {
 	for line := 1; len(text) > 0; {
 		e, n := cutEntry(text)
@@ -48,9 +48,10 @@ func entries(text []byte) (list []entry) {
 	return list
 }
 
-// noBreak is the space that comes with what is copied from pages; zonefile takes it for white space too.
+// noBreakSpace appears in text copied from web pages. Package zonefile also treats it as white space.
 const noBreak = "\u00a0"
 
+// scanEntry returns the first entry of text and its length in bytes.
 func cutEntry(text []byte) (e entry, n int) {
 	depth := 0
 	e.blank = text[0] == ' ' || text[0] == '\t' || bytes.HasPrefix(text, []byte(noBreak))
@@ -82,6 +83,7 @@ func cutEntry(text []byte) (e entry, n int) {
 	return e, n
 }
 
+// scanToken returns the first token of text and its length in bytes.
 func cutWord(text []byte) (w word, n int) {
 	var b strings.Builder
 	if text[0] == '"' {
@@ -117,15 +119,15 @@ var (
 	classWord = regexp.MustCompile(`^(?i)(IN|CH|HS)$`)
 )
 
-// splitZone takes the records of some types out of a master file, whose lines
-// keep their numbers, and reads the rest as a zone. What is wrong with the rest is noted, and there is no zone then.
+// extractSteeredRecords returns the records of a zone file whose types satisfy steered, and adds the remainder as a
+// zone. Line numbers are preserved. If the remainder has errors, it notes them and adds no zone.
 func (b *builder) splitZone(text []byte, apex policy.Name, file string, ttl policy.Seconds, steered func(typ string) bool) []zoneRecord {
 	origin := apex
 	var owner policy.Name
 	var list []zoneRecord
 	var rest bytes.Buffer
 	usual := ""
-	lost := false // the owner of the records that follow went with a record taken out
+	lost := false // the line that named the current owner was extracted
 	for _, e := range entries(text) {
 		at := place{file, e.line}
 		gone := bytes.Repeat([]byte("\n"), bytes.Count(e.raw, []byte("\n")))
@@ -151,7 +153,7 @@ func (b *builder) splitZone(text []byte, apex policy.Name, file string, ttl poli
 		}
 		words := e.tokens
 		if !e.blank {
-			owner, _ = absolute(words[0].text, origin) // a mistake is found where the zone is read, or where it is used
+			owner, _ = absolute(words[0].text, origin) // errors are reported when the zone is parsed or the owner is used
 			words = words[1:]
 		}
 		r := zoneRecord{at: at, owner: owner, usual: usual}
@@ -182,8 +184,8 @@ func (b *builder) splitZone(text []byte, apex policy.Name, file string, ttl poli
 	return list
 }
 
-// zone reads a master file, or notes its mistakes. A ttl other than 0 is that of
-// its records before any $TTL.
+// parseZone parses a zone file and adds the zone, or notes its errors. A nonzero ttl is the default before the first
+// $TTL.
 func (b *builder) zone(text []byte, apex policy.Name, file string, ttl policy.Seconds) {
 	before := 0
 	if ttl > 0 {
@@ -195,7 +197,7 @@ func (b *builder) zone(text []byte, apex policy.Name, file string, ttl policy.Se
 	case err == nil:
 		b.zones = append(b.zones, zone)
 		for _, w := range warnings {
-			if w.Column > 0 { // of how the text is read; those of the zone come again when it is imported
+			if w.Column > 0 { // syntax warnings only; zone import repeats the others
 				b.note(place{w.File, max(0, w.Line-before)}, "%s", w.Message)
 			}
 		}
@@ -208,6 +210,7 @@ func (b *builder) zone(text []byte, apex policy.Name, file string, ttl policy.Se
 	}
 }
 
+// absoluteName resolves a zone file name, which may be relative or "@", against origin.
 func absolute(text string, origin policy.Name) (policy.Name, error) {
 	switch {
 	case text == "@" && origin != "":
