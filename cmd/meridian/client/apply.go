@@ -23,18 +23,18 @@ const forceUsage = "allow a mass deletion (more than 10 objects and more than 20
 const mediaYAML = "application/yaml" // also used for JSON documents, since JSON is valid YAML
 
 // applyOptions holds the flags that apply and plan share.
-type write struct {
+type applyOptions struct {
 	file         string
 	prune, force bool
 	revision     uint64
-	given        bool // --if-revision was passed
+	hasRevision  bool // --if-revision was passed
 }
 
-func (a *write) flags(c *cobra.Command) {
-	c.Flags().StringVarP(&a.file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
-	c.Flags().BoolVar(&a.prune, "prune", false, "delete objects that are not in the document")
-	c.Flags().BoolVar(&a.force, "force", false, forceUsage)
-	c.Flags().Uint64Var(&a.revision, "if-revision", 0, "fail unless the configuration is at this revision")
+func (o *applyOptions) addFlags(c *cobra.Command) {
+	c.Flags().StringVarP(&o.file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
+	c.Flags().BoolVar(&o.prune, "prune", false, "delete objects that are not in the document")
+	c.Flags().BoolVar(&o.force, "force", false, forceUsage)
+	c.Flags().Uint64Var(&o.revision, "if-revision", 0, "fail unless the configuration is at this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json") // fails only for an unknown flag
 }
 
@@ -57,18 +57,18 @@ func readText(c *cobra.Command, file string) ([]byte, error) {
 
 // plan sends the document as a dry run and returns the changes that it would make. The response carries the revision
 // that the plan is based on, for If-Match.
-func (a *write) plan(ctx context.Context, c *client, text []byte) (api.ConfigResult, *reply, error) {
-	c.long(ctx, time.Minute) // computing the effect on answers is slow
-	params := &api.PutConfigParams{DryRun: true, Merge: !a.prune, Force: a.force}
-	if a.given {
-		params.IfMatch = strconv.Quote(strconv.FormatUint(a.revision, 10))
+func (o *applyOptions) plan(ctx context.Context, c *apiClient, text []byte) (api.ConfigResult, *apiResponse, error) {
+	c.extendTimeout(ctx, time.Minute) // computing the effect on answers is slow
+	params := &api.PutConfigParams{DryRun: true, Merge: !o.prune, Force: o.force}
+	if o.hasRevision {
+		params.IfMatch = strconv.Quote(strconv.FormatUint(o.revision, 10))
 	}
-	r, err := read(c.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	return decode[api.ConfigResult](r, in(a.file, err))
+	r, err := readResponse(c.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
+	return decode[api.ConfigResult](r, withFileName(o.file, err))
 }
 
-func planCommand(g *globals) *cobra.Command {
-	a := &write{}
+func planCommand(g *globalFlags) *cobra.Command {
+	o := &applyOptions{}
 	c := &cobra.Command{
 		Use:   "plan -f FILE",
 		Short: "Preview the changes that apply would make",
@@ -79,20 +79,20 @@ Exits with 2 if there are changes and 0 if there are none.`,
 		Example: "  meridian plan -f meridian.yaml\n  meridian plan -f meridian.yaml --prune -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			a.given = cmd.Flags().Changed("if-revision")
+			o.hasRevision = cmd.Flags().Changed("if-revision")
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			text, err := readText(cmd, a.file)
+			text, err := readText(cmd, o.file)
 			if err != nil {
 				return err
 			}
-			plan, r, err := a.plan(cmd.Context(), conn, text)
+			plan, r, err := o.plan(cmd.Context(), conn, text)
 			if err != nil {
 				return err
 			}
-			if done, err := g.structured(cmd.OutOrStdout(), r.body); err != nil {
+			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); err != nil {
 				return err
 			} else if !done {
 				printPlan(cmd.OutOrStdout(), plan)
@@ -103,12 +103,12 @@ Exits with 2 if there are changes and 0 if there are none.`,
 			return nil
 		},
 	}
-	a.flags(c)
+	o.addFlags(c)
 	return c
 }
 
-func applyCommand(g *globals) *cobra.Command {
-	a := &write{}
+func applyCommand(g *globalFlags) *cobra.Command {
+	o := &applyOptions{}
 	var dryRun, yes bool
 	c := &cobra.Command{
 		Use:   "apply -f FILE",
@@ -126,41 +126,41 @@ prints the command that restores it.`,
   meridian get config | sed s/30/20/ | meridian apply -f - --if-revision 17`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			a.given = cmd.Flags().Changed("if-revision")
+			o.hasRevision = cmd.Flags().Changed("if-revision")
 			if dryRun {
-				return a.dryRun(cmd, g)
+				return o.dryRun(cmd, g)
 			}
-			return a.apply(cmd, g, yes)
+			return o.apply(cmd, g, yes)
 		},
 	}
-	a.flags(c)
+	o.addFlags(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes like plan, but exit with 0")
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
-	overrideFlag(c, g)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
 	return c
 }
 
 // dryRun reads the document and prints its plan, for apply --dry-run.
-func (a *write) dryRun(cmd *cobra.Command, g *globals) error {
+func (o *applyOptions) dryRun(cmd *cobra.Command, g *globalFlags) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
-	text, err := readText(cmd, a.file)
+	text, err := readText(cmd, o.file)
 	if err != nil {
 		return err
 	}
-	return a.rehearse(cmd, g, conn, text)
+	return o.previewDocument(cmd, g, conn, text)
 }
 
 // previewDocument prints the changes that a document would make.
-func (a *write) rehearse(cmd *cobra.Command, g *globals, conn *client, text []byte) error {
-	plan, r, err := a.plan(cmd.Context(), conn, text)
+func (o *applyOptions) previewDocument(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte) error {
+	plan, r, err := o.plan(cmd.Context(), conn, text)
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(cmd.OutOrStdout(), r.body); done || err != nil {
+	if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 		return err
 	}
 	printPlan(cmd.OutOrStdout(), plan)
@@ -168,42 +168,42 @@ func (a *write) rehearse(cmd *cobra.Command, g *globals, conn *client, text []by
 }
 
 // apply reads the document and applies it.
-func (a *write) apply(cmd *cobra.Command, g *globals, yes bool) error {
+func (o *applyOptions) apply(cmd *cobra.Command, g *globalFlags, yes bool) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
-	text, err := readText(cmd, a.file)
+	text, err := readText(cmd, o.file)
 	if err != nil {
 		return err
 	}
-	return a.bring(cmd, g, conn, text, yes)
+	return o.applyDocument(cmd, g, conn, text, yes)
 }
 
 // applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.
 // It saves the previous document so that the change can be undone.
-func (a *write) bring(cmd *cobra.Command, g *globals, conn *client, text []byte, yes bool) error {
+func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte, yes bool) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	plan, planned, err := a.plan(ctx, conn, text)
+	plan, planned, err := o.plan(ctx, conn, text)
 	if err != nil {
 		return err
 	}
-	if goes := removals(plan); a.prune && goes != "" {
-		if err := Confirm(cmd, yes, "This deletes "+goes+"."); err != nil {
+	if impact := deletionSummary(plan); o.prune && impact != "" {
+		if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 			return err
 		}
 	}
-	before, err := read(conn.GetConfig(ctx, header("Accept", mediaYAML)))
+	before, err := readResponse(conn.GetConfig(ctx, withHeader("Accept", mediaYAML)))
 	if err != nil {
 		return err
 	}
-	params := &api.PutConfigParams{Merge: !a.prune, Force: a.force, IfMatch: planned.revision()}
-	r, err := read(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	result, r, err := decode[api.ConfigResult](r, in(a.file, err))
+	params := &api.PutConfigParams{Merge: !o.prune, Force: o.force, IfMatch: planned.revision()}
+	r, err := readResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
+	result, r, err := decode[api.ConfigResult](r, withFileName(o.file, err))
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
 	if len(plan.Changes) == 0 {
@@ -212,11 +212,11 @@ func (a *write) bring(cmd *cobra.Command, g *globals, conn *client, text []byte,
 		return nil
 	}
 	printChanges(out, plan.Changes)
-	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCount(plan), result.Revision)
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
+	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before.revision() == planned.revision() {
-		if kept := keep("config-r"+unquoted(before.revision())+".yaml", before.body); kept != "" {
-			undo(out, "apply", "--prune", "-f", kept, "--if-revision", strconv.FormatUint(result.Revision, 10))
+		if saved := saveForUndo("config-r"+unquoteETag(before.revision())+".yaml", before.body); saved != "" {
+			printUndo(out, "apply", "--prune", "-f", saved, "--if-revision", strconv.FormatUint(result.Revision, 10))
 		}
 	}
 	return nil
@@ -224,19 +224,21 @@ func (a *write) bring(cmd *cobra.Command, g *globals, conn *client, text []byte,
 
 // mayBeTruncated reports whether a plan may be incomplete: it comes from an older node that sends no totals, and it has
 // reached that node's limit of 1,000 changes.
-func mayBeCut(plan api.ConfigResult) bool { return plan.Deletes == nil && len(plan.Changes) >= 1000 }
+func mayBeTruncated(plan api.ConfigResult) bool {
+	return plan.Deletes == nil && len(plan.Changes) >= 1000
+}
 
 // changeCountText returns a plan's total number of changes, including unlisted ones, as in "3 changes".
-func changeCount(plan api.ConfigResult) string {
-	if mayBeCut(plan) {
-		return "at least " + count(len(plan.Changes), "change")
+func changeCountText(plan api.ConfigResult) string {
+	if mayBeTruncated(plan) {
+		return "at least " + countText(len(plan.Changes), "change")
 	}
-	return count(len(plan.Changes)+plan.More, "change")
+	return countText(len(plan.Changes)+plan.More, "change")
 }
 
 // deletionSummary describes the objects that a plan deletes and the plan's effect on answers, for a confirmation
 // prompt. It returns "" if the plan deletes no object.
-func removals(plan api.ConfigResult) string {
+func deletionSummary(plan api.ConfigResult) string {
 	var gone []string
 	for _, e := range plan.Changes {
 		if e.Op == "remove" && e.Field == "" {
@@ -247,21 +249,21 @@ func removals(plan api.ConfigResult) string {
 	switch {
 	case plan.Deletes != nil:
 		total = plan.Deletes.Objects
-	case mayBeCut(plan):
+	case mayBeTruncated(plan):
 		return "an unknown number of objects: the node runs an older version, which lists only the first 1,000 differences"
 	}
 	if total == 0 {
 		return ""
 	}
-	text := count(total, "object") + ": " + someOf(gone, total)
+	text := countText(total, "object") + ": " + shortListOf(gone, total)
 	var moved []string
 	for _, e := range plan.Effects {
-		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, percent(e.Moved)))
+		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, formatPercent(e.Moved)))
 	}
 	if len(moved) == 0 {
-		return text + ". " + unsteered(plan.Records)
+		return text + ". " + recordChangesText(plan.Records)
 	}
-	return text + ". Answers change for " + some(moved)
+	return text + ". Answers change for " + shortList(moved)
 }
 
 func printPlan(w io.Writer, plan api.ConfigResult) {
@@ -270,14 +272,14 @@ func printPlan(w io.Writer, plan api.ConfigResult) {
 	} else {
 		printChanges(w, plan.Changes)
 		printEffects(w, plan.Effects, plan.Records)
-		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCount(plan), plan.Revision)
+		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCountText(plan), plan.Revision)
 	}
 	printWarnings(w, plan.Warnings)
 }
 
 // recordChangesText describes the effect of a change that alters no steered answer, given the number of DNS records
 // that it changes.
-func unsteered(records int) string {
+func recordChangesText(records int) string {
 	switch records {
 	case 0:
 		return "No DNS answers change"
@@ -291,26 +293,26 @@ func unsteered(records int) string {
 // space. Changed zone records affect all clients.
 func printEffects(w io.Writer, effects []api.Effect, records int) {
 	if len(effects) == 0 {
-		fmt.Fprintf(w, "\n%s.\n", unsteered(records))
+		fmt.Fprintf(w, "\n%s.\n", recordChangesText(records))
 		return
 	}
 	fmt.Fprintln(w, "\nEffect on answers (as a share of the world's IPv4 addresses):")
 	for i, e := range effects {
 		if i == 10 {
-			fmt.Fprintf(w, "  and %s more (-o json lists them)\n", count(len(effects)-10, "service"))
+			fmt.Fprintf(w, "  and %s more (-o json lists them)\n", countText(len(effects)-10, "service"))
 			break
 		}
-		fmt.Fprintf(w, "  %s %s: %s of clients get a different answer\n", e.Service, e.Type, percent(e.Moved))
+		fmt.Fprintf(w, "  %s %s: %s of clients get a different answer\n", e.Service, e.Type, formatPercent(e.Moved))
 		for j, m := range e.Moves {
 			if j == 5 {
 				fmt.Fprintf(w, "      and %d more moves\n", len(e.Moves)-5+e.More)
 				break
 			}
-			fmt.Fprintf(w, "      %-2s  %s -> %s  %s, %s of the country\n", cmp.Or(m.Country, "?"), m.From, m.To, percent(m.Share), percent(m.OfCountry))
+			fmt.Fprintf(w, "      %-2s  %s -> %s  %s, %s of the country\n", cmp.Or(m.Country, "?"), m.From, m.To, formatPercent(m.Share), formatPercent(m.OfCountry))
 		}
 	}
 	if records > 0 {
-		fmt.Fprintf(w, "  %s changed for all clients\n", count(records, "DNS record"))
+		fmt.Fprintf(w, "  %s changed for all clients\n", countText(records, "DNS record"))
 	}
 	fmt.Fprintln(w)
 }
@@ -334,12 +336,14 @@ func printChanges(w io.Writer, changes []api.Edit) {
 		case e.Field != "":
 			line += "  " + e.Old
 		}
-		if !movesKeys(e) {
-			line = cut(line)
+		if !startsDNSSECSteps(e) {
+			line = truncateLine(line)
 		}
 		fmt.Fprintln(w, line)
 	}
 }
 
 // startsDNSSECSteps reports whether an edit starts DNSSEC steps, such as a rollover.
-func movesKeys(e api.Edit) bool { return e.Field == "dnssec" && strings.HasPrefix(e.Object, "zone/") }
+func startsDNSSECSteps(e api.Edit) bool {
+	return e.Field == "dnssec" && strings.HasPrefix(e.Object, "zone/")
+}

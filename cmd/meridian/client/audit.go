@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func auditCommand(g *globals) *cobra.Command {
+func auditCommand(g *globalFlags) *cobra.Command {
 	var f auditFilter
 	c := &cobra.Command{
 		Use:   "audit",
@@ -44,12 +44,12 @@ node.`,
 			if err != nil {
 				return err
 			}
-			page, r, err := decode[api.AuditPage](read(conn.ListAudit(cmd.Context(), params)))
+			page, r, err := decode[api.AuditPage](readResponse(conn.ListAudit(cmd.Context(), params)))
 			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
-			if done, err := g.structured(out, r.body); done || err != nil {
+			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
 			for _, e := range page.Items {
@@ -64,9 +64,9 @@ node.`,
 			return nil
 		},
 	}
-	f.flags(c)
+	f.addFlags(c)
 	_ = c.RegisterFlagCompletionFunc("object", completeObject(g)) // fails only for an unknown flag
-	c.AddCommand(auditExport(g), auditVerify(g), auditNode(g))
+	c.AddCommand(auditExportCommand(g), auditVerifyCommand(g), auditNodeCommand(g))
 	return c
 }
 
@@ -78,7 +78,7 @@ type auditFilter struct {
 	limit                                      int
 }
 
-func (f *auditFilter) flags(c *cobra.Command) {
+func (f *auditFilter) addFlags(c *cobra.Command) {
 	c.Flags().StringVar(&f.actor, "actor", "", "filter by user, token name or token ID")
 	c.Flags().StringVar(&f.object, "object", "", "filter by object (service/www.example.com) or kind of object (pool/)")
 	c.Flags().StringVar(&f.kind, "kind", "", "filter by kind of change, such as config.put")
@@ -94,8 +94,8 @@ func (f *auditFilter) flags(c *cobra.Command) {
 func (f *auditFilter) params(cmd *cobra.Command) (*api.ListAuditParams, error) {
 	p := &api.ListAuditParams{Actor: f.actor, Object: f.object, Kind: f.kind, Request: f.request, Before: f.before, Limit: f.limit}
 	var err error
-	if p.Since, err = timeOrAgo("--since", f.since); err == nil {
-		p.Until, err = timeOrAgo("--until", f.until)
+	if p.Since, err = parseTimeOrAgo("--since", f.since); err == nil {
+		p.Until, err = parseTimeOrAgo("--until", f.until)
 	}
 	if cmd.Flags().Changed("refused") {
 		p.Refused = &f.refused
@@ -104,7 +104,7 @@ func (f *auditFilter) params(cmd *cobra.Command) (*api.ListAuditParams, error) {
 }
 
 // parseTimeOrAgo parses an RFC 3339 timestamp, or a duration before now. It returns the zero time for "".
-func timeOrAgo(flag, text string) (time.Time, error) {
+func parseTimeOrAgo(flag, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
@@ -124,7 +124,7 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 	if e.From != "" {
 		who += " from " + e.From
 	}
-	line := fmt.Sprintf("#%d  %s  %s  %s", e.Seq, second(e.At), who, e.Kind)
+	line := fmt.Sprintf("#%d  %s  %s  %s", e.Seq, formatTime(e.At), who, e.Kind)
 	if e.Object != "" {
 		line += " " + objectText(e.Object, e.ObjectName, e.Practice)
 	}
@@ -142,23 +142,23 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 		fmt.Fprintf(out, "    refused: %s\n", strings.ReplaceAll(e.Refused, "\n", "\n      "))
 	}
 	if e.Missed > 0 {
-		fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", count(e.Missed, "refusal"))
+		fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", countText(e.Missed, "refusal"))
 	}
-	const most = 10
+	const maxEdits = 10
 	var b strings.Builder
-	printChanges(&b, e.Edits[:min(len(e.Edits), most)])
+	printChanges(&b, e.Edits[:min(len(e.Edits), maxEdits)])
 	for edit := range strings.Lines(b.String()) {
 		fmt.Fprint(out, "    ", edit)
 	}
-	if more := len(e.Edits) - most; more > 0 {
-		fmt.Fprintf(out, "    and %s (-o json)\n", count(more+e.More, "more edit"))
+	if more := len(e.Edits) - maxEdits; more > 0 {
+		fmt.Fprintf(out, "    and %s (-o json)\n", countText(more+e.More, "more edit"))
 	}
 	if e.Omitted > 0 {
-		fmt.Fprintf(out, "    %s changed (too many to record in detail)\n", count(e.Omitted, "object"))
+		fmt.Fprintf(out, "    %s changed (too many to record in detail)\n", countText(e.Omitted, "object"))
 	}
 }
 
-func auditExport(g *globals) *cobra.Command {
+func auditExportCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "export [FILE]",
 		Short: "Export the audit log as JSON lines",
@@ -170,12 +170,12 @@ you detect later that entries were removed from the end of the log.`,
 		Example: "  meridian audit export audit-$(date +%F).jsonl",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := exported(cmd, g)
+			text, err := fetchAuditExport(cmd, g)
 			if err != nil {
 				return err
 			}
 			if len(args) == 0 || args[0] == "-" {
-				_, err = verbatim(cmd.OutOrStdout()).Write(text)
+				_, err = unescapedWriter(cmd.OutOrStdout()).Write(text)
 				return err
 			}
 			v, err := verifyAudit(text, "")
@@ -202,20 +202,20 @@ you detect later that entries were removed from the end of the log.`,
 }
 
 // fetchAuditExport downloads the cluster's audit log as JSON lines.
-func exported(cmd *cobra.Command, g *globals) ([]byte, error) {
+func fetchAuditExport(cmd *cobra.Command, g *globalFlags) ([]byte, error) {
 	conn, err := g.connect()
 	if err != nil {
 		return nil, err
 	}
-	conn.rotation.patience = time.Minute
-	r, err := read(conn.ListAudit(cmd.Context(), nil, header("Accept", "application/x-ndjson")))
+	conn.transport.headerTimeout = time.Minute
+	r, err := readResponse(conn.ListAudit(cmd.Context(), nil, withHeader("Accept", "application/x-ndjson")))
 	if err != nil {
 		return nil, err
 	}
 	return r.body, nil
 }
 
-func auditVerify(g *globals) *cobra.Command {
+func auditVerifyCommand(g *globalFlags) *cobra.Command {
 	var head string
 	c := &cobra.Command{
 		Use:   "verify [FILE]",
@@ -234,7 +234,7 @@ Exits with 2 if verification fails.`,
 			if len(args) == 1 {
 				text, err = readFile(cmd, args[0])
 			} else {
-				text, err = exported(cmd, g)
+				text, err = fetchAuditExport(cmd, g)
 			}
 			if err != nil {
 				return err
@@ -254,12 +254,12 @@ Exits with 2 if verification fails.`,
 }
 
 // verifiedAudit summarizes an audit export that passed verification: its first and last entries and their count.
-type verified struct {
+type verifiedAudit struct {
 	first, last policy.AuditLine
 	n           int
 }
 
-func (v verified) String() string {
+func (v verifiedAudit) String() string {
 	switch v.n {
 	case 0:
 		return "No entries"
@@ -271,7 +271,7 @@ func (v verified) String() string {
 
 // head returns the last entry as SEQ:HASH. Passing it to a later verification detects entries removed from the end of
 // the log.
-func (v verified) head() string {
+func (v verifiedAudit) head() string {
 	if v.n == 0 {
 		return "-"
 	}
@@ -280,7 +280,7 @@ func (v verified) head() string {
 
 // verifyAudit checks the hash chain of an audit export. Unless head is empty, the export must also contain that entry
 // ("42:5b1f…").
-func verifyAudit(text []byte, head string) (v verified, err error) {
+func verifyAudit(text []byte, head string) (v verifiedAudit, err error) {
 	wantSeq, wantHash, given := strings.Cut(head, ":")
 	if head != "" && !given {
 		return v, fmt.Errorf("--head %q is not SEQ:HASH", head)
@@ -294,7 +294,7 @@ func verifyAudit(text []byte, head string) (v verified, err error) {
 		if v.n == 0 {
 			v.first = l
 		}
-		if err := checkAuditLine(l, line, v.last, v.n == 0); err != nil {
+		if err := verifyAuditLine(l, line, v.last, v.n == 0); err != nil {
 			return v, err
 		}
 		if strconv.FormatUint(l.Seq, 10) == wantSeq {
@@ -317,9 +317,9 @@ func verifyAudit(text []byte, head string) (v verified, err error) {
 
 // verifyAuditLine checks that l, decoded from text, is unaltered and directly follows last. If first is set, l has no
 // predecessor.
-func checkAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, first bool) error {
-	var again bytes.Buffer
-	enc := json.NewEncoder(&again)
+func verifyAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, first bool) error {
+	var encoded bytes.Buffer
+	enc := json.NewEncoder(&encoded)
 	enc.SetEscapeHTML(false)
 	switch {
 	case !first && l.Seq != last.Seq+1:
@@ -328,7 +328,7 @@ func checkAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, firs
 		return fmt.Errorf("entry %d does not follow entry %d: the hashes do not match", l.Seq, last.Seq)
 	case first && l.Seq == 1 && l.Prev != "":
 		return errors.New("entry 1 refers to an earlier entry, which cannot exist")
-	case enc.Encode(l) != nil || !bytes.Equal(bytes.TrimSpace(again.Bytes()), bytes.TrimSpace(text)):
+	case enc.Encode(l) != nil || !bytes.Equal(bytes.TrimSpace(encoded.Bytes()), bytes.TrimSpace(text)):
 		return fmt.Errorf("entry %d contains text that an export never writes", l.Seq) // another parser might read that text instead
 	}
 	e, err := l.Check(l.Prev)
@@ -347,7 +347,7 @@ func checkAuditLine(l policy.AuditLine, text []byte, last policy.AuditLine, firs
 	return nil
 }
 
-func auditNode(g *globals) *cobra.Command {
+func auditNodeCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "node",
 		Short: "Show one node's log of rejections, break-glass use and backups",
@@ -359,7 +359,7 @@ This log is not replicated. Choose the node with --addr.`,
 		Example: "  meridian audit node --addr http://ns2.example.net:8080",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListNodeAudit(ctx)
 			}, func(out io.Writer, list api.NodeAudit) {
 				for _, a := range list.Items {
@@ -367,9 +367,9 @@ This log is not replicated. Choose the node with --addr.`,
 					if a.Peer != "" {
 						who += " from " + a.Peer
 					}
-					fmt.Fprintf(out, "%s  %s  %s\n    %s: %s\n", second(a.At), who, a.Call, a.Kind, a.Text)
+					fmt.Fprintf(out, "%s  %s  %s\n    %s: %s\n", formatTime(a.At), who, a.Call, a.Kind, a.Text)
 					if a.Missed > 0 {
-						fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", count(a.Missed, "refusal"))
+						fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", countText(a.Missed, "refusal"))
 					}
 				}
 				if len(list.Items) == 0 {

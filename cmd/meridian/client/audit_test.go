@@ -10,14 +10,14 @@ import (
 )
 
 // TestAuditListsRefusedChanges checks that refused changes are listed unless --refused=false excludes them.
-func TestTheAuditListsWhatWasRefused(t *testing.T) {
+func TestAuditListsRefusedChanges(t *testing.T) {
 	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)
-	if out, code := cli(t, s.URL, "draft withdraw d99", ""); code != 1 {
+	if out, code := runLine(t, s.URL, "draft withdraw d99", ""); code != 1 {
 		t.Fatal(out)
 	}
 	for line, listed := range map[string]bool{"audit": true, "audit --refused": true, "audit --refused=false": false} {
-		if out, code := cli(t, s.URL, line, ""); code != 0 || strings.Contains(out, "refused: there is no draft") != listed {
+		if out, code := runLine(t, s.URL, line, ""); code != 0 || strings.Contains(out, "refused: there is no draft") != listed {
 			t.Errorf("meridian %s: exit code %d: %s", line, code, out)
 		}
 	}

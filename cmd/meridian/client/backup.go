@@ -22,20 +22,20 @@ import (
 
 // passphraseSource holds the flags that select where the passphrase of a backup comes from. The passphrase itself is
 // never an argument, because arguments appear in process lists.
-type passphrase struct {
-	file string
-	ask  bool
+type passphraseSource struct {
+	file   string
+	prompt bool
 }
 
 const passphraseVariable = "MERIDIAN_PASSPHRASE"
 
-func (p *passphrase) flag(c *cobra.Command) {
+func (p *passphraseSource) addFileFlag(c *cobra.Command) {
 	c.Flags().StringVar(&p.file, "passphrase-file", "", "read the backup's passphrase from this file (or set "+passphraseVariable+")")
 	_ = c.MarkFlagFilename("passphrase-file") // fails only for an unknown flag
 }
 
 // read returns the passphrase from the file, a prompt or the environment, or "" if none was given.
-func (p *passphrase) read(cmd *cobra.Command) (string, error) {
+func (p *passphraseSource) read(cmd *cobra.Command) (string, error) {
 	secret, from := os.Getenv(passphraseVariable), passphraseVariable
 	switch {
 	case p.file != "":
@@ -47,7 +47,7 @@ func (p *passphrase) read(cmd *cobra.Command) (string, error) {
 		if strings.HasPrefix(secret, "\ufeff") { // kept, because existing backups may have been made with it
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s starts with a byte order mark, which counts as part of the passphrase\n", p.file)
 		}
-	case p.ask:
+	case p.prompt:
 		var err error
 		if secret, err = readPassword(cmd, "Backup passphrase"); err != nil {
 			return "", err
@@ -55,7 +55,7 @@ func (p *passphrase) read(cmd *cobra.Command) (string, error) {
 		from = "your input"
 	}
 	switch {
-	case secret == "" && (p.file != "" || p.ask): // the backup would silently have no passphrase
+	case secret == "" && (p.file != "" || p.prompt): // the backup would silently have no passphrase
 		return "", fmt.Errorf("there is no passphrase in %s", from)
 	case strings.ContainsFunc(secret, unicode.IsControl):
 		return "", fmt.Errorf("the passphrase in %s must be a single line of text", from)
@@ -63,8 +63,8 @@ func (p *passphrase) read(cmd *cobra.Command) (string, error) {
 	return secret, nil
 }
 
-func backupCommand(g *globals) *cobra.Command {
-	var p passphrase
+func backupCommand(g *globalFlags) *cobra.Command {
+	var p passphraseSource
 	var history bool
 	c := &cobra.Command{
 		Use:   "backup FILE",
@@ -81,7 +81,7 @@ FILE appears only once the backup is complete. Use - for standard output.`,
 		Example: `  meridian backup meridian.backup --passphrase-file passphrase
   meridian backup "meridian-$(date +%F).backup" --history
   meridian backup - | ssh backup.example.net 'cat > meridian.backup'`,
-		Args: exactly("FILE", "or - for standard output"),
+		Args: exactlyOneArg("FILE", "or - for standard output"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
@@ -92,44 +92,44 @@ FILE appears only once the backup is complete. Use - for standard output.`,
 				return err
 			}
 			if args[0] == "-" {
-				if onTerminal(cmd.OutOrStdout()) {
+				if isTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
-				return conn.backup(cmd.Context(), cmd.ErrOrStderr(), params, verbatim(cmd.OutOrStdout()))
+				return conn.downloadBackup(cmd.Context(), cmd.ErrOrStderr(), params, unescapedWriter(cmd.OutOrStdout()))
 			}
-			h, octets, err := conn.backupTo(cmd, params, args[0])
+			h, numBytes, err := conn.backupToFile(cmd, params, args[0])
 			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
-			if done, err := g.structure(out, h); done || err != nil {
+			if done, err := g.printStructuredValue(out, h); done || err != nil {
 				return err
 			}
-			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], count(h.Records, "record"), count(h.Zones, "zone"), count(h.Services, "service"), count(h.Secrets, "secret"), size(octets))
+			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], countText(h.Records, "record"), countText(h.Zones, "zone"), countText(h.Services, "service"), countText(h.Secrets, "secret"), formatSize(numBytes))
 			if h.Lock == nil {
 				fmt.Fprintln(out, "warning: only this cluster can decrypt the backup's secrets, passwords, and DNSSEC, TSIG and join keys; use --passphrase-file to restore them elsewhere")
 			}
 			return nil
 		},
 	}
-	p.flag(c)
-	c.Flags().BoolVar(&p.ask, "passphrase", false, "prompt for a passphrase")
+	p.addFileFlag(c)
+	c.Flags().BoolVar(&p.prompt, "passphrase", false, "prompt for a passphrase")
 	c.Flags().BoolVar(&history, "history", false, "include the audit log and revision history")
 	return c
 }
 
 // downloadBackup streams a new backup from a node to out, and shows progress on errs.
-func (c *client) backup(ctx context.Context, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
-	c.long(ctx, time.Minute)
+func (c *apiClient) downloadBackup(ctx context.Context, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
+	c.extendTimeout(ctx, time.Minute)
 	res, err := c.CreateBackup(ctx, params)
 	if err == nil && res.StatusCode >= 300 {
-		_, err = read(res, nil)
+		_, err = readResponse(res, nil)
 	}
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
-	p, stop := follow(errs, func(octets int64, _ int) string { return size(octets) + " received" })
+	p, stop := startProgress(errs, func(numBytes int64, _ int) string { return formatSize(numBytes) + " received" })
 	defer stop()
 	if _, err = io.Copy(io.MultiWriter(out, p), res.Body); err != nil {
 		err = fmt.Errorf("the backup download was interrupted: %w", err)
@@ -139,8 +139,8 @@ func (c *client) backup(ctx context.Context, errs io.Writer, params *api.CreateB
 
 // backupToFile downloads and verifies a backup, then renames it to file, so a partial backup never appears there. It
 // returns the backup's header and size in bytes.
-func (c *client) backupTo(cmd *cobra.Command, params *api.CreateBackupParams, file string) (h backup.Header, octets int64, err error) {
-	if err := replaceable(file); err != nil {
+func (c *apiClient) backupToFile(cmd *cobra.Command, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
+	if err := checkBackupDestination(file); err != nil {
 		return h, 0, err
 	}
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".*") // mode 0600
@@ -160,11 +160,11 @@ func (c *client) backupTo(cmd *cobra.Command, params *api.CreateBackupParams, fi
 	}()
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // remove the temporary file on interrupt
 	defer stop()
-	if err = c.backup(ctx, cmd.ErrOrStderr(), params, f); err == nil {
+	if err = c.downloadBackup(ctx, cmd.ErrOrStderr(), params, f); err == nil {
 		err = f.Sync()
 	}
 	if err == nil {
-		octets, err = f.Seek(0, io.SeekCurrent)
+		numBytes, err = f.Seek(0, io.SeekCurrent)
 	}
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)
@@ -172,12 +172,12 @@ func (c *client) backupTo(cmd *cobra.Command, params *api.CreateBackupParams, fi
 	if err == nil {
 		h, err = backup.Check(f)
 	}
-	return h, octets, err
+	return h, numBytes, err
 }
 
 // checkBackupDestination returns an error unless file is missing, empty or an earlier backup, so that a mistyped name
 // cannot destroy another file.
-func replaceable(file string) error {
+func checkBackupDestination(file string) error {
 	if file == "" {
 		return errors.New("the file name is empty")
 	}

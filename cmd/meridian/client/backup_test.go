@@ -16,7 +16,7 @@ func TestBackupAndRestore(t *testing.T) {
 	file := filepath.Join(dir, "meridian.backup")
 	want := func(code int, text string, args ...string) string {
 		t.Helper()
-		out, got := meridianAt(t, addr, args...)
+		out, got := runArgs(t, addr, args...)
 		if got != code || !strings.Contains(out, text) {
 			t.Errorf("meridian %s: exit code %d\n%s\nwant %d and %q", strings.Join(args, " "), got, out, code, text)
 		}
@@ -49,7 +49,7 @@ func TestBackupAndRestore(t *testing.T) {
 	t.Setenv("MERIDIAN_PASSPHRASE", "correct horse battery")
 	whole := want(0, "MERIDIAN BACKUP 1\n", "backup", "-")
 	other := apiServer(t, webtest.New()).URL
-	if out, code := cli(t, other, "restore -", whole); code != 0 || !strings.Contains(out, "No undo") {
+	if out, code := runLine(t, other, "restore -", whole); code != 0 || !strings.Contains(out, "No undo") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	t.Setenv("MERIDIAN_PASSPHRASE", "")
@@ -81,9 +81,9 @@ func TestBackupAndRestore(t *testing.T) {
 	want(1, "the passphrase in "+lines, "backup", filepath.Join(dir, "new"), "--passphrase-file", lines)
 	want(1, "cannot write to directory "+filepath.Join(dir, "nowhere")+": no such", "backup", filepath.Join(dir, "nowhere", "x"))
 	want(1, "the file name is empty", "backup", "")
-	var said bytes.Buffer
-	if code := execute(t.Context(), []string{"backup", filepath.Join(dir, "new"), "--addr", addr, "--token", "one\ntwo"}, nil, &said, &said); code != 1 || !strings.Contains(said.String(), "the API token contains a line break") {
-		t.Errorf("exit code %d: %s", code, said.String())
+	var output bytes.Buffer
+	if code := execute(t.Context(), []string{"backup", filepath.Join(dir, "new"), "--addr", addr, "--token", "one\ntwo"}, nil, &output, &output); code != 1 || !strings.Contains(output.String(), "the API token contains a line break") {
+		t.Errorf("exit code %d: %s", code, output.String())
 	}
 	addr += "/api/v1/" // the form that the API documentation shows
 	want(0, "Wrote", "backup", file)

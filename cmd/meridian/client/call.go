@@ -29,24 +29,24 @@ import (
 const defaultAddr = "http://127.0.0.1:8080"
 
 // globalFlags holds the flags that all client commands share, and the API client built from them.
-type globals struct {
+type globalFlags struct {
 	addr, token, ca, output, context string
 
 	socket   string   // a node's Unix socket, tried before addr
 	reason   string   // --reason, for the audit log
 	override []string // safety rules that the change may break
 
-	conn *client // cached by connect
+	conn *apiClient // cached by connect
 }
 
 // apiClient calls the REST API, and fails over between the configured addresses.
-type client struct {
+type apiClient struct {
 	*api.Client
-	rotation *rotation
+	transport *failoverTransport
 }
 
 // get sends a GET request for the path made of the given segments, which it escapes.
-func (c *client) get(ctx context.Context, path ...string) (*http.Response, error) {
+func (c *apiClient) get(ctx context.Context, path ...string) (*http.Response, error) {
 	at := strings.TrimSuffix(c.Server, "/")
 	for _, part := range path {
 		at += "/" + url.PathEscape(part)
@@ -55,54 +55,54 @@ func (c *client) get(ctx context.Context, path ...string) (*http.Response, error
 	if err != nil {
 		return nil, err
 	}
-	return c.rotation.Do(req)
+	return c.transport.Do(req)
 }
 
 // connect returns the API client configured by the flags, environment and context. It does not open a connection.
-func (g *globals) connect() (*client, error) {
+func (g *globalFlags) connect() (*apiClient, error) {
 	if g.conn != nil {
 		return g.conn, nil
 	}
-	if err := g.checkOutput(); err != nil {
+	if err := g.validateOutputFormat(); err != nil {
 		return nil, err
 	}
-	s, err := g.settings()
+	s, err := g.resolveSettings()
 	if err != nil {
 		return nil, err
 	}
 	if strings.ContainsFunc(g.reason, unicode.IsControl) {
 		return nil, errors.New("--reason must be a single line")
 	}
-	r := &rotation{token: s.token, reason: g.reason, override: strings.Join(g.override, ","), patience: 10 * time.Second, forPeople: g.output == "table"}
-	if r.token == "" {
-		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.unused +
+	transport := &failoverTransport{token: s.token, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: 10 * time.Second, textOutput: g.output == "table"}
+	if transport.token == "" {
+		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
 			"\nThe first admin token is in admin.token in the first node's data directory. meridian demo prints its token at startup")
 	}
-	if strings.ContainsFunc(r.token, unicode.IsControl) {
+	if strings.ContainsFunc(transport.token, unicode.IsControl) {
 		return nil, errors.New("the API token contains a line break or another control character; check MERIDIAN_TOKEN, --token or the context")
 	}
-	if r.bases, err = apiAddresses(s.addr); err != nil {
+	if transport.bases, err = parseAPIAddresses(s.addr); err != nil {
 		return nil, err
 	}
 	if g.socket != "" {
-		r.bases = append([]*url.URL{{Scheme: "unix", Path: g.socket, OmitHost: true}}, r.bases...)
+		transport.bases = append([]*url.URL{{Scheme: "unix", Path: g.socket, OmitHost: true}}, transport.bases...)
 	}
 	if s.ca != "" {
 		pem, err := os.ReadFile(s.ca)
 		if err != nil {
 			return nil, fmt.Errorf("cannot read the CA certificate (--ca or MERIDIAN_CA): %w", err)
 		}
-		r.roots = x509.NewCertPool()
-		if !r.roots.AppendCertsFromPEM(pem) {
+		transport.roots = x509.NewCertPool()
+		if !transport.roots.AppendCertsFromPEM(pem) {
 			return nil, fmt.Errorf("%s contains no PEM certificate (--ca or MERIDIAN_CA)", s.ca)
 		}
 	}
-	c, err := api.NewClient("http://node/api/v1", api.WithHTTPClient(r)) // the transport substitutes the real address
-	g.conn = &client{c, r}
+	c, err := api.NewClient("http://node/api/v1", api.WithHTTPClient(transport)) // the transport substitutes the real address
+	g.conn = &apiClient{c, transport}
 	return g.conn, err
 }
 
-func (g *globals) checkOutput() error {
+func (g *globalFlags) validateOutputFormat() error {
 	switch g.output {
 	case "table", "json", "yaml":
 		return nil
@@ -111,7 +111,7 @@ func (g *globals) checkOutput() error {
 }
 
 // parseAPIAddresses parses a comma-separated list of HTTP, HTTPS or Unix socket addresses.
-func apiAddresses(text string) (list []*url.URL, _ error) {
+func parseAPIAddresses(text string) (list []*url.URL, _ error) {
 	for a := range strings.SplitSeq(text, ",") {
 		a = strings.TrimSpace(a)
 		if !strings.Contains(a, "://") && !strings.HasPrefix(a, "unix:/") {
@@ -131,82 +131,82 @@ func apiAddresses(text string) (list []*url.URL, _ error) {
 
 // failoverTransport sends a request to the first address that can serve it, starting with the one that served the
 // previous request. Writes carry an Idempotency-Key, so they can be retried safely when a response is lost.
-type rotation struct {
-	bases    []*url.URL
-	token    string
-	reason   string // sent with every write
-	override string // safety rules to override, sent with every write
-	roots    *x509.CertPool
-	patience time.Duration // wait for response headers, per address
+type failoverTransport struct {
+	bases         []*url.URL
+	token         string
+	reason        string // sent with every write
+	override      string // safety rules to override, sent with every write
+	roots         *x509.CertPool
+	headerTimeout time.Duration // wait for response headers, per address
 
-	forPeople bool // responses are formatted as text, not printed as JSON or YAML
+	textOutput bool // responses are formatted as text, not printed as JSON or YAML
 
-	once sync.Once
-	http []*http.Client // one per address
-	last atomic.Int32   // index of the address that served the last request
+	once    sync.Once
+	clients []*http.Client // one per address
+	last    atomic.Int32   // index of the address that served the last request
 
-	withhold bool // for --dry-run: record writes instead of sending them
-	withheld *withheld
+	captureWrites bool // for --dry-run: record writes instead of sending them
+	captured      *capturedRequest
 }
 
 // extendTimeout raises the response timeout for slow calls. It first finds a responsive address with the short timeout,
 // so that a hung node does not use up the long one.
-func (c *client) long(ctx context.Context, patience time.Duration) {
-	if len(c.rotation.bases) > 1 {
-		_, _ = read(c.GetCluster(ctx)) // the real call reports any error
+func (c *apiClient) extendTimeout(ctx context.Context, timeout time.Duration) {
+	if len(c.transport.bases) > 1 {
+		_, _ = readResponse(c.GetCluster(ctx)) // the real call reports any error
 	}
-	c.rotation.patience = patience
-	c.rotation.once = sync.Once{}
+	c.transport.headerTimeout = timeout
+	c.transport.once = sync.Once{}
 }
 
 // Do implements [api.HttpRequestDoer]. It tries the next address after a network error or a 503 response.
-func (r *rotation) Do(req *http.Request) (*http.Response, error) {
-	if r.withhold && req.Method != http.MethodGet {
+func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
+	if f.captureWrites && req.Method != http.MethodGet {
 		var err error
-		if r.withheld, err = withhold(req); err != nil {
+		if f.captured, err = captureRequest(req); err != nil {
 			return nil, err
 		}
-		r.withheld.Reason = r.reason
-		return nil, errWithheld
+		f.captured.Reason = f.reason
+		return nil, errRequestCaptured
 	}
-	r.once.Do(func() {
+	f.once.Do(func() {
 		dialer := &net.Dialer{Timeout: 2 * time.Second}
-		over := &http.Transport{
+		tcpTransport := &http.Transport{
 			Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
-			TLSClientConfig: &tls.Config{RootCAs: r.roots}, TLSHandshakeTimeout: 5 * time.Second,
-			ResponseHeaderTimeout: r.patience, ForceAttemptHTTP2: true,
+			TLSClientConfig: &tls.Config{RootCAs: f.roots}, TLSHandshakeTimeout: 5 * time.Second,
+			ResponseHeaderTimeout: f.headerTimeout, ForceAttemptHTTP2: true,
 		}
-		r.http = nil
-		for _, base := range r.bases {
-			t := over
+		f.clients = nil
+		for _, base := range f.bases {
+			t := tcpTransport
 			if base.Scheme == "unix" {
-				t = &http.Transport{ResponseHeaderTimeout: r.patience, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+				t = &http.Transport{ResponseHeaderTimeout: f.headerTimeout, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 					return dialer.DialContext(ctx, "unix", base.Path)
 				}}
 			}
-			r.http = append(r.http, &http.Client{
+			f.clients = append(f.clients, &http.Client{
 				Transport:     t,
 				CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to another address
 			})
 		}
 	})
-	req.Header.Set("Authorization", "Bearer "+r.token)
+	req.Header.Set("Authorization", "Bearer "+f.token)
 	req.Header.Set("User-Agent", "meridian")
 	if req.Method != http.MethodGet {
 		req.Header.Set("Idempotency-Key", rand.Text())
-		if r.reason != "" {
-			req.Header.Set("X-Reason", r.reason)
+		if f.reason != "" {
+			req.Header.Set("X-Reason", f.reason)
 		}
-		if r.override != "" {
-			req.Header.Set("X-Override", r.override)
+		if f.override != "" {
+			req.Header.Set("X-Override", f.override)
 		}
 	}
 	var failed []error
-	begin := int(r.last.Load())
-	for i := range r.bases {
-		at := (begin + i) % len(r.bases)
-		base := r.bases[at]
-		attempt := req.Clone(context.WithValue(req.Context(), forPeopleKey{}, r.forPeople))
+	begin := int(f.last.Load())
+	for i := range f.bases {
+		at := (begin + i) % len(f.bases)
+		base := f.bases[at]
+		attempt := req.Clone(context.WithValue(req.Context(), textOutputKey{}, f.textOutput))
 		attempt.URL.Scheme, attempt.URL.Host, attempt.Host = base.Scheme, base.Host, ""
 		if base.Scheme == "unix" {
 			attempt.URL.Scheme, attempt.URL.Host = "http", "localhost"
@@ -220,19 +220,19 @@ func (r *rotation) Do(req *http.Request) (*http.Response, error) {
 			}
 			attempt.Body = body
 		}
-		res, err := r.http[at].Do(attempt)
-		ours := err == nil && strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
-		if err == nil && (res.StatusCode != http.StatusServiceUnavailable || ours && i == len(r.bases)-1) {
-			r.last.Store(int32(at))
+		res, err := f.clients[at].Do(attempt)
+		isProblem := err == nil && strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
+		if err == nil && (res.StatusCode != http.StatusServiceUnavailable || isProblem && i == len(f.bases)-1) {
+			f.last.Store(int32(at))
 			return res, nil
 		}
 		if err == nil {
-			if err = fmt.Errorf("%s returned %s, which is not a Meridian API response", base, res.Status); ours {
-				_, err = read(res, nil)
+			if err = fmt.Errorf("%s returned %s, which is not a Meridian API response", base, res.Status); isProblem {
+				_, err = readResponse(res, nil)
 				err = fmt.Errorf("%s: %w", base, err)
 			}
 			res.Body.Close()
-		} else if err = unreachable(base, err); req.Context().Err() != nil {
+		} else if err = unreachableError(base, err); req.Context().Err() != nil {
 			return nil, err
 		}
 		failed = append(failed, err)
@@ -241,7 +241,7 @@ func (r *rotation) Do(req *http.Request) (*http.Response, error) {
 }
 
 // unreachableError turns a network error at base into a message that suggests a remedy.
-func unreachable(base *url.URL, err error) error {
+func unreachableError(base *url.URL, err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {
 		err = wrapped.Err
@@ -260,43 +260,43 @@ func unreachable(base *url.URL, err error) error {
 }
 
 // apiResponse is a successful API response, read in full.
-type reply struct {
-	header    http.Header
-	body      []byte
-	forPeople bool
+type apiResponse struct {
+	header     http.Header
+	body       []byte
+	textOutput bool
 }
 
 // textOutputKey is the context key that carries failoverTransport.textOutput from a request to its response.
-type forPeopleKey struct{}
+type textOutputKey struct{}
 
 // displayBody returns the JSON body to decode for printing. For text output, control characters in its strings are
 // escaped.
-func (r *reply) shown() []byte {
-	if r.forPeople {
+func (r *apiResponse) displayBody() []byte {
+	if r.textOutput {
 		return escapeJSON(r.body)
 	}
 	return r.body
 }
 
 // revision returns the response's ETag, quoted as If-Match requires.
-func (r *reply) revision() string { return r.header.Get("ETag") }
+func (r *apiResponse) revision() string { return r.header.Get("ETag") }
 
 // unquoteETag removes the quotes from an entity tag.
-func unquoted(tag string) string { return strings.Trim(tag, `"`) }
+func unquoteETag(tag string) string { return strings.Trim(tag, `"`) }
 
 // apiError is an error response from the API, in the form of problem details.
-type refusal struct {
+type apiError struct {
 	api.Problem
 	file string // name of the uploaded file, printed with line numbers
 }
 
-func (r *refusal) Error() string {
+func (e *apiError) Error() string {
 	var b strings.Builder
-	b.WriteString(r.Detail)
-	for _, p := range r.Problems {
+	b.WriteString(e.Detail)
+	for _, p := range e.Problems {
 		b.WriteString("\n")
 		if p.Line > 0 {
-			fmt.Fprintf(&b, "%s:%d:", cmp.Or(p.File, r.file, "line"), p.Line)
+			fmt.Fprintf(&b, "%s:%d:", cmp.Or(p.File, e.file, "line"), p.Line)
 			if p.Column > 0 {
 				fmt.Fprintf(&b, "%d:", p.Column)
 			}
@@ -306,22 +306,22 @@ func (r *refusal) Error() string {
 		}
 		b.WriteString(escape(p.Message))
 	}
-	if r.Kind == "unsafe" {
-		b.WriteString(overrideHint(r.Problems))
+	if e.Kind == "unsafe" {
+		b.WriteString(overrideHint(e.Problems))
 	}
 	return b.String()
 }
 
 // isErrorKind reports whether err is an API error of the given kind, such as "not-found".
-func isKind(err error, kind string) bool {
-	var r *refusal
+func isErrorKind(err error, kind string) bool {
+	var r *apiError
 	return errors.As(err, &r) && r.Kind == kind
 }
 
 // withFileName records the uploaded file's name in an API error, so that its problems print as file:line. It returns
 // err.
-func in(file string, err error) error {
-	var r *refusal
+func withFileName(file string, err error) error {
+	var r *apiError
 	if errors.As(err, &r) {
 		r.file = file
 	}
@@ -330,7 +330,7 @@ func in(file string, err error) error {
 
 // readResponse reads and closes the response of an [api.Client] call. It returns an *apiError if the API reported a
 // problem.
-func read(res *http.Response, err error) (*reply, error) {
+func readResponse(res *http.Response, err error) (*apiResponse, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -340,9 +340,9 @@ func read(res *http.Response, err error) (*reply, error) {
 		return nil, fmt.Errorf("the response was cut short: %w", err)
 	}
 	if res.StatusCode < 300 {
-		return &reply{res.Header, body, res.Request.Context().Value(forPeopleKey{}) == true}, nil
+		return &apiResponse{res.Header, body, res.Request.Context().Value(textOutputKey{}) == true}, nil
 	}
-	r := &refusal{}
+	r := &apiError{}
 	if json.Unmarshal(body, &r.Problem) != nil || r.Kind == "" {
 		if strings.HasPrefix(string(body), "Client sent an HTTP request to an HTTPS server") { // from net/http
 			return nil, fmt.Errorf("%s uses HTTPS; set --addr or MERIDIAN_ADDR to https://NAME:PORT, with a name from its certificate", res.Request.URL.Host)
@@ -358,18 +358,18 @@ func read(res *http.Response, err error) (*reply, error) {
 
 // decode unmarshals a response's displayBody, passing any earlier error through. The result is for printing: free text
 // that is saved or sent back must come from the raw body.
-func decode[T any](r *reply, err error) (v T, _ *reply, _ error) {
+func decode[T any](r *apiResponse, err error) (v T, _ *apiResponse, _ error) {
 	if err != nil {
 		return v, nil, err
 	}
-	if err := json.Unmarshal(r.shown(), &v); err != nil {
+	if err := json.Unmarshal(r.displayBody(), &v); err != nil {
 		return v, nil, fmt.Errorf("cannot parse the response (the node may run a different version): %w", err)
 	}
 	return v, r, nil
 }
 
 // withHeader returns a request editor that sets a header on one call.
-func header(name, value string) api.RequestEditorFn {
+func withHeader(name, value string) api.RequestEditorFn {
 	return func(_ context.Context, req *http.Request) error {
 		req.Header.Set(name, value)
 		return nil
@@ -377,8 +377,8 @@ func header(name, value string) api.RequestEditorFn {
 }
 
 // config fetches and decodes the cluster's configuration.
-func (c *client) config(ctx context.Context) (cfg policy.Config, err error) {
-	r, err := read(c.GetConfig(ctx, header("Accept", "application/json")))
+func (c *apiClient) config(ctx context.Context) (cfg policy.Config, err error) {
+	r, err := readResponse(c.GetConfig(ctx, withHeader("Accept", "application/json")))
 	if err != nil {
 		return cfg, err
 	}
@@ -387,13 +387,13 @@ func (c *client) config(ctx context.Context) (cfg policy.Config, err error) {
 
 // fetchPages calls page repeatedly and returns up to limit items, or all items if limit is 0. If more remain, next is
 // the cursor at which to continue.
-func pages[T any](limit int, after string, page func(most int, after string) (items []T, next string, err error)) (all []T, next string, err error) {
-	const most = 1000 // items per page
+func fetchPages[T any](limit int, after string, page func(pageSize int, after string) (items []T, next string, err error)) (all []T, next string, err error) {
+	const pageSize = 1000 // items per page
 	all = []T{}
 	for {
-		want := most
+		want := pageSize
 		if limit > 0 {
-			want = min(most, limit-len(all))
+			want = min(pageSize, limit-len(all))
 		}
 		items, next, err := page(want, after)
 		if err != nil {

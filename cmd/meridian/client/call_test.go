@@ -21,16 +21,16 @@ import (
 )
 
 // TestFailoverToNextAddress checks that any surviving node accepts a drain.
-func TestTheNextAddressTakesOver(t *testing.T) {
+func TestFailoverToNextAddress(t *testing.T) {
 	node := loadedNode(t)
 	good := apiServer(t, node)
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	t.Cleanup(refusing.Close)
-	out, code := meridianAt(t, "http://127.0.0.1:1,"+refusing.URL+","+good.URL, "drain", "region/us-east", "--reason", "x")
+	out, code := runArgs(t, "http://127.0.0.1:1,"+refusing.URL+","+good.URL, "drain", "region/us-east", "--reason", "x")
 	if code != 0 || !strings.Contains(out, "Drained region/us-east") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
-	out, code = meridianAt(t, "http://127.0.0.1:1,"+refusing.URL, "cluster", "status")
+	out, code = runArgs(t, "http://127.0.0.1:1,"+refusing.URL, "cluster", "status")
 	if code != 1 || !strings.Contains(out, "nothing is listening at http://127.0.0.1:1") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
@@ -38,7 +38,7 @@ func TestTheNextAddressTakesOver(t *testing.T) {
 
 // TestRetryAfterLostResponseWritesOnce drops the connection after a write has committed. The retry at the next node
 // must use the same idempotency key.
-func TestALostAnswerIsNotASecondWrite(t *testing.T) {
+func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	node := loadedNode(t)
 	inner := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	lossy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -47,9 +47,9 @@ func TestALostAnswerIsNotASecondWrite(t *testing.T) {
 	}))
 	t.Cleanup(lossy.Close)
 	good := apiServer(t, node)
-	out, code := meridianAt(t, lossy.URL+","+good.URL, "drain", "region/us-east", "--reason", "x", "-o", "json")
-	var made struct{ Replayed bool }
-	if err := json.Unmarshal([]byte(out), &made); code != 0 || err != nil || !made.Replayed {
+	out, code := runArgs(t, lossy.URL+","+good.URL, "drain", "region/us-east", "--reason", "x", "-o", "json")
+	var created struct{ Replayed bool }
+	if err := json.Unmarshal([]byte(out), &created); code != 0 || err != nil || !created.Replayed {
 		t.Errorf("exit code %d, %v: %s", code, err, out)
 	}
 	if n := node.State().Controls.Len(); n != 1 {
@@ -58,44 +58,44 @@ func TestALostAnswerIsNotASecondWrite(t *testing.T) {
 }
 
 // TestHungAddressIsSkipped uses a server that accepts connections but never responds.
-func TestAnAddressThatHangsIsPassedOver(t *testing.T) {
+func TestHungAddressIsSkipped(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	g := &globals{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
+	g := &globalFlags{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
 	c, err := g.connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.rotation.patience = time.Second
-	if _, err := read(c.GetCluster(t.Context())); err != nil {
+	c.transport.headerTimeout = time.Second
+	if _, err := readResponse(c.GetCluster(t.Context())); err != nil {
 		t.Error(err)
 	}
 }
 
 // TestExtendTimeoutSkipsHungNode checks that the client finds a responsive node before it raises its timeout.
-func TestALongWriteIsNotHeldUpByANodeThatHangs(t *testing.T) {
+func TestExtendTimeoutSkipsHungNode(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	g := &globals{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
+	g := &globalFlags{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
 	c, err := g.connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.rotation.patience = time.Second
-	c.long(t.Context(), time.Hour)
-	if _, err := read(c.GetCluster(t.Context())); err != nil || c.rotation.patience != time.Hour {
-		t.Error(c.rotation.patience, err)
+	c.transport.headerTimeout = time.Second
+	c.extendTimeout(t.Context(), time.Hour)
+	if _, err := readResponse(c.GetCluster(t.Context())); err != nil || c.transport.headerTimeout != time.Hour {
+		t.Error(c.transport.headerTimeout, err)
 	}
 }
 
 // TestApplyFailsOnConcurrentChange commits another user's change between the plan and the write (I-03).
-func TestApplyOverwritesNobody(t *testing.T) {
+func TestApplyFailsOnConcurrentChange(t *testing.T) {
 	node := loadedNode(t)
 	inner := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	var once atomic.Bool
@@ -122,21 +122,21 @@ func TestApplyOverwritesNobody(t *testing.T) {
 }
 
 // TestMissingRouteReportsOlderNode simulates an older node that lacks a route which the command needs.
-func TestTheNodeIsOfAnEarlierVersion(t *testing.T) {
+func TestMissingRouteReportsOlderNode(t *testing.T) {
 	inner := web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)})
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.URL.Path = "/api/v1/later"
 		inner.ServeHTTP(w, r)
 	}))
 	t.Cleanup(s.Close)
-	if out, code := meridianAt(t, s.URL, "backup", filepath.Join(t.TempDir(), "x")); code != 1 || !strings.Contains(out, "runs an older version that lacks this feature: upgrade it or use another node") {
+	if out, code := runArgs(t, s.URL, "backup", filepath.Join(t.TempDir(), "x")); code != 1 || !strings.Contains(out, "runs an older version that lacks this feature: upgrade it or use another node") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }
 
 // TestBreakGlassUsesUnixSocket checks that --break-glass uses the socket next to the token file, or the address if
 // there is no socket.
-func TestBreakGlassGoesOverTheSocket(t *testing.T) {
+func TestBreakGlassUsesUnixSocket(t *testing.T) {
 	dir, err := os.MkdirTemp("", "glass") // t.TempDir may be too long for a socket path
 	if err != nil {
 		t.Fatal(err)

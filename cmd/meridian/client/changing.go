@@ -18,12 +18,12 @@ import (
 )
 
 // addReasonFlag adds --reason to a command. Its value is sent with every write, for the audit log.
-func reasonFlag(c *cobra.Command, g *globals) {
+func addReasonFlag(c *cobra.Command, g *globalFlags) {
 	c.Flags().StringVar(&g.reason, "reason", "", "reason to record in the audit log")
 }
 
 // addOverrideFlag adds --override to a command that safety rules may reject.
-func overrideFlag(c *cobra.Command, g *globals) {
+func addOverrideFlag(c *cobra.Command, g *globalFlags) {
 	c.Flags().StringSliceVar(&g.override, "override", nil, "override this safety rule (admins only); list exactly the rules the change breaks")
 }
 
@@ -44,20 +44,20 @@ func overrideHint(p []api.Mistake) string {
 }
 
 // addYesFlag adds --yes (-y) to a command that asks for confirmation.
-func yesFlag(c *cobra.Command, yes *bool) {
+func addYesFlag(c *cobra.Command, yes *bool) {
 	c.Flags().BoolVarP(yes, "yes", "y", false, "skip the confirmation prompt")
 }
 
 // Confirm prints a warning and asks the user whether to continue. It returns nil if yes is set or the user agrees.
 // Without a terminal, it fails unless yes is set.
-func Confirm(cmd *cobra.Command, yes bool, goes string) error {
+func Confirm(cmd *cobra.Command, yes bool, impact string) error {
 	if yes {
 		return nil
 	}
-	if !onTerminal(cmd.InOrStdin()) {
-		return fmt.Errorf("%s\nNothing was changed. To confirm without a terminal, pass --yes (-y)", goes)
+	if !isTerminal(cmd.InOrStdin()) {
+		return fmt.Errorf("%s\nNothing was changed. To confirm without a terminal, pass --yes (-y)", impact)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s\nContinue? [y/N] ", goes)
+	fmt.Fprintf(cmd.ErrOrStderr(), "%s\nContinue? [y/N] ", impact)
 	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // end of input means no
 	switch strings.ToLower(strings.TrimSpace(answer)) {
 	case "y", "yes":
@@ -68,20 +68,20 @@ func Confirm(cmd *cobra.Command, yes bool, goes string) error {
 
 // dryRunner implements --dry-run for calls that have no dry run in the API. It prints the request instead of sending
 // it, along with the impact that the command worked out by reading.
-type dry struct {
-	on  bool
-	ask func() error // optional: asks the API whether it would accept the request
+type dryRunner struct {
+	enabled  bool
+	validate func() error // optional: asks the API whether it would accept the request
 }
 
 // addDryRunFlag adds --dry-run to a command and returns the dryRunner that the flag enables.
-func dryFlag(c *cobra.Command) *dry {
-	d := &dry{}
-	c.Flags().BoolVar(&d.on, "dry-run", false, "show the request and what it affects, without changing anything")
+func addDryRunFlag(c *cobra.Command) *dryRunner {
+	d := &dryRunner{}
+	c.Flags().BoolVar(&d.enabled, "dry-run", false, "show the request and what it affects, without changing anything")
 	return d
 }
 
 // capturedRequest is a write that --dry-run prints instead of sending.
-type withheld struct {
+type capturedRequest struct {
 	Method string          `json:"method"`
 	Path   string          `json:"path"`
 	Reason string          `json:"reason,omitempty"` // sent as a header
@@ -89,11 +89,11 @@ type withheld struct {
 }
 
 // errRequestCaptured is returned by the transport in place of a response when it captures a write for --dry-run.
-var errWithheld = errors.New("the request was withheld")
+var errRequestCaptured = errors.New("the request was withheld")
 
 // captureRequest records a request for printing. A body that is not JSON is replaced by its size and type.
-func withhold(req *http.Request) (*withheld, error) {
-	w := &withheld{Method: req.Method, Path: req.URL.RequestURI()}
+func captureRequest(req *http.Request) (*capturedRequest, error) {
+	w := &capturedRequest{Method: req.Method, Path: req.URL.RequestURI()}
 	if req.Body == nil {
 		return w, nil
 	}
@@ -111,28 +111,28 @@ func withhold(req *http.Request) (*withheld, error) {
 
 // preview implements --dry-run: it runs call with writes captured, then prints the request and its impact. Without
 // --dry-run, it does nothing and done is false.
-func (d *dry) show(cmd *cobra.Command, g *globals, conn *client, call func() (*http.Response, error), touches ...string) (done bool, err error) {
-	if !d.on {
+func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient, call func() (*http.Response, error), impact ...string) (done bool, err error) {
+	if !d.enabled {
 		return false, nil
 	}
-	conn.rotation.withhold = true
+	conn.transport.captureWrites = true
 	_, err = call() //nolint:bodyclose // nothing is sent
-	conn.rotation.withhold = false
-	if !errors.Is(err, errWithheld) {
+	conn.transport.captureWrites = false
+	if !errors.Is(err, errRequestCaptured) {
 		return true, err
 	}
-	out, sent := cmd.OutOrStdout(), conn.rotation.withheld
+	out, sent := cmd.OutOrStdout(), conn.transport.captured
 	if g.output != "table" {
 		body, err := json.MarshalIndent(struct {
-			DryRun  bool      `json:"dryRun"`
-			Request *withheld `json:"request"`
-			Touches []string  `json:"touches"`
-		}{true, sent, touches}, "", "  ")
+			DryRun  bool             `json:"dryRun"`
+			Request *capturedRequest `json:"request"`
+			Touches []string         `json:"touches"`
+		}{true, sent, impact}, "", "  ")
 		if err == nil {
-			_, err = g.structured(out, append(body, '\n'))
+			_, err = g.printStructured(out, append(body, '\n'))
 		}
-		if err == nil && d.ask != nil {
-			err = d.ask()
+		if err == nil && d.validate != nil {
+			err = d.validate()
 		}
 		return true, err
 	}
@@ -146,12 +146,12 @@ func (d *dry) show(cmd *cobra.Command, g *globals, conn *client, call func() (*h
 			fmt.Fprintf(out, "  %s\n", b.String())
 		}
 	}
-	for _, t := range touches {
+	for _, t := range impact {
 		fmt.Fprintf(out, "Impact: %s.\n", t)
 	}
-	if d.ask != nil {
+	if d.validate != nil {
 		fmt.Fprintln(out, "Dry run: nothing was changed.")
-		if err := d.ask(); err != nil {
+		if err := d.validate(); err != nil {
 			return true, err
 		}
 		fmt.Fprintln(out, "The cluster would accept this request now.")
@@ -163,23 +163,23 @@ func (d *dry) show(cmd *cobra.Command, g *globals, conn *client, call func() (*h
 
 // sendWrite makes a write call and prints its result: as JSON or YAML, or as the message done followed by the nodes'
 // status and the output of printUndoHint.
-func changed(cmd *cobra.Command, g *globals, call func() (*http.Response, error), done string, back func(io.Writer)) error {
-	result, r, err := decode[api.WriteResult](read(call()))
+func sendWrite(cmd *cobra.Command, g *globalFlags, call func() (*http.Response, error), done string, printUndoHint func(io.Writer)) error {
+	result, r, err := decode[api.WriteResult](readResponse(call()))
 	if err != nil {
 		return err
 	}
 	out := cmd.OutOrStdout()
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
 	fmt.Fprintln(out, done)
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
-	back(out)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	printUndoHint(out)
 	return nil
 }
 
 // printUndo prints the command line that reverses a change.
-func undo(w io.Writer, words ...string) {
+func printUndo(w io.Writer, words ...string) {
 	quoted := make([]string, len(words))
 	for i, word := range words {
 		quoted[i] = Quote(word)
@@ -188,13 +188,13 @@ func undo(w io.Writer, words ...string) {
 }
 
 // printNoUndo prints why a change cannot be undone, or what to do instead.
-func noUndo(w io.Writer, why string) { fmt.Fprintf(w, "No undo: %s\n", why) }
+func printNoUndo(w io.Writer, why string) { fmt.Fprintf(w, "No undo: %s\n", why) }
 
 // maxUndoFileSize is the size limit of a file saved for undo, in bytes.
-const maxKept = 64 << 20
+const maxUndoFileSize = 64 << 20
 
 // undoDir returns the cache directory for files saved for undo, creating it if needed.
-func cache() (string, error) {
+func undoDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
@@ -205,9 +205,9 @@ func cache() (string, error) {
 
 // saveForUndo saves the content that a write replaces and returns the file's path. It returns "" on failure, which must
 // not stop the write.
-func keep(name string, text []byte) string {
-	dir, err := cache()
-	if err != nil || len(text) > maxKept {
+func saveForUndo(name string, text []byte) string {
+	dir, err := undoDir()
+	if err != nil || len(text) > maxUndoFileSize {
 		return ""
 	}
 	file := filepath.Join(dir, strings.ReplaceAll(name, "/", "_"))

@@ -18,7 +18,7 @@ import (
 
 // writeCommands lists command lines that change the cluster, with their standard input, in an order in which they
 // succeed.
-var changing = []struct{ line, input string }{
+var writeCommands = []struct{ line, input string }{
 	{"zone import -", strings.Replace(webtest.Zone, " 1 7200", " 2 7200", 1)},
 	{"zone import - --name example.org", strings.ReplaceAll(webtest.Zone, "example.com", "example.org")},
 	{"zone delete example.org -y", ""},
@@ -68,7 +68,7 @@ var changing = []struct{ line, input string }{
 const oidcDocument = "issuer: https://id.example.com\nclientID: meridian\nredirectURL: https://gtm.example.com/api/v1/auth/oidc/callback\nroles: [{group: dns, role: viewer}]\n"
 
 // TestDryRunSendsNoWrites checks that every command that changes the cluster has --dry-run, and sends no write with it.
-func TestADryRunSendsNothing(t *testing.T) {
+func TestDryRunSendsNoWrites(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)
 	api := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
@@ -85,18 +85,18 @@ func TestADryRunSendsNothing(t *testing.T) {
 		"zone secondary add example.net --primary 192.0.2.1 --timeout 0": "", "zone transfer enable example.net --allow 192.0.2.53": "",
 		"secret set bound --use probe": "hunter2",
 	} {
-		if out, code := cli(t, s.URL, line, input); code != 0 {
+		if out, code := runLine(t, s.URL, line, input); code != 0 {
 			t.Fatal(out)
 		}
 	}
 	for _, line := range []string{"tsig create rolling", "tsig roll rolling"} {
-		if out, code := cli(t, s.URL, line, ""); code != 0 {
+		if out, code := runLine(t, s.URL, line, ""); code != 0 {
 			t.Fatal(out)
 		}
 	}
 	sent = ""
 	seen := map[string]bool{}
-	lines := changing
+	lines := writeCommands
 	for _, line := range []string{ // a dry run does not need the draft to exist
 		"draft create --title t --rollback 1", "draft approve d17", "draft reject d17 --comment why", "draft canary d17 --node ns1 --for 1m", "draft publish d17", "draft withdraw d17",
 		"zone secondary add example.com --primary 192.0.2.1", "zone secondary refresh example.net", "zone secondary approve example.net", "zone secondary promote example.net", "zone secondary remove example.net",
@@ -116,7 +116,7 @@ func TestADryRunSendsNothing(t *testing.T) {
 	for _, c := range lines {
 		line := strings.NewReplacer(" -y", "", "example.org -y", "example.com", "$TOKEN", "testtoke", "zone delete example.org", "zone delete example.com",
 			"lift service/www.example.com", "lift region/us-east", "lift pool/web-eu", "lift region/us-east", "lift pool/web-us-east", "lift region/us-east").Replace(c.line)
-		out, code := cli(t, s.URL, line+" --dry-run", c.input)
+		out, code := runLine(t, s.URL, line+" --dry-run", c.input)
 		if code != 0 || !strings.Contains(strings.ToLower(out), "nothing was changed") || strings.Contains(out, "hunter2") || strings.Contains(out, "horse battery") {
 			t.Errorf("meridian %s --dry-run: exit code %d: %s", line, code, out)
 		}
@@ -148,32 +148,32 @@ func TestADryRunSendsNothing(t *testing.T) {
 
 // TestPrintedUndoRestoresState runs each write command and the undo command that it prints, and compares the state
 // before and after.
-func TestUndoTakesBack(t *testing.T) {
+func TestPrintedUndoRestoresState(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	everything := func() string {
 		all := ""
 		for _, line := range []string{"get config", "zone list -o yaml", "get controls -o yaml", "get latency -o yaml", "get loads -o yaml", "get signals -o yaml", "switch list -o yaml", "get secrets -o yaml", "token list -o yaml", "user list -o yaml"} {
-			out, code := cli(t, addr, line, "")
+			out, code := runLine(t, addr, line, "")
 			if code != 0 {
 				t.Fatal(out)
 			}
 			all += out
 		}
 		for _, line := range []string{"zone export example.com", "zone export example.org", "oidc show"} { // these may not exist
-			out, _ := cli(t, addr, line, "")
+			out, _ := runLine(t, addr, line, "")
 			all += out
 		}
-		var steady []string // lines without revisions, times and generated IDs
+		var stable []string // lines without revisions, times and generated IDs
 		for l := range strings.Lines(all) {
 			if !strings.Contains(l, "revision") {
-				steady = append(steady, volatile.ReplaceAllString(l, "…"))
+				stable = append(stable, volatile.ReplaceAllString(l, "…"))
 			}
 		}
-		return strings.Join(steady, "")
+		return strings.Join(stable, "")
 	}
-	for _, c := range changing {
+	for _, c := range writeCommands {
 		line := c.line
 		if strings.Contains(line, "$TOKEN") {
 			for _, v := range node.State().Tokens.All {
@@ -183,7 +183,7 @@ func TestUndoTakesBack(t *testing.T) {
 			}
 		}
 		before := everything()
-		out, code := cli(t, addr, line, c.input)
+		out, code := runLine(t, addr, line, c.input)
 		switch {
 		case strings.HasPrefix(line, "resume"): // no endpoint is held here; the transcripts cover the output
 			continue
@@ -207,7 +207,7 @@ func TestUndoTakesBack(t *testing.T) {
 				continue
 			}
 			args := shellWords(undoing)
-			if i := slices.Index(args, "--yes"); i < 0 && cautious(args) {
+			if i := slices.Index(args, "--yes"); i < 0 && asksConfirmation(args) {
 				args = append(args, "--yes")
 			}
 			var b bytes.Buffer
@@ -221,9 +221,9 @@ func TestUndoTakesBack(t *testing.T) {
 		}
 		if strings.Contains(out, "Undo: ") {
 			if got := everything(); got != before {
-				t.Errorf("meridian %s is not undone by what it says:\n%s%s", line, out, difference(before, got))
+				t.Errorf("meridian %s is not undone by what it says:\n%s%s", line, out, firstDifference(before, got))
 			}
-			if out, code := cli(t, addr, line, c.input); code != 0 && !strings.Contains(line, "$TOKEN") { // redo it, since later commands depend on it
+			if out, code := runLine(t, addr, line, c.input); code != 0 && !strings.Contains(line, "$TOKEN") { // redo it, since later commands depend on it
 				t.Fatalf("meridian %s, again: %s", line, out)
 			}
 		}
@@ -232,17 +232,17 @@ func TestUndoTakesBack(t *testing.T) {
 
 // TestConfirmationFailsWithoutTerminal checks that destructive commands exit with 1 and change nothing when they cannot
 // prompt.
-func TestDangerIsRefusedWithoutATerminal(t *testing.T) {
+func TestConfirmationFailsWithoutTerminal(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	for _, line := range []string{"signal billing-ok up", "zone import -"} {
-		if out, code := cli(t, addr, line, strings.ReplaceAll(webtest.Zone, "example.com", "example.org")); code != 0 {
+		if out, code := runLine(t, addr, line, strings.ReplaceAll(webtest.Zone, "example.com", "example.org")); code != 0 {
 			t.Fatal(out)
 		}
 	}
 	index := node.State().Index
-	for line, goes := range map[string]string{
+	for line, impact := range map[string]string{
 		"zone delete example.org":    "zone example.org with 6 records",
 		"signal billing-ok --delete": "no monitor uses it",
 		"secret delete nothing":      "deletes secret nothing",
@@ -250,8 +250,8 @@ func TestDangerIsRefusedWithoutATerminal(t *testing.T) {
 		"cluster remove ns3":         "leaving 2 voters; changes will need 2 of them up",
 		"apply --prune -f -":         "5 objects: ",
 	} {
-		out, code := cli(t, addr, line, "regions: [{name: us-east}]\n")
-		if code != 1 || !strings.Contains(out, goes) || !strings.Contains(out, "--yes") {
+		out, code := runLine(t, addr, line, "regions: [{name: us-east}]\n")
+		if code != 1 || !strings.Contains(out, impact) || !strings.Contains(out, "--yes") {
 			t.Errorf("meridian %s: exit code %d: %s", line, code, out)
 		}
 	}
@@ -277,7 +277,7 @@ func shellWords(line string) []string {
 }
 
 // asksConfirmation reports whether the command in args has a --yes flag.
-func cautious(args []string) bool {
+func asksConfirmation(args []string) bool {
 	c, _, err := rootCommand().Find(args)
 	return err == nil && c.Flags().Lookup("yes") != nil
 }

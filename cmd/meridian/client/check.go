@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-func checkCommand(g *globals) *cobra.Command {
+func checkCommand(g *globalFlags) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "check -f FILE",
@@ -32,15 +32,15 @@ Exits with 2 if the document has errors.`,
 			if err == nil {
 				err = document.Locate(text, file, doc.Validate())
 			}
-			found := mistakes(err)
+			found := validationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
-			if done, err := g.checked(cmd.OutOrStdout(), file, found, nil); done || err != nil {
+			if done, err := g.printCheckResult(cmd.OutOrStdout(), file, found, nil); done || err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, count(len(doc.Regions), "region"), count(len(doc.Monitors), "monitor"),
-				count(len(doc.Pools), "pool"), count(len(doc.Services), "service"), count(len(doc.SafetyRules), "safety rule"))
+			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, countText(len(doc.Regions), "region"), countText(len(doc.Monitors), "monitor"),
+				countText(len(doc.Pools), "pool"), countText(len(doc.Services), "service"), countText(len(doc.SafetyRules), "safety rule"))
 			return nil
 		},
 	}
@@ -49,9 +49,9 @@ Exits with 2 if the document has errors.`,
 	return c
 }
 
-func zoneCheck(g *globals) *cobra.Command {
+func zoneCheckCommand(g *globalFlags) *cobra.Command {
 	var name string
-	var chain chainCheck
+	var chain dnssecCheckFlags
 	c := &cobra.Command{
 		Use:   "check FILE | --dnssec ZONE",
 		Short: "Validate a zone file offline, or a live zone's DNSSEC",
@@ -67,9 +67,9 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 		Example: `  meridian zone check example.com.zone
   meridian zone check --dnssec example.com --resolver 192.0.2.1
   meridian zone check --dnssec example.com --server 192.0.2.53,198.51.100.53`,
-		Args: chain.args,
+		Args: chain.validateArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if chain.on {
+			if chain.enabled {
 				return chain.run(cmd, g, args[0])
 			}
 			text, err := readText(cmd, args[0])
@@ -77,8 +77,8 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 				return err
 			}
 			out := cmd.OutOrStdout()
-			zone, warnings, err := readZone(text, args[0], name)
-			found := mistakes(err)
+			zone, warnings, err := parseZoneFile(text, args[0], name)
+			found := validationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
@@ -86,10 +86,10 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 			for _, w := range warnings {
 				noted = append(noted, w.String())
 			}
-			if done, err := g.checked(out, args[0], found, noted); done || err != nil {
+			if done, err := g.printCheckResult(out, args[0], found, noted); done || err != nil {
 				return err
 			}
-			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Both(), count(zone.Records, "record"))
+			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Both(), countText(zone.Records, "record"))
 			return nil
 		},
 	}
@@ -100,9 +100,9 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 
 // printCheckResult prints the errors and warnings found in a file, in the -o format. It returns errFound if there are
 // errors. If done is false, the caller prints its own success message.
-func (g *globals) checked(w io.Writer, file string, found, warnings []string) (done bool, err error) {
+func (g *globalFlags) printCheckResult(w io.Writer, file string, found, warnings []string) (done bool, err error) {
 	none := []string{}
-	done, err = g.structure(w, map[string]any{"file": file, "ok": len(found) == 0, "mistakes": append(none, found...), "warnings": append(none, warnings...)})
+	done, err = g.printStructuredValue(w, map[string]any{"file": file, "ok": len(found) == 0, "mistakes": append(none, found...), "warnings": append(none, warnings...)})
 	if err != nil {
 		return true, err
 	}
@@ -121,7 +121,7 @@ func (g *globals) checked(w io.Writer, file string, found, warnings []string) (d
 }
 
 // validationProblems returns one line per problem in a validation error, or nil for any other error.
-func mistakes(err error) []string {
+func validationProblems(err error) []string {
 	var e *policy.Error
 	if !errors.As(err, &e) || e.Kind != policy.Invalid {
 		return nil

@@ -16,38 +16,38 @@ import (
 )
 
 // dnssecCheckFlags holds the flags of zone check --dnssec.
-type chainCheck struct {
-	on                   bool
+type dnssecCheckFlags struct {
+	enabled              bool
 	resolver, anchorFile string
 	servers              []string
 }
 
-func (k *chainCheck) addFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&k.on, "dnssec", false, "validate the live zone from the root down")
-	c.Flags().StringVar(&k.resolver, "resolver", "", "resolver to query, as ADDRESS[:PORT] (default: the first in /etc/resolv.conf)")
-	c.Flags().StringVar(&k.anchorFile, "trust-anchor", "", "file of DS or DNSKEY records to trust (default: IANA's root keys)")
-	c.Flags().StringSliceVar(&k.servers, "server", nil, "also validate these nameservers, as ADDRESS[:PORT], with each other's keys")
+func (f *dnssecCheckFlags) addFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&f.enabled, "dnssec", false, "validate the live zone from the root down")
+	c.Flags().StringVar(&f.resolver, "resolver", "", "resolver to query, as ADDRESS[:PORT] (default: the first in /etc/resolv.conf)")
+	c.Flags().StringVar(&f.anchorFile, "trust-anchor", "", "file of DS or DNSKEY records to trust (default: IANA's root keys)")
+	c.Flags().StringSliceVar(&f.servers, "server", nil, "also validate these nameservers, as ADDRESS[:PORT], with each other's keys")
 	c.MarkFlagsMutuallyExclusive("dnssec", "name")
 }
 
 // validateArgs checks the arguments of either form of zone check.
-func (k *chainCheck) args(cmd *cobra.Command, args []string) error {
-	if k.on {
-		return exactly("ZONE", "such as example.com")(cmd, args)
+func (f *dnssecCheckFlags) validateArgs(cmd *cobra.Command, args []string) error {
+	if f.enabled {
+		return exactlyOneArg("ZONE", "such as example.com")(cmd, args)
 	}
-	if k.resolver != "" || k.anchorFile != "" || len(k.servers) > 0 {
+	if f.resolver != "" || f.anchorFile != "" || len(f.servers) > 0 {
 		return errors.New("--resolver, --trust-anchor and --server need --dnssec")
 	}
-	return exactly("FILE", "a zone file, or - for standard input")(cmd, args)
+	return exactlyOneArg("FILE", "a zone file, or - for standard input")(cmd, args)
 }
 
 // run validates the live zone's DNSSEC and prints the report. It returns errFound unless the zone is secure.
-func (k *chainCheck) run(cmd *cobra.Command, g *globals, name string) error {
+func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) error {
 	zone, err := policy.ParseName(name)
 	if err != nil {
 		return err
 	}
-	options, err := k.options(cmd)
+	options, err := f.options(cmd)
 	if err != nil {
 		return err
 	}
@@ -55,12 +55,12 @@ func (k *chainCheck) run(cmd *cobra.Command, g *globals, name string) error {
 	if err != nil {
 		return fmt.Errorf("cannot check %s: %v", zone, err)
 	}
-	done, err := g.structure(cmd.OutOrStdout(), report)
+	done, err := g.printStructuredValue(cmd.OutOrStdout(), report)
 	if err != nil {
 		return err
 	}
 	if !done {
-		printChain(cmd.OutOrStdout(), report)
+		printDNSSECReport(cmd.OutOrStdout(), report)
 	}
 	if report.Result != dnscheck.Secure {
 		return errFound
@@ -69,20 +69,20 @@ func (k *chainCheck) run(cmd *cobra.Command, g *globals, name string) error {
 }
 
 // options converts the flags to checker options. The defaults are the root trust anchors and the system's resolver.
-func (k *chainCheck) options(cmd *cobra.Command) (o dnscheck.Options, err error) {
+func (f *dnssecCheckFlags) options(cmd *cobra.Command) (o dnscheck.Options, err error) {
 	anchors := []byte(dnscheck.RootAnchors)
-	if k.anchorFile != "" {
-		if anchors, err = readText(cmd, k.anchorFile); err != nil {
+	if f.anchorFile != "" {
+		if anchors, err = readText(cmd, f.anchorFile); err != nil {
 			return o, err
 		}
 	}
 	if o.Anchors, err = dnscheck.ParseAnchors(string(anchors)); err != nil {
-		return o, fmt.Errorf("--trust-anchor %s: %w", k.anchorFile, err)
+		return o, fmt.Errorf("--trust-anchor %s: %w", f.anchorFile, err)
 	}
-	for _, server := range trimmed(k.servers) {
+	for _, server := range trimEach(f.servers) {
 		o.Servers = append(o.Servers, withDNSPort(server))
 	}
-	resolver := k.resolver
+	resolver := f.resolver
 	if resolver == "" {
 		system, err := dns.ClientConfigFromFile("/etc/resolv.conf")
 		if err != nil || len(system.Servers) == 0 {
@@ -102,7 +102,7 @@ func withDNSPort(addr string) string {
 	return addr
 }
 
-func printChain(w io.Writer, report *dnscheck.Report) {
+func printDNSSECReport(w io.Writer, report *dnscheck.Report) {
 	tags := func(list []uint16) string { return orDash(strings.Trim(fmt.Sprint(list), "[]")) }
 	var rows [][]string
 	for _, link := range report.Chain {
@@ -112,7 +112,7 @@ func printChain(w io.Writer, report *dnscheck.Report) {
 		}
 		rows = append(rows, []string{link.Zone.String(), link.Result, tags(link.DS), tags(link.Keys), expires})
 	}
-	table(w, []string{"ZONE", "RESULT", "DS", "KEYS", "SIGNED UNTIL"}, rows)
+	printTable(w, []string{"ZONE", "RESULT", "DS", "KEYS", "SIGNED UNTIL"}, rows)
 	printWarnings(w, report.Warnings)
 	for _, problem := range report.Problems {
 		fmt.Fprintln(w, "problem:", problem)

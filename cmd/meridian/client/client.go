@@ -24,22 +24,22 @@ const (
 const groupRun = "run"
 
 // errFound ends a command with exitFound, after it has printed its findings.
-var errFound error = exit{code: exitFound}
+var errFound error = exitCodeError{code: exitFound}
 
 // exitCodeError ends a command with a specific exit code. If cause is nil, no error message is printed.
-type exit struct {
+type exitCodeError struct {
 	code  int
 	cause error
 }
 
-func (e exit) Error() string { return fmt.Sprintf("exit code %d: %v", e.code, e.cause) }
+func (e exitCodeError) Error() string { return fmt.Sprintf("exit code %d: %v", e.code, e.cause) }
 
 // Run executes one command line of root and returns its exit code.
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
-	root.SetArgs(joinWatch(args))
+	root.SetArgs(joinWatchArgs(args))
 	root.SetIn(in)
 	if cmd, _, err := root.Find(args); err != nil || cmd.GroupID != groupRun { // servers write logs, which quote values
-		out, errs = textWriter{out}, textWriter{errs}
+		out, errs = escapingWriter{out}, escapingWriter{errs}
 	}
 	root.SetOut(out)
 	root.SetErr(errs)
@@ -47,7 +47,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, 
 	if err == nil {
 		return exitOK
 	}
-	end := exit{exitError, err}
+	end := exitCodeError{exitError, err}
 	errors.As(err, &end)
 	if end.cause != nil {
 		fmt.Fprintln(errs, "Error:", strings.ReplaceAll(end.cause.Error(), "\n", "\n  "))
@@ -91,7 +91,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
   meridian undrain region/us-east`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
-	g := &globals{}
+	g := &globalFlags{}
 	f := root.PersistentFlags()
 	f.StringVar(&g.addr, "addr", "", "API addresses, comma-separated (MERIDIAN_ADDR; default "+defaultAddr+")")
 	f.StringVar(&g.token, "token", "", "API token (MERIDIAN_TOKEN)")
@@ -99,8 +99,8 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	f.StringVar(&g.context, "context", "", "saved context to use (MERIDIAN_CONTEXT; see meridian context)")
 	f.StringVarP(&g.output, "output", "o", "table", "output format: table, json or yaml")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json", "yaml"}, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return completeContexts(cmd, nil, begun)
+	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		return completeContexts(cmd, nil, prefix)
 	})
 	add := func(id, title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: id, Title: title})
@@ -119,7 +119,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	return root
 }
 
-func versionCommand(g *globals, version, commit string) *cobra.Command {
+func versionCommand(g *globalFlags, version, commit string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Show the version and the source of the built-in geographic data",
@@ -147,13 +147,13 @@ func versionCommand(g *globals, version, commit string) *cobra.Command {
 }
 
 // writeVersion prints the version information as JSON or YAML.
-func writeVersion(w io.Writer, g *globals, version, commit string) error {
+func writeVersion(w io.Writer, g *globalFlags, version, commit string) error {
 	t, err := geo.Embedded()
 	if err != nil {
 		return err
 	}
 	s := t.Source()
-	_, err = g.structure(w, map[string]any{
+	_, err = g.printStructuredValue(w, map[string]any{
 		"version": version, "commit": commit, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,
 		"geo": map[string]any{"name": s.Name, "built": s.Built.Format("2006-01-02"), "networks": s.Networks, "attribution": s.Attribution, "link": s.Link},
 	})

@@ -24,7 +24,7 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 }
 
 // runArgs runs a command against the API at addr, and returns its combined output and exit code.
-func meridianAt(t *testing.T, addr string, args ...string) (out string, code int) {
+func runArgs(t *testing.T, addr string, args ...string) (out string, code int) {
 	t.Helper()
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("MERIDIAN_CONFIG", filepath.Join(t.TempDir(), "config.yaml"))
@@ -34,7 +34,7 @@ func meridianAt(t *testing.T, addr string, args ...string) (out string, code int
 }
 
 // runLine is like runArgs, but takes a space-separated command line and standard input.
-func cli(t *testing.T, addr, line, input string) (out string, code int) {
+func runLine(t *testing.T, addr, line, input string) (out string, code int) {
 	t.Helper()
 	var b bytes.Buffer
 	args := strings.Fields(strings.Replace(line, "20.mx2", "20§mx2", 1))

@@ -15,19 +15,19 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterCommand(g *globals) *cobra.Command {
+func clusterCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cluster",
 		Short: "Inspect the cluster, finish an upgrade or remove a member",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(statusCommand(g), clusterCheck(g), clusterUpgrade(g), clusterRemove(g))
+	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterUpgradeCommand(g), clusterRemoveCommand(g))
 	return c
 }
 
-func statusCommand(g *globals) *cobra.Command {
-	var w *watch
+func clusterStatusCommand(g *globalFlags) *cobra.Command {
+	var w *watcher
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the leader and the state of each member",
@@ -48,40 +48,40 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 				if err != nil {
 					return err
 				}
-				status, r, err := decode[api.ClusterStatus](read(conn.GetCluster(cmd.Context())))
+				status, r, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 				if err != nil {
 					return err
 				}
-				if done, err := g.structured(cmd.OutOrStdout(), r.body); done || err != nil {
+				if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 					return err
 				}
-				printCluster(cmd.OutOrStdout(), status)
-				printTrying(cmd.Context(), cmd.OutOrStdout(), conn)
+				printClusterStatus(cmd.OutOrStdout(), status)
+				printCanaryWarnings(cmd.Context(), cmd.OutOrStdout(), conn)
 				return nil
 			})
 		},
 	}
-	w = watchFlag(c)
+	w = addWatchFlag(c)
 	return c
 }
 
 // printCanaryWarnings prints a warning for each running canary, naming the nodes that serve its draft.
-func printTrying(ctx context.Context, out io.Writer, conn *client) {
-	drafts, _, err := decode[api.DraftList](read(conn.ListDrafts(ctx)))
+func printCanaryWarnings(ctx context.Context, out io.Writer, conn *apiClient) {
+	drafts, _, err := decode[api.DraftList](readResponse(conn.ListDrafts(ctx)))
 	if err != nil {
 		return // the status is useful without this
 	}
 	for _, v := range drafts.Items {
 		if v.State == "open" && v.Canary != nil && v.Canary.State == "running" {
 			fmt.Fprintf(out, "warning: a canary on %s serves draft %s (%s) until %s: meridian draft show %s\n",
-				strings.Join(v.Canary.Nodes, ", "), v.Id, v.Title, second(v.Canary.EndsAt), v.Id)
+				strings.Join(v.Canary.Nodes, ", "), v.Id, v.Title, formatTime(v.Canary.EndsAt), v.Id)
 		}
 	}
 }
 
-func clusterRemove(g *globals) *cobra.Command {
+func clusterRemoveCommand(g *globalFlags) *cobra.Command {
 	var yes bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Permanently remove a stopped node or an agent",
@@ -91,38 +91,38 @@ quorum or health verdicts. The machine can rejoin with an empty data directory.
 Stop a node first. You cannot remove a node that was heard from in the last 10 seconds, or
 the node you are connected to. Agents can be removed while they run.`,
 		Example: "  meridian cluster remove ns3",
-		Args:    exactly("NODE", "a name from meridian cluster status, or an ID"), ValidArgsFunction: complete(g, memberNames),
+		Args:    exactlyOneArg("NODE", "a name from meridian cluster status, or an ID"), ValidArgsFunction: completeArgs(g, memberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
 			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], nil) }
-			status, _, err := decode[api.ClusterStatus](read(conn.GetCluster(cmd.Context())))
+			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 			if err != nil {
 				return err
 			}
-			if goes := removal(status, args[0]); goes != "" { // for an unknown member, the API's error is better
-				if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
+			if impact := memberRemovalImpact(status, args[0]); impact != "" { // for an unknown member, the API's error is better
+				if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 					return err
 				}
-				if err := Confirm(cmd, yes, "This is permanent: "+goes+"."); err != nil {
+				if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 					return err
 				}
 			}
-			return changed(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
-				noUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
+			return sendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
+				printNoUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
 		},
 	}
-	rehearse = dryFlag(c)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
 	return c
 }
 
 // memberRemovalImpact describes the effect of removing a member. It returns "" if there is no such member.
-func removal(s api.ClusterStatus, name string) string {
+func memberRemovalImpact(s api.ClusterStatus, name string) string {
 	i := slices.IndexFunc(s.Members, func(m api.MemberStatus) bool { return m.Node == name || m.Id == name })
 	if i < 0 {
 		return ""
@@ -139,25 +139,25 @@ func removal(s api.ClusterStatus, name string) string {
 	m := s.Members[i]
 	switch {
 	case m.Agent:
-		return fmt.Sprintf("%s (%s) stops probing, leaving %s", m.Node, orDash(m.Region), count(agents-1, "agent"))
+		return fmt.Sprintf("%s (%s) stops probing, leaving %s", m.Node, orDash(m.Region), countText(agents-1, "agent"))
 	case m.Voter:
-		return fmt.Sprintf("%s (%s) stops serving DNS and voting, leaving %s; changes will need %d of them up", m.Node, orDash(m.Region), count(voters-1, "voter"), (voters-1)/2+1)
+		return fmt.Sprintf("%s (%s) stops serving DNS and voting, leaving %s; changes will need %d of them up", m.Node, orDash(m.Region), countText(voters-1, "voter"), (voters-1)/2+1)
 	}
 	return fmt.Sprintf("%s (%s) stops serving DNS; it is not a voter", m.Node, orDash(m.Region))
 }
 
-func printCluster(w io.Writer, s api.ClusterStatus) {
+func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 	leader := "no leader"
 	if s.Leader != "" {
 		leader = "leader " + s.Leader
 	}
-	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), last leader contact %s ago\n", leader, s.Term, s.Node, s.Role, rounded(s.StateAge))
+	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), last leader contact %s ago\n", leader, s.Term, s.Node, s.Role, roundDuration(s.StateAge))
 	slices.SortFunc(s.Members, func(a, b api.MemberStatus) int { return strings.Compare(a.Node, b.Node) })
-	critical, warnings := amiss(s)
-	printAmiss(w, critical, warnings)
-	printSpare(w, s)
+	critical, warnings := splitAlarms(s)
+	printAlarms(w, critical, warnings)
+	printFailureTolerance(w, s)
 	if f := s.Feature; f != nil {
-		fmt.Fprintln(w, levelText(*f))
+		fmt.Fprintln(w, featureLevelText(*f))
 	}
 	var rows, machines [][]string
 	for _, m := range s.Members {
@@ -175,16 +175,16 @@ func printCluster(w io.Writer, s api.ClusterStatus) {
 		} else if role != "agent" {
 			applied, published = strconv.FormatUint(m.Applied, 10), strconv.FormatUint(m.Published.Index, 10)
 		}
-		rows = append(rows, []string{m.Node, orDash(m.Region), role, reach, applied, published, rounded(m.LastHeard) + " ago", orDash(strings.Join(m.Dns, ","))})
-		machines = append(machines, []string{m.Node, orDash(m.Version), clockText(m), certificateText(m.Certificate)})
+		rows = append(rows, []string{m.Node, orDash(m.Region), role, reach, applied, published, roundDuration(m.LastHeard) + " ago", orDash(strings.Join(m.Dns, ","))})
+		machines = append(machines, []string{m.Node, orDash(m.Version), clockOffsetText(m), certificateExpiryText(m.Certificate)})
 	}
-	table(w, []string{"NODE", "REGION", "ROLE", "REACHED", "APPLIED", "ANSWERS BY", "HEARD", "DNS"}, rows)
+	printTable(w, []string{"NODE", "REGION", "ROLE", "REACHED", "APPLIED", "ANSWERS BY", "HEARD", "DNS"}, rows)
 	fmt.Fprintln(w)
-	table(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)
+	printTable(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)
 }
 
 // clockOffsetText formats how far a member's clock is ahead of the queried node's.
-func clockText(m api.MemberStatus) string {
+func clockOffsetText(m api.MemberStatus) string {
 	if m.Clock == nil {
 		return "-"
 	}
@@ -192,11 +192,11 @@ func clockText(m api.MemberStatus) string {
 	if strings.HasPrefix(m.Clock.Difference, "-") {
 		sign = ""
 	}
-	return sign + rounded(m.Clock.Difference)
+	return sign + roundDuration(m.Clock.Difference)
 }
 
 // certificateExpiryText formats the date on which a node's certificate expires.
-func certificateText(c *api.NodeCertificate) string {
+func certificateExpiryText(c *api.NodeCertificate) string {
 	if c == nil {
 		return "-"
 	}

@@ -18,12 +18,12 @@ const (
 	checkUnknown  = 3
 )
 
-func clusterCheck(g *globals) *cobra.Command {
+func clusterCheckCommand(g *globalFlags) *cobra.Command {
 	unknown := func(err error) error {
 		if err == nil {
 			return nil
 		}
-		return exit{checkUnknown, err}
+		return exitCodeError{checkUnknown, err}
 	}
 	c := &cobra.Command{
 		Use:   "check",
@@ -42,13 +42,13 @@ cluster could not be queried.`,
 			if err != nil {
 				return unknown(err)
 			}
-			status, _, err := decode[api.ClusterStatus](read(conn.GetCluster(cmd.Context())))
+			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 			if err != nil {
 				return unknown(err)
 			}
-			critical, warnings := amiss(status)
+			critical, warnings := splitAlarms(status)
 			none := []string{}
-			done, err := g.structure(cmd.OutOrStdout(), map[string]any{
+			done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{
 				"ok": len(critical)+len(warnings) == 0, "node": status.Node, "critical": append(none, critical...), "warnings": append(none, warnings...), "spare": status.Spare,
 				"notes": append(none, status.Notes...),
 			})
@@ -56,20 +56,20 @@ cluster could not be queried.`,
 				return unknown(err)
 			}
 			if !done {
-				printAmiss(cmd.OutOrStdout(), critical, warnings)
+				printAlarms(cmd.OutOrStdout(), critical, warnings)
 				if len(critical)+len(warnings) == 0 {
-					fmt.Fprintf(cmd.OutOrStdout(), "No problems found in %s (reported by %s).\n", count(len(status.Members), "member"), status.Node)
+					fmt.Fprintf(cmd.OutOrStdout(), "No problems found in %s (reported by %s).\n", countText(len(status.Members), "member"), status.Node)
 				}
-				printSpare(cmd.OutOrStdout(), status)
+				printFailureTolerance(cmd.OutOrStdout(), status)
 				for _, note := range status.Notes {
 					fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 				}
 			}
 			switch {
 			case len(critical) > 0:
-				return exit{code: checkCritical}
+				return exitCodeError{code: checkCritical}
 			case len(warnings) > 0:
-				return exit{code: checkWarning}
+				return exitCodeError{code: checkWarning}
 			}
 			return nil
 		},
@@ -80,7 +80,7 @@ cluster could not be queried.`,
 
 // splitAlarms divides the alarms in a cluster status into critical ones and warnings. Older nodes do not mark alarms as
 // critical, so it derives those from their status.
-func amiss(s api.ClusterStatus) (critical, warnings []string) {
+func splitAlarms(s api.ClusterStatus) (critical, warnings []string) {
 	critical = s.Critical
 	if s.Spare == nil {
 		if s.Leader == "" {
@@ -98,7 +98,7 @@ func amiss(s api.ClusterStatus) (critical, warnings []string) {
 	return critical, warnings
 }
 
-func printAmiss(w io.Writer, critical, warnings []string) {
+func printAlarms(w io.Writer, critical, warnings []string) {
 	for _, text := range critical {
 		fmt.Fprintln(w, "critical:", text)
 	}
@@ -106,7 +106,7 @@ func printAmiss(w io.Writer, critical, warnings []string) {
 }
 
 // printFailureTolerance prints how many more voters and vantages the cluster can lose.
-func printSpare(w io.Writer, s api.ClusterStatus) {
+func printFailureTolerance(w io.Writer, s api.ClusterStatus) {
 	if s.Spare != nil {
 		spare := policy.Spare{Voters: s.Spare.Voters, Vantages: s.Spare.Vantages}
 		fmt.Fprintf(w, "%s\n%s\n", spare.Changes(), spare.Verdicts())

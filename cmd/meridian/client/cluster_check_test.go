@@ -24,17 +24,17 @@ func TestClusterCheck(t *testing.T) {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprintf(w, `{"node": "ns1", "id": "1", "role": "follower", "term": 2, "commit": 1, "applied": 1, "stateAge": "0s", "members": [], %s}`, c.status)
 		}))
-		out, code := meridianAt(t, s.URL, "cluster", "check")
+		out, code := runArgs(t, s.URL, "cluster", "check")
 		if code != c.code || out != c.want {
 			t.Errorf("%s: exit code %d\n%s", name, code, out)
 		}
-		if out, code := meridianAt(t, s.URL, "cluster", "check", "-o", "json"); code != c.code || !strings.Contains(out, fmt.Sprintf(`"ok": %v`, code == 0)) {
+		if out, code := runArgs(t, s.URL, "cluster", "check", "-o", "json"); code != c.code || !strings.Contains(out, fmt.Sprintf(`"ok": %v`, code == 0)) {
 			t.Errorf("%s: exit code %d of\n%s", name, code, out)
 		}
 		s.Close()
 	}
 	for _, args := range [][]string{{"cluster", "check"}, {"cluster", "check", "--no-such-flag"}, {"cluster", "check", "ns1"}, {"cluster", "check", "-o", "xml"}} {
-		if out, code := meridianAt(t, "http://127.0.0.1:1", args...); code != 3 || !strings.HasPrefix(out, "Error: ") {
+		if out, code := runArgs(t, "http://127.0.0.1:1", args...); code != 3 || !strings.HasPrefix(out, "Error: ") {
 			t.Errorf("%v: exit code %d: %s", args, code, out)
 		}
 	}

@@ -15,54 +15,54 @@ import (
 )
 
 // completionTimeout limits how long shell completion waits for the API. After that, it offers no candidates.
-const completionPatience = time.Second
+const completionTimeout = time.Second
 
 // completionSource returns candidates for shell completion. Each may be followed by a tab and a description.
-type source func(ctx context.Context, c *client) []string
+type completionSource func(ctx context.Context, c *apiClient) []string
 
 // completions returns a source's candidates within completionTimeout. It returns none on any error, because a shell
 // cannot show errors.
-func (g *globals) names(ctx context.Context, from source) []string {
-	ctx, cancel := context.WithTimeout(ctx, completionPatience)
+func (g *globalFlags) completions(ctx context.Context, from completionSource) []string {
+	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	c, err := g.connect()
 	if err != nil {
 		return nil
 	}
-	c.rotation.patience = completionPatience
+	c.transport.headerTimeout = completionTimeout
 	return from(ctx, c)
 }
 
 // completeArgs returns a function that completes each positional argument from its own source.
-func complete(g *globals, sources ...source) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+func completeArgs(g *globalFlags, sources ...completionSource) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) >= len(sources) {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return starting(g.names(cmd.Context(), sources[len(args)]), begun), cobra.ShellCompDirectiveNoFileComp
+		return filterByPrefix(g.completions(cmd.Context(), sources[len(args)]), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
 // completeEach returns a function that completes every argument from the same source.
-func completeEach(g *globals, from source) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return starting(g.names(cmd.Context(), from), begun), cobra.ShellCompDirectiveNoFileComp
+func completeEach(g *globalFlags, from completionSource) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
 // filterByPrefix removes the names that do not start with prefix, in place.
-func starting(names []string, begun string) []string {
-	return slices.DeleteFunc(names, func(n string) bool { return !strings.HasPrefix(n, begun) })
+func filterByPrefix(names []string, prefix string) []string {
+	return slices.DeleteFunc(names, func(n string) bool { return !strings.HasPrefix(n, prefix) })
 }
 
 // fixedNames returns a completion source for a constant list.
-func fixed(names ...string) source {
-	return func(context.Context, *client) []string { return slices.Clone(names) }
+func fixedNames(names ...string) completionSource {
+	return func(context.Context, *apiClient) []string { return slices.Clone(names) }
 }
 
 // listedNames returns a completion source for the names in the list of a resource kind.
-func listed(k kind) source {
-	return func(ctx context.Context, c *client) []string {
+func listedNames(k resourceKind) completionSource {
+	return func(ctx context.Context, c *apiClient) []string {
 		list, _, err := decode[struct {
 			Items []struct {
 				ID, Name, Endpoint, Target string
@@ -72,7 +72,7 @@ func listed(k kind) source {
 				Action, Reason             string // controls only
 				Role                       string // tokens only
 			}
-		}](read(k.list(c, ctx)))
+		}](readResponse(k.list(c, ctx)))
 		if err != nil {
 			return nil
 		}
@@ -101,26 +101,26 @@ func listed(k kind) source {
 }
 
 // kindNames returns a completion source for the objects of the named kind in getKinds.
-func kindNames(name string) source {
-	return func(ctx context.Context, c *client) []string {
-		if k, ok := kindNamed(name); ok {
-			return listed(k)(ctx, c)
+func kindNames(name string) completionSource {
+	return func(ctx context.Context, c *apiClient) []string {
+		if k, ok := findKind(name); ok {
+			return listedNames(k)(ctx, c)
 		}
 		return nil
 	}
 }
 
 // endpointNames lists all endpoints as POOL/NAME, for completion.
-func endpointNames(ctx context.Context, c *client) []string { return kindNames("health")(ctx, c) }
+func endpointNames(ctx context.Context, c *apiClient) []string { return kindNames("health")(ctx, c) }
 
-func zoneNames(ctx context.Context, c *client) []string { return kindNames("zones")(ctx, c) }
+func zoneNames(ctx context.Context, c *apiClient) []string { return kindNames("zones")(ctx, c) }
 
-func tokenNames(ctx context.Context, c *client) []string {
-	return listed(kind{list: (*client).listTokens})(ctx, c)
+func tokenNames(ctx context.Context, c *apiClient) []string {
+	return listedNames(resourceKind{list: (*apiClient).listTokens})(ctx, c)
 }
 
-func memberNames(ctx context.Context, c *client) []string {
-	s, _, err := decode[api.ClusterStatus](read(c.GetCluster(ctx)))
+func memberNames(ctx context.Context, c *apiClient) []string {
+	s, _, err := decode[api.ClusterStatus](readResponse(c.GetCluster(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -133,7 +133,7 @@ func memberNames(ctx context.Context, c *client) []string {
 }
 
 // targetNames lists every target that a control can apply to, for completion.
-func targetNames(ctx context.Context, c *client) []string {
+func targetNames(ctx context.Context, c *apiClient) []string {
 	cfg, err := c.config(ctx)
 	if err != nil {
 		return nil
@@ -165,7 +165,7 @@ func targetNames(ctx context.Context, c *client) []string {
 }
 
 // loadTargetNames lists the targets that can have a reported load, for completion.
-func loadNames(ctx context.Context, c *client) (names []string) {
+func loadTargetNames(ctx context.Context, c *apiClient) (names []string) {
 	for _, n := range targetNames(ctx, c) {
 		if !strings.HasPrefix(n, "provider/") && !strings.HasPrefix(n, "az/") && !strings.HasPrefix(n, "label/") {
 			names = append(names, n)
@@ -176,9 +176,9 @@ func loadNames(ctx context.Context, c *client) (names []string) {
 
 // controlNames returns a completion source for the IDs and targets of controls with the given action, or of all
 // controls if action is "".
-func drainedNames(action string) source {
-	return func(ctx context.Context, c *client) []string {
-		list, _, err := decode[api.ControlList](read(c.ListControls(ctx)))
+func controlNames(action string) completionSource {
+	return func(ctx context.Context, c *apiClient) []string {
+		list, _, err := decode[api.ControlList](readResponse(c.ListControls(ctx)))
 		if err != nil {
 			return nil
 		}
@@ -193,70 +193,70 @@ func drainedNames(action string) source {
 }
 
 // completeGet completes the kind and name arguments of get.
-func completeGet(g *globals, kinds []string) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+func completeGet(g *globalFlags, kinds []string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 0 {
-			return starting(slices.Clone(kinds), begun), cobra.ShellCompDirectiveNoFileComp
+			return filterByPrefix(slices.Clone(kinds), prefix), cobra.ShellCompDirectiveNoFileComp
 		}
 		from := kindNames(args[0])
 		if args[0] == "records" {
 			from = zoneNames
 		}
-		if k, ok := kindNamed(args[0]); len(args) > 1 || ok && k.one == nil {
+		if k, ok := findKind(args[0]); len(args) > 1 || ok && k.get == nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return starting(g.names(cmd.Context(), from), begun), cobra.ShellCompDirectiveNoFileComp
+		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
 // completeExplain completes the arguments of explain: a service name or configuration field path, then a record type.
-func completeExplain(g *globals) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+func completeExplain(g *globalFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 1 {
-			return starting([]string{"A", "AAAA", "CNAME", "HTTPS", "MX", "NS", "SOA", "SRV", "SVCB", "TXT"}, strings.ToUpper(begun)), cobra.ShellCompDirectiveNoFileComp
+			return filterByPrefix([]string{"A", "AAAA", "CNAME", "HTTPS", "MX", "NS", "SOA", "SRV", "SVCB", "TXT"}, strings.ToUpper(prefix)), cobra.ShellCompDirectiveNoFileComp
 		}
 		if len(args) > 1 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		names := starting(g.names(cmd.Context(), kindNames("services")), begun)
-		all, err := schemas()
+		names := filterByPrefix(g.completions(cmd.Context(), kindNames("services")), prefix)
+		all, err := loadSchemas()
 		if err != nil {
 			return names, cobra.ShellCompDirectiveNoFileComp
 		}
-		path, children := "", objectKinds(all)
-		if i := strings.LastIndexByte(begun, '.'); i >= 0 {
-			path = begun[:i+1]
-			at, _, ok, _ := fieldAt(begun[:i])
+		path, children := "", rootFields(all)
+		if i := strings.LastIndexByte(prefix, '.'); i >= 0 {
+			path = prefix[:i+1]
+			at, _, ok, _ := lookupField(prefix[:i])
 			if !ok {
 				return names, cobra.ShellCompDirectiveNoFileComp
 			}
 			children = at.fields(all)
 		}
 		for _, p := range children {
-			what, _, _ := strings.Cut(p.resolved(all).Description, "\n")
+			what, _, _ := strings.Cut(p.resolve(all).Description, "\n")
 			names = append(names, path+p.name+"\t"+what)
 		}
-		return starting(names, begun), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 }
 
 // completeAssume completes the ACTION:TARGET value of explain --assume.
-func completeAssume(g *globals) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		what, _, ok := strings.Cut(begun, ":")
+func completeAssume(g *globalFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		what, _, ok := strings.Cut(prefix, ":")
 		if !ok {
-			return starting([]string{"down:", "up:", "drain:", "force-up:", "force-down:", "share:"}, begun), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return filterByPrefix([]string{"down:", "up:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
-		names := g.names(cmd.Context(), targetNames)
+		names := g.completions(cmd.Context(), targetNames)
 		for i := range names {
 			names[i] = what + ":" + names[i]
 		}
-		return starting(names, begun), cobra.ShellCompDirectiveNoFileComp
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
 // completeContexts completes a context's name from the contexts file, without calling the API.
-func completeContexts(_ *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+func completeContexts(_ *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	p, _, err := readContexts()
 	if err != nil || len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -265,20 +265,20 @@ func completeContexts(_ *cobra.Command, args []string, begun string) ([]string, 
 	for _, name := range slices.Sorted(maps.Keys(p.Contexts)) {
 		names = append(names, name+"\t"+p.Contexts[name].Addr)
 	}
-	return starting(names, begun), cobra.ShellCompDirectiveNoFileComp
+	return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 }
 
 // completeAssignments completes the NAME= part of arguments such as us-east=12.5, once at least after other arguments
 // are given.
-func completeAssignments(g *globals, after int, from source) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
-		if len(args) < after || strings.Contains(begun, "=") {
+func completeAssignments(g *globalFlags, after int, from completionSource) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) < after || strings.Contains(prefix, "=") {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		names := g.names(cmd.Context(), from)
+		names := g.completions(cmd.Context(), from)
 		for i := range names {
 			names[i] += "="
 		}
-		return starting(names, begun), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func contextCommand(g *globals) *cobra.Command {
+func contextCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "context",
 		Short: "Save and switch between cluster addresses and tokens",
@@ -29,11 +29,11 @@ A context's token is only sent to that context's addresses.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(contextAdd(g), contextUse(g), contextList(g), contextShow(g), contextRemove(g))
+	c.AddCommand(contextAddCommand(g), contextUseCommand(g), contextListCommand(g), contextShowCommand(g), contextRemoveCommand(g))
 	return c
 }
 
-func contextAdd(g *globals) *cobra.Command {
+func contextAddCommand(g *globalFlags) *cobra.Command {
 	var v apiContext
 	c := &cobra.Command{
 		Use:   "add NAME --addr ADDRESS[,ADDRESS]",
@@ -45,12 +45,12 @@ token file that other users can read is rejected, so use mode 0600. With --token
 token is stored in the contexts file.`,
 		Example: `  meridian context add prod --addr https://ns1.example.com:8080 --token-file ~/.meridian-prod
   meridian context add lab --addr 192.0.2.1:8080 --token-env LAB_TOKEN`,
-		Args: exactly("NAME", "such as prod"),
+		Args: exactlyOneArg("NAME", "such as prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if g.addr == "" {
 				return errors.New("--addr is required; separate several addresses with commas")
 			}
-			if _, err := apiAddresses(g.addr); err != nil {
+			if _, err := parseAPIAddresses(g.addr); err != nil {
 				return err
 			}
 			v.Addr, v.CA, v.Token = g.addr, g.ca, g.token
@@ -67,7 +67,7 @@ token is stored in the contexts file.`,
 				}
 			}
 			if v.TokenFile != "" {
-				if err := ownersOnly(v.TokenFile); err != nil {
+				if err := checkTokenFileMode(v.TokenFile); err != nil {
 					return err
 				}
 			}
@@ -89,7 +89,7 @@ token is stored in the contexts file.`,
 			}
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Added context %s. The current context is %s.\n", name, p.Current)
-			undo(out, "context", "remove", name)
+			printUndo(out, "context", "remove", name)
 			return nil
 		},
 	}
@@ -98,12 +98,12 @@ token is stored in the contexts file.`,
 	return c
 }
 
-func contextUse(*globals) *cobra.Command {
+func contextUseCommand(*globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "use NAME",
 		Short:   "Switch to another context",
 		Example: "  meridian context use prod",
-		Args:    exactly("NAME", "from meridian context list"), ValidArgsFunction: completeContexts,
+		Args:    exactlyOneArg("NAME", "from meridian context list"), ValidArgsFunction: completeContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, file, err := readContexts()
 			if err != nil {
@@ -119,7 +119,7 @@ func contextUse(*globals) *cobra.Command {
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "Switched to context %s.\n", args[0])
 			if before != "" && before != args[0] {
-				undo(cmd.OutOrStdout(), "context", "use", before)
+				printUndo(cmd.OutOrStdout(), "context", "use", before)
 			}
 			return nil
 		},
@@ -128,7 +128,7 @@ func contextUse(*globals) *cobra.Command {
 
 // contextView is a context as context list and context show print it. It names the token's source, but never prints the
 // token.
-type shown struct {
+type contextView struct {
 	Name    string `json:"name"`
 	Current bool   `json:"current"`
 	apiContext
@@ -136,14 +136,14 @@ type shown struct {
 }
 
 // view returns the printable form of the named context.
-func (p contexts) shown(name string) shown {
-	v := p.Contexts[name]
-	s := shown{Name: name, Current: name == p.Current, apiContext: v, TokenFrom: "nowhere"}
+func (c contexts) view(name string) contextView {
+	v := c.Contexts[name]
+	s := contextView{Name: name, Current: name == c.Current, apiContext: v, TokenFrom: "nowhere"}
 	switch {
 	case v.TokenEnv != "":
 		s.TokenFrom = "$" + v.TokenEnv
 	case v.TokenFile != "":
-		s.TokenFrom = tilde(v.TokenFile)
+		s.TokenFrom = abbreviateHome(v.TokenFile)
 	case v.Token != "":
 		s.TokenFrom = "stored in the context"
 	}
@@ -151,7 +151,7 @@ func (p contexts) shown(name string) shown {
 }
 
 // abbreviateHome replaces the home directory at the start of a path with ~.
-func tilde(file string) string {
+func abbreviateHome(file string) string {
 	home, err := os.UserHomeDir()
 	if rest, ok := strings.CutPrefix(file, home+string(filepath.Separator)); err == nil && ok {
 		return "~/" + rest
@@ -159,7 +159,7 @@ func tilde(file string) string {
 	return file
 }
 
-func contextList(g *globals) *cobra.Command {
+func contextListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the contexts",
@@ -170,29 +170,29 @@ func contextList(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			items, rows := []shown{}, [][]string{}
+			items, rows := []contextView{}, [][]string{}
 			for _, name := range slices.Sorted(maps.Keys(p.Contexts)) {
-				s := p.shown(name)
+				s := p.view(name)
 				used := "-"
 				if s.Current {
 					used = "yes"
 				}
 				items, rows = append(items, s), append(rows, []string{name, used, s.Addr, s.TokenFrom})
 			}
-			if done, err := g.structure(cmd.OutOrStdout(), map[string]any{"items": items}); done || err != nil {
+			if done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{"items": items}); done || err != nil {
 				return err
 			}
 			if len(rows) == 0 {
 				fmt.Fprintln(cmd.OutOrStdout(), "There are no contexts.")
 				return nil
 			}
-			table(cmd.OutOrStdout(), []string{"NAME", "USED", "ADDRESS", "TOKEN"}, rows)
+			printTable(cmd.OutOrStdout(), []string{"NAME", "USED", "ADDRESS", "TOKEN"}, rows)
 			return nil
 		},
 	}
 }
 
-func contextShow(g *globals) *cobra.Command {
+func contextShowCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show [NAME]",
 		Short:   "Show a context (the current one by default)",
@@ -214,8 +214,8 @@ func contextShow(g *globals) *cobra.Command {
 			if _, err := p.find(name); err != nil {
 				return err
 			}
-			s, out := p.shown(name), cmd.OutOrStdout()
-			if done, err := g.structure(out, s); done || err != nil {
+			s, out := p.view(name), cmd.OutOrStdout()
+			if done, err := g.printStructuredValue(out, s); done || err != nil {
 				return err
 			}
 			fmt.Fprintf(out, "Context    %s\nAddress    %s\nAuthority  %s\nToken      %s\n", name, s.Addr, cmp.Or(s.CA, "system roots"), s.TokenFrom)
@@ -224,12 +224,12 @@ func contextShow(g *globals) *cobra.Command {
 	}
 }
 
-func contextRemove(*globals) *cobra.Command {
+func contextRemoveCommand(*globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove NAME",
 		Short:   "Remove a context",
 		Example: "  meridian context remove lab",
-		Args:    exactly("NAME", "from meridian context list"), ValidArgsFunction: completeContexts,
+		Args:    exactlyOneArg("NAME", "from meridian context list"), ValidArgsFunction: completeContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, file, err := readContexts()
 			if err != nil {
@@ -258,9 +258,9 @@ func contextRemove(*globals) *cobra.Command {
 					words = append(words, o[0], o[1])
 				}
 			}
-			undo(out, words...)
+			printUndo(out, words...)
 			if used && len(p.Contexts) > 0 {
-				undo(out, "context", "use", args[0])
+				printUndo(out, "context", "use", args[0])
 			}
 			if v.Token != "" {
 				fmt.Fprintln(out, "Its stored token was deleted too. Pass --token when you add it again.")

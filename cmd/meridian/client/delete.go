@@ -16,7 +16,7 @@ import (
 )
 
 // objectKindIDs returns the sorted KIND prefixes of object IDs, such as "pool".
-func objectIDs() (list []string) {
+func objectKindIDs() (list []string) {
 	for _, k := range policy.ObjectKinds {
 		list = append(list, k.ID)
 	}
@@ -24,9 +24,9 @@ func objectIDs() (list []string) {
 	return list
 }
 
-func deleteCommand(g *globals) *cobra.Command {
+func deleteCommand(g *globalFlags) *cobra.Command {
 	var dryRun, yes, force bool
-	kinds := objectIDs()
+	kinds := objectKindIDs()
 	c := &cobra.Command{
 		Use:   "delete KIND/NAME...",
 		Short: "Delete configuration objects",
@@ -34,7 +34,7 @@ func deleteCommand(g *globals) *cobra.Command {
 change and asks you to confirm. It fails if a remaining object refers to a deleted one.
 Identify a place by its network or AS number.
 
-` + strings.Join(wrapped("KIND is one of "+strings.Join(kinds, ", "), 90), "\n") + `.
+` + strings.Join(wrapText("KIND is one of "+strings.Join(kinds, ", "), 90), "\n") + `.
 
 The previous document is saved in your cache directory so you can undo the change. For
 zones use meridian zone delete, and for records meridian zone unset.`,
@@ -46,19 +46,19 @@ zones use meridian zone delete, and for records meridian zone unset.`,
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and exit with 0")
 	c.Flags().BoolVar(&force, "force", false, forceUsage)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
-	overrideFlag(c, g)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
 	return c
 }
 
 // deleteObjects removes objects from the current configuration and applies the result.
-func deleteObjects(cmd *cobra.Command, g *globals, objects []string, force, dryRun, yes bool) error {
+func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, force, dryRun, yes bool) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
-	r, err := read(conn.GetConfig(cmd.Context(), header("Accept", "application/json")))
+	r, err := readResponse(conn.GetConfig(cmd.Context(), withHeader("Accept", "application/json")))
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func deleteObjects(cmd *cobra.Command, g *globals, objects []string, force, dryR
 		case kind == "zone" && ok:
 			return fmt.Errorf("to delete a zone, run meridian zone delete %s", name)
 		case !ok || !known || kind != dropped.ID || name == "": // the API also accepts safetyRule, but this command only safety-rule
-			return fmt.Errorf("%q is not a valid KIND/NAME; the kinds are %s", object, strings.Join(objectIDs(), ", "))
+			return fmt.Errorf("%q is not a valid KIND/NAME; the kinds are %s", object, strings.Join(objectKindIDs(), ", "))
 		case !dropped.Remove(&cfg, dropped.Plain(name)):
 			return fmt.Errorf("there is no %s", object)
 		}
@@ -82,22 +82,22 @@ func deleteObjects(cmd *cobra.Command, g *globals, objects []string, force, dryR
 	if err != nil {
 		return err
 	}
-	revision, err := strconv.ParseUint(unquoted(r.revision()), 10, 64)
+	revision, err := strconv.ParseUint(unquoteETag(r.revision()), 10, 64)
 	if err != nil {
 		return err
 	}
 	// Apply the reduced document at the revision that was read, so that concurrent additions are not pruned.
-	a := &write{prune: true, force: force, revision: revision, given: true}
+	o := &applyOptions{prune: true, force: force, revision: revision, hasRevision: true}
 	if dryRun {
-		return users(a.rehearse(cmd, g, conn, text), text)
+		return explainStillInUse(o.previewDocument(cmd, g, conn, text), text)
 	}
-	return users(a.bring(cmd, g, conn, text, yes), text)
+	return explainStillInUse(o.applyDocument(cmd, g, conn, text, yes), text)
 }
 
 // explainStillInUse rewrites an API error to name the objects that still refer to a deleted one. The original error
 // points into text, a generated document that the user has not seen.
-func users(err error, text []byte) error {
-	var r *refusal
+func explainStillInUse(err error, text []byte) error {
+	var r *apiError
 	var doc map[string][]struct {
 		Name, CIDR string
 		Names      []string
@@ -120,21 +120,21 @@ func users(err error, text []byte) error {
 	return err
 }
 
-func completeDelete(g *globals, kinds []string) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		kind, _, ok := strings.Cut(begun, "/")
+func completeDelete(g *globalFlags, kinds []string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		kind, _, ok := strings.Cut(prefix, "/")
 		if !ok {
-			return starting(slash(kinds), begun), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return filterByPrefix(withTrailingSlashes(kinds), prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
-		names := g.names(cmd.Context(), kindNames(kind+"s"))
+		names := g.completions(cmd.Context(), kindNames(kind+"s"))
 		for i := range names {
 			names[i] = kind + "/" + names[i]
 		}
-		return starting(names, begun), cobra.ShellCompDirectiveNoFileComp
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
-func slash(kinds []string) []string {
+func withTrailingSlashes(kinds []string) []string {
 	out := slices.Clone(kinds)
 	for i := range out {
 		out[i] += "/"

@@ -17,10 +17,10 @@ import (
 )
 
 // describableForms lists the object IDs that describe accepts, for help and errors.
-const describable = "region/NAME, pool/NAME, endpoint/POOL/NAME, service/NAME, zone/NAME or monitor/NAME"
+const describableForms = "region/NAME, pool/NAME, endpoint/POOL/NAME, service/NAME, zone/NAME or monitor/NAME"
 
-func describeCommand(g *globals) *cobra.Command {
-	var w *watch
+func describeCommand(g *globalFlags) *cobra.Command {
+	var w *watcher
 	c := &cobra.Command{
 		Use:   "describe OBJECT",
 		Short: "Show one object in detail",
@@ -29,13 +29,13 @@ vantage's vote, and its controls. For services that use it, also show the curren
 for clients in a sample of countries.
 
 OBJECT is control/ID or one of
-  ` + describable + `.`,
+  ` + describableForms + `.`,
 		Example: `  meridian describe pool/web-us-east
   meridian describe endpoint/web-us-east/a
   meridian describe service/www.example.com -o json
   meridian describe control/c17
   meridian describe region/us-east -w`,
-		Args: exactly("OBJECT", describable), ValidArgsFunction: completeDescribe(g),
+		Args: exactlyOneArg("OBJECT", describableForms), ValidArgsFunction: completeDescribe(g),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return w.run(cmd, g, func() error {
 				conn, err := g.connect()
@@ -49,19 +49,19 @@ OBJECT is control/ID or one of
 				if err != nil {
 					return err
 				}
-				if done, err := g.structure(cmd.OutOrStdout(), d); done || err != nil {
+				if done, err := g.printStructuredValue(cmd.OutOrStdout(), d); done || err != nil {
 					return err
 				}
 				return d.print(cmd)
 			})
 		},
 	}
-	w = watchFlag(c)
+	w = addWatchFlag(c)
 	return c
 }
 
 // objectDescription is the output of describe for one object.
-type described struct {
+type objectDescription struct {
 	Object    string               `json:"object"`
 	Revision  uint64               `json:"revision"` // the configuration or zone revision that last changed it
 	Spec      json.RawMessage      `json:"spec"`
@@ -69,14 +69,14 @@ type described struct {
 	UsedBy    []string             `json:"usedBy"`
 	Health    []api.EndpointHealth `json:"health"`
 	Controls  []api.Control        `json:"controls"`
-	Answers   []answered           `json:"answers"`
-	Detection *detection           `json:"detection,omitempty"`
+	Answers   []countryAnswer      `json:"answers"`
+	Detection *detectionTime       `json:"detection,omitempty"`
 
-	alone bool // the object is one endpoint, so its health is shown in full
+	singleEndpoint bool // the object is one endpoint, so its health is shown in full
 }
 
 // countryAnswer is one answer that clients in a sample country currently get, with its probability.
-type answered struct {
+type countryAnswer struct {
 	Service   string   `json:"service"`
 	Type      string   `json:"type"`
 	Clients   string   `json:"clients"`
@@ -86,71 +86,71 @@ type answered struct {
 }
 
 // describe collects the spec, references, health, controls and current answers of an object given as KIND/NAME.
-func (c *client) describe(ctx context.Context, object string) (*described, error) {
+func (c *apiClient) describe(ctx context.Context, object string) (*objectDescription, error) {
 	kind, name, _ := strings.Cut(object, "/")
 	if name == "" {
-		return nil, fmt.Errorf("%q is not a valid object; use %s", object, describable)
+		return nil, fmt.Errorf("%q is not a valid object; use %s", object, describableForms)
 	}
 	cfg, err := c.config(ctx)
 	if err != nil {
 		return nil, err
 	}
-	d := &described{Object: object, Uses: []string{}, UsedBy: []string{}, Health: []api.EndpointHealth{}, Controls: []api.Control{}, Answers: []answered{}}
-	var what reach
+	d := &objectDescription{Object: object, Uses: []string{}, UsedBy: []string{}, Health: []api.EndpointHealth{}, Controls: []api.Control{}, Answers: []countryAnswer{}}
+	var covered coverage
 	switch kind {
 	case "region":
-		err = d.spec(c.GetRegion(ctx, name))
-		what, _ = reachOf(&cfg, object)
+		err = d.loadSpec(c.GetRegion(ctx, name))
+		covered, _ = coverageOf(&cfg, object)
 	case "pool":
-		err = d.spec(c.GetPool(ctx, name))
-		what, _ = reachOf(&cfg, object)
+		err = d.loadSpec(c.GetPool(ctx, name))
+		covered, _ = coverageOf(&cfg, object)
 	case "endpoint":
-		d.alone = true
-		err = d.endpoint(ctx, c, name)
-		what, _ = reachOf(&cfg, object)
+		d.singleEndpoint = true
+		err = d.loadEndpoint(ctx, c, name)
+		covered, _ = coverageOf(&cfg, object)
 	case "service":
-		err = d.spec(c.GetService(ctx, name))
-		what = d.service(&cfg)
+		err = d.loadSpec(c.GetService(ctx, name))
+		covered = d.serviceCoverage(&cfg)
 	case "monitor":
-		err = d.spec(c.GetMonitor(ctx, name))
-		what = reachWhere(&cfg, object, func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool { return checkedBy(p, e, name) })
+		err = d.loadSpec(c.GetMonitor(ctx, name))
+		covered = coverageWhere(&cfg, object, func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool { return checkedBy(p, e, name) })
 	case "zone":
-		what, err = d.zone(ctx, c, &cfg, name)
+		covered, err = d.loadZone(ctx, c, &cfg, name)
 	default:
-		return nil, fmt.Errorf("cannot describe %q; use %s", object, describable)
+		return nil, fmt.Errorf("cannot describe %q; use %s", object, describableForms)
 	}
-	if k, ok := kindNamed(kind); ok && isKind(err, "not-found") {
-		return nil, k.othersThan(ctx, c, err)
+	if k, ok := findKind(kind); ok && isErrorKind(err, "not-found") {
+		return nil, k.withAvailableNames(ctx, c, err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	d.relate(&cfg, kind, what)
-	if err := d.health(ctx, c, kind, name, what); err != nil {
+	d.setReferences(&cfg, kind, covered)
+	if err := d.loadHealth(ctx, c, kind, name, covered); err != nil {
 		return nil, err
 	}
-	d.Detection = detectionOf(&cfg, object, d.Health)
-	if err := d.controls(ctx, c, &cfg, what); err != nil {
+	d.Detection = detectionTimeOf(&cfg, object, d.Health)
+	if err := d.loadControls(ctx, c, &cfg, covered); err != nil {
 		return nil, err
 	}
-	return d, d.answers(ctx, c, what.services)
+	return d, d.loadAnswers(ctx, c, covered.services)
 }
 
 // loadSpec sets the object's spec and revision from an API response.
-func (d *described) spec(res *http.Response, err error) error {
-	r, err := read(res, err)
+func (d *objectDescription) loadSpec(res *http.Response, err error) error {
+	r, err := readResponse(res, err)
 	if err != nil {
 		return err
 	}
 	d.Spec = r.body
-	d.Revision, _ = strconv.ParseUint(unquoted(r.revision()), 10, 64)
+	d.Revision, _ = strconv.ParseUint(unquoteETag(r.revision()), 10, 64)
 	return nil
 }
 
 // loadEndpoint fetches the pool of POOL/NAME and sets the spec to that endpoint's.
-func (d *described) endpoint(ctx context.Context, c *client, name string) error {
+func (d *objectDescription) loadEndpoint(ctx context.Context, c *apiClient, name string) error {
 	pool, endpoint, _ := strings.Cut(name, "/")
-	if err := d.spec(c.GetPool(ctx, pool)); err != nil {
+	if err := d.loadSpec(c.GetPool(ctx, pool)); err != nil {
 		return err
 	}
 	var p struct {
@@ -171,24 +171,24 @@ func (d *described) endpoint(ctx context.Context, c *client, name string) error 
 		}
 		names = append(names, "endpoint/"+pool+"/"+e.Name)
 	}
-	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, some(names))
+	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, shortList(names))
 }
 
 // serviceCoverage returns the pools and endpoints that the described service uses.
-func (d *described) service(cfg *policy.Config) reach {
+func (d *objectDescription) serviceCoverage(cfg *policy.Config) coverage {
 	var s policy.Service
 	if json.Unmarshal(d.Spec, &s) != nil {
-		return reach{}
+		return coverage{}
 	}
 	pools := slices.Collect(cfg.PoolsOf(&s))
-	r := reachWhere(cfg, d.Object, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return slices.Contains(pools, p.Name) })
+	r := coverageWhere(cfg, d.Object, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return slices.Contains(pools, p.Name) })
 	r.services = []string{s.ID()}
 	return r
 }
 
 // loadZone sets the spec to the zone's apex records, and returns the services that have a name in the zone.
-func (d *described) zone(ctx context.Context, c *client, cfg *policy.Config, name string) (r reach, err error) {
-	list, _, err := decode[api.ZoneList](read(c.ListZones(ctx)))
+func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *policy.Config, name string) (r coverage, err error) {
+	list, _, err := decode[api.ZoneList](readResponse(c.ListZones(ctx)))
 	if err != nil {
 		return r, err
 	}
@@ -202,9 +202,9 @@ func (d *described) zone(ctx context.Context, c *client, cfg *policy.Config, nam
 		for _, z := range list.Items {
 			names = append(names, "zone/"+z.Name)
 		}
-		return r, fmt.Errorf("there is no zone %q; available: %s", name, cmp.Or(some(names), "none"))
+		return r, fmt.Errorf("there is no zone %q; available: %s", name, cmp.Or(shortList(names), "none"))
 	}
-	top, _, err := decode[api.RRsetPage](read(c.ListRRsets(ctx, name, &api.ListRRsetsParams{Name: name, Limit: 1000})))
+	top, _, err := decode[api.RRsetPage](readResponse(c.ListRRsets(ctx, name, &api.ListRRsetsParams{Name: name, Limit: 1000})))
 	if err != nil {
 		return r, err
 	}
@@ -233,9 +233,9 @@ func checkedBy(p *policy.Pool, e *policy.Endpoint, monitor string) bool {
 }
 
 // setReferences fills in Uses and UsedBy.
-func (d *described) relate(cfg *policy.Config, kind string, what reach) {
+func (d *objectDescription) setReferences(cfg *policy.Config, kind string, covered coverage) {
 	var pools []string
-	for _, p := range what.pools {
+	for _, p := range covered.pools {
 		pools = append(pools, "pool/"+p)
 	}
 	switch kind {
@@ -245,15 +245,15 @@ func (d *described) relate(cfg *policy.Config, kind string, what reach) {
 	case "region", "monitor", "endpoint":
 		d.UsedBy = append(d.UsedBy, pools...)
 	case "pool":
-		d.Uses = append(d.Uses, uses(cfg, d.Object)...)
+		d.Uses = append(d.Uses, poolDependencies(cfg, d.Object)...)
 	}
-	for _, s := range what.services {
+	for _, s := range covered.services {
 		d.UsedBy = append(d.UsedBy, "service/"+s)
 	}
 }
 
 // poolDependencies returns the IDs of the regions and monitors that a pool's endpoints use.
-func uses(cfg *policy.Config, object string) (list []string) {
+func poolDependencies(cfg *policy.Config, object string) (list []string) {
 	for i := range cfg.Pools {
 		p := &cfg.Pools[i]
 		if "pool/"+p.Name != object {
@@ -275,18 +275,18 @@ func uses(cfg *policy.Config, object string) (list []string) {
 
 // loadHealth fetches the health of the endpoints that the object covers. For a monitor, it keeps only that monitor's
 // checks.
-func (d *described) health(ctx context.Context, c *client, kind, name string, what reach) error {
-	if d.alone {
-		h, _, err := decode[api.EndpointHealth](read(c.GetHealth(ctx, name)))
+func (d *objectDescription) loadHealth(ctx context.Context, c *apiClient, kind, name string, covered coverage) error {
+	if d.singleEndpoint {
+		h, _, err := decode[api.EndpointHealth](readResponse(c.GetHealth(ctx, name)))
 		d.Health = append(d.Health, h)
 		return err
 	}
-	if len(what.endpoints) == 0 {
+	if len(covered.endpoints) == 0 {
 		return nil
 	}
-	list, _, err := decode[api.HealthList](read(c.ListHealth(ctx, nil)))
+	list, _, err := decode[api.HealthList](readResponse(c.ListHealth(ctx, nil)))
 	for _, h := range list.Items {
-		if !what.covers(h.Endpoint) {
+		if !covered.covers(h.Endpoint) {
 			continue
 		}
 		if kind == "monitor" {
@@ -298,11 +298,11 @@ func (d *described) health(ctx context.Context, c *client, kind, name string, wh
 }
 
 // loadControls fetches the controls that target the object or any endpoint that it covers.
-func (d *described) controls(ctx context.Context, c *client, cfg *policy.Config, what reach) error {
-	list, _, err := decode[api.ControlList](read(c.ListControls(ctx)))
+func (d *objectDescription) loadControls(ctx context.Context, c *apiClient, cfg *policy.Config, covered coverage) error {
+	list, _, err := decode[api.ControlList](readResponse(c.ListControls(ctx)))
 	for _, v := range list.Items {
-		on, e := reachOf(cfg, v.Target)
-		if v.Target == d.Object || e == nil && slices.ContainsFunc(on.endpoints, what.covers) {
+		on, e := coverageOf(cfg, v.Target)
+		if v.Target == d.Object || e == nil && slices.ContainsFunc(on.endpoints, covered.covers) {
 			d.Controls = append(d.Controls, v)
 		}
 	}
@@ -310,26 +310,26 @@ func (d *described) controls(ctx context.Context, c *client, cfg *policy.Config,
 }
 
 // sampleCountries are the countries for which describe shows answers, one per continent.
-var sampled = []string{"US", "BR", "DE", "ZA", "SG", "AU"}
+var sampleCountries = []string{"US", "BR", "DE", "ZA", "SG", "AU"}
 
 // maxDescribedServices limits the number of services for which describe shows answers.
-const maxServices = 4
+const maxDescribedServices = 4
 
 // loadAnswers fetches each service's current answers for the sample countries. It tries AAAA only if there is no A
 // answer.
-func (d *described) answers(ctx context.Context, c *client, services []string) error {
-	for _, s := range services[:min(len(services), maxServices)] {
+func (d *objectDescription) loadAnswers(ctx context.Context, c *apiClient, services []string) error {
+	for _, s := range services[:min(len(services), maxDescribedServices)] {
 		for _, typ := range []string{"A", "AAAA"} {
 			found := false
-			for _, country := range sampled {
+			for _, country := range sampleCountries {
 				clients := "country/" + country
-				e, _, err := decode[api.Explanation](read(c.Explain(ctx, &api.ExplainParams{Name: s, Type: typ, Client: clients}, header("Accept", "application/json"))))
+				e, _, err := decode[api.Explanation](readResponse(c.Explain(ctx, &api.ExplainParams{Name: s, Type: typ, Client: clients}, withHeader("Accept", "application/json"))))
 				if err != nil {
 					return err
 				}
 				for _, part := range e.Distribution {
 					found = found || len(part.Answers) > 0
-					d.Answers = append(d.Answers, answered{s, typ, clients, part.Probability, part.Answers, part.Endpoints})
+					d.Answers = append(d.Answers, countryAnswer{s, typ, clients, part.Probability, part.Answers, part.Endpoints})
 				}
 			}
 			if found {
@@ -340,30 +340,30 @@ func (d *described) answers(ctx context.Context, c *client, services []string) e
 	return nil
 }
 
-func completeDescribe(g *globals) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+func completeDescribe(g *globalFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return completeObject(g)(cmd, nil, begun)
+		return completeObject(g)(cmd, nil, prefix)
 	}
 }
 
 // completeObject completes KIND/NAME.
-func completeObject(g *globals) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		kind, _, ok := strings.Cut(begun, "/")
+func completeObject(g *globalFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		kind, _, ok := strings.Cut(prefix, "/")
 		if !ok {
-			return starting([]string{"region/", "pool/", "endpoint/", "service/", "zone/", "monitor/"}, begun), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return filterByPrefix([]string{"region/", "pool/", "endpoint/", "service/", "zone/", "monitor/"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
 		from := kindNames(kind)
 		if kind == "endpoint" {
 			from = endpointNames
 		}
-		names := g.names(cmd.Context(), from)
+		names := g.completions(cmd.Context(), from)
 		for i := range names {
 			names[i] = kind + "/" + names[i]
 		}
-		return starting(names, begun), cobra.ShellCompDirectiveNoFileComp
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }

@@ -10,20 +10,20 @@ import (
 )
 
 // detectionTime is how long a monitor takes to detect a hung endpoint.
-type detection struct {
+type detectionTime struct {
 	Expected policy.Duration `json:"expected"` // while the vantages that vote now keep working
 	AtMost   policy.Duration `json:"atMost"`   // when some of them are lost too
 }
 
 // detectionTimeOf returns the detection time of object, or nil unless it is a monitor that probes. endpoints must hold
 // only that monitor's checks.
-func detectionOf(cfg *policy.Config, object string, endpoints []api.EndpointHealth) *detection {
+func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.EndpointHealth) *detectionTime {
 	i := slices.IndexFunc(cfg.Monitors, func(m policy.Monitor) bool { return object == "monitor/"+m.Name })
 	if i < 0 || cfg.Monitors[i].Signal != nil {
 		return nil
 	}
 	m := cfg.Monitors[i].WithDefaults()
-	d := &detection{AtMost: m.DetectionTime(1)}
+	d := &detectionTime{AtMost: m.DetectionTime(1)}
 	for _, h := range endpoints {
 		for _, c := range h.Checks {
 			voting := 0
@@ -41,7 +41,7 @@ func detectionOf(cfg *policy.Config, object string, endpoints []api.EndpointHeal
 	return d
 }
 
-func (d *detection) print(w io.Writer) {
+func (d *detectionTime) print(w io.Writer) {
 	if d == nil {
 		return
 	}

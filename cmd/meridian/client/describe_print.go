@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func (d *described) print(cmd *cobra.Command) error {
+func (d *objectDescription) print(cmd *cobra.Command) error {
 	w := cmd.OutOrStdout()
 	fmt.Fprintf(w, "%s, revision %d\n\nSpec\n", d.Object, d.Revision)
 	text, err := document.EncodeValue(d.Spec, document.YAML)
@@ -34,10 +34,10 @@ func (d *described) print(cmd *cobra.Command) error {
 	}
 	if len(d.Health) > 0 {
 		fmt.Fprintln(w, "\nHealth")
-		k, _ := kindNamed("health")
+		k, _ := findKind("health")
 		var items []json.RawMessage
 		for _, h := range d.Health {
-			raw, err := json.Marshal(onAPage(h))
+			raw, err := json.Marshal(trimSamples(h))
 			if err != nil {
 				return err
 			}
@@ -47,14 +47,14 @@ func (d *described) print(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		table(w, k.heading, rows)
-		if d.alone {
-			if err := healthDetail(w, items[0]); err != nil {
+		printTable(w, k.heading, rows)
+		if d.singleEndpoint {
+			if err := printEndpointHealth(w, items[0]); err != nil {
 				return err
 			}
 		} else if rows := ballotRows(d.Health); len(rows) > 0 {
 			fmt.Fprintln(w, "\nBallots")
-			table(w, []string{"ENDPOINT", "MONITOR", "STATUS", "BALLOTS"}, rows)
+			printTable(w, []string{"ENDPOINT", "MONITOR", "STATUS", "BALLOTS"}, rows)
 		}
 	}
 	d.printControls(w)
@@ -63,13 +63,13 @@ func (d *described) print(cmd *cobra.Command) error {
 }
 
 // trimSamples returns a copy of h with at most three samples per check and vantage.
-func onAPage(h api.EndpointHealth) api.EndpointHealth {
-	const most = 3
+func trimSamples(h api.EndpointHealth) api.EndpointHealth {
+	const maxSamples = 3
 	h.Checks = slices.Clone(h.Checks)
 	for i := range h.Checks {
 		samples := slices.Clone(h.Checks[i].Samples)
 		for j := range samples {
-			samples[j].Samples = samples[j].Samples[:min(most, len(samples[j].Samples))]
+			samples[j].Samples = samples[j].Samples[:min(maxSamples, len(samples[j].Samples))]
 		}
 		h.Checks[i].Samples = samples
 	}
@@ -90,7 +90,7 @@ func ballotRows(list []api.EndpointHealth) (rows [][]string) {
 func ballotText(ballots []api.Ballot) string {
 	var votes []string
 	for _, b := range ballots {
-		vote := b.Vantage + " " + voted(b)
+		vote := b.Vantage + " " + voteText(b)
 		if b.Error != "" && b.Absent == "" {
 			vote += " (" + b.Error + ")"
 		}
@@ -99,7 +99,7 @@ func ballotText(ballots []api.Ballot) string {
 	return strings.Join(votes, ", ")
 }
 
-func (d *described) printControls(w io.Writer) {
+func (d *objectDescription) printControls(w io.Writer) {
 	if len(d.Controls) == 0 {
 		return
 	}
@@ -108,11 +108,11 @@ func (d *described) printControls(w io.Writer) {
 	for _, v := range d.Controls {
 		rows = append(rows, controlRow(v))
 	}
-	table(w, controlHeading, rows)
+	printTable(w, controlHeading, rows)
 }
 
 // printAnswers prints the current answers. Countries that get the same answer share a row.
-func (d *described) printAnswers(w io.Writer) {
+func (d *objectDescription) printAnswers(w io.Writer) {
 	if len(d.Answers) == 0 {
 		return
 	}
@@ -120,7 +120,7 @@ func (d *described) printAnswers(w io.Writer) {
 	type same struct{ service, share, answers, endpoints string }
 	var order []same
 	clients := map[same][]string{}
-	shares := answerShares(d.Answers)
+	shares := formatAnswerShares(d.Answers)
 	for i, a := range d.Answers {
 		var endpoints []string
 		for _, e := range a.Endpoints {
@@ -136,5 +136,5 @@ func (d *described) printAnswers(w io.Writer) {
 	for _, k := range order {
 		rows = append(rows, []string{k.service, strings.Join(clients[k], ","), k.share, k.answers, k.endpoints})
 	}
-	table(w, []string{"SERVICE", "CLIENTS", "SHARE", "ANSWER", "ENDPOINT"}, rows)
+	printTable(w, []string{"SERVICE", "CLIENTS", "SHARE", "ANSWER", "ENDPOINT"}, rows)
 }

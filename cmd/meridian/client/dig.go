@@ -44,7 +44,7 @@ type digAnswer struct {
 	Error   string   `json:"error,omitempty"`
 }
 
-func digCommand(g *globals) *cobra.Command {
+func digCommand(g *globalFlags) *cobra.Command {
 	var q digQuery
 	c := &cobra.Command{
 		Use:   "dig NAME [TYPE]",
@@ -59,7 +59,7 @@ Exits with 1 if a node does not respond.`,
 		Example: `  meridian dig www.example.com
   meridian dig www.example.com AAAA --client 91.10.0.0/24
   meridian dig example.com SOA --server 127.0.0.1:5301 --tcp`,
-		Args: nameAndType,
+		Args: nameAndTypeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, err := policy.ASCIIName(args[0])
 			if err != nil {
@@ -86,7 +86,7 @@ Exits with 1 if a node does not respond.`,
 }
 
 // run queries all servers in parallel and prints their answers. It fails if any server does not respond.
-func (q *digQuery) run(cmd *cobra.Command, g *globals) error {
+func (q *digQuery) run(cmd *cobra.Command, g *globalFlags) error {
 	msg, err := q.message()
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (q *digQuery) run(cmd *cobra.Command, g *globals) error {
 	}
 	var all sync.WaitGroup
 	for i := range list {
-		all.Go(func() { q.ask(cmd.Context(), msg.Copy(), &list[i]) })
+		all.Go(func() { q.exchange(cmd.Context(), msg.Copy(), &list[i]) })
 	}
 	all.Wait()
 	out := cmd.OutOrStdout()
@@ -106,11 +106,11 @@ func (q *digQuery) run(cmd *cobra.Command, g *globals) error {
 		if err != nil {
 			return err
 		}
-		if _, err := g.structured(out, append(body, '\n')); err != nil {
+		if _, err := g.printStructured(out, append(body, '\n')); err != nil {
 			return err
 		}
 	} else {
-		printDig(out, list)
+		printDigAnswers(out, list)
 	}
 	for _, a := range list {
 		if a.Error != "" {
@@ -149,7 +149,7 @@ func (q *digQuery) message() (*dns.Msg, error) {
 
 // targets returns an empty digAnswer for each server to query: those in --server, or else the first DNS address of each
 // node.
-func (q *digQuery) targets(ctx context.Context, g *globals) ([]digAnswer, error) {
+func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, error) {
 	var list []digAnswer
 	for _, s := range q.servers {
 		list = append(list, digAnswer{Server: withDNSPort(s)})
@@ -161,13 +161,13 @@ func (q *digQuery) targets(ctx context.Context, g *globals) ([]digAnswer, error)
 	if err != nil {
 		return nil, err
 	}
-	status, _, err := decode[api.ClusterStatus](read(conn.GetCluster(ctx)))
+	status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(ctx)))
 	if err != nil {
 		return nil, err
 	}
 	for _, m := range status.Members {
 		if len(m.Dns) > 0 {
-			list = append(list, digAnswer{Node: m.Node, Server: reachableAt(m.Dns[0], m.Cluster)})
+			list = append(list, digAnswer{Node: m.Node, Server: dialableAddress(m.Dns[0], m.Cluster)})
 		}
 	}
 	if len(list) == 0 {
@@ -178,7 +178,7 @@ func (q *digQuery) targets(ctx context.Context, g *globals) ([]digAnswer, error)
 
 // dialableAddress returns the address at which to query a DNS listener. If the node listens on all addresses, it uses
 // the host of the node's cluster address.
-func reachableAt(listen, cluster string) string {
+func dialableAddress(listen, cluster string) string {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {
 		return listen
@@ -193,7 +193,7 @@ func reachableAt(listen, cluster string) string {
 }
 
 // exchange sends msg to a.Server and stores the response in a. It retries a truncated response over TCP.
-func (q *digQuery) ask(ctx context.Context, msg *dns.Msg, a *digAnswer) {
+func (q *digQuery) exchange(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	network := "udp"
@@ -230,9 +230,9 @@ func (q *digQuery) ask(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 }
 
 // printDigAnswers prints each server's answer, and whether the answers agree.
-func printDig(w io.Writer, list []digAnswer) {
+func printDigAnswers(w io.Writer, list []digAnswer) {
 	var rows [][]string
-	said := map[string][]string{}
+	serversByAnswer := map[string][]string{}
 	for _, a := range list {
 		scope, ttl := "-", "-"
 		if a.Scope != nil {
@@ -246,17 +246,17 @@ func printDig(w io.Writer, list []digAnswer) {
 			answers = a.Error
 		} else {
 			key := orDash(answers) + " (" + a.Status + ")"
-			said[key] = append(said[key], cmp.Or(a.Node, a.Server))
+			serversByAnswer[key] = append(serversByAnswer[key], cmp.Or(a.Node, a.Server))
 		}
 		rows = append(rows, []string{orDash(a.Node), a.Server, a.Status, ttl, scope, orDash(answers)})
 	}
 	slices.SortStableFunc(rows, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
-	table(w, []string{"NODE", "SERVER", "STATUS", "TTL", "SCOPE", "ANSWER"}, rows)
+	printTable(w, []string{"NODE", "SERVER", "STATUS", "TTL", "SCOPE", "ANSWER"}, rows)
 	switch answered := len(list) - countErrors(list); {
-	case len(said) > 1:
+	case len(serversByAnswer) > 1:
 		fmt.Fprintln(w, "The answers differ:")
-		for _, key := range slices.Sorted(maps.Keys(said)) {
-			fmt.Fprintf(w, "  %s: %s\n", strings.Join(said[key], ", "), key)
+		for _, key := range slices.Sorted(maps.Keys(serversByAnswer)) {
+			fmt.Fprintf(w, "  %s: %s\n", strings.Join(serversByAnswer[key], ", "), key)
 		}
 		fmt.Fprintln(w, "This is normal for weighted services. Otherwise, check meridian cluster status.")
 	case answered > 1:

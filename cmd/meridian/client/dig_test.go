@@ -12,7 +12,7 @@ import (
 
 // startNameServer starts a DNS server that answers every query with one A record, and with scope 20 if it has a client
 // subnet. It returns the server's address.
-func nameServer(t *testing.T, address string) string {
+func startNameServer(t *testing.T, address string) string {
 	t.Helper()
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -41,9 +41,9 @@ func nameServer(t *testing.T, address string) string {
 }
 
 func TestDig(t *testing.T) {
-	a, b, c := nameServer(t, "192.0.2.1"), nameServer(t, "192.0.2.1"), nameServer(t, "192.0.2.2")
+	a, b, c := startNameServer(t, "192.0.2.1"), startNameServer(t, "192.0.2.1"), startNameServer(t, "192.0.2.2")
 	run := func(args ...string) (string, int) {
-		return meridianAt(t, "http://127.0.0.1:1", append([]string{"dig"}, args...)...)
+		return runArgs(t, "http://127.0.0.1:1", append([]string{"dig"}, args...)...)
 	}
 	out, code := run("www.example.com", "--client", "91.10.0.0/24", "--server", a+","+b)
 	if code != 0 || !strings.Contains(out, "All 2 responses agree.") || !strings.Contains(out, "/20") {
@@ -67,19 +67,19 @@ func TestDig(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &list); err != nil || len(list) != 1 || fmt.Sprint(list[0].Answers) != "[192.0.2.1]" {
 		t.Errorf("%v %s", err, out)
 	}
-	for _, wrong := range [][]string{{"a..b"}, {"x", "NONSENSE"}, {"x", "--client", "Berlin"}, {}} {
-		if out, code := run(append(wrong, "--server", a)...); code != 1 {
-			t.Errorf("%q: exit code %d: %s", wrong, code, out)
+	for _, invalid := range [][]string{{"a..b"}, {"x", "NONSENSE"}, {"x", "--client", "Berlin"}, {}} {
+		if out, code := run(append(invalid, "--server", a)...); code != 1 {
+			t.Errorf("%q: exit code %d: %s", invalid, code, out)
 		}
 	}
 }
 
-func TestReachableAt(t *testing.T) {
+func TestDialableAddress(t *testing.T) {
 	for _, c := range [][3]string{
 		{"127.0.0.1:5301", "192.0.2.1:7300", "127.0.0.1:5301"}, {"0.0.0.0:53", "192.0.2.1:7300", "192.0.2.1:53"},
 		{"[::]:53", "[2001:db8::1]:7300", "[2001:db8::1]:53"}, {":53", "192.0.2.1:7300", "192.0.2.1:53"}, {"ns1.example.com:53", "192.0.2.1:1", "ns1.example.com:53"},
 	} {
-		if got := reachableAt(c[0], c[1]); got != c[2] {
+		if got := dialableAddress(c[0], c[1]); got != c[2] {
 			t.Errorf("reachableAt(%s, %s) = %s, want %s", c[0], c[1], got, c[2])
 		}
 	}

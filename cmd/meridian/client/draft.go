@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func draftCommand(g *globals) *cobra.Command {
+func draftCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "draft",
 		Short: "Propose, review, canary and publish changes",
@@ -34,31 +34,31 @@ To require approved drafts for certain objects, add reviewRules to the configura
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(draftList(g), draftShow(g), draftCreate(g), draftReview(g, "approve"), draftReview(g, "reject"), draftCanary(g), draftPublish(g), draftWithdraw(g))
+	c.AddCommand(draftListCommand(g), draftShowCommand(g), draftCreateCommand(g), draftReviewCommand(g, "approve"), draftReviewCommand(g, "reject"), draftCanaryCommand(g), draftPublishCommand(g), draftWithdrawCommand(g))
 	return c
 }
 
-func draftList(g *globals) *cobra.Command {
+func draftListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the drafts",
 		Example: "  meridian draft list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListDrafts(ctx)
 			}, func(out io.Writer, list api.DraftList) {
 				var rows [][]string
 				for _, v := range list.Items {
-					rows = append(rows, []string{v.Id, second(v.CreatedAt), cmp.Or(v.AuthorName, v.Author, "-"), draftState(v), reviewsText(v), v.Title})
+					rows = append(rows, []string{v.Id, formatTime(v.CreatedAt), cmp.Or(v.AuthorName, v.Author, "-"), draftStateText(v), reviewsText(v), v.Title})
 				}
-				table(out, []string{"ID", "MADE", "BY", "STATE", "REVIEWS", "TITLE"}, rows)
+				printTable(out, []string{"ID", "MADE", "BY", "STATE", "REVIEWS", "TITLE"}, rows)
 			})
 		},
 	}
 }
 
-func draftState(v api.Draft) string {
+func draftStateText(v api.Draft) string {
 	if v.Canary != nil && v.State == "open" {
 		return "canary " + string(v.Canary.State)
 	}
@@ -82,14 +82,14 @@ func reviewsText(v api.Draft) string {
 }
 
 // withDraftIDArg makes c require and complete a draft ID, and returns c.
-func draftArgs(g *globals, c *cobra.Command) *cobra.Command {
-	c.Args, c.ValidArgsFunction = exactly("ID", "from meridian draft list"), complete(g, draftNames)
+func withDraftIDArg(g *globalFlags, c *cobra.Command) *cobra.Command {
+	c.Args, c.ValidArgsFunction = exactlyOneArg("ID", "from meridian draft list"), completeArgs(g, draftNames)
 	return c
 }
 
 // draftNames lists the open drafts with their titles, for completion.
-func draftNames(ctx context.Context, c *client) (names []string) {
-	list, _, err := decode[api.DraftList](read(c.ListDrafts(ctx)))
+func draftNames(ctx context.Context, c *apiClient) (names []string) {
+	list, _, err := decode[api.DraftList](readResponse(c.ListDrafts(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -101,30 +101,30 @@ func draftNames(ctx context.Context, c *client) (names []string) {
 	return names
 }
 
-func draftShow(g *globals) *cobra.Command {
-	return draftArgs(g, &cobra.Command{
+func draftShowCommand(g *globalFlags) *cobra.Command {
+	return withDraftIDArg(g, &cobra.Command{
 		Use:     "show ID",
 		Short:   "Show a draft's changes, reviews and effect on clients",
 		Example: "  meridian draft show d17",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.GetDraft(ctx, args[0])
 			}, func(out io.Writer, v api.DraftShown) {
 				d := v.Draft
-				fmt.Fprintf(out, "%s  %s\n%s; created by %s, %s, based on revision %d\n", d.Id, d.Title, draftState(d), cmp.Or(d.AuthorName, d.Author, "-"), second(d.CreatedAt), d.Base)
+				fmt.Fprintf(out, "%s  %s\n%s; created by %s, %s, based on revision %d\n", d.Id, d.Title, draftStateText(d), cmp.Or(d.AuthorName, d.Author, "-"), formatTime(d.CreatedAt), d.Base)
 				for _, w := range d.Reviews {
-					said := "approved"
+					verdict := "approved"
 					if !w.Approve {
-						said = "rejected"
+						verdict = "rejected"
 					}
-					fmt.Fprintf(out, "%s by %s, %s", said, cmp.Or(w.ActorName, w.Actor), second(w.At))
+					fmt.Fprintf(out, "%s by %s, %s", verdict, cmp.Or(w.ActorName, w.Actor), formatTime(w.At))
 					if w.Comment != "" {
 						fmt.Fprintf(out, ": %s", w.Comment)
 					}
 					fmt.Fprintln(out)
 				}
 				if k := d.Canary; k != nil {
-					fmt.Fprintf(out, "canary %s on %s, %s to %s", k.State, strings.Join(k.Nodes, ", "), second(k.StartedAt), second(k.EndsAt))
+					fmt.Fprintf(out, "canary %s on %s, %s to %s", k.State, strings.Join(k.Nodes, ", "), formatTime(k.StartedAt), formatTime(k.EndsAt))
 					if len(k.AbortWhen) > 0 {
 						fmt.Fprintf(out, ", aborts when %s", strings.Join(k.AbortWhen, " or "))
 					}
@@ -138,10 +138,10 @@ func draftShow(g *globals) *cobra.Command {
 				}
 				fmt.Fprintln(out)
 				printChanges(out, v.Changes)
-				if v.Effects != nil && (len(v.Effects)+v.Records > 0 || !slices.ContainsFunc(v.Changes, movesKeys)) {
+				if v.Effects != nil && (len(v.Effects)+v.Records > 0 || !slices.ContainsFunc(v.Changes, startsDNSSECSteps)) {
 					printEffects(out, v.Effects, v.Records)
 				}
-				printBehind(out, v)
+				printDraftHealth(out, v)
 				printWarnings(out, v.Warnings)
 				if !v.Fits {
 					fmt.Fprintf(out, "Cannot be published now: %s\n", v.Problem)
@@ -153,7 +153,7 @@ func draftShow(g *globals) *cobra.Command {
 
 // printDraftHealth prints the available endpoints of the services that a draft changes, and the state of its canary's
 // abort conditions.
-func printBehind(out io.Writer, v api.DraftShown) {
+func printDraftHealth(out io.Writer, v api.DraftShown) {
 	if len(v.Health) > 0 {
 		fmt.Fprintln(out, "Available endpoints (up and not drained):")
 		for _, h := range v.Health {
@@ -174,11 +174,11 @@ func printBehind(out io.Writer, v api.DraftShown) {
 	}
 }
 
-func draftCreate(g *globals) *cobra.Command {
+func draftCreateCommand(g *globalFlags) *cobra.Command {
 	var file, title, into string
 	var prune, force bool
-	var back, undone uint64
-	var rehearse *dry
+	var rollbackTo, undone uint64
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "create --title TEXT (-f FILE | --rollback REVISION | --undo REVISION)",
 		Short: "Create a draft from a document, a rollback or an undo",
@@ -209,25 +209,25 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 			} else if undoes {
 				body["undo"], body["force"] = undone, force
 			} else {
-				body["rollback"], body["force"] = back, force
+				body["rollback"], body["force"] = rollbackTo, force
 			}
-			return sendDraft(cmd, g, rehearse, into, body)
+			return sendDraft(cmd, g, dryRun, into, body)
 		},
 	}
-	rehearse = dryFlag(c)
+	dryRun = addDryRunFlag(c)
 	c.Flags().StringVarP(&file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().StringVar(&title, "title", "", "one-line summary of the change")
 	c.Flags().StringVar(&into, "into", "", "ID of an existing draft to replace")
 	c.Flags().BoolVar(&prune, "prune", false, "delete objects that are not in the document")
 	c.Flags().BoolVar(&force, "force", false, forceUsage)
 	c.Flags().Uint64Var(&undone, "undo", 0, "propose undoing this one revision")
-	c.Flags().Uint64Var(&back, "rollback", 0, "propose rolling back to this revision")
+	c.Flags().Uint64Var(&rollbackTo, "rollback", 0, "propose rolling back to this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")
 	return c
 }
 
 // sendDraft creates a draft, or replaces the content of the one named by into.
-func sendDraft(cmd *cobra.Command, g *globals, rehearse *dry, into string, body any) error {
+func sendDraft(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, into string, body any) error {
 	sent, err := json.Marshal(body)
 	if err != nil {
 		return err
@@ -243,52 +243,52 @@ func sendDraft(cmd *cobra.Command, g *globals, rehearse *dry, into string, body 
 		}
 		return conn.CreateDraftWithBody(ctx, nil, "application/json", strings.NewReader(string(sent)))
 	}
-	if done, err := rehearse.show(cmd, g, conn, call, "the draft only; no DNS answers change"); done || err != nil {
+	if done, err := dryRun.preview(cmd, g, conn, call, "the draft only; no DNS answers change"); done || err != nil {
 		return err
 	}
-	made, r, err := decode[api.DraftWritten](read(call()))
+	created, r, err := decode[api.DraftWritten](readResponse(call()))
 	if err != nil {
 		return err
 	}
 	out := cmd.OutOrStdout()
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Created draft %s. Review it: meridian draft show %s\n", made.Id, made.Id)
-	undo(out, "draft", "withdraw", made.Id)
+	fmt.Fprintf(out, "Created draft %s. Review it: meridian draft show %s\n", created.Id, created.Id)
+	printUndo(out, "draft", "withdraw", created.Id)
 	return nil
 }
 
 // draftActionCommand makes c a command that takes a draft ID, sends call, and prints the result with after. --dry-run
 // prints impact.
-func draftAct(g *globals, c *cobra.Command, touches string, call func(cmd *cobra.Command, conn *client, id string) (*http.Response, error), after func(cmd *cobra.Command, id string, w api.WriteResult)) *cobra.Command {
-	var rehearse *dry
+func draftActionCommand(g *globalFlags, c *cobra.Command, impact string, call func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error), after func(cmd *cobra.Command, id string, w api.WriteResult)) *cobra.Command {
+	var dryRun *dryRunner
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, err := g.connect()
 		if err != nil {
 			return err
 		}
 		send := func() (*http.Response, error) { return call(cmd, conn, args[0]) }
-		if done, err := rehearse.show(cmd, g, conn, send, touches); done || err != nil {
+		if done, err := dryRun.preview(cmd, g, conn, send, impact); done || err != nil {
 			return err
 		}
-		result, r, err := decode[api.WriteResult](read(send()))
+		result, r, err := decode[api.WriteResult](readResponse(send()))
 		if err != nil {
 			return err
 		}
 		out := cmd.OutOrStdout()
-		if done, err := g.structured(out, r.body); done || err != nil {
+		if done, err := g.printStructured(out, r.body); done || err != nil {
 			return err
 		}
 		after(cmd, args[0], result)
 		return nil
 	}
-	rehearse = dryFlag(c)
-	return draftArgs(g, c)
+	dryRun = addDryRunFlag(c)
+	return withDraftIDArg(g, c)
 }
 
 // draftReviewCommand returns draft approve or draft reject, depending on verdict.
-func draftReview(g *globals, verdict string) *cobra.Command {
+func draftReviewCommand(g *globalFlags, verdict string) *cobra.Command {
 	var comment string
 	done, short := "Approved", "Approve someone else's draft"
 	if verdict == "reject" {
@@ -296,17 +296,17 @@ func draftReview(g *globals, verdict string) *cobra.Command {
 	}
 	c := &cobra.Command{Use: verdict + " ID", Short: short, Example: "  meridian draft " + verdict + " d17 --comment \"the weights add up\""}
 	c.Flags().StringVar(&comment, "comment", "", "review comment")
-	return draftAct(g, c, "the draft's reviews only; no DNS answers change",
-		func(cmd *cobra.Command, conn *client, id string) (*http.Response, error) {
+	return draftActionCommand(g, c, "the draft's reviews only; no DNS answers change",
+		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
 			return conn.ReviewDraft(cmd.Context(), id, nil, api.ReviewWrite{Verdict: api.ReviewWriteVerdict(verdict), Comment: comment})
 		},
 		func(cmd *cobra.Command, id string, _ api.WriteResult) {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s draft %s.\n", done, id)
-			noUndo(cmd.OutOrStdout(), "review the draft again; your latest review counts")
+			printNoUndo(cmd.OutOrStdout(), "review the draft again; your latest review counts")
 		})
 }
 
-func draftCanary(g *globals) *cobra.Command {
+func draftCanaryCommand(g *globalFlags) *cobra.Command {
 	var body api.CanaryWrite
 	var end bool
 	c := &cobra.Command{
@@ -327,8 +327,8 @@ Endpoints that the draft adds are not probed until it is published.`,
 	c.Flags().BoolVar(&body.Hold, "hold", false, "do not publish automatically when the time is up")
 	c.Flags().StringArrayVar(&body.AbortWhen, "abort-when", nil, "abort on this condition, such as down:pool/NAME or signal:NAME (repeatable)")
 	c.Flags().BoolVar(&end, "end", false, "stop the canary now")
-	return draftAct(g, c, "DNS answers from the canary nodes",
-		func(cmd *cobra.Command, conn *client, id string) (*http.Response, error) {
+	return draftActionCommand(g, c, "DNS answers from the canary nodes",
+		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
 			if end {
 				return conn.EndCanary(cmd.Context(), id, nil)
 			}
@@ -338,46 +338,46 @@ Endpoints that the draft adds are not probed until it is published.`,
 			out := cmd.OutOrStdout()
 			if end {
 				fmt.Fprintf(out, "Stopped the canary of draft %s.\n", id)
-				noUndo(out, "start a new canary")
+				printNoUndo(out, "start a new canary")
 				return
 			}
 			fmt.Fprintf(out, "Draft %s is live on %s for %s. Follow it: meridian draft show %s\n", id, strings.Join(body.Nodes, ", "), body.For, id)
-			printAfter(out, nil, w.Unpublished, w.Warnings)
-			undo(out, "draft", "canary", id, "--end")
+			printWriteStatus(out, nil, w.Unpublished, w.Warnings)
+			printUndo(out, "draft", "canary", id, "--end")
 		})
 }
 
-func draftPublish(g *globals) *cobra.Command {
+func draftPublishCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "publish ID", Short: "Publish a draft to all nodes", Example: "  meridian draft publish d17"}
-	reasonFlag(c, g)
-	overrideFlag(c, g)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
 	var keys bool
-	return draftAct(g, c, "the objects in the draft (see meridian draft show)",
-		func(cmd *cobra.Command, conn *client, id string) (*http.Response, error) {
-			shown, _, err := decode[api.DraftShown](read(conn.GetDraft(cmd.Context(), id)))
-			keys = err == nil && slices.ContainsFunc(shown.Changes, movesKeys) // publishing reports its own errors
+	return draftActionCommand(g, c, "the objects in the draft (see meridian draft show)",
+		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
+			shown, _, err := decode[api.DraftShown](readResponse(conn.GetDraft(cmd.Context(), id)))
+			keys = err == nil && slices.ContainsFunc(shown.Changes, startsDNSSECSteps) // publishing reports its own errors
 			return conn.PublishDraft(cmd.Context(), id, nil)
 		},
 		func(cmd *cobra.Command, id string, w api.WriteResult) {
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Published draft %s as revision %d.\n", id, w.Revision)
-			printAfter(out, w.Nodes, w.Unpublished, w.Warnings)
+			printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
 			if keys {
-				noUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
+				printNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
 				return
 			}
-			undo(out, "rollback", strconv.FormatUint(w.Revision-1, 10))
+			printUndo(out, "rollback", strconv.FormatUint(w.Revision-1, 10))
 		})
 }
 
-func draftWithdraw(g *globals) *cobra.Command {
+func draftWithdrawCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "withdraw ID", Short: "Close a draft without publishing it", Example: "  meridian draft withdraw d17"}
-	return draftAct(g, c, "the draft and its canary, if any",
-		func(cmd *cobra.Command, conn *client, id string) (*http.Response, error) {
+	return draftActionCommand(g, c, "the draft and its canary, if any",
+		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
 			return conn.WithdrawDraft(cmd.Context(), id, nil)
 		},
 		func(cmd *cobra.Command, id string, _ api.WriteResult) {
 			fmt.Fprintf(cmd.OutOrStdout(), "Withdrew draft %s.\n", id)
-			noUndo(cmd.OutOrStdout(), "create a new draft")
+			printNoUndo(cmd.OutOrStdout(), "create a new draft")
 		})
 }

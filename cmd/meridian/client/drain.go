@@ -17,12 +17,12 @@ import (
 )
 
 // targetForms lists the forms of a control's target, for help and errors.
-const targets = policy.TargetForms
+const targetForms = policy.TargetForms
 
 // targetFormsHelp is targetForms, wrapped and indented for help texts.
-var targetLines = "  " + strings.Replace(targets, " endpoint/", "\n  endpoint/", 1)
+var targetFormsHelp = "  " + strings.Replace(targetForms, " endpoint/", "\n  endpoint/", 1)
 
-func drainCommand(g *globals) *cobra.Command {
+func drainCommand(g *globalFlags) *cobra.Command {
 	f := &controlFlags{body: api.ControlRequest{Action: "drain"}}
 	c := &cobra.Command{
 		Use:   "drain TARGET --reason TEXT",
@@ -31,7 +31,7 @@ func drainCommand(g *globals) *cobra.Command {
 drained endpoints is rejected. To end a drain, run meridian undrain.
 
 TARGET is one of
-` + targetLines + `.
+` + targetFormsHelp + `.
 
 The command returns once every reachable node has stopped serving TARGET. Resolvers can
 still serve cached answers for one TTL, called the TTL window. Use --wait before you power
@@ -44,27 +44,27 @@ whenever nothing else works for them; do not power it off then.
 
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
 --back-when rolls them back. Both take one of these conditions:
-` + conditions + `.`,
+` + conditionFormsHelp + `.`,
 		Example: `  meridian drain region/us-east --reason "power maintenance" --for 2h
   meridian drain endpoint/web-us-east/a --reason "disk is failing" --wait
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"`,
-		Args: exactly("TARGET", targets), ValidArgsFunction: complete(g, targetNames),
+		Args: exactlyOneArg("TARGET", targetForms), ValidArgsFunction: completeArgs(g, targetNames),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 	}
-	f.add(c, g)
-	f.addRamp(c)
-	f.glass.add(c)
+	f.addFlags(c, g)
+	f.addRampFlags(c)
+	f.breakGlass.addFlags(c)
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
 	return c
 }
 
 // conditionFormsHelp lists the conditions that --pause-when and --back-when accept.
-const conditions = "  down:TARGET, signal:NAME, load:pool/NAME>90 (percent of its capacity),\n  load:region/NAME>90 or latency:region/NAME>250ms"
+const conditionFormsHelp = "  down:TARGET, signal:NAME, load:pool/NAME>90 (percent of its capacity),\n  load:region/NAME>90 or latency:region/NAME>250ms"
 
 // exactlyOneArg returns a validator that requires one argument. Its error gives the argument's name and the hint what.
-func exactly(name, what string) cobra.PositionalArgs {
+func exactlyOneArg(name, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
 			return fmt.Errorf("%s needs exactly one %s (%s) but got %d; see %s --help", cmd.CommandPath(), name, what, len(args), cmd.CommandPath())
@@ -73,8 +73,8 @@ func exactly(name, what string) cobra.PositionalArgs {
 	}
 }
 
-func undrainCommand(g *globals) *cobra.Command {
-	return lifting(g, &cobra.Command{
+func undrainCommand(g *globalFlags) *cobra.Command {
+	return liftControlsCommand(g, &cobra.Command{
 		Use:   "undrain TARGET|ID",
 		Short: "Return a drained target to service",
 		Long: `Lift one drain by ID, or all drains on a target. Other drains still apply: undraining
@@ -82,40 +82,40 @@ pool/web does not lift a drain on its region.
 
 With --over, clients return gradually and the drain is lifted at the end.`,
 		Example: "  meridian undrain region/us-east\n  meridian undrain c17\n  meridian undrain region/us-east --over 10m",
-		Args:    exactly("TARGET or ID", "from meridian get controls"), ValidArgsFunction: complete(g, drainedNames("drain")),
+		Args:    exactlyOneArg("TARGET or ID", "from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
 
-func liftCommand(g *globals) *cobra.Command {
-	return lifting(g, &cobra.Command{
+func liftCommand(g *globalFlags) *cobra.Command {
+	return liftControlsCommand(g, &cobra.Command{
 		Use:   "lift TARGET|ID",
 		Short: "Lift a drain, share or forced state",
 		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
 down. Other controls that cover the same endpoints still apply.`,
 		Example: "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
-		Args:    exactly("TARGET or ID", "from meridian get controls"), ValidArgsFunction: complete(g, drainedNames("")),
+		Args:    exactlyOneArg("TARGET or ID", "from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
 	}, "", "under any control")
 }
 
 // liftControlsCommand makes c a command that lifts controls by ID or target. A target matches controls with the given
 // action, or all controls if action is "". word completes the error "TARGET is not ...".
-func lifting(g *globals, c *cobra.Command, action, word string) *cobra.Command {
-	var glass breakGlassFlags
+func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) *cobra.Command {
+	var breakGlass breakGlassFlags
 	var over string
-	rehearse := dryFlag(c)
+	dryRun := addDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		params, err := overParams(over)
+		params, err := gradualLiftParams(over)
 		if err != nil {
 			return err
 		}
-		if err := glass.apply(g); err != nil {
+		if err := breakGlass.apply(g); err != nil {
 			return err
 		}
 		conn, err := g.connect()
 		if err != nil {
 			return err
 		}
-		list, _, err := decode[api.ControlList](read(conn.ListControls(cmd.Context())))
+		list, _, err := decode[api.ControlList](readResponse(conn.ListControls(cmd.Context())))
 		if err != nil {
 			return err
 		}
@@ -134,40 +134,42 @@ func lifting(g *globals, c *cobra.Command, action, word string) *cobra.Command {
 			}
 			return fmt.Errorf("%s is not %s; current controls: %s", args[0], word, strings.Join(others, ", "))
 		}
-		return lift(cmd, g, conn, found, params, rehearse)
+		return liftControls(cmd, g, conn, found, params, dryRun)
 	}
 	c.Flags().StringVar(&over, "over", "", "return clients gradually over this period, such as 10m (default: all at once)")
-	glass.add(c)
-	reasonFlag(c, g)
-	overrideFlag(c, g)
+	breakGlass.addFlags(c)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
 	return c
 }
 
 // durationUntil formats the time until at as a flag value, in whole seconds and at least 1s.
-func left(at time.Time) string { return max(time.Second, time.Until(at).Round(time.Second)).String() }
+func durationUntil(at time.Time) string {
+	return max(time.Second, time.Until(at).Round(time.Second)).String()
+}
 
 // gradualLiftParams converts --over to the parameters of DeleteControl. It returns nil if over is empty.
-func overParams(over string) (*api.DeleteControlParams, error) {
+func gradualLiftParams(over string) (*api.DeleteControlParams, error) {
 	if over == "" {
 		return nil, nil
 	}
-	d, err := ahead("over", over)
+	d, err := parsePositiveDuration("over", over)
 	return &api.DeleteControlParams{Over: d}, err
 }
 
 // liftControls deletes the given controls, and prints the commands that would create them again.
-func lift(cmd *cobra.Command, g *globals, conn *client, found []api.Control, params *api.DeleteControlParams, rehearse *dry) error {
+func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []api.Control, params *api.DeleteControlParams, dryRun *dryRunner) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	var bodies []json.RawMessage
 	for i, v := range found {
 		call := func() (*http.Response, error) { return conn.DeleteControl(ctx, v.Id, params) }
-		if done, err := rehearse.show(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, v.Target, v.Id)); done || err != nil {
+		if done, err := dryRun.preview(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, v.Target, v.Id)); done || err != nil {
 			if err != nil || i == len(found)-1 {
 				return err
 			}
 			continue
 		}
-		result, r, err := decode[api.WriteResult](read(call()))
+		result, r, err := decode[api.WriteResult](readResponse(call()))
 		if err != nil {
 			return fmt.Errorf("cannot lift %s on %s: %w", v.Id, v.Target, err)
 		}
@@ -181,27 +183,27 @@ func lift(cmd *cobra.Command, g *globals, conn *client, found []api.Control, par
 			fmt.Fprintf(out, "Lifting the %s of %s (%s) gradually over %s.\n", v.Action, v.Target, v.Id, params.Over)
 		}
 		if i == len(found)-1 {
-			printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
+			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 		}
 	}
 	if g.output == "table" {
 		for _, v := range found {
-			again := append(commandOf(v), "--reason", v.Reason)
+			recreate := append(controlCommandLine(v), "--reason", v.Reason)
 			if v.Phase == "planned" || v.Phase == "near" {
-				again = append(again, "--in", left(v.StartsAt))
+				recreate = append(recreate, "--in", durationUntil(v.StartsAt))
 			}
 			if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // resume the ramp at its current step
 				steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
-				again = append(again, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
+				recreate = append(recreate, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
 			}
 			if !v.ExpiresAt.IsZero() { // keep the remaining duration
-				lasts := left(v.ExpiresAt)
+				lifetime := durationUntil(v.ExpiresAt)
 				if v.StartsAt.After(time.Now()) {
-					lasts = v.ExpiresAt.Sub(v.StartsAt).String()
+					lifetime = v.ExpiresAt.Sub(v.StartsAt).String()
 				}
-				again = append(again, "--for", lasts)
+				recreate = append(recreate, "--for", lifetime)
 			}
-			undo(out, again...)
+			printUndo(out, recreate...)
 		}
 		return nil
 	}
@@ -209,28 +211,28 @@ func lift(cmd *cobra.Command, g *globals, conn *client, found []api.Control, par
 	if err != nil {
 		return err
 	}
-	_, err = g.structured(out, append(all, '\n'))
+	_, err = g.printStructured(out, append(all, '\n'))
 	return err
 }
 
 // breakGlassFlags holds the flags that let a command act on a single node with that node's own token, while the cluster
 // has no leader.
 type breakGlassFlags struct {
-	on   bool
-	file string
+	enabled bool
+	file    string
 }
 
-func (b *breakGlassFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&b.on, "break-glass", false, "act on this node only, while it has no leader; such drains last 1h (--for: up to 24h)")
+func (b *breakGlassFlags) addFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&b.enabled, "break-glass", false, "act on this node only, while it has no leader; such drains last 1h (--for: up to 24h)")
 	c.Flags().StringVar(&b.file, "token-file", "", "for --break-glass: path to breakglass.token in the node's data directory")
 }
 
 // apply replaces the user's token in g with the node's break-glass token, if --break-glass is set.
-func (b *breakGlassFlags) apply(g *globals) error {
+func (b *breakGlassFlags) apply(g *globalFlags) error {
 	switch {
-	case !b.on && b.file == "":
+	case !b.enabled && b.file == "":
 		return nil
-	case !b.on:
+	case !b.enabled:
 		return errors.New("--token-file requires --break-glass; set MERIDIAN_TOKEN for other tokens")
 	case b.file == "":
 		return errors.New("--break-glass needs --token-file with the path to breakglass.token in the node's data directory")

@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func drillCommand(g *globals) *cobra.Command {
+func drillCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "drill",
 		Short: "Run failover drills and read their reports",
@@ -31,18 +31,18 @@ abort conditions becomes true. It always removes its own controls.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(drillPlans(g), drillPreflight(g), drillStart(g), drillList(g), drillShow(g), drillAct(g, "abort"), drillAct(g, "approve"), drillReport(g))
+	c.AddCommand(drillPlansCommand(g), drillPreflightCommand(g), drillStartCommand(g), drillListCommand(g), drillShowCommand(g), drillActionCommand(g, "abort"), drillActionCommand(g, "approve"), drillReportCommand(g))
 	return c
 }
 
-func drillPlans(g *globals) *cobra.Command {
+func drillPlansCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "plans",
 		Short:   "List the drill plans",
 		Example: "  meridian drill plans",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListDrillPlans(ctx)
 			}, func(out io.Writer, list api.DrillPlanList) {
 				var rows [][]string
@@ -51,16 +51,16 @@ func drillPlans(g *globals) *cobra.Command {
 					if p.Schedule != nil {
 						when = p.Schedule.Cron
 					}
-					rows = append(rows, []string{p.Name, planText(&p), orDash(p.Hold), orDash(p.Rto), when, orDash(p.Title)})
+					rows = append(rows, []string{p.Name, drillPlanSummary(&p), orDash(p.Hold), orDash(p.Rto), when, orDash(p.Title)})
 				}
-				table(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
+				printTable(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
 			})
 		},
 	}
 }
 
 // drillPlanSummary describes a drill plan in a few words.
-func planText(p *api.DrillPlan) string {
+func drillPlanSummary(p *api.DrillPlan) string {
 	switch m := p.Simulate; {
 	case len(p.Evacuate) > 0:
 		return "evacuate " + strings.Join(p.Evacuate, ", ")
@@ -76,20 +76,20 @@ func planText(p *api.DrillPlan) string {
 }
 
 // drillPlanNames lists the drill plans with their titles, for completion.
-func drillPlanNames(ctx context.Context, c *client) (names []string) {
-	list, _, err := decode[api.DrillPlanList](read(c.ListDrillPlans(ctx)))
+func drillPlanNames(ctx context.Context, c *apiClient) (names []string) {
+	list, _, err := decode[api.DrillPlanList](readResponse(c.ListDrillPlans(ctx)))
 	if err != nil {
 		return nil
 	}
 	for _, p := range list.Items {
-		names = append(names, p.Name+"\t"+cmp.Or(p.Title, planText(&p)))
+		names = append(names, p.Name+"\t"+cmp.Or(p.Title, drillPlanSummary(&p)))
 	}
 	return names
 }
 
 // activeDrillNames lists the unfinished drill runs, for completion.
-func drillNames(ctx context.Context, c *client) (names []string) {
-	list, _, err := decode[api.DrillList](read(c.ListDrills(ctx)))
+func activeDrillNames(ctx context.Context, c *apiClient) (names []string) {
+	list, _, err := decode[api.DrillList](readResponse(c.ListDrills(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -101,18 +101,18 @@ func drillNames(ctx context.Context, c *client) (names []string) {
 	return names
 }
 
-func drillPreflight(g *globals) *cobra.Command {
+func drillPreflightCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "preflight PLAN",
 		Short:   "Check whether a drill can start now",
 		Example: "  meridian drill preflight weekly",
-		Args:    exactly("PLAN", "from meridian drill plans"), ValidArgsFunction: complete(g, drillPlanNames),
+		Args:    exactlyOneArg("PLAN", "from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			failed := ""
-			err := present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			err := callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.PreflightDrill(ctx, args[0])
 			}, func(out io.Writer, v api.Preflight) {
-				printChecks(out, v.Checks)
+				printPreflightChecks(out, v.Checks)
 				for _, c := range v.Checks {
 					if c.Result == "fail" && failed == "" {
 						failed = c.Name
@@ -130,18 +130,18 @@ func drillPreflight(g *globals) *cobra.Command {
 	}
 }
 
-func printChecks(out io.Writer, checks []api.DrillCheck) {
+func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
 	var rows [][]string
 	for _, c := range checks {
 		rows = append(rows, []string{string(c.Result), c.Name, c.Text})
 	}
-	tableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
+	printTableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
 }
 
-func drillStart(g *globals) *cobra.Command {
+func drillStartCommand(g *globalFlags) *cobra.Command {
 	var body api.DrillStart
 	var wait bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "start PLAN",
 		Short: "Start a drill",
@@ -153,7 +153,7 @@ checks before its first step.
 --wait follows the drill and exits with 1 if it fails or is aborted. Ctrl-C only stops
 watching. To stop the drill, run meridian drill abort.`,
 		Example: "  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice",
-		Args:    exactly("PLAN", "from meridian drill plans"), ValidArgsFunction: complete(g, drillPlanNames),
+		Args:    exactlyOneArg("PLAN", "from meridian drill plans"), ValidArgsFunction: completeArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Plan = args[0]
 			conn, err := g.connect()
@@ -161,28 +161,28 @@ watching. To stop the drill, run meridian drill abort.`,
 				return err
 			}
 			send := func() (*http.Response, error) { return conn.StartDrill(cmd.Context(), nil, body) }
-			if done, err := rehearse.show(cmd, g, conn, send, "the plan's targets (see meridian drill preflight)"); done || err != nil {
+			if done, err := dryRun.preview(cmd, g, conn, send, "the plan's targets (see meridian drill preflight)"); done || err != nil {
 				return err
 			}
-			made, r, err := decode[api.DraftWritten](read(send()))
+			created, r, err := decode[api.DraftWritten](readResponse(send()))
 			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
-			if done, err := g.structured(out, r.body); done || err != nil {
+			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
-			fmt.Fprintf(out, "Started drill %s from plan %s.\n", markPractice(made.Id, body.Practice), body.Plan)
+			fmt.Fprintf(out, "Started drill %s from plan %s.\n", markPractice(created.Id, body.Practice), body.Plan)
 			if !wait {
-				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", made.Id)
-				undo(out, "drill", "abort", made.Id)
+				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
+				printUndo(out, "drill", "abort", created.Id)
 				return nil
 			}
-			return followDrill(cmd, conn, made.Id)
+			return followDrill(cmd, conn, created.Id)
 		},
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	c.Flags().BoolVar(&body.Practice, "practice", false, "run the checks and show the schedule without moving traffic")
 	c.Flags().BoolVar(&wait, "wait", false, "follow the drill until it ends")
 	return c
@@ -190,7 +190,7 @@ watching. To stop the drill, run meridian drill abort.`,
 
 // followDrill prints a run's timeline as it grows, until the run ends. It returns an error if the run fails or is
 // aborted.
-func followDrill(cmd *cobra.Command, conn *client, id string) error {
+func followDrill(cmd *cobra.Command, conn *apiClient, id string) error {
 	out := cmd.OutOrStdout()
 	shown, index := 0, ""
 	last := time.Time{}
@@ -204,13 +204,13 @@ func followDrill(cmd *cobra.Command, conn *client, id string) error {
 			}
 			return nil
 		}
-		r, res, err := decode[api.Drill](read(conn.GetDrill(cmd.Context(), id, query)))
+		r, res, err := decode[api.Drill](readResponse(conn.GetDrill(cmd.Context(), id, query)))
 		if err != nil {
 			return err
 		}
 		for i, n := range r.Timeline {
 			if i >= shown && !n.At.Before(last) {
-				printNote(out, n.At, 10, string(n.Phase), n.Text)
+				printTimelineEntry(out, n.At, 10, string(n.Phase), n.Text)
 				last = n.At
 			}
 		}
@@ -221,12 +221,12 @@ func followDrill(cmd *cobra.Command, conn *client, id string) error {
 				return fmt.Errorf("drill %s ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
 			}
 			if r.Practice {
-				printSchedule(out, r)
+				printDrillSteps(out, r)
 				fmt.Fprintf(out, "Practice run %s is done. No traffic was moved.\n", id)
 				return nil
 			}
 			if report.Met != nil && !*report.Met {
-				fmt.Fprintf(out, "Drill %s is done but missed its recovery time: clients moved in %s, and the target was %s.\n", id, rounded(report.Achieved), report.Rto)
+				fmt.Fprintf(out, "Drill %s is done but missed its recovery time: clients moved in %s, and the target was %s.\n", id, roundDuration(report.Achieved), report.Rto)
 				return nil
 			}
 			if len(report.Missing) > 0 {
@@ -251,34 +251,34 @@ func markPractice(text string, practice bool) string {
 	return text
 }
 
-func drillList(g *globals) *cobra.Command {
+func drillListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List drill runs",
 		Example: "  meridian drill list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListDrills(ctx)
 			}, func(out io.Writer, list api.DrillList) {
 				var rows [][]string
 				for _, r := range list.Items {
 					phase := markPractice(string(r.Phase), r.Practice)
-					rows = append(rows, []string{r.Id, r.Plan.Name, second(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, orDash(r.Code)})
+					rows = append(rows, []string{r.Id, r.Plan.Name, formatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, orDash(r.Code)})
 				}
-				table(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE"}, rows)
+				printTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE"}, rows)
 			})
 		},
 	}
 }
 
-func drillShow(g *globals) *cobra.Command {
+func drillShowCommand(g *globalFlags) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
 		Use:     "show ID",
 		Short:   "Show a drill's steps, checks and timeline",
 		Example: "  meridian drill show d17\n  meridian drill show d17 --wait",
-		Args:    exactly("ID", "from meridian drill list"), ValidArgsFunction: complete(g, drillNames),
+		Args:    exactlyOneArg("ID", "from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if wait {
 				conn, err := g.connect()
@@ -287,7 +287,7 @@ func drillShow(g *globals) *cobra.Command {
 				}
 				return followDrill(cmd, conn, args[0])
 			}
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.GetDrill(ctx, args[0])
 			}, printDrill)
 		},
@@ -297,7 +297,7 @@ func drillShow(g *globals) *cobra.Command {
 }
 
 func printDrill(out io.Writer, r api.Drill) {
-	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, planText(&r.Plan), r.Phase, cmp.Or(r.ActorName, r.Actor), second(r.CreatedAt))
+	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), r.Phase, cmp.Or(r.ActorName, r.Actor), formatTime(r.CreatedAt))
 	if r.Practice {
 		fmt.Fprint(out, " (practice run)")
 	}
@@ -306,21 +306,21 @@ func printDrill(out io.Writer, r api.Drill) {
 		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Problem)
 	}
 	if !r.Over {
-		fmt.Fprintf(out, "Times out at %s.\n", moment(r.ExpiresAt))
+		fmt.Fprintf(out, "Times out at %s.\n", formatTimeMillis(r.ExpiresAt))
 	}
 	fmt.Fprintln(out)
-	printSchedule(out, r)
+	printDrillSteps(out, r)
 	if len(r.Checks) > 0 {
 		fmt.Fprintln(out)
-		printChecks(out, r.Checks)
+		printPreflightChecks(out, r.Checks)
 	}
 	fmt.Fprintln(out)
 	for _, n := range r.Timeline {
-		printNote(out, n.At, 16, string(n.Phase), n.Text)
+		printTimelineEntry(out, n.At, 16, string(n.Phase), n.Text)
 	}
 }
 
-func printSchedule(out io.Writer, r api.Drill) {
+func printDrillSteps(out io.Writer, r api.Drill) {
 	var rows [][]string
 	for _, st := range r.Steps {
 		from, to := "-", "-"
@@ -332,11 +332,11 @@ func printSchedule(out io.Writer, r api.Drill) {
 		}
 		rows = append(rows, []string{st.Name, strings.TrimSpace(string(st.Kind) + " " + st.Text), string(st.State), from, to, orDash(st.Problem)})
 	}
-	table(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
+	printTable(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
 }
 
 // printTimelineEntry prints a line of a drill's timeline. It omits text that only repeats the phase.
-func printNote(out io.Writer, at time.Time, width int, phase, text string) {
+func printTimelineEntry(out io.Writer, at time.Time, width int, phase, text string) {
 	if text == phase {
 		width, text = 0, ""
 	}
@@ -344,15 +344,15 @@ func printNote(out io.Writer, at time.Time, width int, phase, text string) {
 }
 
 // drillActionCommand returns drill abort or drill approve, depending on verb.
-func drillAct(g *globals, verb string) *cobra.Command {
-	short, done, back := "Stop a drill and roll back its changes", "Aborted", "start another drill"
+func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
+	short, done, undoHint := "Stop a drill and roll back its changes", "Aborted", "start another drill"
 	if verb == "approve" {
-		short, done, back = "Approve someone else's drill so it can continue", "Approved", "abort the drill"
+		short, done, undoHint = "Approve someone else's drill so it can continue", "Approved", "abort the drill"
 	}
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use: verb + " ID", Short: short, Example: "  meridian drill " + verb + " d17",
-		Args: exactly("ID", "from meridian drill list"), ValidArgsFunction: complete(g, drillNames),
+		Args: exactlyOneArg("ID", "from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
@@ -364,24 +364,24 @@ func drillAct(g *globals, verb string) *cobra.Command {
 				}
 				return conn.AbortDrill(cmd.Context(), args[0], nil)
 			}
-			if done, err := rehearse.show(cmd, g, conn, send, "the drill's targets"); done || err != nil {
+			if done, err := dryRun.preview(cmd, g, conn, send, "the drill's targets"); done || err != nil {
 				return err
 			}
-			w, r, err := decode[api.WriteResult](read(send()))
+			w, r, err := decode[api.WriteResult](readResponse(send()))
 			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
-			if done, err := g.structured(out, r.body); done || err != nil {
+			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
 			fmt.Fprintf(out, "%s drill %s.\n", done, args[0])
-			printAfter(out, w.Nodes, w.Unpublished, w.Warnings)
-			noUndo(out, back)
+			printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
+			printNoUndo(out, undoHint)
 			return nil
 		},
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }

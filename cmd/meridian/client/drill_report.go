@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func drillReport(g *globals) *cobra.Command {
+func drillReportCommand(g *globalFlags) *cobra.Command {
 	var as string
 	c := &cobra.Command{
 		Use:   "report [ID]",
@@ -26,7 +26,7 @@ forms support -o json.`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
+				return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
 			}
 			if as != "markdown" && as != "html" {
 				return fmt.Errorf("--as must be markdown or html, not %q", as)
@@ -39,14 +39,14 @@ forms support -o json.`,
 			if g.output == "json" || g.output == "yaml" {
 				media = "application/json"
 			}
-			r, err := read(conn.GetReport(cmd.Context(), args[0], func(_ context.Context, req *http.Request) error {
+			r, err := readResponse(conn.GetReport(cmd.Context(), args[0], func(_ context.Context, req *http.Request) error {
 				req.Header.Set("Accept", media)
 				return nil
 			}))
 			if err != nil {
 				return err
 			}
-			if done, err := g.structured(cmd.OutOrStdout(), r.body); done || err != nil {
+			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 				return err
 			}
 			_, err = cmd.OutOrStdout().Write(r.body)
@@ -64,31 +64,31 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 		if v.Met != nil {
 			met = map[bool]string{true: "yes", false: "no"}[*v.Met]
 		}
-		achieved := orDash(rounded(v.Achieved))
+		achieved := orDash(roundDuration(v.Achieved))
 		if o := v.Outage; o != nil && o.Total != "" { // a failover is timed from its first failed probe
-			if achieved = rounded(o.Total); o.AtLeast {
+			if achieved = roundDuration(o.Total); o.AtLeast {
 				achieved = "at least " + achieved
 			}
 		}
-		rows = append(rows, []string{v.Id, orDash(v.Plan), second(v.At.Ended), markPractice(v.Result, v.Practice), orDash(v.Code), orDash(v.Rto), achieved, met})
+		rows = append(rows, []string{v.Id, orDash(v.Plan), formatTime(v.At.Ended), markPractice(v.Result, v.Practice), orDash(v.Code), orDash(v.Rto), achieved, met})
 	}
-	table(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
+	printTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
 }
 
 // awaitReport polls for the report of a finished run. It returns an empty report after 5 seconds.
-func awaitReport(ctx context.Context, conn *client, id string) (report api.Report) {
+func awaitReport(ctx context.Context, conn *apiClient, id string) (report api.Report) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	again := time.NewTicker(100 * time.Millisecond)
-	defer again.Stop()
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
 	for {
-		if report, _, err := decode[api.Report](read(conn.GetReport(ctx, id))); err == nil {
+		if report, _, err := decode[api.Report](readResponse(conn.GetReport(ctx, id))); err == nil {
 			return report
 		}
 		select {
 		case <-ctx.Done():
 			return report
-		case <-again.C:
+		case <-ticker.C:
 		}
 	}
 }

@@ -16,16 +16,16 @@ import (
 // formatted.
 
 // escapingWriter escapes control characters, except for line breaks, tabs and the colours that colourStatus adds.
-type textWriter struct{ w io.Writer }
+type escapingWriter struct{ w io.Writer }
 
 // colouredWord matches a word in the escape sequences that colourStatus writes.
-var paintedWord = regexp.MustCompile(`\x1b\[(\d+)m([a-z-]+)\x1b\[0m`)
+var colouredWord = regexp.MustCompile(`\x1b\[(\d+)m([a-z-]+)\x1b\[0m`)
 
-func (t textWriter) Write(p []byte) (int, error) {
+func (t escapingWriter) Write(p []byte) (int, error) {
 	var b strings.Builder
 	text, done := string(p), 0
-	if colourful(t.w) {
-		for _, m := range paintedWord.FindAllStringSubmatchIndex(text, -1) {
+	if supportsColour(t.w) {
+		for _, m := range colouredWord.FindAllStringSubmatchIndex(text, -1) {
 			if statusColours[text[m[4]:m[5]]] == text[m[2]:m[3]] {
 				b.WriteString(escapeExcept(text[done:m[0]], "\n\t") + text[m[0]:m[1]])
 				done = m[1]
@@ -40,8 +40,8 @@ func (t textWriter) Write(p []byte) (int, error) {
 }
 
 // unescapedWriter returns w without its escaping. It is for JSON, YAML, exports and backups, and for moving the cursor.
-func verbatim(w io.Writer) io.Writer {
-	if t, ok := w.(textWriter); ok {
+func unescapedWriter(w io.Writer) io.Writer {
+	if t, ok := w.(escapingWriter); ok {
 		return t.w
 	}
 	return w

@@ -12,34 +12,34 @@ import (
 )
 
 // hostileText contains terminal escape sequences and a forged line.
-const hostile = "x\x1b]0;title\x07\u009b2K\u202e\r\nFORGED"
+const hostileText = "x\x1b]0;title\x07\u009b2K\u202e\r\nFORGED"
 
-func TestOtherUsersTextStaysText(t *testing.T) {
+func TestControlCharactersFromUsersAreEscaped(t *testing.T) {
 	addr := apiServer(t, loadedNode(t)).URL
-	reason, _ := json.Marshal(hostile)
+	reason, _ := json.Marshal(hostileText)
 	body := `{"reason":` + string(reason) + `,"changes":[{"putObject":{"pool":{"name":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}}}]}`
 	req, _ := http.NewRequest(http.MethodPost, addr+"/api/v1/changes", strings.NewReader(body))
 	req.Header = http.Header{"Authorization": {"Bearer " + webtest.Token}, "Content-Type": {"application/json"}}
-	if _, err := read(http.DefaultClient.Do(req)); err != nil {
+	if _, err := readResponse(http.DefaultClient.Do(req)); err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range []string{"history", "audit"} {
-		out, code := cli(t, addr, line, "")
+		out, code := runLine(t, addr, line, "")
 		if code != 0 || !strings.Contains(out, `x\x1b]0;`) || strings.ContainsAny(out, "\x1b\x07\u009b\u202e\r") || strings.Contains(out, "\nFORGED") {
 			t.Errorf("%s: exit code %d: %q", line, code, out)
 		}
 	}
 	var page struct{ Items []struct{ Reason string } }
-	out, _ := cli(t, addr, "history -o json", "")
-	if err := json.Unmarshal([]byte(out), &page); err != nil || len(page.Items) == 0 || page.Items[0].Reason != hostile {
+	out, _ := runLine(t, addr, "history -o json", "")
+	if err := json.Unmarshal([]byte(out), &page); err != nil || len(page.Items) == 0 || page.Items[0].Reason != hostileText {
 		t.Errorf("JSON changed the text: %v: %q", err, out)
 	}
 }
 
-func TestTextWriter(t *testing.T) {
-	p := &page{colour: true}
-	w := textWriter{p}
-	io.WriteString(w, painted(w, "down (2)")+"\t\x1b[32mdown\x1b[0m é\xff\r\n")
+func TestEscapingWriter(t *testing.T) {
+	p := &pageBuffer{colour: true}
+	w := escapingWriter{p}
+	io.WriteString(w, colourStatus(w, "down (2)")+"\t\x1b[32mdown\x1b[0m é\xff\r\n")
 	if want := "\x1b[31mdown\x1b[0m (2)\t" + `\x1b[32mdown\x1b[0m é\xff\r` + "\n"; p.String() != want {
 		t.Errorf("got %q, want %q", p.String(), want)
 	}
@@ -47,7 +47,7 @@ func TestTextWriter(t *testing.T) {
 
 func TestTableCellsStayOnTheirLine(t *testing.T) {
 	var b bytes.Buffer
-	table(&b, []string{"A", "B"}, [][]string{{"1\n2", "3"}})
+	printTable(&b, []string{"A", "B"}, [][]string{{"1\n2", "3"}})
 	if want := "A     B\n1\\n2  3\n"; b.String() != want {
 		t.Errorf("got %q, want %q", b.String(), want)
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func explainCommand(g *globals) *cobra.Command {
+func explainCommand(g *globalFlags) *cobra.Command {
 	var from, draft string
 	var assume []string
-	var w *watch
+	var w *watcher
 	c := &cobra.Command{
 		Use:   "explain NAME [TYPE] | FIELD",
 		Short: "Explain a DNS answer or a configuration field",
@@ -38,26 +38,26 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
   meridian explain www.example.com --client 91.10.0.1 --assume down:region/eu-central
   meridian explain www.example.com --client country/DE --draft new.yaml
   meridian explain pool.endpoints.weight`,
-		Args: nameAndType, ValidArgsFunction: completeExplain(g),
+		Args: nameAndTypeArgs, ValidArgsFunction: completeExplain(g),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 && from == "" && draft == "" && len(assume) == 0 {
-				if s, needed, ok, err := fieldAt(args[0]); ok || err != nil {
+				if s, isRequired, ok, err := lookupField(args[0]); ok || err != nil {
 					if err == nil {
-						err = tellField(g, cmd.OutOrStdout(), args[0], s, needed)
+						err = printFieldDoc(g, cmd.OutOrStdout(), args[0], s, isRequired)
 					}
 					return err
 				}
-				if hint := almostField(args[0]); hint != "" {
+				if hint := mistypedFieldHint(args[0]); hint != "" {
 					fmt.Fprintln(cmd.ErrOrStderr(), "note:", hint)
 				}
 			}
 			if draft == "-" && w.every != "" {
 				return errors.New("--watch cannot reread a draft from standard input; save it to a file")
 			}
-			return w.run(cmd, g, func() error { return explain(cmd, g, args, from, draft, assume) })
+			return w.run(cmd, g, func() error { return explainAnswer(cmd, g, args, from, draft, assume) })
 		},
 	}
-	w = watchFlag(c)
+	w = addWatchFlag(c)
 	c.Flags().StringVar(&from, "client", "", "address, prefix, city/Paris, country/DE or AS64500 (default: your address as the node sees it)")
 	c.Flags().StringVar(&draft, "draft", "", "answer as if this YAML or JSON document were applied (- for standard input)")
 	c.Flags().StringArrayVar(&assume, "assume", nil, "simulate down:TARGET, up:TARGET or drain:TARGET (repeatable)")
@@ -68,7 +68,7 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 
 // explainAnswer asks the API to explain the answer to a query, optionally under a draft document, and prints the
 // explanation.
-func explain(cmd *cobra.Command, g *globals, args []string, from, draft string, assume []string) error {
+func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, draft string, assume []string) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
@@ -81,22 +81,24 @@ func explain(cmd *cobra.Command, g *globals, args []string, from, draft string, 
 	if g.output == "table" {
 		media = "text/plain"
 	}
-	ask := func() (*http.Response, error) { return conn.Explain(cmd.Context(), params, header("Accept", media)) }
+	call := func() (*http.Response, error) {
+		return conn.Explain(cmd.Context(), params, withHeader("Accept", media))
+	}
 	if draft != "" {
 		text, err := readText(cmd, draft)
 		if err != nil {
 			return err
 		}
-		ask = func() (*http.Response, error) {
+		call = func() (*http.Response, error) {
 			p := api.ExplainDraftParams(*params)
-			return conn.ExplainDraftWithBody(cmd.Context(), &p, "application/yaml", bytes.NewReader(text), header("Accept", media))
+			return conn.ExplainDraftWithBody(cmd.Context(), &p, "application/yaml", bytes.NewReader(text), withHeader("Accept", media))
 		}
 	}
-	r, err := read(ask())
+	r, err := readResponse(call())
 	if err != nil {
 		return err
 	}
-	done, err := g.structured(cmd.OutOrStdout(), r.body)
+	done, err := g.printStructured(cmd.OutOrStdout(), r.body)
 	if !done && err == nil {
 		_, err = cmd.OutOrStdout().Write(r.body)
 	}
@@ -104,7 +106,7 @@ func explain(cmd *cobra.Command, g *globals, args []string, from, draft string, 
 }
 
 // nameAndTypeArgs validates arguments of the form NAME [TYPE].
-func nameAndType(cmd *cobra.Command, args []string) error {
+func nameAndTypeArgs(cmd *cobra.Command, args []string) error {
 	if len(args) < 1 || len(args) > 2 {
 		return fmt.Errorf("%s takes a name and an optional record type, for example: %s www.example.com AAAA", cmd.CommandPath(), cmd.CommandPath())
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 )
 
-func externalDNSCommand(g *globals) *cobra.Command {
+func externalDNSCommand(g *globalFlags) *cobra.Command {
 	var listen, health string
 	var zones, shared []string
 	c := &cobra.Command{
@@ -42,11 +42,11 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 				return err
 			}
 			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
-			provider, err := externaldns.New(cmd.Context(), webhookCluster{conn}, trimmed(zones), log)
+			provider, err := externaldns.New(cmd.Context(), webhookCluster{conn}, trimEach(zones), log)
 			if err != nil {
 				return err
 			}
-			provider.SharePools(trimmed(shared))
+			provider.SharePools(trimEach(shared))
 			group, ctx := errgroup.WithContext(cmd.Context())
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
 			if health != "" {
@@ -80,9 +80,9 @@ func serveHTTP(ctx context.Context, flag, addr string, h http.Handler, log *slog
 }
 
 // webhookCluster implements [externaldns.Cluster] with an API client.
-type webhookCluster struct{ conn *client }
+type webhookCluster struct{ conn *apiClient }
 
-func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*reply, error) {
+func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*apiResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(w.conn.Server, "/")+path, bytes.NewReader(body))
@@ -91,7 +91,7 @@ func (w webhookCluster) call(ctx context.Context, method, path string, body []by
 	}
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("Content-Type", "application/json")
-	return read(w.conn.rotation.Do(req))
+	return readResponse(w.conn.transport.Do(req))
 }
 
 func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64, error) {
@@ -102,7 +102,7 @@ func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64,
 	if err != nil || path == "/session" { // a session has no revision
 		return 0, err
 	}
-	return strconv.ParseUint(unquoted(strings.TrimPrefix(r.revision(), "W/")), 10, 64)
+	return strconv.ParseUint(unquoteETag(strings.TrimPrefix(r.revision(), "W/")), 10, 64)
 }
 
 func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
@@ -111,7 +111,7 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 		return err
 	}
 	_, err = w.call(ctx, http.MethodPost, path, data)
-	r, ok := errors.AsType[*refusal](err)
+	r, ok := errors.AsType[*apiError](err)
 	if !ok || r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests {
 		return err
 	}

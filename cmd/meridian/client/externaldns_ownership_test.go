@@ -12,17 +12,17 @@ import (
 )
 
 // wantRejected checks that creating the records fails with the message why, and leaves the pools unchanged.
-func (w *webhook) rejects(why string, records ...string) {
+func (w *webhookFixture) wantRejected(why string, records ...string) {
 	w.t.Helper()
 	before := w.node.State().Pools.Sum()
-	if said := w.write("create", http.StatusInternalServerError, records...); !strings.Contains(said, why) || w.node.State().Pools.Sum() != before {
-		w.t.Errorf("want %q and unchanged pools, got: %s", why, said)
+	if body := w.write("create", http.StatusInternalServerError, records...); !strings.Contains(body, why) || w.node.State().Pools.Sum() != before {
+		w.t.Errorf("want %q and unchanged pools, got: %s", why, body)
 	}
 }
 
 // restart replaces the provider with one that has other settings, and returns its log.
-func (w *webhook) restart(token string, shared ...string) *strings.Builder {
-	conn, err := (&globals{addr: w.addr, token: token, output: "table"}).connect()
+func (w *webhookFixture) restart(token string, shared ...string) *strings.Builder {
+	conn, err := (&globalFlags{addr: w.addr, token: token, output: "table"}).connect()
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -37,20 +37,20 @@ func (w *webhook) restart(token string, shared ...string) *strings.Builder {
 }
 
 func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
-	w := newWebhook(t)
+	w := newWebhookFixture(t)
 	intruder := webhookRecord("evil", "A", "192.0.2.66", "pool=web-eu")
-	w.rejects("belongs to service www.example.com", intruder)
+	w.wantRejected("belongs to service www.example.com", intruder)
 
-	conn, err := (&globals{addr: w.addr, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&globalFlags{addr: w.addr, token: webtest.Token, output: "table"}).connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, _, err := decode[api.TokenMade](read(conn.CreateToken(t.Context(), nil, api.TokenWrite{Name: "k8s", Role: "editor", Scopes: []string{"pool/*", "zone/*"}})))
+	created, _, err := decode[api.TokenMade](readResponse(conn.CreateToken(t.Context(), nil, api.TokenWrite{Name: "k8s", Role: "editor", Scopes: []string{"pool/*", "zone/*"}})))
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.restart(made.Token)
-	w.rejects("lacks the scope service/www.example.com", webhookRecord("www", "A", "192.0.2.66", "pool=web-eu"))
+	w.restart(created.Token)
+	w.wantRejected("lacks the scope service/www.example.com", webhookRecord("www", "A", "192.0.2.66", "pool=web-eu"))
 
 	log := w.restart(webtest.Token, "web-eu")
 	if w.write("create", http.StatusNoContent, intruder); !strings.Contains(log.String(), "changes the answers of service www.example.com") {
@@ -59,7 +59,7 @@ func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
 }
 
 func TestWebhookKeepsNamesOutOfEachOthersPools(t *testing.T) {
-	w := newWebhook(t)
+	w := newWebhookFixture(t)
 	at := func(name, target string) string { return webhookRecord(name, "A", target, "pool=shop") }
 	move := func(from, to string, status int, names ...string) {
 		t.Helper()
@@ -70,8 +70,8 @@ func TestWebhookKeepsNamesOutOfEachOthersPools(t *testing.T) {
 		w.call(http.MethodPost, "/records", `{"updateOld":[`+strings.Join(old, ",")+`],"updateNew":[`+strings.Join(now, ",")+`]}`, status)
 	}
 	w.write("create", http.StatusNoContent, at("shop", "192.0.2.7"), at("store", "192.0.2.7"))
-	w.operator("apply -f -", "services: [{name: front.example.com, steer: {pool: shop}}]")
-	w.rejects("belongs to shop.example.com", at("evil", "192.0.2.66"))
+	w.runAsOperator("apply -f -", "services: [{name: front.example.com, steer: {pool: shop}}]")
+	w.wantRejected("belongs to shop.example.com", at("evil", "192.0.2.66"))
 
 	// Sharing an endpoint gives a name no control over the pool.
 	w.write("create", http.StatusNoContent, at("guest", "192.0.2.7"))

@@ -18,30 +18,30 @@ import (
 
 // webhookFixture is an ExternalDNS provider in front of a test node. Tests call it through the webhook protocol, as
 // ExternalDNS does.
-type webhook struct {
-	t         *testing.T
-	node      *webtest.Node
-	addr      string
-	handler   http.Handler
-	fullReads atomic.Int32
-	meanwhile atomic.Pointer[func()] // runs once, before the provider next reads records
+type webhookFixture struct {
+	t              *testing.T
+	node           *webtest.Node
+	addr           string
+	handler        http.Handler
+	fullReads      atomic.Int32
+	beforeNextRead atomic.Pointer[func()] // runs once, before the provider next reads records
 }
 
-func newWebhook(t *testing.T) *webhook {
+func newWebhookFixture(t *testing.T) *webhookFixture {
 	t.Setenv("MERIDIAN_CONFIG", filepath.Join(t.TempDir(), "config.yaml"))
-	w := &webhook{t: t, node: loadedNode(t)}
+	w := &webhookFixture{t: t, node: loadedNode(t)}
 	direct := apiServer(t, w.node)
 	counted := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/rrsets") && !r.URL.Query().Has("name") {
 			w.fullReads.Add(1)
 		}
-		if strings.HasSuffix(r.URL.Path, "/rrsets") && w.meanwhile.Load() != nil {
-			(*w.meanwhile.Swap(nil))()
+		if strings.HasSuffix(r.URL.Path, "/rrsets") && w.beforeNextRead.Load() != nil {
+			(*w.beforeNextRead.Swap(nil))()
 		}
 		direct.Config.Handler.ServeHTTP(out, r)
 	}))
 	t.Cleanup(counted.Close)
-	conn, err := (&globals{addr: counted.URL, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&globalFlags{addr: counted.URL, token: webtest.Token, output: "table"}).connect()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func newWebhook(t *testing.T) *webhook {
 }
 
 // call sends a webhook request, requires the given status, and returns the response body.
-func (w *webhook) call(method, path, body string, status int) string {
+func (w *webhookFixture) call(method, path, body string, status int) string {
 	w.t.Helper()
 	req, res := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
 	req.Header.Set("Content-Type", "application/external.dns.webhook+json;version=1")
@@ -65,28 +65,28 @@ func (w *webhook) call(method, path, body string, status int) string {
 }
 
 // write posts a plan that has the records under verb, such as "create".
-func (w *webhook) write(verb string, status int, records ...string) string {
+func (w *webhookFixture) write(verb string, status int, records ...string) string {
 	w.t.Helper()
 	return w.call(http.MethodPost, "/records", fmt.Sprintf(`{%q:[%s]}`, verb, strings.Join(records, ",")), status)
 }
 
 // has reports whether a record reads back exactly as the provider adjusts it. ExternalDNS rewrites any record that does
 // not.
-func (w *webhook) has(record string) bool {
+func (w *webhookFixture) has(record string) bool {
 	w.t.Helper()
 	adjusted := w.call(http.MethodPost, "/adjustendpoints", "["+record+"]", http.StatusOK)
 	return adjusted != "[]" && strings.Contains(w.call(http.MethodGet, "/records", "", http.StatusOK), adjusted[1:len(adjusted)-1])
 }
 
 // runAsOperator runs a CLI command directly against the node, bypassing the provider.
-func (w *webhook) operator(line, input string) {
+func (w *webhookFixture) runAsOperator(line, input string) {
 	w.t.Helper()
-	if out, code := cli(w.t, w.addr, line, input); code != 0 {
+	if out, code := runLine(w.t, w.addr, line, input); code != 0 {
 		w.t.Fatal(out)
 	}
 }
 
-func (w *webhook) wantSteering(name, want string) {
+func (w *webhookFixture) wantSteering(name, want string) {
 	w.t.Helper()
 	service, _ := w.node.State().Services.Get(name + ".example.com")
 	if got, err := json.Marshal(service.Spec.Steer); err != nil || string(got) != want {
@@ -111,7 +111,7 @@ func webhookRecord(name, typ, target string, annotations ...string) string {
 }
 
 func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
-	w := newWebhook(t)
+	w := newWebhookFixture(t)
 	if got := w.call(http.MethodGet, "/", "", http.StatusOK); got != `{"include":["example.com"]}` {
 		t.Errorf("the domain filter is %s", got)
 	}
@@ -143,31 +143,31 @@ func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
 }
 
 func TestWebhookReadsOnlyWhatChanged(t *testing.T) {
-	w := newWebhook(t)
-	w.operator("zone import -", webtest.Zone+"new 30 A 192.0.2.9\n")
+	w := newWebhookFixture(t)
+	w.runAsOperator("zone import -", webtest.Zone+"new 30 A 192.0.2.9\n")
 	if !w.has(webhookRecord("new", "A", "192.0.2.9")) || w.fullReads.Load() != 1 {
 		t.Errorf("an operator's record is missing, or the zone was read %d times", w.fullReads.Load())
 	}
-	w.operator("zone import -", webtest.Zone+"$GENERATE 1-1500 h$ 30 A 192.0.2.8\n")
+	w.runAsOperator("zone import -", webtest.Zone+"$GENERATE 1-1500 h$ 30 A 192.0.2.8\n")
 	if !w.has(webhookRecord("h999", "A", "192.0.2.8")) || w.has(webhookRecord("new", "A", "192.0.2.9")) {
 		t.Error("a change too large for the history to list was missed")
 	}
 }
 
 func TestWebhookSeesARevertedChangeThatItReadEarly(t *testing.T) {
-	w := newWebhook(t)
+	w := newWebhookFixture(t)
 	const set = "zone set example.com new.example.com 30 A "
-	w.operator(set+"192.0.2.8", "")
-	w.meanwhile.Store(new(func() { w.operator(set+"192.0.2.9", "") }))
+	w.runAsOperator(set+"192.0.2.8", "")
+	w.beforeNextRead.Store(new(func() { w.runAsOperator(set+"192.0.2.9", "") }))
 	early := w.has(webhookRecord("new", "A", "192.0.2.9"))
-	w.operator(set+"192.0.2.8", "")
+	w.runAsOperator(set+"192.0.2.8", "")
 	if !early || !w.has(webhookRecord("new", "A", "192.0.2.8")) {
 		t.Errorf("the provider has a stale record (read early: %v)", early)
 	}
 }
 
 func TestWebhookKeepsItsServiceUntilAnOperatorEditsIt(t *testing.T) {
-	w := newWebhook(t)
+	w := newWebhookFixture(t)
 	plain := webhookRecord("app", "A", "192.0.2.7")
 	eu := webhookRecord("app", "A", "192.0.2.7", "pool=eu", "region=eu-central")
 	us := webhookRecord("app", "A", "192.0.2.8", "pool=us", "region=us-east")
@@ -180,14 +180,14 @@ func TestWebhookKeepsItsServiceUntilAnOperatorEditsIt(t *testing.T) {
 	w.write("create", http.StatusNoContent, canary)
 	w.wantSteering("app", `{"weighted":[{"pool":"eu","weight":1},{"pool":"try","weight":3},{"pool":"us","weight":1}]}`)
 
-	w.operator("apply -f -", "services: [{name: app.example.com, steer: {failover: [{pool: eu}, {pool: us}]}}]")
+	w.runAsOperator("apply -f -", "services: [{name: app.example.com, steer: {failover: [{pool: eu}, {pool: us}]}}]")
 	w.write("delete", http.StatusNoContent, canary)
 	w.write("delete", http.StatusInternalServerError, us) // the operator's service needs the pool
 	w.wantSteering("app", `{"failover":[{"pool":"eu"},{"pool":"us"}]}`)
 }
 
 func TestWebhookHostsShareEndpoints(t *testing.T) {
-	w := newWebhook(t)
+	w := newWebhookFixture(t)
 	endpoints := func() int { return len(w.node.State().Pools.Ref("web-eu").Spec.Endpoints) }
 	before := endpoints()
 	one, two := webhookRecord("www", "A", "192.0.2.77", "pool=web-eu"), webhookRecord("two", "A", "192.0.2.77", "pool=web-eu")
@@ -201,7 +201,7 @@ func TestWebhookHostsShareEndpoints(t *testing.T) {
 }
 
 func TestWebhookBadRecordsBlockNoOthers(t *testing.T) {
-	w := newWebhook(t)
+	w := newWebhookFixture(t)
 	bad := map[string]string{
 		"already exists":     webhookRecord("ns1", "A", "192.0.2.99"),
 		"not a whole number": webhookRecord("a", "A", "192.0.2.7", "weight=heavy"),
@@ -215,10 +215,10 @@ func TestWebhookBadRecordsBlockNoOthers(t *testing.T) {
 		records = append(records, r)
 	}
 	before := w.node.State().Audit.Len()
-	said := w.write("create", http.StatusInternalServerError, records...)
+	body := w.write("create", http.StatusInternalServerError, records...)
 	for want := range bad {
-		if !strings.Contains(said, want) {
-			t.Errorf("no %q in:\n%s", want, said)
+		if !strings.Contains(body, want) {
+			t.Errorf("no %q in:\n%s", want, body)
 		}
 	}
 	if !w.has(records[0]) || slices.ContainsFunc(records[1:], w.has) || w.node.State().Audit.Len() != before+1 {

@@ -74,7 +74,7 @@ func (p *properties) UnmarshalYAML(n *yaml.Node) error {
 }
 
 // loadSchemas parses the embedded OpenAPI document once and returns its schemas by name.
-var schemas = sync.OnceValues(func() (map[string]*schema, error) {
+var loadSchemas = sync.OnceValues(func() (map[string]*schema, error) {
 	var doc struct {
 		Components struct {
 			Schemas map[string]*schema `yaml:"schemas"`
@@ -89,7 +89,7 @@ var schemas = sync.OnceValues(func() (map[string]*schema, error) {
 
 // resolve follows $ref and single-element allOf. A description, examples or default next to a reference override those
 // of its target.
-func (s *schema) resolved(all map[string]*schema) *schema {
+func (s *schema) resolve(all map[string]*schema) *schema {
 	for s.Ref != "" || len(s.AllOf) == 1 && s.Properties == nil {
 		beside := s
 		if s.Ref != "" {
@@ -117,7 +117,7 @@ func (s *schema) resolved(all map[string]*schema) *schema {
 
 // fields returns a schema's properties, including those of its alternatives and of its list items.
 func (s *schema) fields(all map[string]*schema) (list properties) {
-	s = s.resolved(all)
+	s = s.resolve(all)
 	list = slices.Clone(s.Properties)
 	if s.Items != nil {
 		list = append(list, s.Items.fields(all)...)
@@ -133,21 +133,21 @@ func (s *schema) fields(all map[string]*schema) (list properties) {
 }
 
 // requiredFields returns the names of the required properties of a schema, or of its list items.
-func (s *schema) needs(all map[string]*schema) []string {
-	s = s.resolved(all)
+func (s *schema) requiredFields(all map[string]*schema) []string {
+	s = s.resolve(all)
 	if s.Items != nil {
-		return s.Items.needs(all)
+		return s.Items.requiredFields(all)
 	}
 	return s.Required
 }
 
 // rootFields returns the names that can start a field path: the configuration's object kinds, and the other request
 // bodies that users write.
-func objectKinds(all map[string]*schema) properties {
+func rootFields(all map[string]*schema) properties {
 	list := properties{}
 	for _, p := range all["Config"].fields(all) {
-		if k, ok := objectKind(p.name); ok {
-			list = append(list, property{k.Name, p.resolved(all).Items})
+		if k, ok := findObjectKind(p.name); ok {
+			list = append(list, property{k.Name, p.resolve(all).Items})
 		}
 	}
 	for _, k := range [][2]string{{"config", "Config"}, {"control", "ControlRequest"}, {"oidc", "OIDC"}, {"signal", "SignalPut"}, {"token", "TokenWrite"}} {
@@ -159,7 +159,7 @@ func objectKinds(all map[string]*schema) properties {
 }
 
 // findObjectKind finds a kind of configuration object by any of its names, singular or plural.
-func objectKind(name string) (policy.ObjectKind, bool) {
+func findObjectKind(name string) (policy.ObjectKind, bool) {
 	for _, k := range policy.ObjectKinds {
 		if slices.Contains([]string{k.Name, k.List, k.ID, k.Path}, name) {
 			return k, true
@@ -170,40 +170,40 @@ func objectKind(name string) (policy.ObjectKind, bool) {
 
 // lookupField returns the schema at a path such as pool.endpoints.weight, and whether that field is required. ok is
 // false if there is no such field.
-func fieldAt(path string) (at *schema, needed, ok bool, err error) {
-	all, err := schemas()
+func lookupField(path string) (at *schema, isRequired, ok bool, err error) {
+	all, err := loadSchemas()
 	if err != nil {
 		return nil, false, false, err
 	}
-	children := objectKinds(all)
+	children := rootFields(all)
 	var parent *schema
 	for i, part := range strings.Split(path, ".") {
-		if k, ok := objectKind(part); i == 0 && ok {
+		if k, ok := findObjectKind(part); i == 0 && ok {
 			part = k.Name
 		}
 		n := slices.IndexFunc(children, func(p property) bool { return p.name == part || i == 0 && p.name+"s" == part })
 		if n < 0 {
 			return nil, false, false, nil
 		}
-		needed = parent != nil && slices.Contains(parent.needs(all), children[n].name)
+		isRequired = parent != nil && slices.Contains(parent.requiredFields(all), children[n].name)
 		at = children[n].schema
 		parent, children = at, at.fields(all)
 	}
-	return at.resolved(all), needed, true, nil
+	return at.resolve(all), isRequired, true, nil
 }
 
 // mistypedFieldHint returns a hint that names the first unknown part of a path whose first two parts are a valid field,
 // and so is unlikely to be meant as a DNS name. Otherwise it returns "".
-func almostField(path string) string {
+func mistypedFieldHint(path string) string {
 	i := strings.LastIndexByte(path, '.')
 	if i < 0 || !strings.Contains(path[:i], ".") {
 		return ""
 	}
-	at, _, ok, err := fieldAt(path[:i])
+	at, _, ok, err := lookupField(path[:i])
 	if !ok || err != nil {
-		return almostField(path[:i])
+		return mistypedFieldHint(path[:i])
 	}
-	all, _ := schemas() // cached, and loaded without error above
+	all, _ := loadSchemas() // cached, and loaded without error above
 	var names []string
 	for _, p := range at.fields(all) {
 		names = append(names, p.name)
@@ -213,26 +213,26 @@ func almostField(path string) string {
 }
 
 // fieldDoc is the documentation of a configuration field, as explain prints it.
-type field struct {
-	Path        string  `json:"path"`
-	Type        string  `json:"type"`
-	Required    bool    `json:"required,omitempty"`
-	Description string  `json:"description,omitempty"`
-	Unit        string  `json:"unit,omitempty"`
-	Range       string  `json:"range,omitempty"`
-	Values      []any   `json:"values,omitempty"`
-	Default     any     `json:"default,omitempty"`
-	Example     any     `json:"example,omitempty"`
-	Fields      []field `json:"fields,omitempty"`
+type fieldDoc struct {
+	Path        string     `json:"path"`
+	Type        string     `json:"type"`
+	Required    bool       `json:"required,omitempty"`
+	Description string     `json:"description,omitempty"`
+	Unit        string     `json:"unit,omitempty"`
+	Range       string     `json:"range,omitempty"`
+	Values      []any      `json:"values,omitempty"`
+	Default     any        `json:"default,omitempty"`
+	Example     any        `json:"example,omitempty"`
+	Fields      []fieldDoc `json:"fields,omitempty"`
 
 	example string // Example as YAML, with its keys in the original order
 }
 
 // doc returns the documentation of the field at path, without its subfields.
-func (s *schema) told(path string, needed bool) field {
-	all, _ := schemas() // cached; the caller has checked the error
-	r := s.resolved(all)
-	f := field{Path: path, Type: r.typeText(all), Required: needed, Description: r.meaning(all), Unit: r.unit(), Range: r.limits(all), Values: r.Enum, Default: r.Default}
+func (s *schema) doc(path string, isRequired bool) fieldDoc {
+	all, _ := loadSchemas() // cached; the caller has checked the error
+	r := s.resolve(all)
+	f := fieldDoc{Path: path, Type: r.typeText(all), Required: isRequired, Description: r.descriptionText(all), Unit: r.unitText(), Range: r.rangeText(all), Values: r.Enum, Default: r.Default}
 	if len(r.Examples) > 0 {
 		_ = r.Examples[0].Decode(&f.Example) // already parsed as YAML
 		f.example = exampleText(r.Examples[0])
@@ -241,16 +241,16 @@ func (s *schema) told(path string, needed bool) field {
 }
 
 // descriptionText returns the schema's description. A list without one uses that of its items.
-func (s *schema) meaning(all map[string]*schema) string {
+func (s *schema) descriptionText(all map[string]*schema) string {
 	if s.Description == "" && s.Items != nil {
-		return s.Items.resolved(all).meaning(all)
+		return s.Items.resolve(all).descriptionText(all)
 	}
 	return strings.TrimSpace(s.Description)
 }
 
 // typeText returns a readable name for the schema's type, such as "list of duration".
 func (s *schema) typeText(all map[string]*schema) string {
-	r := s.resolved(all)
+	r := s.resolve(all)
 	switch {
 	case r.name == "Duration":
 		return "duration"
@@ -278,7 +278,7 @@ func (s *schema) typeText(all map[string]*schema) string {
 }
 
 // unitText describes the notation of durations, percentages and timestamps. It returns "" for other types.
-func (s *schema) unit() string {
+func (s *schema) unitText() string {
 	switch {
 	case s.name == "Duration":
 		return "a number with ms, s, m or h (500ms, 2h); a bare number means seconds"
@@ -291,8 +291,8 @@ func (s *schema) unit() string {
 }
 
 // rangeText describes the bounds on the value, length or item count of a schema and its alternatives.
-func (s *schema) limits(all map[string]*schema) string {
-	r := s.resolved(all)
+func (s *schema) rangeText(all map[string]*schema) string {
+	r := s.resolve(all)
 	var parts []string
 	between := func(low, high string, what string) {
 		switch {
@@ -304,31 +304,31 @@ func (s *schema) limits(all map[string]*schema) string {
 			parts = append(parts, high+what+" at most")
 		}
 	}
-	between(numeral(r.Minimum), numeral(r.Maximum), "")
+	between(formatOptionalFloat(r.Minimum), formatOptionalFloat(r.Maximum), "")
 	if r.Above != nil {
-		parts = append(parts, "above "+decimal(*r.Above))
+		parts = append(parts, "above "+formatFloat(*r.Above))
 	}
 	if r.Below != nil {
-		parts = append(parts, "below "+decimal(*r.Below))
+		parts = append(parts, "below "+formatFloat(*r.Below))
 	}
-	between(whole(r.MinItems), whole(r.MaxItems), " items")
-	between(whole(r.MinLength), whole(r.MaxLength), " characters")
+	between(formatOptionalInt(r.MinItems), formatOptionalInt(r.MaxItems), " items")
+	between(formatOptionalInt(r.MinLength), formatOptionalInt(r.MaxLength), " characters")
 	for _, o := range r.OneOf {
-		if text := o.limits(all); text != "" {
+		if text := o.rangeText(all); text != "" {
 			parts = append(parts, text)
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
-func numeral(v *float64) string {
+func formatOptionalFloat(v *float64) string {
 	if v == nil {
 		return ""
 	}
-	return decimal(*v)
+	return formatFloat(*v)
 }
 
-func whole(v *int) string {
+func formatOptionalInt(v *int) string {
 	if v == nil {
 		return ""
 	}

@@ -10,17 +10,17 @@ import (
 )
 
 // printFieldDoc prints the documentation of a configuration field and lists its subfields.
-func tellField(g *globals, w io.Writer, path string, s *schema, needed bool) error {
-	all, err := schemas()
+func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequired bool) error {
+	all, err := loadSchemas()
 	if err != nil {
 		return err
 	}
-	f := s.told(path, needed)
-	required := s.needs(all)
+	f := s.doc(path, isRequired)
+	required := s.requiredFields(all)
 	for _, p := range s.fields(all) {
-		f.Fields = append(f.Fields, p.told(path+"."+p.name, slices.Contains(required, p.name)))
+		f.Fields = append(f.Fields, p.doc(path+"."+p.name, slices.Contains(required, p.name)))
 	}
-	if done, err := g.structure(w, f); done || err != nil {
+	if done, err := g.printStructuredValue(w, f); done || err != nil {
 		return err
 	}
 	need := ""
@@ -28,10 +28,10 @@ func tellField(g *globals, w io.Writer, path string, s *schema, needed bool) err
 		need = ", required"
 	}
 	fmt.Fprintf(w, "%s  (%s%s)\n", f.Path, f.Type, need)
-	for _, l := range wrapped(f.Description, columns-2) {
+	for _, l := range wrapText(f.Description, maxLineWidth-2) {
 		fmt.Fprintln(w, "  "+l)
 	}
-	facts := [][2]string{{"Unit", f.Unit}, {"Range", f.Range}, {"Values", listText(f.Values)}, {"Default", valueText(f.Default)}, {"Example", strings.ReplaceAll(f.example, "\n", "\n           ")}}
+	facts := [][2]string{{"Unit", f.Unit}, {"Range", f.Range}, {"Values", joinValues(f.Values)}, {"Default", flowYAML(f.Default)}, {"Example", strings.ReplaceAll(f.example, "\n", "\n           ")}}
 	blank := true
 	for _, l := range facts {
 		if l[1] == "" {
@@ -55,12 +55,12 @@ func tellField(g *globals, w io.Writer, path string, s *schema, needed bool) err
 		}
 		rows = append(rows, []string{strings.TrimPrefix(c.Path, path+"."), c.Type, orDash(what)})
 	}
-	table(w, []string{"FIELD", "TYPE", "WHAT"}, rows)
+	printTable(w, []string{"FIELD", "TYPE", "WHAT"}, rows)
 	return nil
 }
 
 // joinValues formats values as a comma-separated list.
-func listText(list []any) string {
+func joinValues(list []any) string {
 	var texts []string
 	for _, v := range list {
 		texts = append(texts, fmt.Sprint(v))
@@ -69,7 +69,7 @@ func listText(list []any) string {
 }
 
 // flowYAML formats a value as one line of YAML in flow style.
-func valueText(v any) string {
+func flowYAML(v any) string {
 	if v == nil {
 		return ""
 	}
@@ -102,7 +102,7 @@ func exampleText(n yaml.Node) string {
 		return n.Value
 	}
 	text, err := yaml.Marshal(&n)
-	if err == nil && len(text) > columns-12 {
+	if err == nil && len(text) > maxLineWidth-12 {
 		plain(&n, 0)
 		var b strings.Builder
 		e := yaml.NewEncoder(&b)
@@ -117,10 +117,10 @@ func exampleText(n yaml.Node) string {
 }
 
 // wrapText splits text at spaces into lines of at most width characters.
-func wrapped(text string, most int) (lines []string) {
+func wrapText(text string, width int) (lines []string) {
 	line := ""
 	for _, word := range strings.Fields(text) {
-		if line != "" && len([]rune(line))+1+len([]rune(word)) > most {
+		if line != "" && len([]rune(line))+1+len([]rune(word)) > width {
 			lines, line = append(lines, line), ""
 		}
 		if line != "" {

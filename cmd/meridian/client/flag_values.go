@@ -8,7 +8,7 @@ import (
 )
 
 // trimEach trims the spaces around each item of a list flag that was typed as "a, b".
-func trimmed(list []string) (out []string) {
+func trimEach(list []string) (out []string) {
 	for _, item := range list {
 		out = append(out, strings.TrimSpace(item))
 	}
@@ -17,8 +17,8 @@ func trimmed(list []string) (out []string) {
 
 // withoutLineNumbers removes line numbers from the API error for a request that was built from flags, since the user
 // never saw its body.
-func fromFlags(err error) error {
-	if r, ok := errors.AsType[*refusal](err); ok {
+func withoutLineNumbers(err error) error {
+	if r, ok := errors.AsType[*apiError](err); ok {
 		if r.Code == message.Unreadable {
 			r.Detail = "the settings are not valid"
 		}

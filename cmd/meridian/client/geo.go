@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func geoCommand(g *globals) *cobra.Command {
+func geoCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "geo", Short: "Look up the location of IP addresses", Args: cobra.NoArgs}
 	c.AddCommand(&cobra.Command{
 		Use:   "lookup ADDRESS...",
@@ -35,7 +35,7 @@ override in the configuration.`,
 }
 
 // lookupPlaces asks the node for the location of each address and prints the results.
-func lookupPlaces(cmd *cobra.Command, g *globals, addresses []string) error {
+func lookupPlaces(cmd *cobra.Command, g *globalFlags, addresses []string) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
@@ -43,12 +43,12 @@ func lookupPlaces(cmd *cobra.Command, g *globals, addresses []string) error {
 	var items []json.RawMessage
 	var places []api.Where
 	for _, a := range addresses {
-		r, err := read(conn.LookupPlace(cmd.Context(), &api.LookupPlaceParams{Address: a}))
+		r, err := readResponse(conn.LookupPlace(cmd.Context(), &api.LookupPlaceParams{Address: a}))
 		if err != nil {
 			return err
 		}
 		var w api.Where
-		if err := json.Unmarshal(r.shown(), &w); err != nil {
+		if err := json.Unmarshal(r.displayBody(), &w); err != nil {
 			return err
 		}
 		items, places = append(items, r.body), append(places, w)
@@ -57,7 +57,7 @@ func lookupPlaces(cmd *cobra.Command, g *globals, addresses []string) error {
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(cmd.OutOrStdout(), append(body, '\n')); done || err != nil {
+	if done, err := g.printStructured(cmd.OutOrStdout(), append(body, '\n')); done || err != nil {
 		return err
 	}
 	printPlaces(cmd.OutOrStdout(), places)
@@ -71,7 +71,7 @@ func printPlaces(w io.Writer, places []api.Where) {
 		if s.Name == "" {
 			return
 		}
-		line := strings.TrimSpace(fmt.Sprintf("%s: %s", sourceText(s), s.Attribution))
+		line := strings.TrimSpace(fmt.Sprintf("%s: %s", geoSourceText(s), s.Attribution))
 		if s.Link != "" && !strings.Contains(s.Attribution, s.Link) {
 			line += ", " + s.Link
 		}
@@ -88,7 +88,7 @@ func printPlaces(w io.Writer, places []api.Where) {
 			point = fmt.Sprintf("%.2f, %.2f", p.Point.Lat, p.Point.Lon)
 		}
 		if p.Database.Name != "" {
-			by = sourceText(p.Database)
+			by = geoSourceText(p.Database)
 		}
 		if p.Override != "" {
 			by = "override " + p.Override
@@ -98,11 +98,13 @@ func printPlaces(w io.Writer, places []api.Where) {
 		credit(p.Database)
 		credit(p.AsnDatabase)
 	}
-	table(w, []string{"ADDRESS", "PLACE", "COORDINATES", "NETWORK", "AS", "BY"}, rows)
+	printTable(w, []string{"ADDRESS", "PLACE", "COORDINATES", "NETWORK", "AS", "BY"}, rows)
 	for _, line := range credits {
 		fmt.Fprintln(w, line)
 	}
 }
 
 // geoSourceText formats a geographic database's name and build date.
-func sourceText(s api.GeoSource) string { return s.Name + " of " + s.Built.UTC().Format("2006-01-02") }
+func geoSourceText(s api.GeoSource) string {
+	return s.Name + " of " + s.Built.UTC().Format("2006-01-02")
+}

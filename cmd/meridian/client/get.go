@@ -20,25 +20,25 @@ import (
 )
 
 // resourceKind describes how get fetches and prints one kind of resource.
-type kind struct {
+type resourceKind struct {
 	name string
-	list func(*client, context.Context) (*http.Response, error)
-	one  func(c *client, ctx context.Context, name string) (*http.Response, error)
+	list func(*apiClient, context.Context) (*http.Response, error)
+	get  func(c *apiClient, ctx context.Context, name string) (*http.Response, error)
 	// heading and rows define the table. A single object is printed as a list of one.
-	heading []string
-	usual   string // the last column is omitted if every row has this value
-	rows    func(items []json.RawMessage) ([][]string, error)
-	detail  func(w io.Writer, body []byte) error             // prints more about a single object, after its row
-	below   func(w io.Writer, items []json.RawMessage) error // prints notes after the table of a list
+	heading         []string
+	defaultLastCell string // the last column is omitted if every row has this value
+	rows            func(items []json.RawMessage) ([][]string, error)
+	detail          func(w io.Writer, body []byte) error             // prints more about a single object, after its row
+	footer          func(w io.Writer, items []json.RawMessage) error // prints notes after the table of a list
 }
 
-func getCommand(g *globals) *cobra.Command {
+func getCommand(g *globalFlags) *cobra.Command {
 	names := []string{"config", "records", "latency"}
 	var records api.ListRRsetsParams
 	var health api.ListHealthParams
 	var limit int
-	var back time.Duration
-	var w *watch
+	var period time.Duration
+	var w *watcher
 	for _, k := range getKinds {
 		names = append(names, k.name)
 	}
@@ -83,51 +83,51 @@ goes down, it reports that once and tries the next address or waits.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.run(cmd, g, func() error { return show(cmd, g, args, names, records, health, limit, back) })
+			return w.run(cmd, g, func() error { return runGet(cmd, g, args, names, records, health, limit, period) })
 		},
 	}
-	w = watchFlag(c)
+	w = addWatchFlag(c)
 	c.Flags().StringVar(&records.Type, "type", "", "filter records by type")
 	c.Flags().StringVar(&records.After, "after", "", "continue a list of records or latencies after this item")
 	c.Flags().StringVar(&health.State, "state", "", "filter health by state, such as down,degraded")
 	c.Flags().StringVar(&health.Pool, "pool", "", "filter health by pool, such as web-us-east,web-eu")
 	c.Flags().StringVar(&health.Region, "region", "", "filter health by region")
 	c.Flags().IntVar(&limit, "limit", 1000, "maximum number of record sets or latency subjects (0 for all)")
-	c.Flags().Var((*durationFlag)(&back), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
+	c.Flags().Var((*durationFlag)(&period), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
 	return c
 }
 
 // runGet prints the resource that args name. names lists the valid kinds, for errors.
-func show(cmd *cobra.Command, g *globals, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, back time.Duration) error {
+func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, period time.Duration) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
 	switch {
-	case back != 0:
-		return getPast(cmd, g, conn, args, back)
+	case period != 0:
+		return getHealthHistory(cmd, g, conn, args, period)
 	case args[0] == "records":
 		return getRecords(cmd, g, args[1:], records, limit)
 	case args[0] == "latency":
 		return getLatency(cmd, g, args[1:], records.After, limit)
 	case args[0] == "config" && len(args) == 1:
-		return getConfig(cmd, g, conn)
+		return printConfig(cmd, g, conn)
 	}
-	k, ok := kindNamed(args[0])
+	k, ok := findKind(args[0])
 	if health != (api.ListHealthParams{}) {
 		if k.name != "health" || len(args) > 1 {
 			return fmt.Errorf("--state, --pool and --region only work with get health and no endpoint name")
 		}
-		k.list = func(c *client, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
+		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
 	}
 	if ok {
-		return k.get(cmd, g, conn, args[1:])
+		return k.fetchAndPrint(cmd, g, conn, args[1:])
 	}
 	return fmt.Errorf("cannot get %q; the kinds are %s", strings.Join(args, " "), strings.Join(names, ", "))
 }
 
 // findKind finds a resource kind by its plural or singular name.
-func kindNamed(name string) (k kind, ok bool) {
+func findKind(name string) (k resourceKind, ok bool) {
 	for _, k := range getKinds {
 		if name == k.name || name+"s" == k.name || strings.TrimSuffix(name, "y")+"ies" == k.name {
 			return k, true
@@ -137,43 +137,43 @@ func kindNamed(name string) (k kind, ok bool) {
 }
 
 // printConfig prints the configuration document as YAML, or as JSON with -o json.
-func getConfig(cmd *cobra.Command, g *globals, conn *client) error {
+func printConfig(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
 	media := mediaYAML
 	if g.output == "json" {
 		media = "application/json"
 	}
-	r, err := read(conn.GetConfig(cmd.Context(), header("Accept", media)))
+	r, err := readResponse(conn.GetConfig(cmd.Context(), withHeader("Accept", media)))
 	if err != nil {
 		return err
 	}
-	_, err = verbatim(cmd.OutOrStdout()).Write(r.body)
+	_, err = unescapedWriter(cmd.OutOrStdout()).Write(r.body)
 	return err
 }
 
 // fetchAndPrint prints all objects of the kind, or only the first in names.
-func (k kind) get(cmd *cobra.Command, g *globals, conn *client, names []string) error {
+func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *apiClient, names []string) error {
 	out := cmd.OutOrStdout()
 	call := func() (*http.Response, error) { return k.list(conn, cmd.Context()) }
 	if len(names) > 0 {
-		if k.one == nil {
+		if k.get == nil {
 			return fmt.Errorf("%s can only be listed; leave out the name", k.name)
 		}
-		call = func() (*http.Response, error) { return k.one(conn, cmd.Context(), names[0]) }
+		call = func() (*http.Response, error) { return k.get(conn, cmd.Context(), names[0]) }
 	}
-	r, err := read(call())
-	if isKind(err, "not-found") && len(names) > 0 {
-		return k.othersThan(cmd.Context(), conn, err)
+	r, err := readResponse(call())
+	if isErrorKind(err, "not-found") && len(names) > 0 {
+		return k.withAvailableNames(cmd.Context(), conn, err)
 	}
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
-	items := []json.RawMessage{r.shown()}
+	items := []json.RawMessage{r.displayBody()}
 	if len(names) == 0 {
 		var list struct{ Items []json.RawMessage }
-		if err := json.Unmarshal(r.shown(), &list); err != nil {
+		if err := json.Unmarshal(r.displayBody(), &list); err != nil {
 			return err
 		}
 		items = list.Items
@@ -186,37 +186,37 @@ func (k kind) get(cmd *cobra.Command, g *globals, conn *client, names []string) 
 		fmt.Fprintf(out, "There are no %s.\n", k.name)
 		return nil
 	}
-	if last := len(k.heading) - 1; k.usual != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[last] != k.usual }) {
+	if last := len(k.heading) - 1; k.defaultLastCell != "" && !slices.ContainsFunc(rows, func(row []string) bool { return row[last] != k.defaultLastCell }) {
 		k.heading = k.heading[:last]
 		for i := range rows {
 			rows[i] = rows[i][:last]
 		}
 	}
-	table(out, k.heading, rows)
+	printTable(out, k.heading, rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:
-		return k.detail(out, r.shown())
-	case len(names) == 0 && k.below != nil:
-		return k.below(out, items)
+		return k.detail(out, r.displayBody())
+	case len(names) == 0 && k.footer != nil:
+		return k.footer(out, items)
 	}
 	return nil
 }
 
 // withAvailableNames appends the names of the existing objects to a not-found error, unless it already lists them.
-func (k kind) othersThan(ctx context.Context, conn *client, err error) error {
+func (k resourceKind) withAvailableNames(ctx context.Context, conn *apiClient, err error) error {
 	if strings.Contains(err.Error(), ";") {
 		return err
 	}
 	var names []string
-	for _, n := range listed(k)(ctx, conn) {
+	for _, n := range listedNames(k)(ctx, conn) {
 		name, _, _ := strings.Cut(n, "\t")
 		names = append(names, name)
 	}
-	return fmt.Errorf("%w; available: %s", err, cmp.Or(some(names), "none"))
+	return fmt.Errorf("%w; available: %s", err, cmp.Or(shortList(names), "none"))
 }
 
 // rowPerItem returns a resourceKind.rows function that decodes each item as a T and formats it with row.
-func each[T any](row func(T) []string) func([]json.RawMessage) ([][]string, error) {
+func rowPerItem[T any](row func(T) []string) func([]json.RawMessage) ([][]string, error) {
 	return func(items []json.RawMessage) ([][]string, error) {
 		var rows [][]string
 		for _, item := range items {
@@ -230,7 +230,7 @@ func each[T any](row func(T) []string) func([]json.RawMessage) ([][]string, erro
 	}
 }
 
-func poolDetail(w io.Writer, body []byte) error {
+func printPoolEndpoints(w io.Writer, body []byte) error {
 	var p policy.Pool
 	if err := json.Unmarshal(body, &p); err != nil {
 		return err
@@ -249,16 +249,16 @@ func poolDetail(w io.Writer, body []byte) error {
 		rows = append(rows, []string{e.Name, strings.Join(addresses, ","), orDash(e.RegionOr(&p)), orDash(e.AZ), strconv.Itoa(e.WeightOr1())})
 	}
 	fmt.Fprintln(w)
-	table(w, []string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows)
+	printTable(w, []string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows)
 	return nil
 }
 
-func zoneDetail(w io.Writer, body []byte) error {
+func printZoneRecords(w io.Writer, body []byte) error {
 	var z api.Zone
 	if err := json.Unmarshal(body, &z); err != nil {
 		return err
 	}
 	fmt.Fprintln(w)
-	table(w, recordHeading, recordRows(z.Rrsets))
+	printTable(w, recordHeading, recordRows(z.Rrsets))
 	return nil
 }

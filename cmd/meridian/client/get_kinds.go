@@ -15,35 +15,37 @@ import (
 )
 
 // getKinds lists the resource kinds that get prints, other than config, records and latency.
-var getKinds = func() []kind {
-	list := otherKinds
+var getKinds = func() []resourceKind {
+	list := statusKinds
 	for _, o := range policy.ObjectKinds {
-		if slices.ContainsFunc(otherKinds, func(k kind) bool { return k.name == o.Path }) {
+		if slices.ContainsFunc(statusKinds, func(k resourceKind) bool { return k.name == o.Path }) {
 			continue
 		}
 		k, ok := objectColumns[o.Path]
 		if !ok {
-			k = kind{heading: []string{"NAME", "CONTENT"}, rows: contents(o)}
+			k = resourceKind{heading: []string{"NAME", "CONTENT"}, rows: genericRows(o)}
 		}
 		k.name = o.Path
-		k.list = func(c *client, ctx context.Context) (*http.Response, error) { return c.get(ctx, o.Path) }
-		k.one = func(c *client, ctx context.Context, n string) (*http.Response, error) { return c.get(ctx, o.Path, n) }
+		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.get(ctx, o.Path) }
+		k.get = func(c *apiClient, ctx context.Context, n string) (*http.Response, error) {
+			return c.get(ctx, o.Path, n)
+		}
 		list = append(list, k)
 	}
 	return list
 }()
 
 // objectColumns holds the table layouts of configuration objects, by API path. Other objects use genericRows.
-var objectColumns = map[string]kind{
+var objectColumns = map[string]resourceKind{
 	"regions": {
 		heading: []string{"NAME", "PLACE", "PROVIDER", "AZS"},
-		rows: each(func(r policy.Region) []string {
+		rows: rowPerItem(func(r policy.Region) []string {
 			return []string{r.Name, orDash(placeText(r.Place)), orDash(r.Provider), orDash(strings.Join(r.AZs, ","))}
 		}),
 	},
 	"monitors": {
 		heading: []string{"NAME", "CHECK", "INTERVAL", "TIMEOUT", "FALL", "RISE"},
-		rows: each(func(m policy.Monitor) []string {
+		rows: rowPerItem(func(m policy.Monitor) []string {
 			d := m.WithDefaults()
 			if m.Signal != nil {
 				return []string{m.Name, d.Text(), "-", "-", "-", "-"}
@@ -53,24 +55,24 @@ var objectColumns = map[string]kind{
 	},
 	"pools": {
 		heading: []string{"NAME", "REGION", "MONITOR", "ENDPOINTS", "NEEDS"},
-		rows: each(func(p policy.Pool) []string {
-			return []string{p.Name, orDash(p.Region), orDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), needs(&p)}
+		rows: rowPerItem(func(p policy.Pool) []string {
+			return []string{p.Name, orDash(p.Region), orDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
 		}),
-		detail: poolDetail,
+		detail: printPoolEndpoints,
 	},
 	"services": {
 		heading: []string{"NAME", "TTL", "STEERING"},
-		rows: each(func(s policy.Service) []string {
-			name := both(s.ID())
+		rows: rowPerItem(func(s policy.Service) []string {
+			name := withUnicodeName(s.ID())
 			if n := len(s.Owners()) - 1; n > 0 {
 				name += fmt.Sprintf(" +%d", n)
 			}
-			return []string{name, ttlText(s.TTLRange()), steerText(&s.Steer)}
+			return []string{name, ttlText(s.TTLRange()), steeringText(&s.Steer)}
 		}),
 	},
 	"providers": {
 		heading: []string{"NAME", "DOWN WHEN"},
-		rows: each(func(p policy.Provider) []string {
+		rows: rowPerItem(func(p policy.Provider) []string {
 			when := ""
 			if p.DownWhen > 0 {
 				when = p.DownWhen.String()
@@ -81,17 +83,17 @@ var objectColumns = map[string]kind{
 	"zone-transfers": transferColumns,
 	"templates": {
 		heading: []string{"NAME", "STEERING"},
-		rows:    each(func(v policy.Template) []string { return []string{v.Name, steerText(&v.Steer)} }),
+		rows:    rowPerItem(func(v policy.Template) []string { return []string{v.Name, steeringText(&v.Steer)} }),
 	},
 	"safety-rules": {
 		heading: []string{"NAME", "SERVICE", "WANTS", "APPLIES TO"},
-		rows: each(func(r policy.SafetyRule) []string {
-			return []string{r.Name, cmp.Or(r.Service.String(), "every service"), wantsText(&r), cmp.Or(strings.Join(r.AppliesTo, ","), "operator,drill")}
+		rows: rowPerItem(func(r policy.SafetyRule) []string {
+			return []string{r.Name, cmp.Or(r.Service.String(), "every service"), ruleRequirementsText(&r), cmp.Or(strings.Join(r.AppliesTo, ","), "operator,drill")}
 		}),
 	},
 	"places": {
 		heading: []string{"NETWORK", "PLACE", "CITY", "SUBDIVISION", "COUNTRY", "CONTINENT"},
-		rows: each(func(o policy.PlaceOverride) []string {
+		rows: rowPerItem(func(o policy.PlaceOverride) []string {
 			return []string{o.ID(), orDash(placeText(o.Place)), orDash(o.City), orDash(o.Subdivision), orDash(o.Country), orDash(o.Continent)}
 		}),
 	},
@@ -99,7 +101,7 @@ var objectColumns = map[string]kind{
 
 // genericRows returns a resourceKind.rows function that shows each object's name and the start of its other fields as
 // JSON.
-func contents(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error) {
+func genericRows(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error) {
 	return func(items []json.RawMessage) ([][]string, error) {
 		var rows [][]string
 		for _, item := range items {
@@ -116,9 +118,9 @@ func contents(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			const most = 100
-			if runes := []rune(string(text)); len(runes) > most {
-				text = []byte(string(runes[:most]) + "…")
+			const maxRunes = 100
+			if runes := []rune(string(text)); len(runes) > maxRunes {
+				text = []byte(string(runes[:maxRunes]) + "…")
 			}
 			rows = append(rows, []string{o.NameOf(v), string(text)})
 		}
@@ -128,88 +130,88 @@ func contents(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error) {
 
 // statusKinds lists the resource kinds that are not configuration objects, and notifications, which are shown with
 // their delivery status.
-var otherKinds = []kind{
+var statusKinds = []resourceKind{
 	{
 		name: "notifications",
-		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListNotifications(ctx) },
+		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListNotifications(ctx) },
 
 		heading: receiverHeading,
-		rows:    each(receiverRow),
+		rows:    rowPerItem(receiverRow),
 	},
 	{
 		name: "revisions",
-		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListRevisions(ctx, nil) },
+		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListRevisions(ctx, nil) },
 
 		heading: revisionHeading,
-		rows:    each(revisionRow),
+		rows:    rowPerItem(revisionRow),
 	},
 	{
 		name: "zones",
-		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListZones(ctx) },
-		one:  func(c *client, ctx context.Context, n string) (*http.Response, error) { return c.GetZone(ctx, n) },
+		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListZones(ctx) },
+		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetZone(ctx, n) },
 
-		heading: []string{"ZONE", "RECORDS", "REVISION", "DNSSEC"},
-		usual:   "unsigned",
-		rows: each(func(z api.ZoneSummary) []string {
-			return []string{both(z.Name), strconv.Itoa(z.Records), strconv.FormatUint(z.Revision, 10), cmp.Or(z.Dnssec, "unsigned")}
+		heading:         []string{"ZONE", "RECORDS", "REVISION", "DNSSEC"},
+		defaultLastCell: "unsigned",
+		rows: rowPerItem(func(z api.ZoneSummary) []string {
+			return []string{withUnicodeName(z.Name), strconv.Itoa(z.Records), strconv.FormatUint(z.Revision, 10), cmp.Or(z.Dnssec, "unsigned")}
 		}),
-		detail: zoneDetail,
+		detail: printZoneRecords,
 	},
 	{
 		name: "controls",
-		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListControls(ctx) },
-		one:  func(c *client, ctx context.Context, n string) (*http.Response, error) { return c.GetControl(ctx, n) },
+		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListControls(ctx) },
+		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetControl(ctx, n) },
 
 		heading: controlHeading,
-		rows:    each(controlRow),
-		detail:  controlDetail,
+		rows:    rowPerItem(controlRow),
+		detail:  printControlAndWindow,
 	},
 	windowsKind,
 	primariesKind,
 	{
 		name: "health",
-		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
-		one:  func(c *client, ctx context.Context, n string) (*http.Response, error) { return c.GetHealth(ctx, n) },
+		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
+		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetHealth(ctx, n) },
 
 		heading: []string{"ENDPOINT", "REGION", "MEASURED", "EFFECTIVE", "CIRCUIT", "AGREE", "SINCE", "CONTROLS"},
-		rows: each(func(h api.EndpointHealth) []string {
+		rows: rowPerItem(func(h api.EndpointHealth) []string {
 			since := "-"
 			if !h.Since.IsZero() {
 				since = h.Since.UTC().Format("Jan 2 15:04:05Z")
 			}
-			return []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), orDash(h.Region), measuredText(h), string(h.Effective), circuits(h), agreeing(h), since, orDash(strings.Join(h.Controls, ","))}
+			return []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), orDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, orDash(strings.Join(h.Controls, ","))}
 		}),
-		detail: healthDetail,
-		below:  unresolvedNames,
+		detail: printEndpointHealth,
+		footer: printHealthWarnings,
 	},
 	{
 		name: "loads",
-		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListLoad(ctx) },
+		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListLoad(ctx) },
 
 		heading: []string{"TARGET", "LOAD", "SINCE", "UNTIL"}, // times are UTC, by the cluster's clock
-		rows: each(func(l api.Load) []string {
-			return []string{l.Target, decimal(l.Value), second(l.At), second(l.ExpiresAt)}
+		rows: rowPerItem(func(l api.Load) []string {
+			return []string{l.Target, formatFloat(l.Value), formatTime(l.At), formatTime(l.ExpiresAt)}
 		}),
 	},
 	{
 		name: "signals",
-		list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },
-		one:  func(c *client, ctx context.Context, n string) (*http.Response, error) { return c.GetSignal(ctx, n) },
+		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },
+		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetSignal(ctx, n) },
 
 		heading: []string{"NAME", "STATUS", "BY", "SINCE", "UNTIL", "REASON"}, // times are UTC, by the cluster's clock
-		rows: each(func(v api.Signal) []string {
+		rows: rowPerItem(func(v api.Signal) []string {
 			status := string(v.Status)
 			if v.Stale {
 				status += " (stale)"
 			}
-			return []string{v.Name, status, cmp.Or(v.ActorName, v.Actor, "-"), second(v.At), second(v.StaleAt), orDash(v.Reason)}
+			return []string{v.Name, status, cmp.Or(v.ActorName, v.Actor, "-"), formatTime(v.At), formatTime(v.StaleAt), orDash(v.Reason)}
 		}),
 	},
 	{
 		name:    "secrets",
-		list:    func(c *client, ctx context.Context) (*http.Response, error) { return c.ListSecrets(ctx) },
+		list:    func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListSecrets(ctx) },
 		heading: []string{"NAME"},
-		rows:    each(func(s api.SecretName) []string { return []string{s.Name} }),
+		rows:    rowPerItem(func(s api.SecretName) []string { return []string{s.Name} }),
 	},
 }
 
@@ -225,7 +227,7 @@ func controlRow(v api.Control) []string {
 		state = "published" // this action does not itself remove endpoints from answers
 	}
 	for _, h := range v.Handovers { // one state for all; meridian get primaries shows each
-		state = handoverState(h)
+		state = handoverStateText(h)
 	}
 	if v.Phase != "in-force" {
 		state = string(v.Phase)
@@ -242,7 +244,7 @@ func controlRow(v api.Control) []string {
 }
 
 // ruleRequirementsText lists what a safety rule requires.
-func wantsText(r *policy.SafetyRule) string {
+func ruleRequirementsText(r *policy.SafetyRule) string {
 	return strings.Join(r.Wants(), "; ")
 }
 
@@ -262,7 +264,7 @@ func placeText(p *policy.Place) string {
 }
 
 // steeringText formats a steering tree on one line: nearest(web-us-east, failover(web-eu, web-us-east)).
-func steerText(s *policy.Steering) string {
+func steeringText(s *policy.Steering) string {
 	name, children := s.Kind()
 	switch name {
 	case "pool":
@@ -277,7 +279,7 @@ func steerText(s *policy.Steering) string {
 		if b.To != nil {
 			child = b.To
 		}
-		text := steerText(child)
+		text := steeringText(child)
 		if b.Weight != nil {
 			text += fmt.Sprintf(" weight %d", *b.Weight)
 		}
@@ -320,7 +322,7 @@ func ttlText(t policy.TTL) string {
 }
 
 // minAvailableText formats the number of available endpoints that a pool requires.
-func needs(p *policy.Pool) string {
+func minAvailableText(p *policy.Pool) string {
 	n := strconv.Itoa(p.MinAvailable.Of(len(p.Endpoints)))
 	if p.MinAvailable.Share != 0 {
 		return fmt.Sprintf("%s (%v)", n, p.MinAvailable)

@@ -15,7 +15,7 @@ import (
 )
 
 // circuitsText lists the circuit breaker state of each of an endpoint's checks.
-func circuits(h api.EndpointHealth) string {
+func circuitsText(h api.EndpointHealth) string {
 	var list []string
 	for _, c := range h.Checks {
 		list = append(list, orDash(string(c.Circuit)))
@@ -25,7 +25,7 @@ func circuits(h api.EndpointHealth) string {
 
 // agreementText formats, for each check, how many vantages currently agree with its verdict. It counts reports, because
 // ballots date from the moment of the verdict, when a majority was enough.
-func agreeing(h api.EndpointHealth) string {
+func agreementText(h api.EndpointHealth) string {
 	var list []string
 	for _, c := range h.Checks {
 		agree := 0
@@ -41,13 +41,13 @@ func agreeing(h api.EndpointHealth) string {
 
 // printEndpointHealth prints the details of one endpoint's health from a JSON response: its verdicts, reports, samples
 // and recent changes.
-func healthDetail(w io.Writer, body []byte) error {
+func printEndpointHealth(w io.Writer, body []byte) error {
 	var h api.EndpointHealth
 	if err := json.Unmarshal(body, &h); err != nil {
 		return err
 	}
 	if h.Why != "" {
-		fmt.Fprintf(w, "\n%s: %s\n", painted(w, string(h.Effective)), h.Why)
+		fmt.Fprintf(w, "\n%s: %s\n", colourStatus(w, string(h.Effective)), h.Why)
 	}
 	if h.Warning != "" {
 		fmt.Fprintf(w, "\nWarning: %s\n", h.Warning)
@@ -64,9 +64,9 @@ func healthDetail(w io.Writer, body []byte) error {
 	}
 	for _, c := range h.Checks {
 		v := c.Verdict
-		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, painted(w, string(v.Status)))
+		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, colourStatus(w, string(v.Status)))
 		if c.Circuit != "" {
-			fmt.Fprintf(w, ", circuit %s", painted(w, string(c.Circuit)))
+			fmt.Fprintf(w, ", circuit %s", colourStatus(w, string(c.Circuit)))
 		}
 		if v.Status == "up" && v.Ramp < 100 {
 			fmt.Fprintf(w, " with %d %% of its weight", v.Ramp)
@@ -75,28 +75,28 @@ func healthDetail(w io.Writer, body []byte) error {
 			fmt.Fprintf(w, ", flap penalty %s", v.Penalty)
 		}
 		fmt.Fprintln(w)
-		printWaits(w, h.Endpoint, v)
-		printReports(w, c)
+		printHoldReason(w, h.Endpoint, v)
+		printVantageReports(w, c)
 		printSamples(w, c)
-		printEdges(w, "Changes seen by this node", c.History)
+		printVerdictChanges(w, "Changes seen by this node", c.History)
 	}
 	return nil
 }
 
 // printHealthWarnings prints the distinct hostname resolution errors and warnings of a list of endpoints.
-func unresolvedNames(w io.Writer, items []json.RawMessage) error {
-	var told []string
+func printHealthWarnings(w io.Writer, items []json.RawMessage) error {
+	var reported []string
 	for _, item := range items {
 		var h api.EndpointHealth
 		if err := json.Unmarshal(item, &h); err != nil {
 			return err
 		}
-		if r := h.Resolved; r.Problem != "" && !slices.Contains(told, r.Problem) {
-			told = append(told, r.Problem)
+		if r := h.Resolved; r.Problem != "" && !slices.Contains(reported, r.Problem) {
+			reported = append(reported, r.Problem)
 			fmt.Fprintln(w, r.Problem)
 		}
-		if h.Warning != "" && !slices.Contains(told, h.Warning) {
-			told = append(told, h.Warning)
+		if h.Warning != "" && !slices.Contains(reported, h.Warning) {
+			reported = append(reported, h.Warning)
 			fmt.Fprintf(w, "Warning: %s\n", h.Warning)
 		}
 	}
@@ -104,7 +104,7 @@ func unresolvedNames(w io.Writer, items []json.RawMessage) error {
 }
 
 // voteText returns a ballot's status, or the reason why the vantage did not vote.
-func voted(b api.Ballot) string {
+func voteText(b api.Ballot) string {
 	if b.Absent != "" {
 		return b.Absent
 	}
@@ -112,7 +112,7 @@ func voted(b api.Ballot) string {
 }
 
 // printHoldReason prints why a check is held down although the vantages see it up, and lists its rival endpoints.
-func printWaits(w io.Writer, endpoint string, v api.Verdict) {
+func printHoldReason(w io.Writer, endpoint string, v api.Verdict) {
 	switch {
 	case v.Resumed:
 		fmt.Fprintln(w, "resumed: returns to service once the vantages agree it is up")
@@ -129,44 +129,44 @@ func printWaits(w io.Writer, endpoint string, v api.Verdict) {
 }
 
 // printVantageReports prints each vantage's current opinion of a check, next to its ballot.
-func printReports(w io.Writer, c api.CheckHealth) {
+func printVantageReports(w io.Writer, c api.CheckHealth) {
 	if len(c.Reports) == 1 && strings.HasPrefix(c.Reports[0].Vantage, policy.SignalVoice) {
 		printSignal(w, c.Reports[0])
 		return
 	}
 	ballots := map[string]string{}
 	for _, b := range c.Verdict.Ballots {
-		ballots[b.Vantage] = voted(b)
+		ballots[b.Vantage] = voteText(b)
 	}
 	var rows [][]string
 	for _, v := range c.Reports {
-		sees := string(v.Status)
+		opinion := string(v.Status)
 		switch {
 		case v.Abstaining:
-			sees = "abstains"
+			opinion = "abstains"
 		case !v.Fresh:
-			sees += " (old)"
+			opinion += " (old)"
 		}
 		if v.Against > 0 {
-			sees += fmt.Sprintf(" (%d against)", v.Against)
+			opinion += fmt.Sprintf(" (%d against)", v.Against)
 		}
-		rows = append(rows, []string{v.Vantage, sees, orDash(ballots[v.Vantage]), orDash(rounded(v.Latency)), rounded(v.Age) + " ago", orDash(v.Error)})
+		rows = append(rows, []string{v.Vantage, opinion, orDash(ballots[v.Vantage]), orDash(roundDuration(v.Latency)), roundDuration(v.Age) + " ago", orDash(v.Error)})
 	}
 	if len(rows) > 0 {
-		tableWithin(w, 3*columns, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows) // wide, because an error ends with its remedy
+		printTableWithin(w, 3*maxLineWidth, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows) // wide, because an error ends with its remedy
 	}
 }
 
 // printSignal prints the state of a signal, which takes the place of vantage reports for a signal monitor.
 func printSignal(w io.Writer, v api.HealthVoice) {
-	says, given := string(v.Status), rounded(v.Age)+" ago"
+	status, given := string(v.Status), roundDuration(v.Age)+" ago"
 	switch {
 	case v.Status == "unknown":
-		says, given = "-", "never"
+		status, given = "-", "never"
 	case !v.Fresh:
-		says += " (stale)"
+		status += " (stale)"
 	}
-	table(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVoice), says, given, orDash(v.Error)}})
+	printTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVoice), status, given, orDash(v.Error)}})
 }
 
 // printSamples prints the timings of each vantage's latest probes.
@@ -179,19 +179,19 @@ func printSamples(w io.Writer, c api.CheckHealth) {
 		for _, s := range v.Samples {
 			p := s.Phases
 			rows = append(rows, []string{
-				v.Vantage, s.At.UTC().Format("15:04:05.0Z"), rounded(s.Took), orDash(rounded(p.Dns)), orDash(rounded(p.Connect)),
-				orDash(rounded(p.Tls)), orDash(rounded(p.FirstByte)), outcome(s) + expiry(s),
+				v.Vantage, s.At.UTC().Format("15:04:05.0Z"), roundDuration(s.Took), orDash(roundDuration(p.Dns)), orDash(roundDuration(p.Connect)),
+				orDash(roundDuration(p.Tls)), orDash(roundDuration(p.FirstByte)), probeResultText(s) + certificateExpiryNote(s),
 			})
 		}
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\nLast samples")
-		table(w, []string{"VANTAGE", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
+		printTable(w, []string{"VANTAGE", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
 	}
 }
 
 // probeResultText returns "ok" or the probe's error.
-func outcome(s api.Evidence) string {
+func probeResultText(s api.Evidence) string {
 	switch {
 	case s.Ok:
 		return "ok"
@@ -202,60 +202,60 @@ func outcome(s api.Evidence) string {
 }
 
 // certificateExpiryNote returns a note if the probed server's certificate expires within 30 days, or else "".
-func expiry(s api.Evidence) string {
+func certificateExpiryNote(s api.Evidence) string {
 	if s.TlsExpiry.IsZero() || s.TlsExpiry.Sub(s.At) > 30*24*time.Hour {
 		return ""
 	}
 	return ", certificate expires " + s.TlsExpiry.UTC().Format("2006-01-02")
 }
 
-func printEdges(w io.Writer, title string, edges []api.VerdictEdge) {
+func printVerdictChanges(w io.Writer, title string, edges []api.VerdictEdge) {
 	var rows [][]string
 	for _, e := range edges {
 		rows = append(rows, []string{e.At.UTC().Format("2006-01-02 15:04:05Z"), string(e.Was), string(e.Status), orDash(string(e.Circuit)), orDash(ballotText(e.Ballots))})
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\n"+title)
-		table(w, []string{"AT", "WAS", "IS", "CIRCUIT", "BALLOTS"}, rows)
+		printTable(w, []string{"AT", "WAS", "IS", "CIRCUIT", "BALLOTS"}, rows)
 	}
 }
 
 // getHealthHistory prints an endpoint's health over the given period before now.
-func getPast(cmd *cobra.Command, g *globals, conn *client, args []string, back time.Duration) error {
-	if k, _ := kindNamed(args[0]); k.name != "health" || len(args) != 2 {
-		return fmt.Errorf("--history needs one endpoint: meridian get health POOL/ENDPOINT --history %v", back)
+func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args []string, period time.Duration) error {
+	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 {
+		return fmt.Errorf("--history needs one endpoint: meridian get health POOL/ENDPOINT --history %v", period)
 	}
-	if back < 0 {
-		return fmt.Errorf("--history %v is not a positive duration, such as 24h", back)
+	if period < 0 {
+		return fmt.Errorf("--history %v is not a positive duration, such as 24h", period)
 	}
-	h, r, err := decode[api.EndpointHistory](read(conn.GetHealthHistory(cmd.Context(), args[1], &api.GetHealthHistoryParams{From: time.Now().Add(-back).UTC().Truncate(time.Second)})))
+	h, r, err := decode[api.EndpointHistory](readResponse(conn.GetHealthHistory(cmd.Context(), args[1], &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(cmd.OutOrStdout(), r.body); done || err != nil {
+	if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 		return err
 	}
-	printPast(cmd.OutOrStdout(), h)
+	printHealthHistory(cmd.OutOrStdout(), h)
 	return nil
 }
 
-func printPast(w io.Writer, h api.EndpointHistory) {
-	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", strings.TrimPrefix(h.Endpoint, "endpoint/"), second(h.From), second(h.To), rounded(h.Step))
+func printHealthHistory(w io.Writer, h api.EndpointHistory) {
+	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", strings.TrimPrefix(h.Endpoint, "endpoint/"), formatTime(h.From), formatTime(h.To), roundDuration(h.Step))
 	if len(h.Checks) == 0 {
 		fmt.Fprintln(w, "This endpoint has no monitor.")
 	}
 	step, _ := time.ParseDuration(h.Step)
 	for _, c := range h.Checks {
-		fmt.Fprintf(w, "\nMonitor %s: %s\n", c.Monitor, uptime(c.Timeline))
-		fmt.Fprintf(w, "  [%s]  = up, x down, ? unknown, blank no data\n", pastBar(c.Timeline, h.From, h.To, step))
+		fmt.Fprintf(w, "\nMonitor %s: %s\n", c.Monitor, uptimeText(c.Timeline))
+		fmt.Fprintf(w, "  [%s]  = up, x down, ? unknown, blank no data\n", timelineBar(c.Timeline, h.From, h.To, step))
 		var rows [][]string
 		for _, v := range c.Vantages {
-			rows = append(rows, measured(v))
+			rows = append(rows, vantageSummaryRow(v))
 		}
 		if len(rows) > 0 {
-			table(w, []string{"VANTAGE", "MEAN", "LONGEST", "LOST"}, rows)
+			printTable(w, []string{"VANTAGE", "MEAN", "LONGEST", "LOST"}, rows)
 		}
-		printEdges(w, "Changes", c.Changes)
+		printVerdictChanges(w, "Changes", c.Changes)
 	}
 	if len(h.Missing) > 0 {
 		fmt.Fprintf(w, "\nUnreachable: %s\n", strings.Join(h.Missing, ", "))
@@ -263,7 +263,7 @@ func printPast(w io.Writer, h api.EndpointHistory) {
 }
 
 // uptimeText formats the share of time that a check was not down, ignoring periods without data.
-func uptime(line []api.TimelinePoint) string {
+func uptimeText(line []api.TimelinePoint) string {
 	known, down := 0, 0.0
 	for _, p := range line {
 		if p.Status != "unknown" || p.Down > 0 {
@@ -279,7 +279,7 @@ func uptime(line []api.TimelinePoint) string {
 
 // timelineBar draws a health timeline in 60 characters. Each shows the worst status of its period, so short failures
 // stay visible.
-func pastBar(line []api.TimelinePoint, from, to time.Time, step time.Duration) string {
+func timelineBar(line []api.TimelinePoint, from, to time.Time, step time.Duration) string {
 	const width = 60
 	bar := []byte(strings.Repeat(" ", width))
 	long := to.Sub(from)
@@ -301,7 +301,7 @@ func pastBar(line []api.TimelinePoint, from, to time.Time, step time.Duration) s
 }
 
 // vantageSummaryRow returns a table row with a vantage's mean latency, maximum latency and loss.
-func measured(v api.VantageHistory) []string {
+func vantageSummaryRow(v api.VantageHistory) []string {
 	var sum, longest time.Duration
 	good, lost := 0, 0.0
 	for _, p := range v.Points {
@@ -315,7 +315,7 @@ func measured(v api.VantageHistory) []string {
 	}
 	mean := "-"
 	if good > 0 {
-		mean = rounded((sum / time.Duration(good)).String())
+		mean = roundDuration((sum / time.Duration(good)).String())
 	}
-	return []string{v.Vantage, mean, rounded(longest.String()), fmt.Sprintf("%.2f %%", 100*lost/float64(max(1, len(v.Points))))}
+	return []string{v.Vantage, mean, roundDuration(longest.String()), fmt.Sprintf("%.2f %%", 100*lost/float64(max(1, len(v.Points))))}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func historyCommand(g *globals) *cobra.Command {
+func historyCommand(g *globalFlags) *cobra.Command {
 	var limit int
 	var before uint64
 	c := &cobra.Command{
@@ -29,14 +29,14 @@ creates a revision; health verdicts do not.
 		Example: "  meridian history\n  meridian history -n 5 --before 17",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListRevisions(ctx, &api.ListRevisionsParams{Limit: limit, Before: before})
 			}, func(out io.Writer, page api.RevisionPage) {
 				var rows [][]string
 				for _, v := range page.Items {
 					rows = append(rows, revisionRow(v))
 				}
-				table(out, revisionHeading, rows)
+				printTable(out, revisionHeading, rows)
 				if page.Next != 0 {
 					fmt.Fprintf(out, "More: meridian history --before %d\n", page.Next)
 				}
@@ -52,7 +52,7 @@ var revisionHeading = []string{"REVISION", "AT", "WHO", "WHAT", "OBJECT", "WHY"}
 
 func revisionRow(v api.Revision) []string {
 	return []string{
-		strconv.FormatUint(v.Revision, 10), second(v.At), cmp.Or(v.ActorName, v.Actor, "-"), v.Kind, cmp.Or(objectText(v.Object, v.ObjectName, v.Practice), count(v.Objects, "object")), orDash(v.Reason),
+		strconv.FormatUint(v.Revision, 10), formatTime(v.At), cmp.Or(v.ActorName, v.Actor, "-"), v.Kind, cmp.Or(objectText(v.Object, v.ObjectName, v.Practice), countText(v.Objects, "object")), orDash(v.Reason),
 	}
 }
 
@@ -65,8 +65,8 @@ func objectText(object, tokenName string, practice bool) string {
 }
 
 // revisionNames lists the newest revisions with their kind, author and reason, for completion.
-func revisionNames(ctx context.Context, c *client) []string {
-	page, _, err := decode[api.RevisionPage](read(c.ListRevisions(ctx, nil)))
+func revisionNames(ctx context.Context, c *apiClient) []string {
+	page, _, err := decode[api.RevisionPage](readResponse(c.ListRevisions(ctx, nil)))
 	if err != nil {
 		return nil
 	}
@@ -82,7 +82,7 @@ func revisionNames(ctx context.Context, c *client) []string {
 }
 
 // parseRevision parses a revision argument, such as 17 or r17.
-func revisionArg(text string) (uint64, error) {
+func parseRevision(text string) (uint64, error) {
 	rev, err := strconv.ParseUint(strings.TrimPrefix(text, "r"), 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("%q is not a revision; meridian history lists them", text)
@@ -90,7 +90,7 @@ func revisionArg(text string) (uint64, error) {
 	return rev, nil
 }
 
-func diffCommand(g *globals) *cobra.Command {
+func diffCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff REVISION [REVISION]",
 		Short: "Show a revision's changes, or compare two revisions",
@@ -99,14 +99,14 @@ revisions to compare them.
 
 Exits with 2 if there are differences.`,
 		Example: "  meridian diff 17\n  meridian diff 12 17",
-		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: complete(g, revisionNames, revisionNames),
+		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: completeArgs(g, revisionNames, revisionNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := &api.GetRevisionParams{}
-			to, err := revisionArg(args[0])
+			to, err := parseRevision(args[0])
 			if err == nil && len(args) == 2 {
 				from := to
 				params.From = &from
-				to, err = revisionArg(args[1])
+				to, err = parseRevision(args[1])
 			}
 			if err != nil {
 				return err
@@ -115,12 +115,12 @@ Exits with 2 if there are differences.`,
 			if err != nil {
 				return err
 			}
-			diff, r, err := decode[api.RevisionDiff](read(conn.GetRevision(cmd.Context(), to, params)))
+			diff, r, err := decode[api.RevisionDiff](readResponse(conn.GetRevision(cmd.Context(), to, params)))
 			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
-			done, err := g.structured(out, r.body)
+			done, err := g.printStructured(out, r.body)
 			if err != nil {
 				return err
 			}
@@ -137,7 +137,7 @@ Exits with 2 if there are differences.`,
 
 func printDiff(out io.Writer, diff api.RevisionDiff) {
 	if v := diff.Revision; v.Revision != 0 && diff.From+1 == diff.To {
-		fmt.Fprintf(out, "Revision %d, %s by %s", v.Revision, second(v.At), cmp.Or(v.ActorName, v.Actor, "the cluster"))
+		fmt.Fprintf(out, "Revision %d, %s by %s", v.Revision, formatTime(v.At), cmp.Or(v.ActorName, v.Actor, "the cluster"))
 		if v.Reason != "" {
 			fmt.Fprintf(out, ": %s", v.Reason)
 		}
@@ -145,7 +145,7 @@ func printDiff(out io.Writer, diff api.RevisionDiff) {
 	}
 	printChanges(out, diff.Changes)
 	if diff.More > 0 {
-		fmt.Fprintf(out, "and %s\n", count(diff.More, "more difference"))
+		fmt.Fprintf(out, "and %s\n", countText(diff.More, "more difference"))
 	}
 	if len(diff.Changes) == 0 {
 		fmt.Fprintf(out, "The configuration and zones are the same at revisions %d and %d.\n", diff.From, diff.To)

@@ -15,12 +15,12 @@ import (
 )
 
 // importOptions holds the flags that all import formats share.
-type importing struct {
+type importOptions struct {
 	output, zones string
 }
 
 func importCommand() *cobra.Command {
-	i := &importing{}
+	o := &importOptions{}
 	c := &cobra.Command{
 		Use:   "import FORMAT FILE",
 		Short: "Convert a gdnsd, Route 53, octoDNS or PowerDNS configuration",
@@ -45,14 +45,14 @@ Exit codes: 0 fully translated, 2 partly translated, 1 error.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.PersistentFlags().StringVarP(&i.output, "output", "o", "", "write the document to this file (default standard output)")
-	c.PersistentFlags().StringVar(&i.zones, "zones", "", "write zone files to this directory, creating it if needed")
+	c.PersistentFlags().StringVarP(&o.output, "output", "o", "", "write the document to this file (default standard output)")
+	c.PersistentFlags().StringVar(&o.zones, "zones", "", "write zone files to this directory, creating it if needed")
 	_ = c.MarkPersistentFlagDirname("zones") // fails only for an unknown flag
-	c.AddCommand(i.gdnsd(), i.route53(), i.octodns(), i.powerDNS())
+	c.AddCommand(o.gdnsdCommand(), o.route53Command(), o.octodnsCommand(), o.powerDNSCommand())
 	return c
 }
 
-func (i *importing) gdnsd() *cobra.Command {
+func (o *importOptions) gdnsdCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gdnsd FILE",
 		Short: "Convert a gdnsd configuration and its zones",
@@ -60,15 +60,15 @@ func (i *importing) gdnsd() *cobra.Command {
 types and the simplefo, multifo, weighted, metafo, geoip and static plugins. DYNA and DYNC
 records in the "zones" directory become services.`,
 		Example: "  meridian import gdnsd /etc/gdnsd -o meridian.yaml --zones zones",
-		Args:    exactly("FILE", "gdnsd's configuration directory, or the file config in it"),
+		Args:    exactlyOneArg("FILE", "gdnsd's configuration directory, or the file config in it"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := migrate.Gdnsd(args[0])
-			return i.write(cmd, r, err)
+			return o.writeResult(cmd, r, err)
 		},
 	}
 }
 
-func (i *importing) route53() *cobra.Command {
+func (o *importOptions) route53Command() *cobra.Command {
 	var checks, blocks string
 	c := &cobra.Command{
 		Use:   "route53 FILE",
@@ -79,7 +79,7 @@ and AAAA records become one service if they use the same routing.`,
 		Example: `  aws route53 list-resource-record-sets --hosted-zone-id Z1 --output json > records.json
   aws route53 list-health-checks --output json > checks.json
   meridian import route53 records.json --health-checks checks.json -o meridian.yaml --zones zones`,
-		Args: exactly("FILE", "the output of aws route53 list-resource-record-sets, or - for standard input"),
+		Args: exactlyOneArg("FILE", "the output of aws route53 list-resource-record-sets, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f := migrate.Route53Files{RecordsName: args[0], ChecksName: checks, CIDRName: blocks}
 			var err error
@@ -98,7 +98,7 @@ and AAAA records become one service if they use the same routing.`,
 				}
 			}
 			r, err := migrate.Route53(f)
-			return i.write(cmd, r, err)
+			return o.writeResult(cmd, r, err)
 		},
 	}
 	c.Flags().StringVar(&checks, "health-checks", "", "output of aws route53 list-health-checks; without it, endpoints get no monitors")
@@ -107,7 +107,7 @@ and AAAA records become one service if they use the same routing.`,
 }
 
 // singleZoneCommand makes c an import command for a format whose file holds one zone, and adds --name.
-func (i *importing) named(c *cobra.Command, translate func(text []byte, file string, name policy.Name) (*migrate.Result, error)) *cobra.Command {
+func (o *importOptions) singleZoneCommand(c *cobra.Command, translate func(text []byte, file string, name policy.Name) (*migrate.Result, error)) *cobra.Command {
 	var zone string
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		var name policy.Name
@@ -123,24 +123,24 @@ func (i *importing) named(c *cobra.Command, translate func(text []byte, file str
 			return err
 		}
 		r, err := translate(text, args[0], name)
-		return i.write(cmd, r, err)
+		return o.writeResult(cmd, r, err)
 	}
 	c.Flags().StringVar(&zone, "name", "", "zone name, if the file does not specify it")
 	return c
 }
 
-func (i *importing) octodns() *cobra.Command {
-	return i.named(&cobra.Command{
+func (o *importOptions) octodnsCommand() *cobra.Command {
+	return o.singleZoneCommand(&cobra.Command{
 		Use:     "octodns FILE",
 		Short:   "Convert an octoDNS zone with dynamic records",
 		Long:    "Translate an octoDNS zone, such as example.com.yaml. Dynamic records become services.\nAll other records go into the zone file.",
 		Example: "  meridian import octodns example.com.yaml -o meridian.yaml --zones zones",
-		Args:    exactly("FILE", "a zone's YAML, or - for standard input"),
+		Args:    exactlyOneArg("FILE", "a zone's YAML, or - for standard input"),
 	}, migrate.Octodns)
 }
 
-func (i *importing) powerDNS() *cobra.Command {
-	return i.named(&cobra.Command{
+func (o *importOptions) powerDNSCommand() *cobra.Command {
+	return o.singleZoneCommand(&cobra.Command{
 		Use:   "pdns-lua FILE",
 		Short: "Convert a PowerDNS zone with LUA records",
 		Long: `Translate the output of pdnsutil list-zone. LUA records become services. All other records
@@ -150,13 +150,13 @@ Supported Lua: ifportup, ifurlup, pickrandom, pickwrandom, pickhashed, pickwhash
 pickclosest, and if statements that test country, continent, asnum or netmask.`,
 		Example: `  pdnsutil list-zone example.com > example.com.zone
   meridian import pdns-lua example.com.zone -o meridian.yaml --zones zones`,
-		Args: exactly("FILE", "a zone file, or - for standard input"),
+		Args: exactlyOneArg("FILE", "a zone file, or - for standard input"),
 	}, migrate.PowerDNS)
 }
 
 // writeResult writes an importer's document and zones, and prints its notes. It returns errFound if some input was not
 // translated.
-func (i *importing) write(cmd *cobra.Command, r *migrate.Result, err error) error {
+func (o *importOptions) writeResult(cmd *cobra.Command, r *migrate.Result, err error) error {
 	if err != nil {
 		return err
 	}
@@ -168,20 +168,20 @@ func (i *importing) write(cmd *cobra.Command, r *migrate.Result, err error) erro
 	for _, n := range r.Notes {
 		fmt.Fprintln(errs, n)
 	}
-	if i.zones != "" {
-		if err := os.MkdirAll(i.zones, 0o755); err != nil {
+	if o.zones != "" {
+		if err := os.MkdirAll(o.zones, 0o755); err != nil {
 			return err
 		}
 	}
 	for _, z := range r.Zones {
-		if err := i.writeZone(cmd, z); err != nil {
+		if err := o.writeZone(cmd, z); err != nil {
 			return err
 		}
 	}
-	if i.output == "" {
-		_, err = verbatim(cmd.OutOrStdout()).Write(text)
-	} else if err = os.WriteFile(i.output, text, 0o644); err == nil {
-		fmt.Fprintf(errs, "Wrote %s: %s, %s, %s.\n", i.output, count(len(r.Config.Services), "service"), count(len(r.Config.Pools), "pool"), count(len(r.Config.Monitors), "monitor"))
+	if o.output == "" {
+		_, err = unescapedWriter(cmd.OutOrStdout()).Write(text)
+	} else if err = os.WriteFile(o.output, text, 0o644); err == nil {
+		fmt.Fprintf(errs, "Wrote %s: %s, %s, %s.\n", o.output, countText(len(r.Config.Services), "service"), countText(len(r.Config.Pools), "pool"), countText(len(r.Config.Monitors), "monitor"))
 	}
 	if err == nil && r.LeftOut() {
 		err = errFound
@@ -190,20 +190,20 @@ func (i *importing) write(cmd *cobra.Command, r *migrate.Result, err error) erro
 }
 
 // writeZone writes a zone file into the --zones directory, or reports that the zone was skipped.
-func (i *importing) writeZone(cmd *cobra.Command, z *policy.Zone) error {
+func (o *importOptions) writeZone(cmd *cobra.Command, z *policy.Zone) error {
 	errs := cmd.ErrOrStderr()
-	if i.zones == "" {
-		fmt.Fprintf(errs, "Skipped zone %s (%s). Pass --zones DIR to write it.\n", z.Name, count(z.Records, "record"))
+	if o.zones == "" {
+		fmt.Fprintf(errs, "Skipped zone %s (%s). Pass --zones DIR to write it.\n", z.Name, countText(z.Records, "record"))
 		return nil
 	}
 	var b bytes.Buffer
 	if err := zonefile.Write(&b, z); err != nil {
 		return fmt.Errorf("zone %s: %w", z.Name, err)
 	}
-	file := filepath.Join(i.zones, filepath.Base(z.Name.String())+".zone")
+	file := filepath.Join(o.zones, filepath.Base(z.Name.String())+".zone")
 	if err := os.WriteFile(file, b.Bytes(), 0o644); err != nil {
 		return err
 	}
-	fmt.Fprintf(errs, "Wrote %s: %s.\n", file, count(z.Records, "record"))
+	fmt.Fprintf(errs, "Wrote %s: %s.\n", file, countText(z.Records, "record"))
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 const subjectHelp = `SUBJECT is a group of clients: a network (192.0.2.0/24, 2001:db8::/48), a country
 (country/DE) or an autonomous system (asn/64500).`
 
-func latencyCommand(g *globals) *cobra.Command {
+func latencyCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "latency",
 		Short: "Report measured latency between clients and regions",
@@ -27,13 +27,13 @@ func latencyCommand(g *globals) *cobra.Command {
 For bulk uploads use PUT /api/v1/latency, and for browser measurements POST
 /api/v1/beacons.`,
 	}
-	c.AddCommand(latencySet(g), latencyForget(g))
+	c.AddCommand(latencySetCommand(g), latencyForgetCommand(g))
 	return c
 }
 
-func latencySet(g *globals) *cobra.Command {
+func latencySetCommand(g *globalFlags) *cobra.Command {
 	var age string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "set SUBJECT REGION=MS...",
 		Short: "Set the latency from a group of clients to regions",
@@ -50,46 +50,46 @@ keep their values. Each value expires after --max-age.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := subjectOf(args[0])
+			m, err := measurementForSubject(args[0])
 			if err != nil {
 				return err
 			}
 			body := api.LatencyPut{}
-			if body.MaxAge, err = maxAge(age); err != nil {
+			if body.MaxAge, err = parseMaxAge(age); err != nil {
 				return err
 			}
-			var wrong []error
+			var invalid []error
 			for _, arg := range args[1:] {
-				region, ms, err := assignment(arg, "REGION=MS")
+				region, ms, err := parseAssignment(arg, "REGION=MS")
 				if err == nil {
 					err = policy.Measurable(ms)
 				}
 				if err != nil {
-					wrong = append(wrong, fmt.Errorf("%s: %w", arg, err))
+					invalid = append(invalid, fmt.Errorf("%s: %w", arg, err))
 				}
 				m.Region, m.Ms = region, ms
 				body.Measurements = append(body.Measurements, m)
 			}
-			if err := errors.Join(wrong...); err != nil {
+			if err := errors.Join(invalid...); err != nil {
 				return err
 			}
-			before := func(conn *client) ([][]string, error) {
-				return conn.latencyBefore(cmd.Context(), args[0], body.Measurements)
+			before := func(conn *apiClient) ([][]string, error) {
+				return conn.latencyUndoCommands(cmd.Context(), args[0], body.Measurements)
 			}
-			return putMeasured(cmd, g, rehearse, args[1:], fmt.Sprintf("Set %s for %s.", strings.Join(args[1:], ", "), args[0]), before, func(conn *client) (*http.Response, error) {
+			return sendMeasurements(cmd, g, dryRun, args[1:], fmt.Sprintf("Set %s for %s.", strings.Join(args[1:], ", "), args[0]), before, func(conn *apiClient) (*http.Response, error) {
 				return conn.PutLatency(cmd.Context(), nil, body)
 			})
 		},
 		ValidArgsFunction: completeAssignments(g, 1, kindNames("regions")),
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 720h (default 24h)")
 	return c
 }
 
-func latencyForget(g *globals) *cobra.Command {
-	var rehearse *dry
+func latencyForgetCommand(g *globalFlags) *cobra.Command {
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:     "forget SUBJECT...",
 		Short:   "Delete all latency data for a group of clients",
@@ -99,40 +99,40 @@ func latencyForget(g *globals) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var body api.LatencyPut
 			for _, arg := range args {
-				m, err := subjectOf(arg)
+				m, err := measurementForSubject(arg)
 				if err != nil {
 					return err
 				}
 				body.Measurements = append(body.Measurements, m)
 			}
-			before := func(conn *client) (back [][]string, err error) {
+			before := func(conn *apiClient) (undoLines [][]string, err error) {
 				for _, arg := range args {
-					words, err := conn.latencyBefore(cmd.Context(), arg, nil)
+					words, err := conn.latencyUndoCommands(cmd.Context(), arg, nil)
 					if err != nil {
 						return nil, err
 					}
-					back = append(back, words...)
+					undoLines = append(undoLines, words...)
 				}
-				return back, nil
+				return undoLines, nil
 			}
-			return putMeasured(cmd, g, rehearse, args, "Deleted latency data for "+strings.Join(args, ", ")+".", before, func(conn *client) (*http.Response, error) {
+			return sendMeasurements(cmd, g, dryRun, args, "Deleted latency data for "+strings.Join(args, ", ")+".", before, func(conn *apiClient) (*http.Response, error) {
 				return conn.PutLatency(cmd.Context(), nil, body)
 			})
 		},
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }
 
 // latencyUndoCommands returns the command lines that restore a subject's current latencies after written is stored, or
 // after the subject is deleted if written is nil.
-func (c *client) latencyBefore(ctx context.Context, subject string, written []api.Measurement) (back [][]string, err error) {
+func (c *apiClient) latencyUndoCommands(ctx context.Context, subject string, written []api.Measurement) (undoLines [][]string, err error) {
 	s, err := policy.ParseSubject(subject)
 	if err != nil {
 		return nil, err
 	}
-	page, _, err := decode[api.LatencyPage](read(c.ListLatency(ctx, &api.ListLatencyParams{Subject: s.String(), Limit: 1})))
+	page, _, err := decode[api.LatencyPage](readResponse(c.ListLatency(ctx, &api.ListLatencyParams{Subject: s.String(), Limit: 1})))
 	if err != nil {
 		return nil, err
 	}
@@ -141,31 +141,31 @@ func (c *client) latencyBefore(ctx context.Context, subject string, written []ap
 	for _, l := range page.Items {
 		for _, r := range l.Regions {
 			known[r.Region] = true
-			old = append(old, r.Region+"="+decimal(r.Ms))
+			old = append(old, r.Region+"="+formatFloat(r.Ms))
 		}
 	}
 	if slices.ContainsFunc(written, func(m api.Measurement) bool { return !known[m.Region] }) {
-		back = append(back, []string{"latency", "forget", subject})
+		undoLines = append(undoLines, []string{"latency", "forget", subject})
 	}
 	if len(known) > 0 {
-		back = append(back, old)
+		undoLines = append(undoLines, old)
 	}
-	return back, nil
+	return undoLines, nil
 }
 
-func loadCommand(g *globals) *cobra.Command {
+func loadCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "load",
 		Short: "Report the load on regions, pools, endpoints and services",
 		Long:  "Report load in the same unit as the configured capacity. View it with meridian get load.",
 	}
-	c.AddCommand(loadSet(g))
+	c.AddCommand(loadSetCommand(g))
 	return c
 }
 
-func loadSet(g *globals) *cobra.Command {
+func loadSetCommand(g *globalFlags) *cobra.Command {
 	var age string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "set TARGET=VALUE...",
 		Short: "Set the load of one or more targets",
@@ -184,51 +184,51 @@ report it again.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var body api.LoadPut
-			lasts, err := maxAge(age)
+			lifetime, err := parseMaxAge(age)
 			if err != nil {
 				return err
 			}
-			var wrong []error
+			var invalid []error
 			for _, arg := range args {
-				target, value, err := assignment(arg, "TARGET=VALUE")
+				target, value, err := parseAssignment(arg, "TARGET=VALUE")
 				if err != nil {
-					wrong = append(wrong, fmt.Errorf("%s: %w", arg, err))
+					invalid = append(invalid, fmt.Errorf("%s: %w", arg, err))
 				}
-				body.Loads = append(body.Loads, api.LoadValue{Target: target, Value: value, MaxAge: lasts})
+				body.Loads = append(body.Loads, api.LoadValue{Target: target, Value: value, MaxAge: lifetime})
 			}
-			if err := errors.Join(wrong...); err != nil {
+			if err := errors.Join(invalid...); err != nil {
 				return err
 			}
-			before := func(conn *client) ([][]string, error) { return conn.loadBefore(cmd.Context(), body.Loads) }
-			return putMeasured(cmd, g, rehearse, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *client) (*http.Response, error) {
+			before := func(conn *apiClient) ([][]string, error) { return conn.loadUndoCommands(cmd.Context(), body.Loads) }
+			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *apiClient) (*http.Response, error) {
 				return conn.PutLoad(cmd.Context(), nil, body)
 			})
 		},
-		ValidArgsFunction: completeAssignments(g, 0, loadNames),
+		ValidArgsFunction: completeAssignments(g, 0, loadTargetNames),
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 24h (default 1m)")
 	return c
 }
 
 // loadUndoCommands returns the command lines that restore the loads which written replaces.
-func (c *client) loadBefore(ctx context.Context, written []api.LoadValue) (back [][]string, err error) {
-	list, _, err := decode[api.LoadList](read(c.ListLoad(ctx)))
+func (c *apiClient) loadUndoCommands(ctx context.Context, written []api.LoadValue) (undoLines [][]string, err error) {
+	list, _, err := decode[api.LoadList](readResponse(c.ListLoad(ctx)))
 	words := []string{"load", "set"}
 	for _, l := range list.Items {
 		if slices.ContainsFunc(written, func(v api.LoadValue) bool { return v.Target == l.Target }) {
-			words = append(words, l.Target+"="+decimal(l.Value))
+			words = append(words, l.Target+"="+formatFloat(l.Value))
 		}
 	}
 	if len(words) > 2 {
-		back = append(back, words)
+		undoLines = append(undoLines, words)
 	}
-	return back, err
+	return undoLines, err
 }
 
 // measurementForSubject parses a network, country or AS number into a measurement that has no region or value.
-func subjectOf(text string) (m api.Measurement, err error) {
+func measurementForSubject(text string) (m api.Measurement, err error) {
 	s, err := policy.ParseSubject(text)
 	if s.Prefix.IsValid() {
 		m.Client = s.Prefix.String()
@@ -238,7 +238,7 @@ func subjectOf(text string) (m api.Measurement, err error) {
 }
 
 // parseAssignment parses NAME=NUMBER. form describes the syntax in errors.
-func assignment(arg, form string) (name string, value float64, err error) {
+func parseAssignment(arg, form string) (name string, value float64, err error) {
 	i := strings.LastIndexByte(arg, '=')
 	if i < 1 {
 		return "", 0, fmt.Errorf("expected %s", form)
@@ -250,7 +250,7 @@ func assignment(arg, form string) (name string, value float64, err error) {
 }
 
 // parseMaxAge validates --max-age and returns it in the API's format. It returns "" if the flag is empty.
-func maxAge(text string) (string, error) {
+func parseMaxAge(text string) (string, error) {
 	if text == "" {
 		return "", nil
 	}
@@ -263,21 +263,21 @@ func maxAge(text string) (string, error) {
 
 // sendMeasurements sends a write that has one item per argument, and prints the result. Errors in an item name its
 // argument. before runs first, and returns the command lines that undo the write.
-func putMeasured(cmd *cobra.Command, g *globals, rehearse *dry, args []string, done string, before func(*client) (undo [][]string, err error), put func(*client) (*http.Response, error)) error {
+func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, args []string, done string, before func(*apiClient) (undo [][]string, err error), put func(*apiClient) (*http.Response, error)) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
-	back, err := before(conn)
+	undoLines, err := before(conn)
 	if err != nil {
 		return err
 	}
-	if rehearse.on {
-		_, err := rehearse.show(cmd, g, conn, func() (*http.Response, error) { return put(conn) })
+	if dryRun.enabled {
+		_, err := dryRun.preview(cmd, g, conn, func() (*http.Response, error) { return put(conn) })
 		return err
 	}
-	result, r, err := decode[api.WriteResult](read(put(conn)))
-	var refused *refusal
+	result, r, err := decode[api.WriteResult](readResponse(put(conn)))
+	var refused *apiError
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
@@ -293,22 +293,22 @@ func putMeasured(cmd *cobra.Command, g *globals, rehearse *dry, args []string, d
 		return err
 	}
 	out := cmd.OutOrStdout()
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
 	fmt.Fprintln(out, done)
-	printAfter(out, nil, result.Unpublished, result.Warnings)
-	for _, words := range back {
-		undo(out, words...)
+	printWriteStatus(out, nil, result.Unpublished, result.Warnings)
+	for _, words := range undoLines {
+		printUndo(out, words...)
 	}
-	if len(back) == 0 {
-		noUndo(out, "there was no previous value; new values expire automatically")
+	if len(undoLines) == 0 {
+		printNoUndo(out, "there was no previous value; new values expire automatically")
 	}
 	return nil
 }
 
 // getLatency prints the latencies of one subject, or of up to limit subjects.
-func getLatency(cmd *cobra.Command, g *globals, args []string, after string, limit int) error {
+func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string, limit int) error {
 	if limit < 0 {
 		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)
 	}
@@ -325,9 +325,9 @@ func getLatency(cmd *cobra.Command, g *globals, args []string, after string, lim
 		return err
 	}
 	var all api.LatencyPage
-	all.Items, all.Next, err = pages(limit, params.After, func(most int, after string) ([]api.Latency, string, error) {
-		params.Limit, params.After = most, after
-		page, _, err := decode[api.LatencyPage](read(conn.ListLatency(cmd.Context(), &params)))
+	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.Latency, string, error) {
+		params.Limit, params.After = pageSize, after
+		page, _, err := decode[api.LatencyPage](readResponse(conn.ListLatency(cmd.Context(), &params)))
 		return page.Items, page.Next, err
 	})
 	if err != nil {
@@ -337,7 +337,7 @@ func getLatency(cmd *cobra.Command, g *globals, args []string, after string, lim
 	if g.output != "table" {
 		body, err := json.MarshalIndent(all, "", "  ")
 		if err == nil {
-			_, err = g.structured(out, append(body, '\n'))
+			_, err = g.printStructured(out, append(body, '\n'))
 		}
 		return err
 	}
@@ -348,10 +348,10 @@ func getLatency(cmd *cobra.Command, g *globals, args []string, after string, lim
 	var rows [][]string
 	for _, l := range all.Items {
 		for _, r := range l.Regions {
-			rows = append(rows, []string{l.Subject, r.Region, decimal(r.Ms), strconv.Itoa(r.Samples), second(r.At), second(r.ExpiresAt)})
+			rows = append(rows, []string{l.Subject, r.Region, formatFloat(r.Ms), strconv.Itoa(r.Samples), formatTime(r.At), formatTime(r.ExpiresAt)})
 		}
 	}
-	table(out, []string{"SUBJECT", "REGION", "MS", "SAMPLES", "SINCE", "UNTIL"}, rows)
+	printTable(out, []string{"SUBJECT", "REGION", "MS", "SAMPLES", "SINCE", "UNTIL"}, rows)
 	if all.Next != "" {
 		fmt.Fprintf(out, "Next page: --after %s\n", Quote(all.Next))
 	}

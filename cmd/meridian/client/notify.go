@@ -12,25 +12,25 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func notifyCommand(g *globals) *cobra.Command {
+func notifyCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "notify",
 		Short: "List and test notification receivers",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(notifyList(g), notifyTest(g), notifyDeliveries(g))
+	c.AddCommand(notifyListCommand(g), notifyTestCommand(g), notifyDeliveriesCommand(g))
 	return c
 }
 
-func notifyList(g *globals) *cobra.Command {
+func notifyListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List receivers and their delivery status",
 		Example: "  meridian notify list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListNotifications(ctx)
 			}, func(out io.Writer, list api.ReceiverStatusList) {
 				var rows [][]string
@@ -41,7 +41,7 @@ func notifyList(g *globals) *cobra.Command {
 					fmt.Fprintln(out, "There are no receivers. Add them under notifications in the configuration.")
 					return
 				}
-				table(out, receiverHeading, rows)
+				printTable(out, receiverHeading, rows)
 			})
 		},
 	}
@@ -50,10 +50,10 @@ func notifyList(g *globals) *cobra.Command {
 var receiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAILING"} // times are UTC, by the cluster's clock
 
 func receiverRow(v api.ReceiverStatus) []string {
-	return []string{v.Name, string(v.Kind), whenOrDash(v.LastSuccess), whenOrDash(v.LastFailure), orDash(v.Failing)}
+	return []string{v.Name, string(v.Kind), formatTimeOrDash(v.LastSuccess), formatTimeOrDash(v.LastFailure), orDash(v.Failing)}
 }
 
-func notifyTest(g *globals) *cobra.Command {
+func notifyTestCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "test NAME",
 		Short: "Send a test notification",
@@ -62,19 +62,19 @@ opens is resolved immediately.
 
 Exits with 2 if delivery fails.`,
 		Example: "  meridian notify test oncall",
-		Args:    exactly("NAME", "from meridian notify list"), ValidArgsFunction: complete(g, kindNames("notifications")),
+		Args:    exactlyOneArg("NAME", "from meridian notify list"), ValidArgsFunction: completeArgs(g, kindNames("notifications")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			d, r, err := decode[api.Delivery](read(conn.TestNotification(cmd.Context(), args[0])))
+			d, r, err := decode[api.Delivery](readResponse(conn.TestNotification(cmd.Context(), args[0])))
 			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
 			failed := d.Status != api.DeliveryStatusDelivered
-			if done, err := g.structured(out, r.body); err != nil {
+			if done, err := g.printStructured(out, r.body); err != nil {
 				return err
 			} else if !done && failed {
 				fmt.Fprintf(out, "Could not notify %s: %s\n", d.Receiver, d.Error)
@@ -89,14 +89,14 @@ Exits with 2 if delivery fails.`,
 	}
 }
 
-func notifyDeliveries(g *globals) *cobra.Command {
+func notifyDeliveriesCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "deliveries",
 		Short:   "List delivered, retrying and failed notifications",
 		Example: "  meridian notify deliveries",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListDeliveries(ctx)
 			}, func(out io.Writer, list api.DeliveryList) {
 				var rows [][]string
@@ -105,13 +105,13 @@ func notifyDeliveries(g *globals) *cobra.Command {
 					if d.Error != "" {
 						what += " (" + d.Error + ")"
 					}
-					rows = append(rows, []string{second(d.At), d.Receiver, string(d.Status), strconv.Itoa(d.Attempts), strconv.Itoa(d.Notices), what})
+					rows = append(rows, []string{formatTime(d.At), d.Receiver, string(d.Status), strconv.Itoa(d.Attempts), strconv.Itoa(d.Notices), what})
 				}
 				if len(rows) == 0 {
 					fmt.Fprintln(out, "No deliveries yet.")
 					return
 				}
-				table(out, []string{"AT", "RECEIVER", "STATUS", "TRIES", "NOTICES", "WHAT"}, rows)
+				printTable(out, []string{"AT", "RECEIVER", "STATUS", "TRIES", "NOTICES", "WHAT"}, rows)
 			})
 		},
 	}

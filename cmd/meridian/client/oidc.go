@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-func oidcCommand(g *globals) *cobra.Command {
+func oidcCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "oidc",
 		Short: "Manage single sign-on with OpenID Connect",
@@ -24,26 +24,26 @@ configuration document.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(oidcShow(g), oidcSet(g), oidcDelete(g))
+	c.AddCommand(oidcShowCommand(g), oidcSetCommand(g), oidcDeleteCommand(g))
 	return c
 }
 
-func oidcShow(g *globals) *cobra.Command {
+func oidcShowCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show",
 		Short:   "Print the OIDC settings in the format that set accepts",
 		Example: "  meridian oidc show > oidc.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.GetOIDC(ctx)
-			}, func(out io.Writer, v json.RawMessage) { fmt.Fprint(out, yamlOf(v)) })
+			}, func(out io.Writer, v json.RawMessage) { fmt.Fprint(out, formatYAML(v)) })
 		},
 	}
 }
 
 // formatYAML encodes v as YAML. On failure, it returns the error as a YAML comment.
-func yamlOf(v any) string {
+func formatYAML(v any) string {
 	text, err := document.EncodeValue(v, document.YAML)
 	if err != nil {
 		return fmt.Sprintf("# %v\n", err)
@@ -52,11 +52,11 @@ func yamlOf(v any) string {
 }
 
 // oidcLogoutImpact describes the effect of changing the OIDC settings on current sessions.
-const oidcGoes = "all OIDC users are logged out"
+const oidcLogoutImpact = "all OIDC users are logged out"
 
-func oidcSet(g *globals) *cobra.Command {
+func oidcSetCommand(g *globalFlags) *cobra.Command {
 	var file string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "set -f FILE",
 		Short: "Configure OIDC login",
@@ -87,24 +87,24 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			call := func() (*http.Response, error) {
 				return conn.PutOIDCWithBody(cmd.Context(), nil, "application/json", bytes.NewReader(body))
 			}
-			if done, err := rehearse.show(cmd, g, conn, call, oidcGoes); done {
+			if done, err := dryRun.preview(cmd, g, conn, call, oidcLogoutImpact); done {
 				return err
 			}
-			back, err := undoOIDC(cmd.Context(), conn)
+			printUndoHint, err := prepareOIDCUndo(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "OIDC login now uses "+to.Issuer+". Existing OIDC sessions have ended.", back)
+			return sendWrite(cmd, g, call, "OIDC login now uses "+to.Issuer+". Existing OIDC sessions have ended.", printUndoHint)
 		},
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "settings in YAML or JSON (- for standard input)")
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }
 
-func oidcDelete(g *globals) *cobra.Command {
-	var rehearse *dry
+func oidcDeleteCommand(g *globalFlags) *cobra.Command {
+	var dryRun *dryRunner
 	var yes bool
 	c := &cobra.Command{
 		Use:     "delete",
@@ -117,36 +117,36 @@ func oidcDelete(g *globals) *cobra.Command {
 				return err
 			}
 			call := func() (*http.Response, error) { return conn.DeleteOIDC(cmd.Context(), nil) }
-			goes := oidcGoes + " and cannot log in again"
-			if done, err := rehearse.show(cmd, g, conn, call, goes); done {
+			impact := oidcLogoutImpact + " and cannot log in again"
+			if done, err := dryRun.preview(cmd, g, conn, call, impact); done {
 				return err
 			}
-			back, err := undoOIDC(cmd.Context(), conn)
+			printUndoHint, err := prepareOIDCUndo(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This takes effect immediately: "+goes+"."); err != nil {
+			if err := Confirm(cmd, yes, "This takes effect immediately: "+impact+"."); err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "Turned off OIDC login.", back)
+			return sendWrite(cmd, g, call, "Turned off OIDC login.", printUndoHint)
 		},
 	}
-	rehearse = dryFlag(c)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
 	return c
 }
 
 // prepareOIDCUndo reads the current OIDC settings and returns a function that prints how to restore them.
-func undoOIDC(ctx context.Context, conn *client) (func(io.Writer), error) {
-	r, err := read(conn.GetOIDC(ctx))
-	if isKind(err, "not-found") {
-		return func(out io.Writer) { undo(out, "oidc", "delete") }, nil
+func prepareOIDCUndo(ctx context.Context, conn *apiClient) (func(io.Writer), error) {
+	r, err := readResponse(conn.GetOIDC(ctx))
+	if isErrorKind(err, "not-found") {
+		return func(out io.Writer) { printUndo(out, "oidc", "delete") }, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	return func(out io.Writer) {
-		noUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+yamlOf(json.RawMessage(r.body)))
+		printNoUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+formatYAML(json.RawMessage(r.body)))
 	}, nil
 }

@@ -11,19 +11,19 @@ import (
 
 // confirmOutages asks for confirmation on a terminal before a control leaves a service with no working endpoint.
 // Scripts get the warning with the result instead.
-func confirmOutages(cmd *cobra.Command, conn *client, body api.ControlRequest) error {
-	if !onTerminal(cmd.InOrStdin()) {
+func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest) error {
+	if !isTerminal(cmd.InOrStdin()) {
 		return nil
 	}
-	would, _, err := decode[api.ControlRehearsal](read(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
-	if err != nil || len(would.Outages) == 0 {
+	preview, _, err := decode[api.ControlRehearsal](readResponse(conn.CreateControl(cmd.Context(), &api.CreateControlParams{DryRun: true}, body)))
+	if err != nil || len(preview.Outages) == 0 {
 		return nil //nolint:nilerr // the request itself reports the error
 	}
-	return Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(would.Outages, "\n  ")))
+	return Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(preview.Outages, "\n  ")))
 }
 
 // checkSafeToPowerOff returns an error if a service has no working endpoint other than those that the control covers.
-func unsafeToPowerOff(v api.Control) error {
+func checkSafeToPowerOff(v api.Control) error {
 	if len(v.Outages) == 0 {
 		return nil
 	}

@@ -21,7 +21,7 @@ func TestDrainAsksBeforeOutage(t *testing.T) {
 	} {
 		node := loadedNode(t)
 		node.Verdict("web-eu/a@web", policy.Down)
-		keyboard, tty := terminal(t)
+		keyboard, tty := openPTY(t)
 		if _, err := keyboard.WriteString(c.typed); err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 	addr := apiServer(t, node).URL
 	run := func(line, input string, wantCode int, want string) {
 		t.Helper()
-		if out, code := cli(t, addr, line, input); code != wantCode || !strings.Contains(out, want) {
+		if out, code := runLine(t, addr, line, input); code != wantCode || !strings.Contains(out, want) {
 			t.Errorf("%s: exit code %d, want %d and %q in\n%s", line, code, wantCode, want, out)
 		}
 	}
@@ -31,7 +31,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 	run("explain www.example.com A", "", 0, "their drain gives way")
 	run("get controls", "", 0, "gave way")
 	node.Verdict("web-eu/a@web", policy.Up)
-	if out, _ := cli(t, addr, "explain www.example.com A", ""); strings.Contains(out, "gives way") || !strings.Contains(out, "198.51.100.1") {
+	if out, _ := runLine(t, addr, "explain www.example.com A", ""); strings.Contains(out, "gives way") || !strings.Contains(out, "198.51.100.1") {
 		t.Errorf("the drain still gives way:\n%s", out)
 	}
 	run("undrain region/us-east", "", 0, "--give-way")

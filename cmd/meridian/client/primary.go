@@ -13,18 +13,18 @@ import (
 )
 
 // primariesKind defines get primaries, which shows the endpoint that receives each pool's database writes.
-var primariesKind = kind{
+var primariesKind = resourceKind{
 	name: "primaries",
-	list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListPrimaries(ctx) },
+	list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListPrimaries(ctx) },
 
 	heading: []string{"POOL", "PRIMARY", "SINCE", "BEFORE", "STATE"},
-	rows: each(func(p api.Primary) []string {
-		return []string{p.Pool, orDash(p.Endpoint), whenOrDash(p.Since), orDash(p.Before), primaryState(p, time.Now())}
+	rows: rowPerItem(func(p api.Primary) []string {
+		return []string{p.Pool, orDash(p.Endpoint), formatTimeOrDash(p.Since), orDash(p.Before), primaryStateText(p, time.Now())}
 	}),
 }
 
 // primaryStateText summarizes the state of a pool's primary: lost, contested, being handed over, or normal.
-func primaryState(p api.Primary, now time.Time) string {
+func primaryStateText(p api.Primary, now time.Time) string {
 	var list []string
 	if !p.LostAt.IsZero() {
 		list = append(list, fmt.Sprintf("no primary for %v", max(0, now.Sub(p.LostAt)).Round(time.Second)))
@@ -42,7 +42,7 @@ func primaryState(p api.Primary, now time.Time) string {
 }
 
 // handoverStateText formats a handover's phase for the STATE column of a control.
-func handoverState(h api.Handover) string {
+func handoverStateText(h api.Handover) string {
 	if h.Phase == policy.HandoverWaiting {
 		return "waiting for a primary"
 	}
@@ -53,7 +53,7 @@ func handoverState(h api.Handover) string {
 func handoverText(h api.Handover) string {
 	switch {
 	case h.Phase == policy.HandoverLowering:
-		return fmt.Sprintf("lowering: answers with longer TTLs expire at %s, then a new primary takes over from %s/%s", second(h.Until), h.Pool, h.From)
+		return fmt.Sprintf("lowering: answers with longer TTLs expire at %s, then a new primary takes over from %s/%s", formatTime(h.Until), h.Pool, h.From)
 	case h.Phase == policy.HandoverSwitching:
 		return fmt.Sprintf("switching: %s/%s was asked to take over from %s", h.Pool, h.To, h.From)
 	case h.Problem != "":
@@ -66,7 +66,7 @@ func handoverText(h api.Handover) string {
 func handoverBrief(h api.Handover) string {
 	switch {
 	case h.Phase == policy.HandoverLowering:
-		return "lowering until " + second(h.Until)
+		return "lowering until " + formatTime(h.Until)
 	case h.Phase == policy.HandoverSwitching:
 		return "switching to " + h.To
 	case h.Problem != "":
@@ -76,23 +76,23 @@ func handoverBrief(h api.Handover) string {
 }
 
 // promotionTimeout is how long drain --wait waits for a new primary to be promoted.
-const waitForPrimary = 15 * time.Minute
+const promotionTimeout = 15 * time.Minute
 
 // handoverProgress describes a control's handovers, or returns "" if it has none. The error is set once a handover has
 // waited for promotionTimeout.
-func handedOver(v api.Control, now time.Time) (text string, err error) {
+func handoverProgress(v api.Control, now time.Time) (text string, err error) {
 	var list []string
 	for _, h := range v.Handovers {
 		list = append(list, handoverText(h))
-		if h.Phase == policy.HandoverWaiting && now.Sub(h.At) >= waitForPrimary {
-			err = fmt.Errorf("no new primary was promoted in pool %s within %v, so writes still go to the drained one: promote a replica or lift the drain (meridian undrain %s)", h.Pool, waitForPrimary, v.Id)
+		if h.Phase == policy.HandoverWaiting && now.Sub(h.At) >= promotionTimeout {
+			err = fmt.Errorf("no new primary was promoted in pool %s within %v, so writes still go to the drained one: promote a replica or lift the drain (meridian undrain %s)", h.Pool, promotionTimeout, v.Id)
 		}
 	}
 	return strings.Join(list, "; "), err
 }
 
 // measuredStatusText formats an endpoint's measured status, with its role if it is a database server.
-func measuredText(h api.EndpointHealth) string {
+func measuredStatusText(h api.EndpointHealth) string {
 	text := string(h.Measured)
 	switch {
 	case h.Role == policy.RolePrimary && !h.Writers:

@@ -21,16 +21,18 @@ import (
 )
 
 // maxLineWidth is the width limit of tables and other text output, in characters.
-const columns = 100
+const maxLineWidth = 100
 
 // truncateLast holds the headings of columns that are truncated last, because a partial time or ID is useless.
-var wholeColumns = map[string]bool{"ID": true, "SINCE": true, "UNTIL": true, "AT": true, "PUBLISHED": true, "ON DISK": true, "CREATED": true, "EXPIRES": true}
+var truncateLast = map[string]bool{"ID": true, "SINCE": true, "UNTIL": true, "AT": true, "PUBLISHED": true, "ON DISK": true, "CREATED": true, "EXPIRES": true}
 
 // printTable prints rows under a heading. It truncates the widest columns until the table fits maxLineWidth.
-func table(w io.Writer, heading []string, rows [][]string) { tableWithin(w, columns, heading, rows) }
+func printTable(w io.Writer, heading []string, rows [][]string) {
+	printTableWithin(w, maxLineWidth, heading, rows)
+}
 
 // printTableWithin is like printTable, with the given width limit.
-func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
+func printTableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 	all := append([][]string{heading}, rows...)
 	width := make([]int, len(heading))
 	for _, row := range all {
@@ -42,7 +44,7 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 		total, widest := 2*(len(width)-1), -1
 		for i, n := range width {
 			total += n
-			if n > 8 && (widest < 0 || n > width[widest]) && !(uncut && wholeColumns[heading[i]]) {
+			if n > 8 && (widest < 0 || n > width[widest]) && !(uncut && truncateLast[heading[i]]) {
 				widest = i
 			}
 		}
@@ -67,7 +69,7 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 			next := width[i] - utf8.RuneCountInString(cell) + 2
 			if cell != "" {
 				if n > 0 && statusColumns[heading[i]] {
-					cell = painted(w, cell)
+					cell = colourStatus(w, cell)
 				}
 				line, gap = line+strings.Repeat(" ", gap)+cell, 0
 			}
@@ -79,14 +81,14 @@ func tableWithin(w io.Writer, columns int, heading []string, rows [][]string) {
 
 // printStructured prints a JSON body as JSON or YAML, as selected by -o. For -o table, it prints nothing and ok is
 // false.
-func (g *globals) structured(w io.Writer, body []byte) (ok bool, err error) {
+func (g *globalFlags) printStructured(w io.Writer, body []byte) (ok bool, err error) {
 	switch g.output {
 	case "json":
-		_, err = verbatim(w).Write(body)
+		_, err = unescapedWriter(w).Write(body)
 	case "yaml":
 		var text []byte
 		if text, err = document.EncodeValue(json.RawMessage(body), document.YAML); err == nil {
-			_, err = verbatim(w).Write(text)
+			_, err = unescapedWriter(w).Write(text)
 		}
 	default:
 		return false, nil
@@ -95,8 +97,8 @@ func (g *globals) structured(w io.Writer, body []byte) (ok bool, err error) {
 }
 
 // printStructuredValue is like printStructured for a Go value.
-func (g *globals) structure(out io.Writer, v any) (done bool, err error) {
-	if err := g.checkOutput(); err != nil {
+func (g *globalFlags) printStructuredValue(out io.Writer, v any) (done bool, err error) {
+	if err := g.validateOutputFormat(); err != nil {
 		return true, err
 	}
 	if g.output == "table" {
@@ -106,22 +108,22 @@ func (g *globals) structure(out io.Writer, v any) (done bool, err error) {
 	if err != nil {
 		return true, err
 	}
-	return g.structured(out, append(body, '\n'))
+	return g.printStructured(out, append(body, '\n'))
 }
 
 // callAndPrint makes an API call and prints the response: as JSON or YAML if -o asks for it, or else decoded and passed
 // to print.
-func present[T any](cmd *cobra.Command, g *globals, ask func(context.Context, *client) (*http.Response, error), print func(io.Writer, T)) error {
+func callAndPrint[T any](cmd *cobra.Command, g *globalFlags, call func(context.Context, *apiClient) (*http.Response, error), print func(io.Writer, T)) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
-	v, r, err := decode[T](read(ask(cmd.Context(), conn)))
+	v, r, err := decode[T](readResponse(call(cmd.Context(), conn)))
 	if err != nil {
 		return err
 	}
 	out := cmd.OutOrStdout()
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
 	print(out, v)
@@ -129,7 +131,7 @@ func present[T any](cmd *cobra.Command, g *globals, ask func(context.Context, *c
 }
 
 // printPublications prints when each node began to serve a change, and when it saved it to disk.
-func printNodes(w io.Writer, nodes []api.Publication) {
+func printPublications(w io.Writer, nodes []api.Publication) {
 	var rows [][]string
 	for _, n := range slices.SortedFunc(slices.Values(nodes), func(a, b api.Publication) int { return strings.Compare(a.Node, b.Node) }) {
 		state := "live"
@@ -139,17 +141,17 @@ func printNodes(w io.Writer, nodes []api.Publication) {
 		case n.PublishedAt.IsZero() || n.JournalledAt.IsZero():
 			state = "pending: " + n.Error
 		}
-		rows = append(rows, []string{n.Node, moment(n.PublishedAt), moment(n.JournalledAt), state})
+		rows = append(rows, []string{n.Node, formatTimeMillis(n.PublishedAt), formatTimeMillis(n.JournalledAt), state})
 	}
 	if len(rows) > 0 {
-		table(w, []string{"NODE", "PUBLISHED", "ON DISK", "STATE"}, rows)
+		printTable(w, []string{"NODE", "PUBLISHED", "ON DISK", "STATE"}, rows)
 	}
 }
 
 // printWriteStatus prints the outcome of a write: each node's publication, the nodes that have not applied it, and any
 // warnings.
-func printAfter(w io.Writer, nodes []api.Publication, unpublished, warnings []string) {
-	printNodes(w, nodes)
+func printWriteStatus(w io.Writer, nodes []api.Publication, unpublished, warnings []string) {
+	printPublications(w, nodes)
 	if len(unpublished) > 0 {
 		fmt.Fprintf(w, "The change is committed. %s will apply it once reachable (meridian cluster status).\n", strings.Join(unpublished, ", "))
 	}
@@ -158,7 +160,7 @@ func printAfter(w io.Writer, nodes []api.Publication, unpublished, warnings []st
 
 // warningsWithCode returns the warnings that have the given code. Older nodes send no codes, so their warnings are
 // matched by text.
-func warningsWith(code string, r api.ConfigResult) (list []string) {
+func warningsWithCode(code string, r api.ConfigResult) (list []string) {
 	for _, w := range r.Warnings {
 		if slices.Contains(r.WarningCodes, api.WarningCode{Code: code, Message: w}) || r.WarningCodes == nil && message.LegacyCode(w) == code {
 			list = append(list, w)
@@ -174,9 +176,9 @@ func printWarnings(w io.Writer, warnings []string) {
 }
 
 // isTerminal reports whether an input or output stream is a terminal.
-func onTerminal(stream any) bool {
+func isTerminal(stream any) bool {
 	if w, ok := stream.(io.Writer); ok {
-		stream = verbatim(w)
+		stream = unescapedWriter(w)
 	}
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
@@ -184,18 +186,18 @@ func onTerminal(stream any) bool {
 
 // supportsColour reports whether output to w is coloured: it goes to a terminal, NO_COLOR is empty, and TERM is not
 // dumb.
-func colourful(w io.Writer) bool {
-	switch v := verbatim(w).(type) {
-	case *page:
+func supportsColour(w io.Writer) bool {
+	switch v := unescapedWriter(w).(type) {
+	case *pageBuffer:
 		return v.colour
 	case *os.File:
-		return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && onTerminal(v)
+		return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && isTerminal(v)
 	}
 	return false
 }
 
 // pageBuffer collects one screen of output. colour records whether its destination supports colour.
-type page struct {
+type pageBuffer struct {
 	bytes.Buffer
 	colour bool
 }
@@ -214,8 +216,8 @@ var statusColumns = map[string]bool{
 }
 
 // colourStatus colours the status word at the start of text, if w supports colour.
-func painted(w io.Writer, text string) string {
-	if !colourful(w) {
+func colourStatus(w io.Writer, text string) string {
+	if !supportsColour(w) {
 		return text
 	}
 	word := text

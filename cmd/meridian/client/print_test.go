@@ -7,25 +7,25 @@ import (
 	"unicode/utf8"
 )
 
-func TestTablesFit(t *testing.T) {
+func TestTablesFitLineWidth(t *testing.T) {
 	var b bytes.Buffer
 	long := strings.Repeat("ü", 90)
-	table(&b, []string{"A", "B", "C"}, [][]string{{"1", long, long}, {"2", "short", long}})
+	printTable(&b, []string{"A", "B", "C"}, [][]string{{"1", long, long}, {"2", "short", long}})
 	for l := range strings.Lines(b.String()) {
-		if n := utf8.RuneCountInString(strings.TrimSuffix(l, "\n")); n > columns {
+		if n := utf8.RuneCountInString(strings.TrimSuffix(l, "\n")); n > maxLineWidth {
 			t.Errorf("a line of %d columns: %s", n, l)
 		}
 	}
 	b.Reset()
-	table(&b, []string{"A", "B"}, [][]string{{"1", ""}, {"22", "x"}})
+	printTable(&b, []string{"A", "B"}, [][]string{{"1", ""}, {"22", "x"}})
 	if b.String() != "A   B\n1\n22  x\n" {
 		t.Errorf("%q", b.String())
 	}
 }
 
-func TestRounded(t *testing.T) {
+func TestRoundDuration(t *testing.T) {
 	for text, want := range map[string]string{"759.577123ms": "760ms", "0s": "0s", "12ms": "12ms", "1.23456s": "1.23s", "1h2m3.5s": "1h2m0s", "soon": "soon", "40.123µs": "40.1µs"} {
-		if got := rounded(text); got != want {
+		if got := roundDuration(text); got != want {
 			t.Errorf("rounded(%s) = %s, want %s", text, got, want)
 		}
 	}

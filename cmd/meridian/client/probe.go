@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func probeCommand(g *globals) *cobra.Command {
-	var ask api.ProbeRequest
+func probeCommand(g *globalFlags) *cobra.Command {
+	var request api.ProbeRequest
 	c := &cobra.Command{
 		Use:   "probe POOL/ENDPOINT",
 		Short: "Probe an endpoint now and show the timings",
@@ -23,7 +23,7 @@ Use --vantage to probe from another node.
 Exits with 2 if the probe fails.`,
 		Example: `  meridian probe web-us-east/a
   meridian probe web-us-east/a --vantage ns2`,
-		ValidArgsFunction: complete(g, endpointNames),
+		ValidArgsFunction: completeArgs(g, endpointNames),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return fmt.Errorf("probe needs one POOL/ENDPOINT; meridian get health lists them")
@@ -35,15 +35,15 @@ Exits with 2 if the probe fails.`,
 			if err != nil {
 				return err
 			}
-			r, err := read(conn.ProbeEndpoint(cmd.Context(), args[0], ask))
+			r, err := readResponse(conn.ProbeEndpoint(cmd.Context(), args[0], request))
 			if err != nil {
 				return err
 			}
 			var p api.ProbeResult
-			if err := json.Unmarshal(r.shown(), &p); err != nil {
+			if err := json.Unmarshal(r.displayBody(), &p); err != nil {
 				return err
 			}
-			done, err := g.structured(cmd.OutOrStdout(), r.body)
+			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
 			if err == nil && !done {
 				printProbe(cmd.OutOrStdout(), p)
 			}
@@ -53,8 +53,8 @@ Exits with 2 if the probe fails.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&ask.Vantage, "vantage", "", "node to probe from (default: the node you are connected to)")
-	c.Flags().StringVar(&ask.Monitor, "monitor", "", "monitor to use, if the endpoint has several")
+	c.Flags().StringVar(&request.Vantage, "vantage", "", "node to probe from (default: the node you are connected to)")
+	c.Flags().StringVar(&request.Monitor, "monitor", "", "monitor to use, if the endpoint has several")
 	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, memberNames)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("monitor", completeEach(g, kindNames("monitors")))
 	return c
@@ -63,7 +63,7 @@ Exits with 2 if the probe fails.`,
 // printProbe prints a probe's result, with one timeline bar for each phase.
 func printProbe(w io.Writer, p api.ProbeResult) {
 	e := p.Evidence
-	fmt.Fprintf(w, "%s from %s, monitor %s (%s): %s\n", strings.TrimPrefix(p.Endpoint, "endpoint/"), p.Vantage, p.Monitor, p.Kind, outcome(e))
+	fmt.Fprintf(w, "%s from %s, monitor %s (%s): %s\n", strings.TrimPrefix(p.Endpoint, "endpoint/"), p.Vantage, p.Monitor, p.Kind, probeResultText(e))
 	facts := []string{orDash(e.Address)}
 	for _, fact := range []string{e.TlsVersion, e.Status} {
 		if fact != "" {
@@ -87,12 +87,12 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 			from = int(min(at, took) * width / took)
 			long = min(width-from, max(1, int(d*width/took)))
 		}
-		fmt.Fprintf(w, "  %-10s %8s  %s%s\n", name, rounded(text), strings.Repeat(" ", from), strings.Repeat("=", max(1, long)))
+		fmt.Fprintf(w, "  %-10s %8s  %s%s\n", name, roundDuration(text), strings.Repeat(" ", from), strings.Repeat("=", max(1, long)))
 		at += d
 	}
 	bar("dns", e.Phases.Dns)
 	bar("connect", e.Phases.Connect)
 	bar("tls", e.Phases.Tls)
 	bar("first byte", e.Phases.FirstByte)
-	fmt.Fprintf(w, "  %-10s %8s\n", "took", rounded(e.Took))
+	fmt.Fprintf(w, "  %-10s %8s\n", "took", roundDuration(e.Took))
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // coverage lists the endpoints that a target covers, and the pools and services that depend on them.
-type reach struct {
+type coverage struct {
 	target    string
 	endpoints []string // POOL/ENDPOINT
 	pools     []string // pools with a covered endpoint
@@ -16,19 +16,19 @@ type reach struct {
 }
 
 // coverageOf returns the coverage of a target such as region/us-east.
-func reachOf(cfg *policy.Config, target string) (r reach, err error) {
+func coverageOf(cfg *policy.Config, target string) (r coverage, err error) {
 	t, err := policy.ParseTarget(target)
 	if err != nil {
 		return r, err
 	}
 	if t.Kind == "service" {
-		return reachOfService(cfg, target, t.Name), nil
+		return coverageOfService(cfg, target, t.Name), nil
 	}
-	return reachWhere(cfg, target, t.Covers), nil
+	return coverageWhere(cfg, target, t.Covers), nil
 }
 
 // coverageOfService returns the pools and endpoints that one service uses. It omits other services that share them.
-func reachOfService(cfg *policy.Config, target, id string) reach {
+func coverageOfService(cfg *policy.Config, target, id string) coverage {
 	used := map[string]bool{}
 	for i := range cfg.Services {
 		if s := &cfg.Services[i]; s.ID() == id {
@@ -37,7 +37,7 @@ func reachOfService(cfg *policy.Config, target, id string) reach {
 			}
 		}
 	}
-	r := reachWhere(cfg, target, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return used[p.Name] })
+	r := coverageWhere(cfg, target, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return used[p.Name] })
 	if r.services = nil; len(used) > 0 {
 		r.services = []string{id}
 	}
@@ -45,8 +45,8 @@ func reachOfService(cfg *policy.Config, target, id string) reach {
 }
 
 // coverageWhere returns the coverage of the endpoints for which covers returns true.
-func reachWhere(cfg *policy.Config, target string, covers func(*policy.Region, *policy.Pool, *policy.Endpoint) bool) reach {
-	r := reach{target: target}
+func coverageWhere(cfg *policy.Config, target string, covers func(*policy.Region, *policy.Pool, *policy.Endpoint) bool) coverage {
+	r := coverage{target: target}
 	regions, pools := map[string]*policy.Region{}, map[string]bool{}
 	for i := range cfg.Regions {
 		regions[cfg.Regions[i].Name] = &cfg.Regions[i]
@@ -78,19 +78,19 @@ func reachWhere(cfg *policy.Config, target string, covers func(*policy.Region, *
 }
 
 // String describes the coverage as a sentence without a final period.
-func (r reach) String() string {
+func (r coverage) String() string {
 	if len(r.endpoints) == 0 {
 		return r.target + " covers no endpoint"
 	}
-	text := fmt.Sprintf("%s covers %s (%s) in %s", r.target, count(len(r.endpoints), "endpoint"), some(r.endpoints), count(len(r.pools), "pool"))
+	text := fmt.Sprintf("%s covers %s (%s) in %s", r.target, countText(len(r.endpoints), "endpoint"), shortList(r.endpoints), countText(len(r.pools), "pool"))
 	if len(r.services) == 0 {
 		return text + ", which no service uses"
 	}
-	return text + ", used by " + some(r.services)
+	return text + ", used by " + shortList(r.services)
 }
 
 // covers reports whether the endpoint, with or without the endpoint/ prefix, is covered.
-func (r reach) covers(endpoint string) bool {
+func (r coverage) covers(endpoint string) bool {
 	for _, e := range r.endpoints {
 		if e == strings.TrimPrefix(endpoint, "endpoint/") {
 			return true

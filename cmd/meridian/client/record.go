@@ -18,9 +18,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneSet(g *globals) *cobra.Command {
+func zoneSetCommand(g *globalFlags) *cobra.Command {
 	var reason string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "set ZONE NAME TTL TYPE RDATA...",
 		Short: "Create or replace a record set",
@@ -45,26 +45,26 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ttl, err := seconds(args[2])
+			ttl, err := parseTTL(args[2])
 			if err != nil {
 				return err
 			}
-			if err := checkRData(args[3], args[4:]); err != nil {
+			if err := validateRData(args[3], args[4:]); err != nil {
 				return err
 			}
 			update := api.Update{Op: "replace", Name: args[1], Type: args[3], Ttl: &ttl, Records: args[4:]}
-			return editRRset(cmd, g, args[0], update, reason, rehearse)
+			return editRRset(cmd, g, args[0], update, reason, dryRun)
 		},
 	}
-	rehearse = dryFlag(c)
-	c.ValidArgsFunction = complete(g, zoneNames)
+	dryRun = addDryRunFlag(c)
+	c.ValidArgsFunction = completeArgs(g, zoneNames)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
 	return c
 }
 
-func zoneUnset(g *globals) *cobra.Command {
+func zoneUnsetCommand(g *globalFlags) *cobra.Command {
 	var reason string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:     "unset ZONE NAME TYPE",
 		Short:   "Delete a record set",
@@ -77,25 +77,25 @@ func zoneUnset(g *globals) *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return editRRset(cmd, g, args[0], api.Update{Op: "deleteRRset", Name: args[1], Type: args[2]}, reason, rehearse)
+			return editRRset(cmd, g, args[0], api.Update{Op: "deleteRRset", Name: args[1], Type: args[2]}, reason, dryRun)
 		},
 	}
-	rehearse = dryFlag(c)
+	dryRun = addDryRunFlag(c)
 	c.ValidArgsFunction = completeRecord(g)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
 	return c
 }
 
 // completeRecord completes a zone, a name in it and one of its types.
-func completeRecord(g *globals) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+func completeRecord(g *globalFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 2 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		from := zoneNames
 		if len(args) > 0 {
-			from = func(ctx context.Context, c *client) (names []string) {
-				page, _, _ := decode[api.RRsetPage](read(c.ListRRsets(ctx, args[0], &api.ListRRsetsParams{Limit: 1000})))
+			from = func(ctx context.Context, c *apiClient) (names []string) {
+				page, _, _ := decode[api.RRsetPage](readResponse(c.ListRRsets(ctx, args[0], &api.ListRRsetsParams{Limit: 1000})))
 				for _, rr := range page.Items {
 					if len(args) == 1 {
 						names = append(names, strings.TrimSuffix(rr.Name, "."))
@@ -106,12 +106,12 @@ func completeRecord(g *globals) cobra.CompletionFunc {
 				return slices.Compact(names)
 			}
 		}
-		return starting(g.names(cmd.Context(), from), begun), cobra.ShellCompDirectiveNoFileComp
+		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
 // parseTTL parses a TTL such as 300 or 5m, and returns it in seconds.
-func seconds(text string) (uint32, error) {
+func parseTTL(text string) (uint32, error) {
 	if n, err := strconv.ParseUint(text, 10, 32); err == nil && n <= policy.MaxTTL {
 		return uint32(n), nil
 	}
@@ -124,7 +124,7 @@ func seconds(text string) (uint32, error) {
 
 // validateRData checks that each text is valid record data of the given type. If the texts are valid only when joined,
 // the error suggests quoting them.
-func checkRData(typ string, texts []string) error {
+func validateRData(typ string, texts []string) error {
 	t, err := zonefile.ParseType(typ)
 	if err != nil {
 		return err
@@ -143,15 +143,15 @@ func checkRData(typ string, texts []string) error {
 
 // editRRset applies one update and prints the result. The update fails if the RRset changes between being read and
 // written.
-func editRRset(cmd *cobra.Command, g *globals, zone string, update api.Update, reason string, rehearse *dry) error {
+func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Update, reason string, dryRun *dryRunner) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	before, _, err := decode[api.RRset](read(conn.GetRRset(ctx, zone, update.Name, update.Type)))
+	before, _, err := decode[api.RRset](readResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
 	existed := err == nil
-	if err != nil && (update.Op == "deleteRRset" || !isKind(err, "not-found")) {
+	if err != nil && (update.Op == "deleteRRset" || !isErrorKind(err, "not-found")) {
 		return err
 	}
 	must := api.Prerequisite{Require: "rrsetAbsent", Name: update.Name, Type: update.Type}
@@ -164,16 +164,16 @@ func editRRset(cmd *cobra.Command, g *globals, zone string, update api.Update, r
 	}
 	now := "there is no " + update.Name + " " + update.Type + " yet"
 	if existed {
-		now = fmt.Sprintf("%s %d %s is currently %s", update.Name, before.Ttl, update.Type, some(before.Records))
+		now = fmt.Sprintf("%s %d %s is currently %s", update.Name, before.Ttl, update.Type, shortList(before.Records))
 	}
-	if done, err := rehearse.show(cmd, g, conn, call, now); done || err != nil {
+	if done, err := dryRun.preview(cmd, g, conn, call, now); done || err != nil {
 		return err
 	}
-	result, answer, err := decode[api.ChangesResult](read(call()))
+	result, answer, err := decode[api.ChangesResult](readResponse(call()))
 	if err != nil {
-		return plain(err)
+		return withoutPositions(err)
 	}
-	if done, err := g.structured(out, answer.body); done || err != nil {
+	if done, err := g.printStructured(out, answer.body); done || err != nil {
 		return err
 	}
 	what := update.Name + " " + update.Type
@@ -186,23 +186,23 @@ func editRRset(cmd *cobra.Command, g *globals, zone string, update api.Update, r
 		fmt.Fprintf(out, "Replaced %s in zone %s at revision %d.\n", what, zone, result.Revision)
 	}
 	if update.Op != "deleteRRset" {
-		if err := showRRset(ctx, out, conn, zone, update); err != nil {
+		if err := printRRset(ctx, out, conn, zone, update); err != nil {
 			return err
 		}
 	}
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if !existed {
-		undo(out, "zone", "unset", zone, update.Name, update.Type)
+		printUndo(out, "zone", "unset", zone, update.Name, update.Type)
 		return nil
 	}
-	undo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
+	printUndo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
 	return nil
 }
 
 // withoutPositions reduces an API error to its problem messages. It is for requests that a command generated, where
 // positions in the body mean nothing to the user.
-func plain(err error) error {
-	var r *refusal
+func withoutPositions(err error) error {
+	var r *apiError
 	if !errors.As(err, &r) || len(r.Problems) == 0 {
 		return err
 	}
@@ -217,12 +217,12 @@ func plain(err error) error {
 }
 
 // printRRset fetches and prints the RRset that u updated.
-func showRRset(ctx context.Context, out io.Writer, conn *client, zone string, u api.Update) error {
-	now, _, err := decode[api.RRset](read(conn.GetRRset(ctx, zone, u.Name, u.Type)))
+func printRRset(ctx context.Context, out io.Writer, conn *apiClient, zone string, u api.Update) error {
+	now, _, err := decode[api.RRset](readResponse(conn.GetRRset(ctx, zone, u.Name, u.Type)))
 	if err != nil {
 		return err
 	}
-	table(out, recordHeading, recordRows([]api.RRset{now}))
+	printTable(out, recordHeading, recordRows([]api.RRset{now}))
 	return nil
 }
 
@@ -238,7 +238,7 @@ func recordRows(sets []api.RRset) (rows [][]string) {
 }
 
 // getRecords prints a zone's records, up to limit RRsets.
-func getRecords(cmd *cobra.Command, g *globals, args []string, params api.ListRRsetsParams, limit int) error {
+func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.ListRRsetsParams, limit int) error {
 	if len(args) < 1 {
 		return fmt.Errorf("a zone is required: meridian get records ZONE [NAME]")
 	}
@@ -253,9 +253,9 @@ func getRecords(cmd *cobra.Command, g *globals, args []string, params api.ListRR
 		return err
 	}
 	var all api.RRsetPage
-	all.Items, all.Next, err = pages(limit, params.After, func(most int, after string) ([]api.RRset, string, error) {
-		params.Limit, params.After = most, after
-		page, _, err := decode[api.RRsetPage](read(conn.ListRRsets(cmd.Context(), args[0], &params)))
+	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.RRset, string, error) {
+		params.Limit, params.After = pageSize, after
+		page, _, err := decode[api.RRsetPage](readResponse(conn.ListRRsets(cmd.Context(), args[0], &params)))
 		return page.Items, page.Next, err
 	})
 	if err != nil {
@@ -265,7 +265,7 @@ func getRecords(cmd *cobra.Command, g *globals, args []string, params api.ListRR
 	if g.output != "table" {
 		body, err := json.MarshalIndent(all, "", "  ")
 		if err == nil {
-			_, err = g.structured(out, append(body, '\n'))
+			_, err = g.printStructured(out, append(body, '\n'))
 		}
 		return err
 	}
@@ -273,7 +273,7 @@ func getRecords(cmd *cobra.Command, g *globals, args []string, params api.ListRR
 		fmt.Fprintln(out, "No records found.")
 		return nil
 	}
-	table(out, recordHeading, recordRows(all.Items))
+	printTable(out, recordHeading, recordRows(all.Items))
 	if all.Next != "" {
 		fmt.Fprintf(out, "Next page: --after %s\n", Quote(all.Next))
 	}

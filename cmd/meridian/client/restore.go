@@ -19,18 +19,18 @@ import (
 )
 
 // restoreJob holds the flags and the open backup file of one restore command.
-type restoring struct {
+type restoreJob struct {
 	access, controls, force, yes bool
-	passphrase                   passphrase
+	passphrase                   passphraseSource
 
-	file   *os.File
-	octets int64
-	header backup.Header
-	secret string
+	file           *os.File
+	size           int64
+	header         backup.Header
+	passphraseText string
 }
 
-func restoreCommand(g *globals) *cobra.Command {
-	r := &restoring{}
+func restoreCommand(g *globalFlags) *cobra.Command {
+	r := &restoreJob{}
 	var dryRun bool
 	c := &cobra.Command{
 		Use:   "restore FILE",
@@ -50,7 +50,7 @@ rules.`,
 		Example: `  meridian restore meridian.backup --dry-run
   meridian restore meridian.backup --reason "bad import at 03:00"
   meridian restore meridian.backup --passphrase-file passphrase --addr http://192.0.2.53:8080`,
-		Args: exactly("FILE", "a backup, or - for standard input"),
+		Args: exactlyOneArg("FILE", "a backup, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := r.open(cmd, args[0]); err != nil {
 				return err
@@ -65,7 +65,7 @@ rules.`,
 				return err
 			}
 			if dryRun {
-				if done, err := g.structured(cmd.OutOrStdout(), planned.body); done || err != nil {
+				if done, err := g.printStructured(cmd.OutOrStdout(), planned.body); done || err != nil {
 					return err
 				}
 				fmt.Fprintf(cmd.OutOrStdout(), "The backup is %s.\n", r.header)
@@ -75,21 +75,21 @@ rules.`,
 			return r.restore(cmd, g, conn, plan, planned.revision())
 		},
 	}
-	r.passphrase.flag(c)
+	r.passphrase.addFileFlag(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users and OIDC settings; newer tokens and users are kept")
 	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains and other controls")
 	c.Flags().BoolVar(&r.force, "force", false, forceUsage)
-	yesFlag(c, &r.yes)
-	reasonFlag(c, g)
-	overrideFlag(c, g)
+	addYesFlag(c, &r.yes)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
 	return c
 }
 
 // open opens and verifies the backup and reads its passphrase, so that a damaged file is never sent to the cluster.
-func (r *restoring) open(cmd *cobra.Command, name string) (err error) {
+func (r *restoreJob) open(cmd *cobra.Command, name string) (err error) {
 	if name == "-" {
-		r.file, err = spooled(cmd.InOrStdin())
+		r.file, err = spoolToTempFile(cmd.InOrStdin())
 	} else {
 		r.file, err = os.Open(name)
 	}
@@ -97,13 +97,13 @@ func (r *restoring) open(cmd *cobra.Command, name string) (err error) {
 		return err
 	}
 	if r.header, err = backup.Check(r.file); err == nil {
-		r.octets, err = r.file.Seek(0, io.SeekCurrent)
+		r.size, err = r.file.Seek(0, io.SeekCurrent)
 	}
 	if err == nil {
-		r.secret, err = r.passphrase.read(cmd)
+		r.passphraseText, err = r.passphrase.read(cmd)
 	}
-	if err == nil && r.header.Lock != nil && r.secret == "" && onTerminal(cmd.InOrStdin()) {
-		r.secret, err = typed(cmd, "Backup passphrase (leave empty to restore without secrets)")
+	if err == nil && r.header.Lock != nil && r.passphraseText == "" && isTerminal(cmd.InOrStdin()) {
+		r.passphraseText, err = promptHidden(cmd, "Backup passphrase (leave empty to restore without secrets)")
 	}
 	if err != nil {
 		r.file.Close()
@@ -113,7 +113,7 @@ func (r *restoring) open(cmd *cobra.Command, name string) (err error) {
 }
 
 // spoolToTempFile copies in to an unlinked temporary file, because the backup is sent more than once.
-func spooled(in io.Reader) (*os.File, error) {
+func spoolToTempFile(in io.Reader) (*os.File, error) {
 	f, err := os.CreateTemp("", "meridian-restore-*")
 	if err != nil {
 		return nil, err
@@ -129,47 +129,47 @@ func spooled(in io.Reader) (*os.File, error) {
 }
 
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
-func (r *restoring) send(cmd *cobra.Command, conn *client, params *api.RestoreParams) (api.ConfigResult, *reply, error) {
-	conn.long(cmd.Context(), 15*time.Minute)
-	params.Access, params.Controls, params.Force, params.XPassphrase = r.access, &r.controls, r.force, r.secret
-	p, stop := follow(cmd.ErrOrStderr(), func(octets int64, seconds int) string {
-		if octets < r.octets {
-			return fmt.Sprintf("%s of %s uploaded", size(octets), size(r.octets))
+func (r *restoreJob) send(cmd *cobra.Command, conn *apiClient, params *api.RestoreParams) (api.ConfigResult, *apiResponse, error) {
+	conn.extendTimeout(cmd.Context(), 15*time.Minute)
+	params.Access, params.Controls, params.Force, params.XPassphrase = r.access, &r.controls, r.force, r.passphraseText
+	p, stop := startProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
+		if numBytes < r.size {
+			return fmt.Sprintf("%s of %s uploaded", formatSize(numBytes), formatSize(r.size))
 		}
 		return fmt.Sprintf("uploaded; processing for %d s", seconds)
 	})
 	defer stop()
 	body := func() (io.ReadCloser, error) {
-		p.done.Store(0)
-		return io.NopCloser(io.TeeReader(io.NewSectionReader(r.file, 0, r.octets), p)), nil
+		p.transferred.Store(0)
+		return io.NopCloser(io.TeeReader(io.NewSectionReader(r.file, 0, r.size), p)), nil
 	}
-	return decode[api.ConfigResult](read(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
-		req.GetBody, req.ContentLength = body, r.octets // GetBody allows a retry at another node
+	return decode[api.ConfigResult](readResponse(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
+		req.GetBody, req.ContentLength = body, r.size // GetBody allows a retry at another node
 		return nil
 	})))
 }
 
 // restore confirms and applies a planned restore, and prints the result. It fails if the cluster is no longer at
 // revision.
-func (r *restoring) restore(cmd *cobra.Command, g *globals, conn *client, plan api.ConfigResult, revision string) error {
-	if why := warningsWith(message.NeedsForce, plan); len(why) > 0 {
+func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient, plan api.ConfigResult, revision string) error {
+	if why := warningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
 	out := cmd.OutOrStdout()
-	before, kept, empty := r.keep(cmd, conn, plan)
-	if goes := r.goes(plan); goes != "" && !empty {
-		if err := Confirm(cmd, r.yes, goes); err != nil {
+	before, saved, empty := r.backUpCurrentState(cmd, conn, plan)
+	if impact := r.confirmationText(plan); impact != "" && !empty {
+		if err := Confirm(cmd, r.yes, impact); err != nil {
 			return err
 		}
 	}
 	result, answer, err := r.send(cmd, conn, &api.RestoreParams{IfMatch: revision})
-	if isKind(err, "stale") {
+	if isErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change in the meantime; preview again with --dry-run"))
 	}
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(out, answer.body); done || err != nil {
+	if done, err := g.printStructured(out, answer.body); done || err != nil {
 		return err
 	}
 	if len(plan.Changes) == 0 {
@@ -177,39 +177,39 @@ func (r *restoring) restore(cmd *cobra.Command, g *globals, conn *client, plan a
 		printWarnings(out, result.Warnings)
 		return nil
 	}
-	const most = 20
-	printChanges(out, plan.Changes[:min(len(plan.Changes), most)])
-	if more := len(plan.Changes) + plan.More - most; more > 0 {
-		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", count(more, "more change"))
+	const maxChanges = 20
+	printChanges(out, plan.Changes[:min(len(plan.Changes), maxChanges)])
+	if more := len(plan.Changes) + plan.More - maxChanges; more > 0 {
+		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", countText(more, "more change"))
 	}
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	switch {
 	case empty:
-		noUndo(out, "the cluster was empty before")
-	case kept:
-		undo(out, "restore", before, "--force")
+		printNoUndo(out, "the cluster was empty before")
+	case saved:
+		printUndo(out, "restore", before, "--force")
 	default:
-		noUndo(out, "the previous state could not be saved; try meridian rollback")
+		printNoUndo(out, "the previous state could not be saved; try meridian rollback")
 	}
 	return nil
 }
 
 // confirmationText lists what the restore deletes and which controls it brings back. It returns "" if there is nothing
 // to confirm.
-func (r *restoring) goes(plan api.ConfigResult) string {
+func (r *restoreJob) confirmationText(plan api.ConfigResult) string {
 	var lines []string
-	if gone := removals(plan); gone != "" {
+	if gone := deletionSummary(plan); gone != "" {
 		lines = append(lines, "This deletes "+gone+".")
 	}
-	if n := recordsGone(plan); n > 0 {
-		lines = append(lines, "This deletes "+count(n, "set")+" of records that the backup does not have.")
+	if n := countDeletedRRsets(plan); n > 0 {
+		lines = append(lines, "This deletes "+countText(n, "set")+" of records that the backup does not have.")
 	}
-	return strings.Join(append(lines, warningsWith(message.ControlBack, plan)...), "\n")
+	return strings.Join(append(lines, warningsWithCode(message.ControlBack, plan)...), "\n")
 }
 
 // countDeletedRRsets returns the number of RRsets that a plan deletes from zones that remain.
-func recordsGone(plan api.ConfigResult) (n int) {
+func countDeletedRRsets(plan api.ConfigResult) (n int) {
 	if plan.Deletes != nil {
 		return plan.Deletes.RecordSets
 	}
@@ -228,12 +228,12 @@ func recordsGone(plan api.ConfigResult) (n int) {
 
 // backUpCurrentState saves a backup of the cluster so that the restore can be undone. empty reports that this backup
 // has no zones or services.
-func (r *restoring) keep(cmd *cobra.Command, conn *client, plan api.ConfigResult) (file string, kept, empty bool) {
-	dir, err := cache()
+func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *apiClient, plan api.ConfigResult) (file string, saved, empty bool) {
+	dir, err := undoDir()
 	if err != nil || len(plan.Changes) == 0 {
 		return "", false, false
 	}
 	file = filepath.Join(dir, fmt.Sprintf("before-restore-r%d.backup", plan.Revision))
-	h, _, err := conn.backupTo(cmd, &api.CreateBackupParams{}, file)
+	h, _, err := conn.backupToFile(cmd, &api.CreateBackupParams{}, file)
 	return file, err == nil, err == nil && h.Zones+h.Services == 0
 }

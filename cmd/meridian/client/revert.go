@@ -15,21 +15,21 @@ import (
 
 // revertAction holds the parts and flags that rollback and undo share. Both preview, confirm, and then write at the
 // previewed revision.
-type revert struct {
-	send      func(context.Context, *client, uint64, api.RollbackParams) (*http.Response, error)
-	back      func(created uint64) uint64 // the argument with which the same command reverses this one
+type revertAction struct {
+	send      func(context.Context, *apiClient, uint64, api.RollbackParams) (*http.Response, error)
+	undoArg   func(created uint64) uint64 // the argument with which the same command reverses this one
 	unchanged string                      // format: the given revision
 	done      string                      // format: the given revision, the new revision
 
 	dryRun, force, yes bool
 }
 
-func rollbackCommand(g *globals) *cobra.Command {
-	v := &revert{
-		send: func(ctx context.Context, conn *client, rev uint64, p api.RollbackParams) (*http.Response, error) {
+func rollbackCommand(g *globalFlags) *cobra.Command {
+	v := &revertAction{
+		send: func(ctx context.Context, conn *apiClient, rev uint64, p api.RollbackParams) (*http.Response, error) {
 			return conn.Rollback(ctx, rev, &p)
 		},
-		back:      func(created uint64) uint64 { return created - 1 },
+		undoArg:   func(created uint64) uint64 { return created - 1 },
 		unchanged: "No changes: the configuration and zones already match revision %d.\n",
 		done:      "Rolled back to revision %d. The cluster is now at revision %d.\n",
 	}
@@ -46,12 +46,12 @@ deleting objects. Controls, tokens, secrets and members are not affected.`,
 	})
 }
 
-func undoCommand(g *globals) *cobra.Command {
-	v := &revert{
-		send: func(ctx context.Context, conn *client, rev uint64, p api.RollbackParams) (*http.Response, error) {
+func undoCommand(g *globalFlags) *cobra.Command {
+	v := &revertAction{
+		send: func(ctx context.Context, conn *apiClient, rev uint64, p api.RollbackParams) (*http.Response, error) {
 			return conn.UndoRevision(ctx, rev, &api.UndoRevisionParams{DryRun: p.DryRun, Force: p.Force, IfMatch: p.IfMatch})
 		},
-		back:      func(created uint64) uint64 { return created },
+		undoArg:   func(created uint64) uint64 { return created },
 		unchanged: "No changes: revision %d has nothing left to undo.\n",
 		done:      "Undid revision %d. The cluster is now at revision %d.\n",
 	}
@@ -71,20 +71,20 @@ deleting objects. If a review rule applies, use meridian draft create --undo.`,
 }
 
 // command adds the argument, flags and action to c, which supplies the help text.
-func (v *revert) command(g *globals, c *cobra.Command) *cobra.Command {
-	c.Args, c.ValidArgsFunction = exactly("REVISION", "from meridian history"), complete(g, revisionNames)
-	c.RunE = func(cmd *cobra.Command, args []string) error { return v.run(cmd, g, args[0]) }
-	c.Flags().BoolVar(&v.dryRun, "dry-run", false, "preview the changes and their effect on clients")
-	c.Flags().BoolVar(&v.force, "force", false, forceUsage)
-	yesFlag(c, &v.yes)
-	reasonFlag(c, g)
-	overrideFlag(c, g)
+func (a *revertAction) command(g *globalFlags, c *cobra.Command) *cobra.Command {
+	c.Args, c.ValidArgsFunction = exactlyOneArg("REVISION", "from meridian history"), completeArgs(g, revisionNames)
+	c.RunE = func(cmd *cobra.Command, args []string) error { return a.run(cmd, g, args[0]) }
+	c.Flags().BoolVar(&a.dryRun, "dry-run", false, "preview the changes and their effect on clients")
+	c.Flags().BoolVar(&a.force, "force", false, forceUsage)
+	addYesFlag(c, &a.yes)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
 	return c
 }
 
 // run previews, confirms and applies the rollback or undo of the revision in arg.
-func (v *revert) run(cmd *cobra.Command, g *globals, arg string) error {
-	rev, err := revisionArg(arg)
+func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error {
+	rev, err := parseRevision(arg)
 	if err != nil {
 		return err
 	}
@@ -93,55 +93,55 @@ func (v *revert) run(cmd *cobra.Command, g *globals, arg string) error {
 		return err
 	}
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	plan, planned, err := decode[api.ConfigResult](read(v.send(ctx, conn, rev, api.RollbackParams{DryRun: true, Force: v.force})))
+	plan, planned, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{DryRun: true, Force: a.force})))
 	if err != nil {
 		return err
 	}
-	if v.dryRun {
-		if done, err := g.structured(out, planned.body); done || err != nil {
+	if a.dryRun {
+		if done, err := g.printStructured(out, planned.body); done || err != nil {
 			return err
 		}
 		if len(plan.Changes) == 0 {
-			fmt.Fprintf(out, v.unchanged, rev)
+			fmt.Fprintf(out, a.unchanged, rev)
 			printWarnings(out, plan.Warnings)
 			return nil
 		}
 		printPlan(out, plan)
 		return nil
 	}
-	if why := warningsWith(message.NeedsForce, plan); len(why) > 0 {
+	if why := warningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
-	if goes := removals(plan); goes != "" {
-		if err := Confirm(cmd, v.yes, "This deletes "+goes+"."); err != nil {
+	if impact := deletionSummary(plan); impact != "" {
+		if err := Confirm(cmd, a.yes, "This deletes "+impact+"."); err != nil {
 			return err
 		}
 	}
-	result, r, err := decode[api.ConfigResult](read(v.send(ctx, conn, rev, api.RollbackParams{Force: v.force, IfMatch: planned.revision()})))
-	if isKind(err, "stale") {
+	result, r, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.revision()})))
+	if isErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change in the meantime; preview again with --dry-run"))
 	}
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
 	if len(plan.Changes) == 0 {
-		fmt.Fprintf(out, v.unchanged, rev)
+		fmt.Fprintf(out, a.unchanged, rev)
 		printWarnings(out, result.Warnings)
 		return nil
 	}
 	printChanges(out, plan.Changes)
 	if plan.More > 0 {
-		fmt.Fprintf(out, "and %s\n", count(plan.More, "more change"))
+		fmt.Fprintf(out, "and %s\n", countText(plan.More, "more change"))
 	}
-	fmt.Fprintf(out, v.done, rev, result.Revision)
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
-	if len(warningsWith(message.NoRollback, result)) > 0 {
-		noUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
+	fmt.Fprintf(out, a.done, rev, result.Revision)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	if len(warningsWithCode(message.NoRollback, result)) > 0 {
+		printNoUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
 		return nil
 	}
-	undo(out, cmd.Name(), strconv.FormatUint(v.back(result.Revision), 10))
+	printUndo(out, cmd.Name(), strconv.FormatUint(a.undoArg(result.Revision), 10))
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func safetyCommand(g *globals) *cobra.Command {
+func safetyCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "safety",
 		Short: "Show safety rules and what you can drain now",
@@ -30,7 +30,7 @@ func safetyCommand(g *globals) *cobra.Command {
 		Example: "  meridian safety\n  meridian safety -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, c *client) (*http.Response, error) { return c.GetSafety(ctx) }, printSafety)
+			return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.GetSafety(ctx) }, printSafety)
 		},
 	}
 }
@@ -43,7 +43,7 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 		for _, s := range v.Items {
 			rows = append(rows, []string{s.Rule, string(s.State), strings.Join(s.Wants, "; ")})
 		}
-		table(out, []string{"RULE", "STATE", "WANTS"}, rows)
+		printTable(out, []string{"RULE", "STATE", "WANTS"}, rows)
 		for _, s := range v.Items {
 			for _, text := range s.Says {
 				fmt.Fprintf(out, "  %s: %s\n", s.Rule, text)
@@ -62,31 +62,31 @@ func printSafety(out io.Writer, v api.SafetyReport) {
 		rows = append(rows, []string{t.Target, now, orDash(cmp.Or(strings.Join(t.Rules, ", "), cmp.Or(t.Problems...)))})
 	}
 	fmt.Fprintln(out)
-	table(out, []string{"DRAIN OF", "NOW", "AGAINST IT"}, rows)
+	printTable(out, []string{"DRAIN OF", "NOW", "AGAINST IT"}, rows)
 }
 
-func switchCommand(g *globals) *cobra.Command {
+func switchCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "switch",
 		Short: "Manage the switches that gate safety rules",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(switchThrow(g, "on", true), switchThrow(g, "off", false), switchList(g), switchDelete(g))
+	c.AddCommand(switchSetCommand(g, "on", true), switchSetCommand(g, "off", false), switchListCommand(g), switchDeleteCommand(g))
 	return c
 }
 
 // switchSetCommand returns switch on or switch off.
-func switchThrow(g *globals, word string, on bool) *cobra.Command {
+func switchSetCommand(g *globalFlags, word string, on bool) *cobra.Command {
 	var reason string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   word + " NAME --reason TEXT",
 		Short: "Turn a switch " + word,
 		Long: "Turn a switch " + word + `. A safety rule with gate: NAME allows changes to the controls
 it covers only while that switch is on.`,
 		Example: "  meridian switch " + word + " change-window --reason CHG-4711",
-		Args:    exactly("NAME", "such as change-window"),
+		Args:    exactlyOneArg("NAME", "such as change-window"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("changing a switch needs a reason: add --reason TEXT for the next person on call")
@@ -101,29 +101,29 @@ it covers only while that switch is on.`,
 			call := func() (*http.Response, error) {
 				return conn.PutSwitch(cmd.Context(), args[0], nil, api.SwitchPut{On: on, Reason: reason})
 			}
-			if rehearse.on {
-				touches, err := conn.switchReach(cmd, args[0])
+			if dryRun.enabled {
+				impact, err := conn.switchImpact(cmd, args[0])
 				if err != nil {
 					return err
 				}
-				_, err = rehearse.show(cmd, g, conn, call, touches)
+				_, err = dryRun.preview(cmd, g, conn, call, impact)
 				return err
 			}
-			back, err := conn.switchBefore(cmd, args[0])
+			undoArgs, err := conn.switchUndoCommand(cmd, args[0])
 			if err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "Switch "+args[0]+" is "+word+".", func(out io.Writer) { undo(out, back...) })
+			return sendWrite(cmd, g, call, "Switch "+args[0]+" is "+word+".", func(out io.Writer) { printUndo(out, undoArgs...) })
 		},
 	}
-	rehearse = dryFlag(c)
+	dryRun = addDryRunFlag(c)
 	c.Flags().StringVar(&reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	return c
 }
 
 // switches fetches all switches, keyed by name.
-func (c *client) switches(cmd *cobra.Command) (map[string]api.Switch, error) {
-	list, _, err := decode[api.SwitchList](read(c.ListSwitches(cmd.Context())))
+func (c *apiClient) switches(cmd *cobra.Command) (map[string]api.Switch, error) {
+	list, _, err := decode[api.SwitchList](readResponse(c.ListSwitches(cmd.Context())))
 	found := map[string]api.Switch{}
 	for _, v := range list.Items {
 		found[v.Name] = v
@@ -132,7 +132,7 @@ func (c *client) switches(cmd *cobra.Command) (map[string]api.Switch, error) {
 }
 
 // switchUndoCommand returns the command line that restores a switch to its current state.
-func (c *client) switchBefore(cmd *cobra.Command, name string) ([]string, error) {
+func (c *apiClient) switchUndoCommand(cmd *cobra.Command, name string) ([]string, error) {
 	all, err := c.switches(cmd)
 	v, ok := all[name]
 	switch {
@@ -145,7 +145,7 @@ func (c *client) switchBefore(cmd *cobra.Command, name string) ([]string, error)
 }
 
 // switchImpact describes the safety rules that a switch gates.
-func (c *client) switchReach(cmd *cobra.Command, name string) (string, error) {
+func (c *apiClient) switchImpact(cmd *cobra.Command, name string) (string, error) {
 	cfg, err := c.config(cmd.Context())
 	if err != nil {
 		return "", err
@@ -159,17 +159,17 @@ func (c *client) switchReach(cmd *cobra.Command, name string) (string, error) {
 	if len(rules) == 0 {
 		return "no safety rule uses switch " + name, nil
 	}
-	return count(len(rules), "safety rule") + " (" + some(rules) + ") gated by switch " + name, nil
+	return countText(len(rules), "safety rule") + " (" + shortList(rules) + ") gated by switch " + name, nil
 }
 
-func switchList(g *globals) *cobra.Command {
+func switchListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the switches",
 		Example: "  meridian switch list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, c *client) (*http.Response, error) { return c.ListSwitches(ctx) }, printSwitches)
+			return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.ListSwitches(ctx) }, printSwitches)
 		},
 	}
 }
@@ -185,40 +185,40 @@ func printSwitches(out io.Writer, list api.SwitchList) {
 		if v.On {
 			is = "on"
 		}
-		rows = append(rows, []string{v.Name, is, cmp.Or(v.ActorName, v.Actor), second(v.At), orDash(strings.Join(v.Rules, ", ")), v.Reason})
+		rows = append(rows, []string{v.Name, is, cmp.Or(v.ActorName, v.Actor), formatTime(v.At), orDash(strings.Join(v.Rules, ", ")), v.Reason})
 	}
-	table(out, []string{"NAME", "IS", "BY", "SINCE", "RULES", "REASON"}, rows)
+	printTable(out, []string{"NAME", "IS", "BY", "SINCE", "RULES", "REASON"}, rows)
 }
 
-func switchDelete(g *globals) *cobra.Command {
-	var rehearse *dry
+func switchDeleteCommand(g *globalFlags) *cobra.Command {
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:     "delete NAME",
 		Short:   "Delete a switch",
 		Long:    "Delete a switch. A deleted switch counts as off. You cannot delete one that a safety rule uses.",
 		Example: "  meridian switch delete change-window",
-		Args:    exactly("NAME", "from meridian switch list"),
+		Args:    exactlyOneArg("NAME", "from meridian switch list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
 			call := func() (*http.Response, error) { return conn.DeleteSwitch(cmd.Context(), args[0], nil) }
-			touches, err := conn.switchReach(cmd, args[0])
+			impact, err := conn.switchImpact(cmd, args[0])
 			if err != nil {
 				return err
 			}
-			if done, err := rehearse.show(cmd, g, conn, call, touches); done || err != nil {
+			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
-			back, err := conn.switchBefore(cmd, args[0])
+			undoArgs, err := conn.switchUndoCommand(cmd, args[0])
 			if err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "Deleted switch "+args[0]+".", func(out io.Writer) { undo(out, back...) })
+			return sendWrite(cmd, g, call, "Deleted switch "+args[0]+".", func(out io.Writer) { printUndo(out, undoArgs...) })
 		},
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneSecondary(g *globals) *cobra.Command {
+func zoneSecondaryCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secondary",
 		Short: "Serve and steer zones that come from other nameservers",
@@ -25,24 +25,24 @@ under the primary's control, and your services steer names on top of them.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(secondaryAdd(g), secondaryStatus(g), secondaryRefresh(g), secondaryApprove(g), secondaryPromote(g), secondaryRemove(g))
+	c.AddCommand(secondaryAddCommand(g), secondaryStatusCommand(g), secondaryRefreshCommand(g), secondaryApproveCommand(g), secondaryPromoteCommand(g), secondaryRemoveCommand(g))
 	return c
 }
 
 // secondaryWrite holds the state of a command that changes one secondary zone.
 type secondaryWrite struct {
-	g        *globals
-	cmd      *cobra.Command
-	conn     *client
-	zone     string
-	rehearse *dry
-	yes      bool
-	timeout  time.Duration
+	g       *globalFlags
+	cmd     *cobra.Command
+	conn    *apiClient
+	zone    string
+	dryRun  *dryRunner
+	yes     bool
+	timeout time.Duration
 }
 
 // command gives c a ZONE argument and the common flags, and makes it connect and call run.
 func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Command {
-	c.Args, c.ValidArgsFunction = exactly("ZONE", "such as example.com"), complete(w.g, kindNames("secondary-zones"))
+	c.Args, c.ValidArgsFunction = exactlyOneArg("ZONE", "such as example.com"), completeArgs(w.g, kindNames("secondary-zones"))
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		name, err := policy.ParseName(args[0])
 		if err != nil {
@@ -52,27 +52,27 @@ func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Comm
 		if w.conn, err = w.g.connect(); err != nil {
 			return err
 		}
-		return fromFlags(run())
+		return withoutLineNumbers(run())
 	}
-	w.cmd, w.rehearse = c, dryFlag(c)
-	reasonFlag(c, w.g)
+	w.cmd, w.dryRun = c, addDryRunFlag(c)
+	addReasonFlag(c, w.g)
 	return c
 }
 
-func (w *secondaryWrite) timeoutFlag() {
+func (w *secondaryWrite) addTimeoutFlag() {
 	w.cmd.Flags().DurationVar(&w.timeout, "timeout", time.Minute, "how long to wait for the transfer; 0 returns at once")
 }
 
 // status fetches the zone's transfer status.
 func (w *secondaryWrite) status() (api.SecondaryStatus, error) {
-	status, _, err := decode[api.SecondaryStatus](read(w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
+	status, _, err := decode[api.SecondaryStatus](readResponse(w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
 	return status, err
 }
 
 // send makes the write call, after asking to confirm danger unless it is empty. If the command has --timeout, it then
 // waits for the transfer.
-func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done string, back func(io.Writer)) error {
-	if shown, err := w.rehearse.show(w.cmd, w.g, w.conn, call, "secondary zone "+w.zone); shown || err != nil {
+func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done string, printUndoHint func(io.Writer)) error {
+	if shown, err := w.dryRun.preview(w.cmd, w.g, w.conn, call, "secondary zone "+w.zone); shown || err != nil {
 		return err
 	}
 	if danger != "" {
@@ -80,14 +80,14 @@ func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done 
 			return err
 		}
 	}
-	if err := changed(w.cmd, w.g, call, done, back); err != nil || w.timeout <= 0 {
+	if err := sendWrite(w.cmd, w.g, call, done, printUndoHint); err != nil || w.timeout <= 0 {
 		return err
 	}
-	return w.await()
+	return w.awaitTransfer()
 }
 
 // awaitTransfer polls until the zone's pending transfer succeeds, fails or times out.
-func (w *secondaryWrite) await() error {
+func (w *secondaryWrite) awaitTransfer() error {
 	for deadline := time.Now().Add(w.timeout); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		status, err := w.status()
 		switch {
@@ -114,9 +114,9 @@ type secondaryFlags struct {
 }
 
 // requestBody validates the flags and returns the secondary zone's settings as JSON.
-func (f *secondaryFlags) document(zone string) (_ []byte, err error) {
+func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	spec := f.SecondaryZone
-	spec.Primaries = trimmed(spec.Primaries)
+	spec.Primaries = trimEach(spec.Primaries)
 	if spec.Name = policy.MustName(zone); len(spec.Primaries) == 0 {
 		return nil, errors.New("name the server to transfer from, such as --primary 192.0.2.1")
 	}
@@ -134,7 +134,7 @@ func (f *secondaryFlags) document(zone string) (_ []byte, err error) {
 	if f.certificate != "" {
 		spec.TLS.ClientCertificate = &policy.SecretRef{Secret: f.certificate}
 	}
-	for _, text := range trimmed(f.allowNotify) {
+	for _, text := range trimEach(f.allowNotify) {
 		prefix, _ := netip.ParsePrefix(text)
 		if addr, err := netip.ParseAddr(text); err == nil {
 			prefix = netip.PrefixFrom(addr, addr.BitLen())
@@ -147,7 +147,7 @@ func (f *secondaryFlags) document(zone string) (_ []byte, err error) {
 	return json.Marshal(spec)
 }
 
-func secondaryAdd(g *globals) *cobra.Command {
+func secondaryAddCommand(g *globalFlags) *cobra.Command {
 	w, f := &secondaryWrite{g: g}, new(secondaryFlags)
 	c := w.command(&cobra.Command{
 		Use:   "add ZONE --primary ADDRESS",
@@ -175,29 +175,29 @@ cache directory.`,
 	flags.StringVar(&f.serverName, "tls-name", "", "name in the primary's certificate (default: its address)")
 	flags.StringVar(&f.ca, "tls-ca", "", "secret with the CA certificates (default: the system's)")
 	flags.StringVar(&f.certificate, "tls-certificate", "", "secret with a client certificate and its key")
-	w.timeoutFlag()
-	yesFlag(c, &w.yes)
+	w.addTimeoutFlag()
+	addYesFlag(c, &w.yes)
 	return c
 }
 
 // add creates or updates the secondary zone. It asks for confirmation if that replaces an ordinary zone's records.
 func (w *secondaryWrite) add(f *secondaryFlags) error {
-	body, err := f.document(w.zone)
+	body, err := f.requestBody(w.zone)
 	if err != nil {
 		return err
 	}
 	ctx, danger := w.cmd.Context(), ""
-	back := func(out io.Writer) { noUndo(out, "run the command again with the previous settings") }
-	if _, err := w.status(); isKind(err, "not-found") {
-		switch own, err := read(w.conn.GetZone(ctx, w.zone, header("Accept", mediaZone))); {
+	printUndoHint := func(out io.Writer) { printNoUndo(out, "run the command again with the previous settings") }
+	if _, err := w.status(); isErrorKind(err, "not-found") {
+		switch own, err := readResponse(w.conn.GetZone(ctx, w.zone, withHeader("Accept", mediaZone))); {
 		case err == nil:
 			danger = fmt.Sprintf("This replaces the records of zone %s with the primary's.", w.zone)
-			back = func(out io.Writer) {
-				kept := keep(w.zone+"-r"+unquoted(own.revision())+".zone", own.body)
-				noUndo(out, "to go back, promote the zone and import its previous records: "+orDash(kept))
+			printUndoHint = func(out io.Writer) {
+				saved := saveForUndo(w.zone+"-r"+unquoteETag(own.revision())+".zone", own.body)
+				printNoUndo(out, "to go back, promote the zone and import its previous records: "+orDash(saved))
 			}
-		case isKind(err, "not-found"):
-			back = func(out io.Writer) { undo(out, "zone", "secondary", "remove", w.zone) }
+		case isErrorKind(err, "not-found"):
+			printUndoHint = func(out io.Writer) { printUndo(out, "zone", "secondary", "remove", w.zone) }
 		default:
 			return err
 		}
@@ -206,10 +206,10 @@ func (w *secondaryWrite) add(f *secondaryFlags) error {
 	}
 	return w.send(func() (*http.Response, error) {
 		return w.conn.PutSecondaryZoneWithBody(ctx, w.zone, nil, "application/json", bytes.NewReader(body))
-	}, danger, fmt.Sprintf("Meridian is now a secondary for %s.", w.zone), back)
+	}, danger, fmt.Sprintf("Meridian is now a secondary for %s.", w.zone), printUndoHint)
 }
 
-func secondaryRefresh(g *globals) *cobra.Command {
+func secondaryRefreshCommand(g *globalFlags) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.RefreshSecondaryZoneParams)
 	c := w.command(&cobra.Command{
 		Use:   "refresh ZONE",
@@ -221,14 +221,14 @@ restored from a backup, or changed records without raising the serial.`,
 		Example: "  meridian zone secondary refresh example.com\n  meridian zone secondary refresh example.com --full",
 	}, func() error {
 		return w.send(func() (*http.Response, error) { return w.conn.RefreshSecondaryZone(w.cmd.Context(), w.zone, params) },
-			"", fmt.Sprintf("Requested a refresh of %s.", w.zone), func(out io.Writer) { noUndo(out, "the records follow the primary") })
+			"", fmt.Sprintf("Requested a refresh of %s.", w.zone), func(out io.Writer) { printNoUndo(out, "the records follow the primary") })
 	})
 	c.Flags().BoolVar(&params.Full, "full", false, "transfer the whole zone, even if its serial is not newer")
-	w.timeoutFlag()
+	w.addTimeoutFlag()
 	return c
 }
 
-func secondaryApprove(g *globals) *cobra.Command {
+func secondaryApproveCommand(g *globalFlags) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.ApproveCatalogParams)
 	var member string
 	c := w.command(&cobra.Command{
@@ -244,41 +244,41 @@ you approve it with --member. Its primary then controls all names at and below i
 			"  meridian zone secondary approve catalog.example --member shop.example.com",
 	}, func() error {
 		if member != "" {
-			return w.admit(member)
+			return w.admitMember(member)
 		}
 		status, err := w.status()
 		if err != nil {
 			return err
 		}
 		if status.Hold == "" && len(status.Awaiting) > 0 {
-			return fmt.Errorf("name the new member to approve with --member: %s", awaiting(status))
+			return fmt.Errorf("name the new member to approve with --member: %s", awaitingMembersText(status))
 		}
 		params.Serial = status.Serial
-		zones := count(len(status.Held), "zone") + ": " + some(status.Held)
-		danger, done, back := "This deletes "+zones+".", "Deleted "+zones+".", "list the zones in the catalog again"
+		zones := countText(len(status.Held), "zone") + ": " + shortList(status.Held)
+		danger, done, undoHint := "This deletes "+zones+".", "Deleted "+zones+".", "list the zones in the catalog again"
 		if params.Keep || status.Hold == "" {
-			danger, done, back = "", "Kept "+zones+".", "to transfer a zone again, run meridian zone secondary add"
+			danger, done, undoHint = "", "Kept "+zones+".", "to transfer a zone again, run meridian zone secondary add"
 		}
 		return w.send(func() (*http.Response, error) { return w.conn.ApproveCatalog(w.cmd.Context(), w.zone, params) },
-			danger, done, func(out io.Writer) { noUndo(out, back) })
+			danger, done, func(out io.Writer) { printNoUndo(out, undoHint) })
 	})
 	c.Flags().BoolVar(&params.Keep, "keep", false, "keep them as ordinary zones that you edit in Meridian")
 	c.Flags().StringVar(&member, "member", "", "approve this new member instead")
 	c.MarkFlagsMutuallyExclusive("keep", "member")
-	yesFlag(c, &w.yes)
+	addYesFlag(c, &w.yes)
 	return c
 }
 
 // admitMember approves a catalog's new member zone that is held for approval.
-func (w *secondaryWrite) admit(member string) error {
+func (w *secondaryWrite) admitMember(member string) error {
 	call := func() (*http.Response, error) {
 		return w.conn.AdmitCatalogMember(w.cmd.Context(), w.zone, member, nil)
 	}
 	return w.send(call, fmt.Sprintf("This gives the primary of %s all names at and below %s.", w.zone, member), "Approved "+member+".",
-		func(out io.Writer) { noUndo(out, "remove the zone from the catalog") })
+		func(out io.Writer) { printNoUndo(out, "remove the zone from the catalog") })
 }
 
-func secondaryPromote(g *globals) *cobra.Command {
+func secondaryPromoteCommand(g *globalFlags) *cobra.Command {
 	w := &secondaryWrite{g: g}
 	return w.command(&cobra.Command{
 		Use:   "promote ZONE",
@@ -295,11 +295,11 @@ Meridian. Answers stay the same. Records that services hide are deleted.`,
 			return fmt.Errorf("zone %s comes from catalog %s; promote the catalog, or detach the zone first with meridian zone secondary add", w.zone, status.MemberOf)
 		}
 		return w.send(func() (*http.Response, error) { return w.conn.DeleteSecondaryZone(w.cmd.Context(), w.zone, nil) },
-			"", fmt.Sprintf("%s is no longer a secondary zone.", w.zone), addAgain)
+			"", fmt.Sprintf("%s is no longer a secondary zone.", w.zone), printReAddHint)
 	})
 }
 
-func secondaryRemove(g *globals) *cobra.Command {
+func secondaryRemoveCommand(g *globalFlags) *cobra.Command {
 	w := &secondaryWrite{g: g}
 	c := w.command(&cobra.Command{
 		Use:     "remove ZONE",
@@ -311,13 +311,15 @@ func secondaryRemove(g *globals) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		what := w.zone + " with " + secondarySize(status)
+		what := w.zone + " with " + secondarySizeText(status)
 		return w.send(func() (*http.Response, error) { return w.conn.RemoveSecondaryZone(w.cmd.Context(), w.zone, nil) },
-			"This deletes "+what+".", "Deleted "+what+".", addAgain)
+			"This deletes "+what+".", "Deleted "+what+".", printReAddHint)
 	})
-	yesFlag(c, &w.yes)
+	addYesFlag(c, &w.yes)
 	return c
 }
 
 // printReAddHint prints how to make a zone a secondary zone again.
-func addAgain(out io.Writer) { noUndo(out, "to transfer it again, run meridian zone secondary add") }
+func printReAddHint(out io.Writer) {
+	printNoUndo(out, "to transfer it again, run meridian zone secondary add")
+}

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func secondaryStatus(g *globals) *cobra.Command {
+func secondaryStatusCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "status [ZONE]",
 		Aliases: []string{"list"},
@@ -24,12 +24,12 @@ func secondaryStatus(g *globals) *cobra.Command {
   expired  no refresh succeeded within the SOA's expire time; queries get SERVFAIL
   held     dropped zones or new members of a catalog wait for meridian zone secondary approve`,
 		Example: "  meridian zone secondary status\n  meridian zone secondary status example.com",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: complete(g, kindNames("secondary-zones")),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, kindNames("secondary-zones")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return present(cmd, g, func(ctx context.Context, c *client) (*http.Response, error) { return c.ListSecondaryStatus(ctx) }, printSecondaryList)
+				return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.ListSecondaryStatus(ctx) }, printSecondaryList)
 			}
-			return present(cmd, g, func(ctx context.Context, c *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) {
 				return c.GetSecondaryStatus(ctx, args[0])
 			}, printSecondaryZone)
 		},
@@ -47,17 +47,17 @@ func printSecondaryList(w io.Writer, list api.SecondaryStatusList) {
 		if z.Primary != "" {
 			serial = fmt.Sprint(z.Serial)
 		}
-		rows = append(rows, []string{z.Name, z.State, serial, secondarySize(z), fmt.Sprint(len(z.Hidden)), whenOrDash(z.RefreshedAt)})
+		rows = append(rows, []string{z.Name, z.State, serial, secondarySizeText(z), fmt.Sprint(len(z.Hidden)), formatTimeOrDash(z.RefreshedAt)})
 	}
-	table(w, []string{"ZONE", "STATE", "SERIAL", "SIZE", "HIDDEN", "REFRESHED"}, rows)
+	printTable(w, []string{"ZONE", "STATE", "SERIAL", "SIZE", "HIDDEN", "REFRESHED"}, rows)
 }
 
 // secondarySizeText formats the number of zones in a catalog, or of records in a zone.
-func secondarySize(z api.SecondaryStatus) string {
+func secondarySizeText(z api.SecondaryStatus) string {
 	if z.Catalog {
-		return count(z.Members, "zone")
+		return countText(z.Members, "zone")
 	}
-	return count(z.Records, "record")
+	return countText(z.Records, "record")
 }
 
 // printSecondarySummary prints the zone's state and what needs attention.
@@ -65,30 +65,30 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	if z.Primary == "" {
 		fmt.Fprintf(w, "%s is %s: nothing has been transferred yet.\n", z.Name, z.State)
 	} else {
-		fmt.Fprintf(w, "%s is %s: serial %d, %s.\n", z.Name, z.State, z.Serial, secondarySize(z))
+		fmt.Fprintf(w, "%s is %s: serial %d, %s.\n", z.Name, z.State, z.Serial, secondarySizeText(z))
 	}
 	var warnings []string
 	for _, h := range z.Hidden {
 		warnings = append(warnings, fmt.Sprintf("the primary's %s record at %s is hidden by service %s", h.Type, h.Name, h.Service))
 	}
 	if len(z.Skipped) > 0 {
-		warnings = append(warnings, "skipped members that already exist here: "+some(z.Skipped))
+		warnings = append(warnings, "skipped members that already exist here: "+shortList(z.Skipped))
 	}
 	warnings = append(warnings, z.Overridden...)
 	printWarnings(w, warnings)
 	if len(z.Awaiting) > 0 {
-		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaiting(z))
+		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
 		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", Quote(z.Name))
 	}
 	if z.Hold != "" {
-		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, some(z.Held))
+		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, shortList(z.Held))
 		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", Quote(z.Name))
 	}
 }
 
 // awaitingMembersText lists the new members of a catalog that need approval.
-func awaiting(z api.SecondaryStatus) string {
-	return someOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
+func awaitingMembersText(z api.SecondaryStatus) string {
+	return shortListOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
 }
 
 func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
@@ -103,10 +103,10 @@ func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
 		how = "IXFR"
 	}
 	line(z.MemberOf != "", "Catalog", z.MemberOf)
-	line(z.Primary != "", "Transferred", fmt.Sprintf("%s by %s from %s", second(z.TransferredAt), how, z.Primary))
-	line(z.Primary != "", "Refreshed", second(z.RefreshedAt))
-	line(!z.ExpiresAt.IsZero(), "Expires", second(z.ExpiresAt))
-	line(!z.SignaturesExpireAt.IsZero(), "Signed", "by the primary, until "+second(z.SignaturesExpireAt))
-	line(z.Problem != "", "Failing", "since "+second(z.FailingSince))
+	line(z.Primary != "", "Transferred", fmt.Sprintf("%s by %s from %s", formatTime(z.TransferredAt), how, z.Primary))
+	line(z.Primary != "", "Refreshed", formatTime(z.RefreshedAt))
+	line(!z.ExpiresAt.IsZero(), "Expires", formatTime(z.ExpiresAt))
+	line(!z.SignaturesExpireAt.IsZero(), "Signed", "by the primary, until "+formatTime(z.SignaturesExpireAt))
+	line(z.Problem != "", "Failing", "since "+formatTime(z.FailingSince))
 	line(z.Problem != "", "Error", z.Problem)
 }

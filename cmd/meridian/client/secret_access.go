@@ -15,7 +15,7 @@ import (
 )
 
 // addBindingFlags adds --use and --to, and returns the binding that they fill.
-func bindingFlags(c *cobra.Command) *api.SecretBinding {
+func addBindingFlags(c *cobra.Command) *api.SecretBinding {
 	b := new(api.SecretBinding)
 	c.Flags().StringSliceVar(&b.Uses, "use", nil, "allow only these uses: probe, switchover, notification, drill, certificate, ca or oidc")
 	c.Flags().StringArrayVar(&b.Destinations, "to", nil, "allow only this network, host or URL (repeatable)")
@@ -23,17 +23,17 @@ func bindingFlags(c *cobra.Command) *api.SecretBinding {
 }
 
 // bindingOrNil returns b, or nil if b has no limits.
-func orNoBinding(b *api.SecretBinding) *api.SecretBinding {
+func bindingOrNil(b *api.SecretBinding) *api.SecretBinding {
 	if len(b.Uses)+len(b.Destinations) == 0 {
 		return nil
 	}
 	return b
 }
 
-func secretBind(g *globals) *cobra.Command {
+func secretBindCommand(g *globalFlags) *cobra.Command {
 	var binding *api.SecretBinding
 	var current bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "bind NAME",
 		Short: "Limit a secret to some uses and destinations",
@@ -47,16 +47,16 @@ that the name may have.`,
 		Example: `  meridian secret bind db-password --use probe --to 10.0.1.0/24:5432
   meridian secret bind hook-key --to https://alerts.example.com/meridian
   meridian secret bind db-password --current`,
-		Args: exactly("NAME", "from meridian get secrets"), ValidArgsFunction: complete(g, kindNames("secrets")),
+		Args: exactlyOneArg("NAME", "from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !current && orNoBinding(binding) == nil {
+			if !current && bindingOrNil(binding) == nil {
 				return errors.New("give --use, --to or --current; to remove the binding, run meridian secret unbind")
 			}
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			old, err := accessOf(cmd.Context(), conn, args[0])
+			old, err := fetchSecretAccess(cmd.Context(), conn, args[0])
 			if err != nil {
 				return err
 			}
@@ -66,15 +66,15 @@ that the name may have.`,
 				}
 			}
 			call := func() (*http.Response, error) { return conn.BindSecret(cmd.Context(), args[0], nil, *binding) }
-			if done, err := rehearse.show(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
+			if done, err := dryRun.preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
 			}
-			return fromFlags(changed(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), undoBinding(old)))
+			return withoutLineNumbers(sendWrite(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), bindingUndoPrinter(old)))
 		},
 	}
-	binding, rehearse = bindingFlags(c), dryFlag(c)
+	binding, dryRun = addBindingFlags(c), addDryRunFlag(c)
 	c.Flags().BoolVar(&current, "current", false, "allow the uses and destinations that the secret has now")
-	reasonFlag(c, g)
+	addReasonFlag(c, g)
 	return c
 }
 
@@ -98,40 +98,40 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 	return nil
 }
 
-func secretUnbind(g *globals) *cobra.Command {
-	var rehearse *dry
+func secretUnbindCommand(g *globalFlags) *cobra.Command {
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:     "unbind NAME",
 		Short:   "Remove a secret's binding",
 		Long:    "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
 		Example: "  meridian secret unbind db-password",
-		Args:    exactly("NAME", "from meridian get secrets"), ValidArgsFunction: complete(g, kindNames("secrets")),
+		Args:    exactlyOneArg("NAME", "from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			old, err := accessOf(cmd.Context(), conn, args[0])
+			old, err := fetchSecretAccess(cmd.Context(), conn, args[0])
 			if err != nil {
 				return err
 			}
 			call := func() (*http.Response, error) { return conn.UnbindSecret(cmd.Context(), args[0], nil) }
-			if done, err := rehearse.show(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
+			if done, err := dryRun.preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "Secret "+args[0]+" has no binding now.", undoBinding(old))
+			return sendWrite(cmd, g, call, "Secret "+args[0]+" has no binding now.", bindingUndoPrinter(old))
 		},
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }
 
 // bindingUndoPrinter returns a function that prints the command which restores a secret's old binding.
-func undoBinding(old api.SecretAccess) func(io.Writer) {
+func bindingUndoPrinter(old api.SecretAccess) func(io.Writer) {
 	return func(out io.Writer) {
 		if old.Binding == nil {
-			undo(out, "secret", "unbind", old.Name)
+			printUndo(out, "secret", "unbind", old.Name)
 			return
 		}
 		words := []string{"secret", "bind", old.Name}
@@ -141,13 +141,13 @@ func undoBinding(old api.SecretAccess) func(io.Writer) {
 		for _, to := range old.Binding.Destinations {
 			words = append(words, "--to", to)
 		}
-		undo(out, words...)
+		printUndo(out, words...)
 	}
 }
 
 // fetchSecretAccess returns the binding, uses and holders of the named secret.
-func accessOf(ctx context.Context, conn *client, name string) (api.SecretAccess, error) {
-	list, _, err := decode[api.SecretAccessList](read(conn.ListSecretAccess(ctx)))
+func fetchSecretAccess(ctx context.Context, conn *apiClient, name string) (api.SecretAccess, error) {
+	list, _, err := decode[api.SecretAccessList](readResponse(conn.ListSecretAccess(ctx)))
 	if err != nil {
 		return api.SecretAccess{}, err
 	}
@@ -158,7 +158,7 @@ func accessOf(ctx context.Context, conn *client, name string) (api.SecretAccess,
 	return list.Items[i], nil
 }
 
-func secretAccess(g *globals) *cobra.Command {
+func secretAccessCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "access",
 		Short: "List each secret with who could redirect it",
@@ -168,7 +168,7 @@ confines them to destinations that they do not control.`,
 		Example: "  meridian secret access\n  meridian secret access -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, c *client) (*http.Response, error) { return c.ListSecretAccess(ctx) }, printSecretAccess)
+			return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.ListSecretAccess(ctx) }, printSecretAccess)
 		},
 	}
 }

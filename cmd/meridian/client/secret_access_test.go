@@ -28,7 +28,7 @@ func TestSecretAccessAndBinding(t *testing.T) {
 		{line: "secret unbind db", want: "--to 192.0.2.10:6379"},
 		{line: "apply -f -", input: pool("192.0.2.66")},
 	} {
-		if out, code := cli(t, addr, step.line, step.input); (code != 0) != step.fails || !strings.Contains(out, step.want) {
+		if out, code := runLine(t, addr, step.line, step.input); (code != 0) != step.fails || !strings.Contains(out, step.want) {
 			t.Fatalf("%s: exit code %d, want %q in:\n%s", step.line, code, step.want, out)
 		}
 	}

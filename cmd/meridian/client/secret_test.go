@@ -10,7 +10,7 @@ import (
 )
 
 // TestReadSecretValue reads values from files with various encodings and line endings.
-func TestCredential(t *testing.T) {
+func TestReadSecretValue(t *testing.T) {
 	for _, c := range []struct{ text, want, fails string }{
 		{"hunter2\r\n", "hunter2", ""},
 		{"\ufeffhunter2\n", "hunter2", ""},
@@ -22,7 +22,7 @@ func TestCredential(t *testing.T) {
 		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := credential(new(cobra.Command), file)
+		got, err := readSecretValue(new(cobra.Command), file)
 		if got != c.want || (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
 			t.Errorf("%q: %q %v", c.text, got, err)
 		}

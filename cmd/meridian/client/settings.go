@@ -25,14 +25,14 @@ type apiContext struct {
 	TokenEnv  string `yaml:"tokenEnv,omitempty" json:"tokenEnv,omitempty"`
 }
 
-// contextsFile is the content of the file that stores the contexts.
+// contexts is the content of the file that stores the contexts.
 type contexts struct {
 	Current  string                `yaml:"current,omitempty"`
 	Contexts map[string]apiContext `yaml:"contexts,omitempty"`
 }
 
 // contextsPath returns the path of the contexts file.
-func contextsFile() (string, error) {
+func contextsPath() (string, error) {
 	if f := os.Getenv("MERIDIAN_CONFIG"); f != "" {
 		return f, nil
 	}
@@ -45,7 +45,7 @@ func contextsFile() (string, error) {
 
 // readContexts reads the contexts file and also returns its path. A missing file counts as empty.
 func readContexts() (p contexts, file string, err error) {
-	if file, err = contextsFile(); err != nil {
+	if file, err = contextsPath(); err != nil {
 		return p, file, err
 	}
 	text, err := os.ReadFile(file)
@@ -63,8 +63,8 @@ func readContexts() (p contexts, file string, err error) {
 }
 
 // write replaces the contexts file atomically, with mode 0600.
-func (p contexts) write(file string) error {
-	text, err := yaml.Marshal(p)
+func (c contexts) write(file string) error {
+	text, err := yaml.Marshal(c)
 	if err != nil {
 		return err
 	}
@@ -84,11 +84,11 @@ func (p contexts) write(file string) error {
 }
 
 // find returns the named context, or an error that lists the available ones.
-func (p contexts) find(name string) (apiContext, error) {
-	if v, ok := p.Contexts[name]; ok {
+func (c contexts) find(name string) (apiContext, error) {
+	if v, ok := c.Contexts[name]; ok {
 		return v, nil
 	}
-	names := slices.Sorted(maps.Keys(p.Contexts))
+	names := slices.Sorted(maps.Keys(c.Contexts))
 	if len(names) == 0 {
 		return apiContext{}, fmt.Errorf("there is no context %q; create it with meridian context add %s --addr ADDRESS", name, name)
 	}
@@ -96,7 +96,7 @@ func (p contexts) find(name string) (apiContext, error) {
 }
 
 // checkTokenFileMode returns an error if users other than its owner have access to a file that holds a token.
-func ownersOnly(file string) error {
+func checkTokenFileMode(file string) error {
 	info, err := os.Stat(file)
 	if err != nil {
 		return err
@@ -109,29 +109,29 @@ func ownersOnly(file string) error {
 
 // readToken returns the context's token from its variable, its file or the context itself. file is the path of the
 // contexts file.
-func (v apiContext) secret(file string) (string, error) {
+func (v apiContext) readToken(file string) (string, error) {
 	switch {
 	case v.TokenEnv != "":
 		return os.Getenv(v.TokenEnv), nil
 	case v.TokenFile != "":
-		if err := ownersOnly(v.TokenFile); err != nil {
+		if err := checkTokenFileMode(v.TokenFile); err != nil {
 			return "", err
 		}
 		b, err := os.ReadFile(v.TokenFile)
 		return strings.TrimSpace(string(b)), err
 	case v.Token != "":
-		return v.Token, ownersOnly(file)
+		return v.Token, checkTokenFileMode(file)
 	}
 	return "", nil
 }
 
 // hasAddresses reports whether every address in a comma-separated list belongs to the context.
-func (v apiContext) has(addr string) bool {
-	mine, err := apiAddresses(v.Addr)
+func (v apiContext) hasAddresses(addr string) bool {
+	mine, err := parseAPIAddresses(v.Addr)
 	if err != nil {
 		return false
 	}
-	theirs, err := apiAddresses(addr)
+	theirs, err := parseAPIAddresses(addr)
 	if err != nil {
 		return false
 	}
@@ -144,14 +144,14 @@ func (v apiContext) has(addr string) bool {
 }
 
 // connectionSettings holds the resolved address, token and CA file for API calls.
-type settings struct {
+type connectionSettings struct {
 	addr, token, ca string
-	unused          string // why the context's token was not used, for errors
+	tokenHint       string // why the context's token was not used, for errors
 }
 
 // resolveSettings takes each setting from its flag, the environment, the context or the default, in that order. A
 // context named by --context outranks the environment. A context's token is used only for its own addresses.
-func (g *globals) settings() (s settings, err error) {
+func (g *globalFlags) resolveSettings() (s connectionSettings, err error) {
 	p, file, err := readContexts()
 	if file == "" && g.context == "" && os.Getenv("MERIDIAN_CONTEXT") == "" { // work without a home directory, as in an emergency shell
 		err = nil
@@ -176,17 +176,17 @@ func (g *globals) settings() (s settings, err error) {
 	if name == "" {
 		return s, nil
 	}
-	if !v.has(s.addr) {
-		s.unused = fmt.Sprintf(" Context %s only sends its token to %s", name, v.Addr)
+	if !v.hasAddresses(s.addr) {
+		s.tokenHint = fmt.Sprintf(" Context %s only sends its token to %s", name, v.Addr)
 		return s, nil
 	}
 	s.ca = cmp.Or(s.ca, v.CA)
 	if s.token == "" {
-		if s.token, err = v.secret(file); err != nil {
+		if s.token, err = v.readToken(file); err != nil {
 			return s, fmt.Errorf("cannot use the token of context %s: %w", name, err)
 		}
 		if s.token == "" && v.TokenEnv != "" {
-			s.unused = fmt.Sprintf(" Context %s reads its token from %s, which is empty", name, v.TokenEnv)
+			s.tokenHint = fmt.Sprintf(" Context %s reads its token from %s, which is empty", name, v.TokenEnv)
 		}
 	}
 	return s, nil

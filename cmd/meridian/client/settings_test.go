@@ -9,7 +9,7 @@ import (
 )
 
 // TestSettingsPrecedence checks the order of flag, environment, context and default.
-func TestSettings(t *testing.T) {
+func TestSettingsPrecedence(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "deep", "config.yaml")
 	t.Setenv("MERIDIAN_CONFIG", file)
 	p := contexts{Current: "prod", Contexts: map[string]apiContext{
@@ -22,25 +22,25 @@ func TestSettings(t *testing.T) {
 		t.Errorf("%v %v", info.Mode(), err)
 	}
 	for _, c := range []struct {
-		g    globals
+		g    globalFlags
 		env  map[string]string
 		want string // addr token ca
 	}{
-		{globals{}, nil, "a:1,b:1 of-prod prod.pem"},
-		{globals{addr: "b:1"}, nil, "b:1 of-prod prod.pem"},
-		{globals{addr: "c:1"}, nil, "c:1  "},                 // not one of the context's addresses
-		{globals{addr: "https://a:1"}, nil, "https://a:1  "}, // the scheme differs
-		{globals{addr: "c:1", token: "t"}, nil, "c:1 t "},
-		{globals{}, map[string]string{"MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "c:1 e "},
-		{globals{addr: "d:1", token: "t"}, map[string]string{"MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "d:1 t "},
-		{globals{}, map[string]string{"MERIDIAN_TOKEN": "e", "MERIDIAN_CA": "e.pem"}, "a:1,b:1 e e.pem"},
-		{globals{}, map[string]string{"MERIDIAN_CONTEXT": "lab", "LAB": "l"}, "lab:1 l "},
-		{globals{context: "prod"}, map[string]string{"MERIDIAN_CONTEXT": "lab", "MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "a:1,b:1 of-prod prod.pem"},
+		{globalFlags{}, nil, "a:1,b:1 of-prod prod.pem"},
+		{globalFlags{addr: "b:1"}, nil, "b:1 of-prod prod.pem"},
+		{globalFlags{addr: "c:1"}, nil, "c:1  "},                 // not one of the context's addresses
+		{globalFlags{addr: "https://a:1"}, nil, "https://a:1  "}, // the scheme differs
+		{globalFlags{addr: "c:1", token: "t"}, nil, "c:1 t "},
+		{globalFlags{}, map[string]string{"MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "c:1 e "},
+		{globalFlags{addr: "d:1", token: "t"}, map[string]string{"MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "d:1 t "},
+		{globalFlags{}, map[string]string{"MERIDIAN_TOKEN": "e", "MERIDIAN_CA": "e.pem"}, "a:1,b:1 e e.pem"},
+		{globalFlags{}, map[string]string{"MERIDIAN_CONTEXT": "lab", "LAB": "l"}, "lab:1 l "},
+		{globalFlags{context: "prod"}, map[string]string{"MERIDIAN_CONTEXT": "lab", "MERIDIAN_ADDR": "c:1", "MERIDIAN_TOKEN": "e"}, "a:1,b:1 of-prod prod.pem"},
 	} {
 		for _, name := range []string{"MERIDIAN_ADDR", "MERIDIAN_TOKEN", "MERIDIAN_CA", "MERIDIAN_CONTEXT", "LAB"} {
 			t.Setenv(name, c.env[name])
 		}
-		s, err := c.g.settings()
+		s, err := c.g.resolveSettings()
 		if got := fmt.Sprint(s.addr, " ", s.token, " ", s.ca); err != nil || got != c.want {
 			t.Errorf("%+v %v: %q %v, want %q", c.g, c.env, got, err, c.want)
 		}
@@ -51,7 +51,7 @@ func TestSettings(t *testing.T) {
 	if err := os.Chmod(file, 0o640); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (&globals{}).settings(); err == nil || !strings.Contains(err.Error(), "chmod 600") {
+	if _, err := (&globalFlags{}).resolveSettings(); err == nil || !strings.Contains(err.Error(), "chmod 600") {
 		t.Errorf("a token that others can read is taken: %v", err)
 	}
 }

@@ -7,40 +7,40 @@ import (
 )
 
 // formatAnswerShares formats the share of each answer as a percentage. Answers to the same query must be adjacent.
-func answerShares(answers []answered) (texts []string) {
+func formatAnswerShares(answers []countryAnswer) (texts []string) {
 	var shares []float64
 	for i, a := range answers {
 		shares = append(shares, a.Share)
 		if i+1 == len(answers) || !a.sameQuery(answers[i+1]) {
-			texts, shares = append(texts, percents(shares)...), nil
+			texts, shares = append(texts, roundPercentages(shares)...), nil
 		}
 	}
 	return texts
 }
 
-func (a answered) sameQuery(b answered) bool {
+func (a countryAnswer) sameQuery(b countryAnswer) bool {
 	return a.Service == b.Service && a.Type == b.Type && a.Clients == b.Clients
 }
 
 // roundPercentages formats shares to tenths of a percent and preserves their sum, by rounding up the largest
 // remainders.
-func percents(shares []float64) []string {
+func roundPercentages(shares []float64) []string {
 	tenths, rests, order := make([]float64, len(shares)), make([]float64, len(shares)), make([]int, len(shares))
-	spare := 0.0
+	remainder := 0.0
 	for i, share := range shares {
 		tenths[i], rests[i] = math.Modf(share * 1000)
-		spare += rests[i]
+		remainder += rests[i]
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rests[b], rests[a]) })
 	texts := make([]string, len(shares))
 	for rank, i := range order {
-		if float64(rank) < math.Round(spare) {
+		if float64(rank) < math.Round(remainder) {
 			tenths[i]++
 		}
-		texts[i] = decimal(tenths[i]/10) + " %"
+		texts[i] = formatFloat(tenths[i]/10) + " %"
 		if tenths[i] == 0 && shares[i] > 0 {
-			texts[i] = percent(shares[i])
+			texts[i] = formatPercent(shares[i])
 		}
 	}
 	return texts

@@ -12,13 +12,13 @@ func TestSharesAddUpForEachCountry(t *testing.T) {
 		"100 %, under 0.1 %":     {0.9999, 0.0001},
 		"25 %, 12.5 %":           {0.25, 0.125}, // a partial list is not inflated
 	} {
-		var answers []answered
+		var answers []countryAnswer
 		for _, country := range []string{"US", "DE"} {
 			for _, share := range shares {
-				answers = append(answers, answered{Clients: country, Share: share})
+				answers = append(answers, countryAnswer{Clients: country, Share: share})
 			}
 		}
-		if got := strings.Join(answerShares(answers), ", "); got != want+", "+want {
+		if got := strings.Join(formatAnswerShares(answers), ", "); got != want+", "+want {
 			t.Errorf("got %s, want %s twice", got, want)
 		}
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func signalCommand(g *globals) *cobra.Command {
+func signalCommand(g *globalFlags) *cobra.Command {
 	var age, reason string
 	var forget, yes bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "signal NAME up|down",
 		Short: "Report up or down from an external system",
@@ -49,21 +49,21 @@ their effect.`,
 				return err
 			}
 			if forget {
-				return forgetSignal(cmd, g, args[0], yes, rehearse)
+				return deleteSignal(cmd, g, args[0], yes, dryRun)
 			}
 			if args[1] != "up" && args[1] != "down" {
 				return fmt.Errorf("the status must be up or down, not %q", args[1])
 			}
-			lasts, err := maxAge(age)
+			lifetime, err := parseMaxAge(age)
 			if err != nil {
 				return err
 			}
-			return giveSignal(cmd, g, args[0], api.SignalPut{Status: api.SignalPutStatus(args[1]), MaxAge: lasts, Reason: reason}, rehearse)
+			return sendSignal(cmd, g, args[0], api.SignalPut{Status: api.SignalPutStatus(args[1]), MaxAge: lifetime, Reason: reason}, dryRun)
 		},
-		ValidArgsFunction: complete(g, kindNames("signals"), fixed("up", "down")),
+		ValidArgsFunction: completeArgs(g, kindNames("signals"), fixedNames("up", "down")),
 	}
-	rehearse = dryFlag(c)
-	yesFlag(c, &yes)
+	dryRun = addDryRunFlag(c)
+	addYesFlag(c, &yes)
 	c.Flags().StringVar(&age, "max-age", "", "time until the signal goes stale, 1s to 720h (default 1m)")
 	c.Flags().StringVar(&reason, "reason", "", "reason shown in health and events, up to 200 bytes")
 	c.Flags().BoolVar(&forget, "delete", false, "delete the signal")
@@ -71,12 +71,12 @@ their effect.`,
 }
 
 // deleteSignal deletes a signal, after showing what depends on it and asking for confirmation.
-func forgetSignal(cmd *cobra.Command, g *globals, name string, yes bool, rehearse *dry) error {
+func deleteSignal(cmd *cobra.Command, g *globalFlags, name string, yes bool, dryRun *dryRunner) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
-	back, err := conn.signalBefore(cmd.Context(), name)
+	undoArgs, err := conn.signalUndoCommand(cmd.Context(), name)
 	if err != nil {
 		return err
 	}
@@ -85,20 +85,20 @@ func forgetSignal(cmd *cobra.Command, g *globals, name string, yes bool, rehears
 	if err != nil {
 		return err
 	}
-	goes := signalReach(&cfg, name)
-	if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
+	impact := signalImpact(&cfg, name)
+	if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 		return err
 	}
-	if back[2] != "--delete" { // the signal exists
-		if err := Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+goes+"."); err != nil {
+	if undoArgs[2] != "--delete" { // the signal exists
+		if err := Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+impact+"."); err != nil {
 			return err
 		}
 	}
-	return putMeasured(cmd, g, rehearse, nil, "Deleted signal "+name+".", func(*client) ([][]string, error) { return [][]string{back}, nil }, func(*client) (*http.Response, error) { return call() })
+	return sendMeasurements(cmd, g, dryRun, nil, "Deleted signal "+name+".", func(*apiClient) ([][]string, error) { return [][]string{undoArgs}, nil }, func(*apiClient) (*http.Response, error) { return call() })
 }
 
 // signalImpact describes the monitors, endpoints and services that depend on a signal.
-func signalReach(cfg *policy.Config, name string) string {
+func signalImpact(cfg *policy.Config, name string) string {
 	var monitors []string
 	for i := range cfg.Monitors {
 		if m := &cfg.Monitors[i]; m.Signal != nil && m.Signal.Name == name {
@@ -108,46 +108,46 @@ func signalReach(cfg *policy.Config, name string) string {
 	if len(monitors) == 0 {
 		return "no monitor uses it"
 	}
-	r := reachWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
+	r := coverageWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
 		return slices.ContainsFunc(monitors, func(m string) bool { return checkedBy(p, e, m) })
 	})
-	return count(len(monitors), "monitor") + " (" + some(monitors) + ") using this signal; " + r.String()
+	return countText(len(monitors), "monitor") + " (" + shortList(monitors) + ") using this signal; " + r.String()
 }
 
 // signalUndoCommand returns the command line that restores a signal to its current state.
-func (c *client) signalBefore(ctx context.Context, name string) ([]string, error) {
-	v, _, err := decode[api.Signal](read(c.GetSignal(ctx, name)))
-	if isKind(err, "not-found") {
+func (c *apiClient) signalUndoCommand(ctx context.Context, name string) ([]string, error) {
+	v, _, err := decode[api.Signal](readResponse(c.GetSignal(ctx, name)))
+	if isErrorKind(err, "not-found") {
 		return []string{"signal", name, "--delete"}, nil
 	}
-	back := []string{"signal", name, string(v.Status), "--max-age", policy.Duration(v.StaleAt.Sub(v.At)).String()}
+	undoArgs := []string{"signal", name, string(v.Status), "--max-age", policy.Duration(v.StaleAt.Sub(v.At)).String()}
 	if v.Reason != "" {
-		back = append(back, "--reason", v.Reason)
+		undoArgs = append(undoArgs, "--reason", v.Reason)
 	}
-	return back, err
+	return undoArgs, err
 }
 
 // sendSignal reports a signal's status and prints the result.
-func giveSignal(cmd *cobra.Command, g *globals, name string, body api.SignalPut, rehearse *dry) error {
+func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.SignalPut, dryRun *dryRunner) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
 	call := func() (*http.Response, error) { return conn.PutSignal(cmd.Context(), name, nil, body) }
-	if rehearse.on {
+	if dryRun.enabled {
 		cfg, err := conn.config(cmd.Context())
 		if err != nil {
 			return err
 		}
-		_, err = rehearse.show(cmd, g, conn, call, signalReach(&cfg, name))
+		_, err = dryRun.preview(cmd, g, conn, call, signalImpact(&cfg, name))
 		return err
 	}
-	back, err := conn.signalBefore(cmd.Context(), name)
+	undoArgs, err := conn.signalUndoCommand(cmd.Context(), name)
 	if err != nil {
 		return err
 	}
-	result, r, err := decode[api.SignalWritten](read(call()))
-	var refused *refusal
+	result, r, err := decode[api.SignalWritten](readResponse(call()))
+	var refused *apiError
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
@@ -161,11 +161,11 @@ func giveSignal(cmd *cobra.Command, g *globals, name string, body api.SignalPut,
 		return err
 	}
 	out := cmd.OutOrStdout()
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, second(result.StaleAt))
-	printAfter(out, nil, result.Unpublished, result.Warnings)
-	undo(out, back...)
+	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, formatTime(result.StaleAt))
+	printWriteStatus(out, nil, result.Unpublished, result.Warnings)
+	printUndo(out, undoArgs...)
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // openPTY opens a pseudoterminal. Data written to either file can be read from the other.
-func terminal(t *testing.T) (keyboard, tty *os.File) {
+func openPTY(t *testing.T) (keyboard, tty *os.File) {
 	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
@@ -40,10 +40,10 @@ func terminal(t *testing.T) (keyboard, tty *os.File) {
 }
 
 // runOnTTY runs a command on a pseudoterminal and returns everything that it wrote there.
-func onTTY(t *testing.T, addr string, args ...string) string {
+func runOnTTY(t *testing.T, addr string, args ...string) string {
 	t.Helper()
-	keyboard, tty := terminal(t)
-	shown := newPaper()
+	keyboard, tty := openPTY(t)
+	shown := newSyncBuffer()
 	done := make(chan struct{})
 	go func() { _, _ = io.Copy(shown, keyboard); close(done) }()
 	if code := execute(t.Context(), append(args, "--addr", addr, "--token", webtest.Token), tty, tty, tty); code != 0 {
@@ -54,17 +54,17 @@ func onTTY(t *testing.T, addr string, args ...string) string {
 	return strings.ReplaceAll(shown.String(), "\r\n", "\n")
 }
 
-func TestColoursAreForTerminals(t *testing.T) {
+func TestColoursOnlyOnTerminals(t *testing.T) {
 	node := loadedNode(t)
 	node.Verdict("web-us-east/a@web", policy.Down)
 	addr := apiServer(t, node).URL
-	plainly, _ := meridianAt(t, addr, "get", "health")
-	if strings.Contains(plainly, "\x1b") {
-		t.Errorf("colours where there is no terminal: %q", plainly)
+	uncoloured, _ := runArgs(t, addr, "get", "health")
+	if strings.Contains(uncoloured, "\x1b") {
+		t.Errorf("colours where there is no terminal: %q", uncoloured)
 	}
 	t.Setenv("TERM", "xterm")
 	t.Setenv("NO_COLOR", "")
-	coloured := onTTY(t, addr, "get", "health")
+	coloured := runOnTTY(t, addr, "get", "health")
 	if !strings.Contains(coloured, "\x1b[31mdown\x1b[0m") {
 		t.Errorf("down has no colour: %q", coloured)
 	}
@@ -74,21 +74,21 @@ func TestColoursAreForTerminals(t *testing.T) {
 			t.Errorf("%q has a colour and is no status", m[1])
 		}
 	}
-	if got := sgr.ReplaceAllString(coloured, "$1"); got != plainly {
-		t.Errorf("a terminal shows other than words in colours:\n%q\n%q", got, plainly)
+	if got := sgr.ReplaceAllString(coloured, "$1"); got != uncoloured {
+		t.Errorf("a terminal shows other than words in colours:\n%q\n%q", got, uncoloured)
 	}
 	t.Setenv("NO_COLOR", "1")
-	if got := onTTY(t, addr, "get", "health"); got != plainly {
+	if got := runOnTTY(t, addr, "get", "health"); got != uncoloured {
 		t.Errorf("NO_COLOR is not heard: %q", got)
 	}
 	t.Setenv("NO_COLOR", "")
 	t.Setenv("TERM", "dumb")
-	if got := onTTY(t, addr, "get", "health"); got != plainly {
+	if got := runOnTTY(t, addr, "get", "health"); got != uncoloured {
 		t.Errorf("TERM=dumb is not heard: %q", got)
 	}
 }
 
-func TestWhatDeletesAsksAtATerminal(t *testing.T) {
+func TestDeleteAsksOnTerminal(t *testing.T) {
 	node := webtest.New()
 	addr := apiServer(t, node).URL
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
@@ -101,7 +101,7 @@ func TestWhatDeletesAsksAtATerminal(t *testing.T) {
 		zones  int
 		code   int
 	}{{"n\n", 1, 1}, {"\n", 1, 1}, {"y\n", 0, 0}} {
-		keyboard, tty := terminal(t)
+		keyboard, tty := openPTY(t)
 		if _, err := keyboard.WriteString(c.answer); err != nil {
 			t.Fatal(err)
 		}
@@ -113,11 +113,11 @@ func TestWhatDeletesAsksAtATerminal(t *testing.T) {
 	}
 }
 
-func TestWatchPaintsATerminal(t *testing.T) {
+func TestWatchRedrawsTerminal(t *testing.T) {
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
-	keyboard, tty := terminal(t)
-	shown := newPaper()
+	keyboard, tty := openPTY(t)
+	shown := newSyncBuffer()
 	go func() { _, _ = io.Copy(shown, keyboard) }()
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan int)
@@ -126,7 +126,7 @@ func TestWatchPaintsATerminal(t *testing.T) {
 	}()
 	shown.await(t, "\x1b[H", 1)
 	shown.await(t, "There are no controls.", 1)
-	if out, code := meridianAt(t, addr, "drain", "region/us-east", "--reason", "a test"); code != 0 {
+	if out, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "a test"); code != 0 {
 		t.Fatal(out)
 	}
 	shown.await(t, "a test", 1)
@@ -137,9 +137,9 @@ func TestWatchPaintsATerminal(t *testing.T) {
 }
 
 // TestEmptyPassphraseIsRejected checks that an empty answer to --passphrase does not produce an unprotected backup.
-func TestEmptyPassphraseIsNone(t *testing.T) {
-	keyboard, tty := terminal(t)
-	shown := newPaper()
+func TestEmptyPassphraseIsRejected(t *testing.T) {
+	keyboard, tty := openPTY(t)
+	shown := newSyncBuffer()
 	go func() { _, _ = io.Copy(shown, keyboard) }()
 	if _, err := keyboard.WriteString("\n\n"); err != nil {
 		t.Fatal(err)

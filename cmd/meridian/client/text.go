@@ -18,7 +18,7 @@ func orDash(s string) string {
 }
 
 // countText formats a number with its noun: 1 pool, 2 pools.
-func count(n int, what string) string {
+func countText(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
 	}
@@ -26,21 +26,21 @@ func count(n int, what string) string {
 }
 
 // shortList joins the first few items with commas, and adds how many more there are.
-func some(list []string) string { return someOf(list, len(list)) }
+func shortList(list []string) string { return shortListOf(list, len(list)) }
 
 // shortListOf is like shortList for the start of a longer list of total items.
-func someOf(list []string, total int) string {
-	const most = 8
-	if list = list[:min(len(list), most)]; total > len(list) {
+func shortListOf(list []string, total int) string {
+	const maxItems = 8
+	if list = list[:min(len(list), maxItems)]; total > len(list) {
 		return fmt.Sprintf("%s and %d more", strings.Join(list, ", "), total-len(list))
 	}
 	return strings.Join(list, ", ")
 }
 
 // truncateLine shortens a line to maxLineWidth characters.
-func cut(line string) string {
-	if long := []rune(strings.TrimRight(line, " ")); len(long) > columns {
-		return string(long[:columns-1]) + "…"
+func truncateLine(line string) string {
+	if long := []rune(strings.TrimRight(line, " ")); len(long) > maxLineWidth {
+		return string(long[:maxLineWidth-1]) + "…"
 	}
 	return line
 }
@@ -56,7 +56,7 @@ func Quote(word string) string {
 }
 
 // formatPercent formats a share between 0 and 1 as a rounded percentage.
-func percent(share float64) string {
+func formatPercent(share float64) string {
 	switch p := share * 100; {
 	case p >= 99.95:
 		return "100 %"
@@ -69,21 +69,21 @@ func percent(share float64) string {
 }
 
 // formatFloat formats v with as few digits as needed and no exponent.
-func decimal(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+func formatFloat(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
 // formatTime formats a time in UTC, to the second.
-func second(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
 // formatTimeOrDash is like formatTime, but returns "-" for the zero time.
-func whenOrDash(t time.Time) string {
+func formatTimeOrDash(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return second(t)
+	return formatTime(t)
 }
 
 // formatTimeMillis formats a time in UTC to the millisecond, or as "-" if it is zero.
-func moment(t time.Time) string {
+func formatTimeMillis(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
@@ -91,7 +91,7 @@ func moment(t time.Time) string {
 }
 
 // formatTimeOfDay formats a UTC time of day to a tenth of a second, or as "-" if it is zero.
-func clock(t time.Time) string {
+func formatTimeOfDay(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
@@ -99,7 +99,7 @@ func clock(t time.Time) string {
 }
 
 // roundDuration rounds a duration string to about three digits. It returns invalid text unchanged.
-func rounded(text string) string {
+func roundDuration(text string) string {
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		return text
@@ -108,7 +108,7 @@ func rounded(text string) string {
 }
 
 // withUnicodeName returns a DNS name, together with its Unicode form if it is internationalized.
-func both(name string) string {
+func withUnicodeName(name string) string {
 	if n, err := policy.ParseName(name); err == nil && n.Unicode() != "" {
 		return n.Both()
 	}

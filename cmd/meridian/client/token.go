@@ -15,21 +15,21 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func tokenCommand(g *globals) *cobra.Command {
+func tokenCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "token",
 		Short: "Create, list and revoke API tokens",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(tokenCreate(g), tokenList(g), tokenRevoke(g))
+	c.AddCommand(tokenCreateCommand(g), tokenListCommand(g), tokenRevokeCommand(g))
 	return c
 }
 
-func tokenCreate(g *globals) *cobra.Command {
-	var role, lasts string
+func tokenCreateCommand(g *globalFlags) *cobra.Command {
+	var role, lifetime string
 	var scopes []string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "create NAME --role ROLE",
 		Short: "Create an API token",
@@ -47,7 +47,7 @@ pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a pr
 (pool/us-*) or subdomains (zone/*.example.com). A scoped editor also needs secret/NAME to
 attach that secret to a pool, or to change where a pool sends it.`,
 		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer",
-		Args:    exactly("NAME", "such as ci"),
+		Args:    exactlyOneArg("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if role == "" {
 				return fmt.Errorf("--role is required; choose one of %s", strings.Join(policy.Roles, ", "))
@@ -56,10 +56,10 @@ attach that secret to a pool, or to change where a pool sends it.`,
 				return fmt.Errorf("--role %q is not one of %s", role, strings.Join(policy.Roles, ", "))
 			}
 			body := api.TokenWrite{Name: args[0], Role: api.Role(role), Scopes: scopes}
-			if lasts != "" {
+			if lifetime != "" {
 				var d policy.Duration
-				if err := d.UnmarshalText([]byte(lasts)); err != nil || d <= 0 {
-					return fmt.Errorf("--expires-in %q is not a positive duration, such as 2160h", lasts)
+				if err := d.UnmarshalText([]byte(lifetime)); err != nil || d <= 0 {
+					return fmt.Errorf("--expires-in %q is not a positive duration, such as 2160h", lifetime)
 				}
 				body.ExpiresIn = d.String()
 			}
@@ -68,101 +68,101 @@ attach that secret to a pool, or to change where a pool sends it.`,
 				return err
 			}
 			call := func() (*http.Response, error) { return conn.CreateToken(cmd.Context(), nil, body) }
-			if done, err := rehearse.show(cmd, g, conn, call); done || err != nil {
+			if done, err := dryRun.preview(cmd, g, conn, call); done || err != nil {
 				return err
 			}
-			made, r, err := decode[api.TokenMade](read(call()))
+			created, r, err := decode[api.TokenMade](readResponse(call()))
 			if err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()
-			if done, err := g.structured(out, r.body); done || err != nil {
+			if done, err := g.printStructured(out, r.body); done || err != nil {
 				return err
 			}
-			fmt.Fprintln(out, made.Token)
+			fmt.Fprintln(out, created.Token)
 			until := "never expires"
-			if !made.ExpiresAt.IsZero() {
-				until = "expires " + second(made.ExpiresAt)
+			if !created.ExpiresAt.IsZero() {
+				until = "expires " + formatTime(created.ExpiresAt)
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "Created token %s (%s). Copy it now: it will not be shown again.\n", made.Id, until)
-			undo(cmd.ErrOrStderr(), "token", "revoke", made.Id)
+			fmt.Fprintf(cmd.ErrOrStderr(), "Created token %s (%s). Copy it now: it will not be shown again.\n", created.Id, until)
+			printUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
 			return nil
 		},
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin or node")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
-	c.Flags().StringVar(&lasts, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
+	c.Flags().StringVar(&lifetime, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	return c
 }
 
-func tokenList(g *globals) *cobra.Command {
+func tokenListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List tokens (without their values)",
 		Example: "  meridian token list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListTokens(ctx)
 			}, func(out io.Writer, list api.TokenList) {
 				var rows [][]string
 				slices.SortStableFunc(list.Items, func(a, b api.Token) int { return strings.Compare(a.Name, b.Name) })
 				for _, t := range list.Items {
-					expires := whenOrDash(t.ExpiresAt)
+					expires := formatTimeOrDash(t.ExpiresAt)
 					if t.Expired {
 						expires += " (expired)"
 					}
-					rows = append(rows, []string{t.Id, orDash(t.Name), string(t.Role), orDash(strings.Join(t.Scopes, " ")), whenOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires})
+					rows = append(rows, []string{t.Id, orDash(t.Name), string(t.Role), orDash(strings.Join(t.Scopes, " ")), formatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires})
 				}
-				table(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES"}, rows)
+				printTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES"}, rows)
 			})
 		},
 	}
 }
 
-func tokenRevoke(g *globals) *cobra.Command {
+func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 	var yes bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:     "revoke ID",
 		Short:   "Revoke a token on every node",
 		Example: "  meridian token revoke 0a1b2c3d",
-		Args:    exactly("ID", "from meridian token list"), ValidArgsFunction: complete(g, tokenNames),
+		Args:    exactlyOneArg("ID", "from meridian token list"), ValidArgsFunction: completeArgs(g, tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			list, _, err := decode[api.TokenList](read(conn.ListTokens(cmd.Context())))
+			list, _, err := decode[api.TokenList](readResponse(conn.ListTokens(cmd.Context())))
 			if err != nil {
 				return err
 			}
 			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), args[0], nil) }
 			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == args[0] })
 			if i < 0 { // let the API report the unknown token
-				_, err := read(call())
+				_, err := readResponse(call())
 				return err
 			}
-			goes := fmt.Sprintf("token %s (%s, %s) stops working on every node", args[0], cmp.Or(list.Items[i].Name, "unnamed"), list.Items[i].Role)
-			if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
+			impact := fmt.Sprintf("token %s (%s, %s) stops working on every node", args[0], cmp.Or(list.Items[i].Name, "unnamed"), list.Items[i].Role)
+			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This is permanent: "+goes+"."); err != nil {
+			if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "Revoked token "+args[0]+".", func(out io.Writer) {
-				noUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
+			return sendWrite(cmd, g, call, "Revoked token "+args[0]+".", func(out io.Writer) {
+				printNoUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
 			})
 		},
 	}
-	rehearse = dryFlag(c)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
 	return c
 }
 
 // listTokens adapts ListTokens to the signature of resourceKind.list.
-func (c *client) listTokens(ctx context.Context) (*http.Response, error) { return c.ListTokens(ctx) }
+func (c *apiClient) listTokens(ctx context.Context) (*http.Response, error) { return c.ListTokens(ctx) }

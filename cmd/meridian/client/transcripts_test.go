@@ -39,7 +39,7 @@ func TestTranscripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := newSession(t, archive).play(string(archive.Comment))
+			got := newTranscriptSession(t, archive).replay(string(archive.Comment))
 			if *updateTranscripts {
 				archive.Comment = []byte(got)
 				if err := os.WriteFile(path, txtar.Format(archive), 0o644); err != nil {
@@ -47,14 +47,14 @@ func TestTranscripts(t *testing.T) {
 				}
 			}
 			if want := string(archive.Comment); got != want {
-				t.Errorf("%s differs (go test ./cmd/meridian/client -run Transcripts -update-transcripts writes what it is now):\n%s", file, difference(want, got))
+				t.Errorf("%s differs (go test ./cmd/meridian/client -run Transcripts -update-transcripts writes what it is now):\n%s", file, firstDifference(want, got))
 			}
 		})
 	}
 }
 
 // transcriptSession is the test node and directories in which one transcript runs.
-type session struct {
+type transcriptSession struct {
 	t     *testing.T
 	node  *webtest.Node
 	url   string
@@ -62,8 +62,8 @@ type session struct {
 	dir   string
 }
 
-func newSession(t *testing.T, archive *txtar.Archive) *session {
-	s := &session{t: t, node: webtest.New(), cache: t.TempDir(), dir: t.TempDir()}
+func newTranscriptSession(t *testing.T, archive *txtar.Archive) *transcriptSession {
+	s := &transcriptSession{t: t, node: webtest.New(), cache: t.TempDir(), dir: t.TempDir()}
 	h := web.New(web.Config{Node: s.node, Log: slog.New(slog.DiscardHandler)})
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
@@ -74,22 +74,22 @@ func newSession(t *testing.T, archive *txtar.Archive) *session {
 	t.Setenv("MERIDIAN_ADDR", s.url)
 	t.Setenv("MERIDIAN_TOKEN", webtest.Token)
 	for name, text := range map[string]string{"example.com.zone": webtest.Zone, "meridian.yaml": webtest.Document} {
-		s.file(name, []byte(text))
+		s.writeFile(name, []byte(text))
 	}
 	for _, f := range archive.Files {
-		s.file(f.Name, f.Data)
+		s.writeFile(f.Name, f.Data)
 	}
 	return s
 }
 
-func (s *session) file(name string, text []byte) {
+func (s *transcriptSession) writeFile(name string, text []byte) {
 	if err := os.WriteFile(filepath.Join(s.dir, name), text, 0o600); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
 // replay executes a transcript and returns it with the current output.
-func (s *session) play(transcript string) string {
+func (s *transcriptSession) replay(transcript string) string {
 	var b strings.Builder
 	quiet := true // in a comment block, whose lines are not command output
 	for line := range strings.Lines(transcript) {
@@ -98,7 +98,7 @@ func (s *session) play(transcript string) string {
 			b.WriteString(line + "\n" + s.run(strings.TrimPrefix(line, "$ meridian ")) + "\n")
 			quiet = false
 		case strings.HasPrefix(line, "% "):
-			s.do(strings.Fields(line)[1:])
+			s.runDirective(strings.Fields(line)[1:])
 			b.WriteString(line + "\n")
 		case strings.HasPrefix(line, "# "):
 			b.WriteString(line + "\n")
@@ -111,7 +111,7 @@ func (s *session) play(transcript string) string {
 }
 
 // runDirective executes a "% ..." line of a transcript.
-func (s *session) do(words []string) {
+func (s *transcriptSession) runDirective(words []string) {
 	switch words[0] {
 	case "cutoff":
 		s.node.CutOff(words[1], true)
@@ -140,11 +140,11 @@ func (s *session) do(words []string) {
 }
 
 // run executes a command line and returns its output, followed by the exit code unless that is 0.
-func (s *session) run(line string) string {
+func (s *transcriptSession) run(line string) string {
 	var out, errs bytes.Buffer
 	var input []byte
 	args, keep := []string{}, ""
-	for _, w := range words(strings.ReplaceAll(line, "$URL", s.url)) {
+	for _, w := range splitDoubleQuoted(strings.ReplaceAll(line, "$URL", s.url)) {
 		switch {
 		case strings.HasPrefix(w, ">"):
 			keep = w[1:]
@@ -159,7 +159,7 @@ func (s *session) run(line string) string {
 	}
 	code := execute(s.t.Context(), args, bytes.NewReader(input), &out, &errs)
 	if keep != "" {
-		s.file(keep, out.Bytes())
+		s.writeFile(keep, out.Bytes())
 		out.Reset()
 	}
 	text := out.String() + errs.String()
@@ -170,7 +170,7 @@ func (s *session) run(line string) string {
 }
 
 // splitDoubleQuoted splits a command line at spaces, keeping text in double quotes together.
-func words(line string) []string {
+func splitDoubleQuoted(line string) []string {
 	var list []string
 	for i, part := range strings.Split(line, `"`) {
 		if i%2 == 1 {
@@ -197,7 +197,7 @@ func words(line string) []string {
 }
 
 // firstDifference shows the first line in which two texts differ, with its context.
-func difference(want, got string) string {
+func firstDifference(want, got string) string {
 	a, b := strings.Split(want, "\n"), strings.Split(got, "\n")
 	i := 0
 	for i < min(len(a), len(b)) && a[i] == b[i] {

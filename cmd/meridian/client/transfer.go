@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneTransfer(g *globals) *cobra.Command {
+func zoneTransferCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer",
 		Short: "Send zones to secondary name servers",
@@ -24,11 +24,11 @@ zone from another primary instead, use meridian zone secondary.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(transferEnable(g), transferDisable(g), transferStatus(g))
+	c.AddCommand(transferEnableCommand(g), transferDisableCommand(g), transferStatusCommand(g))
 	return c
 }
 
-func transferEnable(g *globals) *cobra.Command {
+func transferEnableCommand(g *globalFlags) *cobra.Command {
 	var given api.ZoneTransfer
 	c := &cobra.Command{
 		Use:   "enable ZONE...",
@@ -54,12 +54,12 @@ replaces the flags you pass. Use another --name for secondaries with another key
 			}
 			return nil
 		},
-		ValidArgsFunction: complete(g, zoneNames),
+		ValidArgsFunction: completeArgs(g, zoneNames),
 	}
-	rehearse := dryFlag(c)
+	dryRun := addDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		given.Zones, given.Name = args, cmp.Or(given.Name, transferName(args[0]))
-		return fromFlags(enableTransfer(cmd, g, given, rehearse))
+		given.Zones, given.Name = args, cmp.Or(given.Name, defaultTransferName(args[0]))
+		return withoutLineNumbers(enableTransfer(cmd, g, given, dryRun))
 	}
 	f := c.Flags()
 	f.StringSliceVar(&given.Secondaries, "to", nil, "secondaries to notify, monitor and allow, as `IP[:PORT]`")
@@ -69,12 +69,12 @@ replaces the flags you pass. Use another --name for secondaries with another key
 	f.BoolVar(&given.FollowHealth, "follow-health", false, "pass failovers and drains on to the secondaries")
 	f.StringVar(&given.Catalog, "catalog", "", "list the zones in a catalog zone with this `name`")
 	f.StringVar(&given.Name, "name", "", "name of the settings (default: the first ZONE, or all for '*')")
-	reasonFlag(c, g)
+	addReasonFlag(c, g)
 	return c
 }
 
 // defaultTransferName derives the name of transfer settings from a zone name or wildcard.
-func transferName(zone string) string {
+func defaultTransferName(zone string) string {
 	if name, err := policy.ParseName(zone); err == nil {
 		zone = name.String()
 	}
@@ -82,7 +82,7 @@ func transferName(zone string) string {
 }
 
 // enableTransfer merges the flags into the named transfer settings, creating them if needed, and prints the result.
-func enableTransfer(cmd *cobra.Command, g *globals, given api.ZoneTransfer, rehearse *dry) error {
+func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, dryRun *dryRunner) error {
 	if err := policy.CheckLabel(given.Name); err != nil {
 		return fmt.Errorf("%w; choose a name for the settings with --name", err)
 	}
@@ -91,29 +91,29 @@ func enableTransfer(cmd *cobra.Command, g *globals, given api.ZoneTransfer, rehe
 		return err
 	}
 	revision := `"0"`
-	t, r, err := decode[api.ZoneTransfer](read(conn.GetZoneTransfer(cmd.Context(), given.Name)))
+	t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), given.Name)))
 	if err == nil {
 		revision = r.revision()
-	} else if !isKind(err, string(policy.NotFound)) {
+	} else if !isErrorKind(err, string(policy.NotFound)) {
 		return err
 	}
 	if err := mergeTransfer(&t, given, cmd.Flags().Changed); err != nil {
 		return err
 	}
 	call := func() (*http.Response, error) {
-		return conn.PutZoneTransfer(cmd.Context(), t.Name, nil, t, header("If-Match", revision))
+		return conn.PutZoneTransfer(cmd.Context(), t.Name, nil, t, withHeader("If-Match", revision))
 	}
-	if done, err := rehearse.show(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
+	if done, err := dryRun.preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
 		return err
 	}
 	who := "any address"
 	if listed := slices.Concat(t.Secondaries, t.Allow); len(listed) > 0 {
-		who = some(listed)
+		who = shortList(listed)
 	}
 	if t.Key != "" {
 		who += " with key " + t.Key
 	}
-	return changed(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", some(t.Zones), who), func(out io.Writer) {
+	return sendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", shortList(t.Zones), who), func(out io.Writer) {
 		if t.FollowHealth {
 			fmt.Fprintln(out, "The secondaries follow failovers and drains.")
 		} else {
@@ -136,8 +136,8 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 		}
 	}
 	for flag, take := range map[string]func(){
-		"to":            func() { t.Secondaries = trimmed(given.Secondaries) },
-		"allow":         func() { t.Allow = trimmed(given.Allow) },
+		"to":            func() { t.Secondaries = trimEach(given.Secondaries) },
+		"allow":         func() { t.Allow = trimEach(given.Allow) },
 		"key":           func() { t.Key = given.Key },
 		"require-tls":   func() { t.RequireTLS = given.RequireTLS },
 		"follow-health": func() { t.FollowHealth = given.FollowHealth },
@@ -153,7 +153,7 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 	return nil
 }
 
-func transferDisable(g *globals) *cobra.Command {
+func transferDisableCommand(g *globalFlags) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use:   "disable NAME",
@@ -163,41 +163,41 @@ func transferDisable(g *globals) *cobra.Command {
 Secondaries keep serving their copies until these expire, so remove their NS records
 first. The zones' serials never fall back.`,
 		Example: "  meridian zone transfer disable example.com",
-		Args:    exactly("NAME", "from meridian get zone-transfers"), ValidArgsFunction: complete(g, kindNames("zone-transfers")),
+		Args:    exactlyOneArg("NAME", "from meridian get zone-transfers"), ValidArgsFunction: completeArgs(g, kindNames("zone-transfers")),
 	}
-	rehearse := dryFlag(c)
+	dryRun := addDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, err := g.connect()
 		if err != nil {
 			return err
 		}
-		t, r, err := decode[api.ZoneTransfer](read(conn.GetZoneTransfer(cmd.Context(), args[0])))
-		if isKind(err, string(policy.NotFound)) {
-			t, r, err = decode[api.ZoneTransfer](read(conn.GetZoneTransfer(cmd.Context(), transferName(args[0]))))
+		t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), args[0])))
+		if isErrorKind(err, string(policy.NotFound)) {
+			t, r, err = decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), defaultTransferName(args[0]))))
 		}
-		if isKind(err, string(policy.NotFound)) {
+		if isErrorKind(err, string(policy.NotFound)) {
 			return fmt.Errorf("no transfer settings are named %s; list them with meridian get zone-transfers", args[0])
 		} else if err != nil {
 			return err
 		}
 		call := func() (*http.Response, error) {
-			return conn.DeleteZoneTransfer(cmd.Context(), t.Name, nil, header("If-Match", r.revision()))
+			return conn.DeleteZoneTransfer(cmd.Context(), t.Name, nil, withHeader("If-Match", r.revision()))
 		}
-		if done, err := rehearse.show(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
+		if done, err := dryRun.preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
 			return err
 		}
-		if err := Confirm(cmd, yes, "This stops sending changes of "+some(t.Zones)+" to the secondaries."); err != nil {
+		if err := Confirm(cmd, yes, "This stops sending changes of "+shortList(t.Zones)+" to the secondaries."); err != nil {
 			return err
 		}
-		return changed(cmd, g, call, "Deleted zone-transfer/"+t.Name+".", func(out io.Writer) { undo(out, enableWords(t)...) })
+		return sendWrite(cmd, g, call, "Deleted zone-transfer/"+t.Name+".", func(out io.Writer) { printUndo(out, transferEnableCommandLine(t)...) })
 	}
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
 	return c
 }
 
 // transferEnableCommandLine returns the arguments of the command that would create the settings t.
-func enableWords(t api.ZoneTransfer) []string {
+func transferEnableCommandLine(t api.ZoneTransfer) []string {
 	words := append([]string{"zone", "transfer", "enable"}, t.Zones...)
 	for _, flag := range [][]string{
 		{"--name", t.Name}, {"--to", strings.Join(t.Secondaries, ",")}, {"--allow", strings.Join(t.Allow, ",")}, {"--key", t.Key}, {"--catalog", t.Catalog},
@@ -221,14 +221,14 @@ type transferPage struct {
 	Next  string                  `json:"next,omitempty"`
 }
 
-func transferStatus(g *globals) *cobra.Command {
+func transferStatusCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status [ZONE]",
 		Short: "Show each secondary's serial and last transfer",
 		Long: `Show the serial that each secondary last answered, and its last transfer from any node.
 Nodes forget past transfers when they restart.`,
 		Example: "  meridian zone transfer status example.com",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: complete(g, zoneNames),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
@@ -236,13 +236,13 @@ Nodes forget past transfers when they restart.`,
 			}
 			all := transferPage{Items: []policy.TransferStatus{}}
 			for more := true; more; more = all.Next != "" {
-				page, _, err := decode[transferPage](read(conn.ListTransfers(cmd.Context(), &api.ListTransfersParams{Zone: cmp.Or(args...), After: all.Next})))
+				page, _, err := decode[transferPage](readResponse(conn.ListTransfers(cmd.Context(), &api.ListTransfersParams{Zone: cmp.Or(args...), After: all.Next})))
 				if err != nil {
 					return err
 				}
 				all = transferPage{append(all.Items, page.Items...), page.Next}
 			}
-			if done, err := g.structure(cmd.OutOrStdout(), all); done || err != nil {
+			if done, err := g.printStructuredValue(cmd.OutOrStdout(), all); done || err != nil {
 				return err
 			}
 			printTransfers(cmd.OutOrStdout(), all.Items)
@@ -268,7 +268,7 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 				has = fmt.Sprint(*p.Serial)
 			}
 			if t := p.LastTransfer; t != nil {
-				last = t.Type + " " + second(t.At)
+				last = t.Type + " " + formatTime(t.At)
 			}
 			rows = append(rows, []string{z.Zone, fmt.Sprint(z.Serial), p.Address, p.State, has, last})
 			if p.Problem != "" {
@@ -276,15 +276,15 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 			}
 		}
 	}
-	table(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
+	printTable(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
 	slices.Sort(problems)
 	printWarnings(out, slices.Compact(problems))
 }
 
 // transferColumns is the table layout of get zone-transfers.
-var transferColumns = kind{
+var transferColumns = resourceKind{
 	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
-	rows: each(func(t api.ZoneTransfer) []string {
+	rows: rowPerItem(func(t api.ZoneTransfer) []string {
 		list, health := func(items []string) string { return orDash(strings.Join(items, ",")) }, "ignored"
 		if t.FollowHealth {
 			health = "followed"

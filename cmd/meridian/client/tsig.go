@@ -24,36 +24,36 @@ A grant is a full name, followed by record types if you want to limit them:
   subtree:example.com       example.com and all names below it
   acme:example.com          TXT records at any _acme-challenge name in example.com`
 
-func tsigCommand(g *globals) *cobra.Command {
+func tsigCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "tsig",
 		Short: "Manage the keys for dynamic updates and zone transfers",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(tsigCreate(g), tsigImport(g), tsigList(g), tsigSet(g), tsigRoll(g), tsigRetire(g), tsigDelete(g))
+	c.AddCommand(tsigCreateCommand(g), tsigImportCommand(g), tsigListCommand(g), tsigSetCommand(g), tsigRollCommand(g), tsigRetireCommand(g), tsigDeleteCommand(g))
 	return c
 }
 
-func tsigNames(ctx context.Context, c *client) []string {
-	return listed(kind{list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListTSIGKeys(ctx) }})(ctx, c)
+func tsigNames(ctx context.Context, c *apiClient) []string {
+	return listedNames(resourceKind{list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListTSIGKeys(ctx) }})(ctx, c)
 }
 
 // addTSIGPermissionFlags adds the flags that limit a key's dynamic updates.
-func permissionFlags(c *cobra.Command, key *api.TSIGKeyWrite) {
+func addTSIGPermissionFlags(c *cobra.Command, key *api.TSIGKeyWrite) {
 	c.Flags().StringArrayVar(&key.Grants, "grant", nil, "what the key may update, such as acme:example.com (repeatable)")
 	c.Flags().IntVar(&key.UpdatesPerMinute, "updates-per-minute", policy.DefaultUpdateRate, "rate limit on each node")
 	c.Flags().BoolVar(&key.SkipReview, "skip-review", false, "exempt the key's updates from review rules")
 }
 
-func tsigList(g *globals) *cobra.Command {
+func tsigListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List TSIG keys (without their secrets)",
 		Example: "  meridian tsig list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListTSIGKeys(ctx)
 			}, func(out io.Writer, list api.TSIGKeyList) {
 				var rows [][]string
@@ -63,22 +63,22 @@ func tsigList(g *globals) *cobra.Command {
 						state = "rolling"
 					}
 					rows = append(rows, []string{
-						k.Name, k.Algorithm, state, strconv.Itoa(k.UpdatesPerMinute), orDash(some(k.UsedBy)), orDash(strings.Join(k.Grants, "; ")),
+						k.Name, k.Algorithm, state, strconv.Itoa(k.UpdatesPerMinute), orDash(shortList(k.UsedBy)), orDash(strings.Join(k.Grants, "; ")),
 					})
 				}
-				table(out, []string{"NAME", "ALGORITHM", "STATE", "UPDATES/MIN", "USED BY", "GRANTS"}, rows)
+				printTable(out, []string{"NAME", "ALGORITHM", "STATE", "UPDATES/MIN", "USED BY", "GRANTS"}, rows)
 			})
 		},
 	}
 }
 
 // findTSIGKey connects to the API and looks up a TSIG key by name.
-func findTSIGKey(cmd *cobra.Command, g *globals, name string) (*client, api.TSIGKey, error) {
+func findTSIGKey(cmd *cobra.Command, g *globalFlags, name string) (*apiClient, api.TSIGKey, error) {
 	conn, err := g.connect()
 	if err != nil {
 		return nil, api.TSIGKey{}, err
 	}
-	list, _, err := decode[api.TSIGKeyList](read(conn.ListTSIGKeys(cmd.Context())))
+	list, _, err := decode[api.TSIGKeyList](readResponse(conn.ListTSIGKeys(cmd.Context())))
 	if err != nil {
 		return nil, api.TSIGKey{}, err
 	}
@@ -90,7 +90,7 @@ func findTSIGKey(cmd *cobra.Command, g *globals, name string) (*client, api.TSIG
 	return nil, api.TSIGKey{}, fmt.Errorf("TSIG key %s does not exist; see meridian tsig list", name)
 }
 
-func tsigSet(g *globals) *cobra.Command {
+func tsigSetCommand(g *globalFlags) *cobra.Command {
 	var to api.TSIGKeyWrite
 	var none bool
 	c := &cobra.Command{
@@ -98,11 +98,11 @@ func tsigSet(g *globals) *cobra.Command {
 		Short:   "Change a key's grants or rate limit",
 		Long:    "Change what a key may update. --grant replaces all of its grants.\n\n" + grantHelp,
 		Example: "  meridian tsig set certbot --grant acme:example.com --grant acme:example.net\n  meridian tsig set dhcp --updates-per-minute 600",
-		Args:    exactly("NAME", "from meridian tsig list"), ValidArgsFunction: complete(g, tsigNames),
+		Args:    exactlyOneArg("NAME", "from meridian tsig list"), ValidArgsFunction: completeArgs(g, tsigNames),
 	}
-	rehearse := dryFlag(c)
-	reasonFlag(c, g)
-	permissionFlags(c, &to)
+	dryRun := addDryRunFlag(c)
+	addReasonFlag(c, g)
+	addTSIGPermissionFlags(c, &to)
 	c.Flags().BoolVar(&none, "no-grants", false, "remove all grants")
 	c.MarkFlagsMutuallyExclusive("grant", "no-grants")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -124,16 +124,16 @@ func tsigSet(g *globals) *cobra.Command {
 			return err
 		}
 		call := func() (*http.Response, error) { return conn.EditTSIGKey(cmd.Context(), old.Name, nil, edit) }
-		if done, err := rehearse.show(cmd, g, conn, call); done || err != nil {
+		if done, err := dryRun.preview(cmd, g, conn, call); done || err != nil {
 			return err
 		}
-		return changed(cmd, g, call, "Changed TSIG key "+old.Name+".", func(out io.Writer) { undo(out, tsigSetBack(old, edit)...) })
+		return sendWrite(cmd, g, call, "Changed TSIG key "+old.Name+".", func(out io.Writer) { printUndo(out, tsigUndoCommand(old, edit)...) })
 	}
 	return c
 }
 
 // tsigUndoCommand returns the command line that undoes an edit of a TSIG key.
-func tsigSetBack(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
+func tsigUndoCommand(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
 	words := []string{"tsig", "set", old.Name}
 	if edit.Grants != nil {
 		for _, grant := range old.Grants {
@@ -152,12 +152,12 @@ func tsigSetBack(old api.TSIGKey, edit api.TSIGKeyEdit) []string {
 	return words
 }
 
-func tsigRetire(g *globals) *cobra.Command {
-	return tsigRemoval(g, &cobra.Command{
+func tsigRetireCommand(g *globalFlags) *cobra.Command {
+	return tsigRemovalCommand(g, &cobra.Command{
 		Use:     "retire NAME",
 		Short:   "End a roll: stop accepting a key's old secret",
 		Example: "  meridian tsig retire certbot",
-	}, "the old secret of TSIG key ", func(ctx context.Context, conn *client, key api.TSIGKey) (*http.Response, error) {
+	}, "the old secret of TSIG key ", func(ctx context.Context, conn *apiClient, key api.TSIGKey) (*http.Response, error) {
 		if !key.Rolling {
 			return nil, fmt.Errorf("TSIG key %[1]s has no old secret; to replace its only secret, first run: meridian tsig roll %[1]s", key.Name)
 		}
@@ -165,38 +165,38 @@ func tsigRetire(g *globals) *cobra.Command {
 	})
 }
 
-func tsigDelete(g *globals) *cobra.Command {
-	return tsigRemoval(g, &cobra.Command{
+func tsigDeleteCommand(g *globalFlags) *cobra.Command {
+	return tsigRemovalCommand(g, &cobra.Command{
 		Use:     "delete NAME",
 		Short:   "Delete a TSIG key",
 		Long:    "Delete a TSIG key, after confirmation. You cannot delete one that a zone transfer uses.",
 		Example: "  meridian tsig delete certbot",
-	}, "TSIG key ", func(ctx context.Context, conn *client, key api.TSIGKey) (*http.Response, error) {
+	}, "TSIG key ", func(ctx context.Context, conn *apiClient, key api.TSIGKey) (*http.Response, error) {
 		return conn.DeleteTSIGKey(ctx, key.Name, nil)
 	})
 }
 
 // tsigRemovalCommand makes c a command that confirms and then destroys a key or its old secret with remove.
-func tsigRemoval(g *globals, c *cobra.Command, what string, remove func(context.Context, *client, api.TSIGKey) (*http.Response, error)) *cobra.Command {
+func tsigRemovalCommand(g *globalFlags, c *cobra.Command, what string, remove func(context.Context, *apiClient, api.TSIGKey) (*http.Response, error)) *cobra.Command {
 	var yes bool
-	rehearse := dryFlag(c)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
-	c.Args, c.ValidArgsFunction = exactly("NAME", "from meridian tsig list"), complete(g, tsigNames)
+	dryRun := addDryRunFlag(c)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
+	c.Args, c.ValidArgsFunction = exactlyOneArg("NAME", "from meridian tsig list"), completeArgs(g, tsigNames)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		conn, key, err := findTSIGKey(cmd, g, args[0])
 		if err != nil {
 			return err
 		}
-		goes := what + key.Name + " stops working on every node"
+		impact := what + key.Name + " stops working on every node"
 		call := func() (*http.Response, error) { return remove(cmd.Context(), conn, key) }
-		if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
+		if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 			return err
 		}
-		if err := Confirm(cmd, yes, "This is permanent: "+goes+"."); err != nil {
+		if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 			return err
 		}
-		return changed(cmd, g, call, "Deleted "+what+key.Name+".", func(out io.Writer) { noUndo(out, "the secret cannot be recovered") })
+		return sendWrite(cmd, g, call, "Deleted "+what+key.Name+".", func(out io.Writer) { printNoUndo(out, "the secret cannot be recovered") })
 	}
 	return c
 }

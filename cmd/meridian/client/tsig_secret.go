@@ -29,17 +29,17 @@ var tsigFormats = map[string]string{
 
 // tsigWrite holds the flags of a command that stores a TSIG secret: create, import or roll.
 type tsigWrite struct {
-	g        *globals
-	rehearse *dry
-	format   string
+	g      *globalFlags
+	dryRun *dryRunner
+	format string
 }
 
-func newTSIGWrite(c *cobra.Command, g *globals) *tsigWrite {
-	reasonFlag(c, g)
-	return &tsigWrite{g: g, rehearse: dryFlag(c), format: "bind"}
+func newTSIGWrite(c *cobra.Command, g *globalFlags) *tsigWrite {
+	addReasonFlag(c, g)
+	return &tsigWrite{g: g, dryRun: addDryRunFlag(c), format: "bind"}
 }
 
-func (w *tsigWrite) formatFlag(c *cobra.Command) {
+func (w *tsigWrite) addFormatFlag(c *cobra.Command) {
 	c.Flags().StringVar(&w.format, "format", w.format, "bind (also nsupdate -k), knot, nsd, certbot, lego, line (knsupdate -k) or secret")
 	formats := cobra.FixedCompletions(slices.Sorted(maps.Keys(tsigFormats)), cobra.ShellCompDirectiveNoFileComp)
 	_ = c.RegisterFlagCompletionFunc("format", formats) // fails only for an unknown flag
@@ -47,7 +47,7 @@ func (w *tsigWrite) formatFlag(c *cobra.Command) {
 
 // run stores the secret, or has the cluster generate one if it is "". Only a generated secret is printed, to standard
 // output. done is the closing message, with %[1]s for the key's name.
-func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn *client, secret string) (*http.Response, error)) error {
+func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn *apiClient, secret string) (*http.Response, error)) error {
 	if tsigFormats[w.format] == "" {
 		return fmt.Errorf("--format %q is not one of %s", w.format, strings.Join(slices.Sorted(maps.Keys(tsigFormats)), ", "))
 	}
@@ -55,51 +55,51 @@ func (w *tsigWrite) run(cmd *cobra.Command, secret, done string, send func(conn 
 	if err != nil {
 		return err
 	}
-	if w.rehearse.on && secret != "" {
-		secret = notShown
+	if w.dryRun.enabled && secret != "" {
+		secret = secretPlaceholder
 	}
 	call := func() (*http.Response, error) { return send(conn, secret) }
-	if done, err := w.rehearse.show(cmd, w.g, conn, call); done || err != nil {
+	if done, err := w.dryRun.preview(cmd, w.g, conn, call); done || err != nil {
 		return err
 	}
-	made, r, err := decode[api.TSIGKeyMade](read(call()))
+	created, r, err := decode[api.TSIGKeyMade](readResponse(call()))
 	if err != nil {
 		return err
 	}
 	out := cmd.OutOrStdout()
-	if done, err := w.g.structured(out, r.body); done || err != nil {
+	if done, err := w.g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
-	if made.Secret != "" {
+	if created.Secret != "" {
 		fields := strings.NewReplacer(
-			"{name}", made.Name, "{algorithm}", made.Algorithm, "{ALGORITHM}", strings.ToUpper(made.Algorithm), "{secret}", made.Secret)
+			"{name}", created.Name, "{algorithm}", created.Algorithm, "{ALGORITHM}", strings.ToUpper(created.Algorithm), "{secret}", created.Secret)
 		if _, err := fields.WriteString(out, tsigFormats[w.format]); err != nil {
 			return fmt.Errorf("the secret was stored but could not be written, so roll the key: %w", err)
 		}
 		out, done = cmd.ErrOrStderr(), strings.Replace(done, "\n", " Save the secret now: it will not be shown again.\n", 1)
 	}
-	printWarnings(out, made.Written.Warnings)
-	fmt.Fprintf(out, done, made.Name)
+	printWarnings(out, created.Written.Warnings)
+	fmt.Fprintf(out, done, created.Name)
 	return nil
 }
 
-func (w *tsigWrite) create(cmd *cobra.Command, key api.TSIGKeyWrite) error {
+func (w *tsigWrite) createKey(cmd *cobra.Command, key api.TSIGKeyWrite) error {
 	const done = "Created TSIG key %[1]s.\nUndo: meridian tsig delete %[1]s\n"
-	return w.run(cmd, key.Secret, done, func(conn *client, secret string) (*http.Response, error) {
+	return w.run(cmd, key.Secret, done, func(conn *apiClient, secret string) (*http.Response, error) {
 		key.Secret = secret
 		return conn.CreateTSIGKey(cmd.Context(), nil, key)
 	})
 }
 
 // addTSIGKeyFlags adds the flags that describe a new key, and returns the request that they fill.
-func newTSIGKeyFlags(c *cobra.Command) *api.TSIGKeyWrite {
+func addTSIGKeyFlags(c *cobra.Command) *api.TSIGKeyWrite {
 	key := new(api.TSIGKeyWrite)
-	permissionFlags(c, key)
+	addTSIGPermissionFlags(c, key)
 	c.Flags().StringVar(&key.Algorithm, "algorithm", policy.DefaultTSIGAlgorithm, "hmac-sha256, -sha384, -sha512, -sha224, -sha1 or -md5")
 	return key
 }
 
-func tsigCreate(g *globals) *cobra.Command {
+func tsigCreateCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a TSIG key",
@@ -107,18 +107,18 @@ func tsigCreate(g *globals) *cobra.Command {
 		Example: `  meridian tsig create transfer > transfer.key
   meridian tsig create dhcp --grant '*.dyn.example.com A,AAAA,DHCID' > dhcp.key
   meridian tsig create certbot --grant acme:example.com --format certbot > rfc2136.ini`,
-		Args: exactly("NAME", "such as certbot"),
+		Args: exactlyOneArg("NAME", "such as certbot"),
 	}
-	w, key := newTSIGWrite(c, g), newTSIGKeyFlags(c)
-	w.formatFlag(c)
+	w, key := newTSIGWrite(c, g), addTSIGKeyFlags(c)
+	w.addFormatFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		key.Name = args[0]
-		return w.create(cmd, *key)
+		return w.createKey(cmd, *key)
 	}
 	return c
 }
 
-func tsigImport(g *globals) *cobra.Command {
+func tsigImportCommand(g *globalFlags) *cobra.Command {
 	var keyFile, secretFile string
 	c := &cobra.Command{
 		Use:   "import [NAME]",
@@ -130,7 +130,7 @@ algorithm must be the same on both sides. If a file has several keys, NAME picks
 		Example: "  meridian tsig import --key-file /etc/bind/transfer.key\n  meridian tsig import transfer --algorithm hmac-sha512 < secret.txt",
 		Args:    cobra.MaximumNArgs(1),
 	}
-	w, key := newTSIGWrite(c, g), newTSIGKeyFlags(c)
+	w, key := newTSIGWrite(c, g), addTSIGKeyFlags(c)
 	c.Flags().StringVar(&keyFile, "key-file", "", "read the name, algorithm and secret from this file (- for standard input)")
 	c.Flags().StringVar(&secretFile, "secret-file", "-", "read the base64 secret from this file (- for standard input)")
 	c.MarkFlagsMutuallyExclusive("key-file", "secret-file")
@@ -140,22 +140,22 @@ algorithm must be the same on both sides. If a file has several keys, NAME picks
 		case keyFile != "":
 			var text []byte
 			if text, err = readText(cmd, keyFile); err == nil {
-				err = pickTSIGKey(string(text), key)
+				err = parseTSIGKeyFile(string(text), key)
 			}
 		case key.Name == "":
 			err = errors.New("give the key's NAME, or --key-file")
 		default:
-			key.Secret, err = tsigSecret(cmd, secretFile)
+			key.Secret, err = readTSIGSecret(cmd, secretFile)
 		}
 		if err != nil {
 			return err
 		}
-		return w.create(cmd, *key)
+		return w.createKey(cmd, *key)
 	}
 	return c
 }
 
-func tsigRoll(g *globals) *cobra.Command {
+func tsigRollCommand(g *globalFlags) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "roll NAME",
@@ -163,20 +163,20 @@ func tsigRoll(g *globals) *cobra.Command {
 		Long: `Give a key a new secret, which is printed only once. Both secrets work until you run
 meridian tsig retire, so you can move clients and peers over one at a time.`,
 		Example: "  meridian tsig roll transfer > transfer.key\n  meridian tsig roll transfer --secret-file from-the-peer.txt",
-		Args:    exactly("NAME", "from meridian tsig list"), ValidArgsFunction: complete(g, tsigNames),
+		Args:    exactlyOneArg("NAME", "from meridian tsig list"), ValidArgsFunction: completeArgs(g, tsigNames),
 	}
 	w := newTSIGWrite(c, g)
-	w.formatFlag(c)
+	w.addFormatFlag(c)
 	c.Flags().StringVar(&file, "secret-file", "", "use the base64 secret in this file (- for standard input)")
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var secret string
 		if file != "" {
-			if secret, err = tsigSecret(cmd, file); err != nil {
+			if secret, err = readTSIGSecret(cmd, file); err != nil {
 				return err
 			}
 		}
 		const done = "Rolled TSIG key %[1]s.\nThe old secret works until you run: meridian tsig retire %[1]s\n"
-		return w.run(cmd, secret, done, func(conn *client, secret string) (*http.Response, error) {
+		return w.run(cmd, secret, done, func(conn *apiClient, secret string) (*http.Response, error) {
 			return conn.RollTSIGKey(cmd.Context(), args[0], nil, api.TSIGKeyRoll{Secret: secret})
 		})
 	}
@@ -184,10 +184,10 @@ meridian tsig retire, so you can move clients and peers over one at a time.`,
 }
 
 // readTSIGSecret reads a bare secret. It rejects an empty one, which would make the cluster generate its own.
-func tsigSecret(cmd *cobra.Command, file string) (string, error) {
-	secret, err := credential(cmd, file)
+func readTSIGSecret(cmd *cobra.Command, file string) (string, error) {
+	secret, err := readSecretValue(cmd, file)
 	switch {
-	case errors.Is(err, errNoValue), err == nil && strings.TrimSpace(secret) == "":
+	case errors.Is(err, errEmptySecret), err == nil && strings.TrimSpace(secret) == "":
 		err = errors.New("the secret is empty; give it on standard input or with --secret-file")
 	case strings.ContainsAny(secret, "{:"):
 		err = errors.New("this looks like a key file; give only its base64 secret")
@@ -206,7 +206,7 @@ var keyFileWord = regexp.MustCompile(`(?s)\b(key\s|id:|name:|algorithm:?|secret:
 
 // parseTSIGKeyFile fills in key from a nameserver's configuration. It picks the key with key.Name, or the only key if
 // the name is empty.
-func pickTSIGKey(text string, key *api.TSIGKeyWrite) error {
+func parseTSIGKeyFile(text string, key *api.TSIGKeyWrite) error {
 	found := []api.TSIGKeyWrite{{}}
 	text = keyLine.ReplaceAllString(text, "\nid: $2 algorithm: $1 secret: $3")
 	for _, m := range keyFileWord.FindAllStringSubmatch(text, -1) {

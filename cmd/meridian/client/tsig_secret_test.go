@@ -18,11 +18,11 @@ func TestTSIGKeyFiles(t *testing.T) {
 		text = fields.Replace(text)
 		two := text + "\nkey other { secret \"z\"; };"
 		for text, key := range map[string]api.TSIGKeyWrite{text: {}, two: {Name: "My-Key."}} {
-			if err := pickTSIGKey(text, &key); err != nil || key.Name != "my-key" || key.Algorithm != "hmac-sha512" || key.Secret != "//ab//c=" {
+			if err := parseTSIGKeyFile(text, &key); err != nil || key.Name != "my-key" || key.Algorithm != "hmac-sha512" || key.Secret != "//ab//c=" {
 				t.Errorf("%s: got %+v, %v", text, key, err)
 			}
 		}
-		if pickTSIGKey(two, &api.TSIGKeyWrite{}) == nil || pickTSIGKey(two, &api.TSIGKeyWrite{Name: "missing"}) == nil {
+		if parseTSIGKeyFile(two, &api.TSIGKeyWrite{}) == nil || parseTSIGKeyFile(two, &api.TSIGKeyWrite{Name: "missing"}) == nil {
 			t.Errorf("%s: picked a key without a matching name", two)
 		}
 	}

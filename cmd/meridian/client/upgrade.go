@@ -12,9 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterUpgrade(g *globals) *cobra.Command {
+func clusterUpgradeCommand(g *globalFlags) *cobra.Command {
 	var yes bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Enable the new version's features once all members run it",
@@ -32,7 +32,7 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 			if err != nil {
 				return err
 			}
-			status, _, err := decode[api.ClusterStatus](read(conn.GetCluster(cmd.Context())))
+			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
 			if err != nil {
 				return err
 			}
@@ -49,31 +49,31 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 			}
 			call := func() (*http.Response, error) { return conn.UpgradeCluster(cmd.Context(), nil) }
 			what := fmt.Sprintf("feature level %d replaces level %d, and nodes can no longer be downgraded", f.Able, f.Level)
-			if done, err := rehearse.show(cmd, g, conn, call, what); done || err != nil {
+			if done, err := dryRun.preview(cmd, g, conn, call, what); done || err != nil {
 				return err
 			}
 			if err := Confirm(cmd, yes, "This is permanent: "+what+"."); err != nil {
 				return err
 			}
-			return changed(cmd, g, call, fmt.Sprintf("Feature level %d is now active.", f.Able), func(out io.Writer) {
-				noUndo(out, "nodes can no longer be downgraded")
+			return sendWrite(cmd, g, call, fmt.Sprintf("Feature level %d is now active.", f.Able), func(out io.Writer) {
+				printNoUndo(out, "nodes can no longer be downgraded")
 			})
 		},
 	}
-	rehearse = dryFlag(c)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
 	return c
 }
 
 // featureLevelText describes the active feature level, and what the next level is waiting for.
-func levelText(f api.FeatureStatus) string {
+func featureLevelText(f api.FeatureStatus) string {
 	text := fmt.Sprintf("feature level %d", f.Level)
 	switch {
 	case len(f.Behind) > 0:
 		text += "; to reach the next level, upgrade: " + strings.Join(f.Behind, ", ")
 	case f.Able > f.Level && f.RaisedIn != "":
-		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, rounded(f.RaisedIn))
+		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, roundDuration(f.RaisedIn))
 	case f.Able > f.Level:
 		text += fmt.Sprintf("; all members support level %d: run meridian cluster upgrade", f.Able)
 	}

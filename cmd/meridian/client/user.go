@@ -18,24 +18,24 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func userCommand(g *globals) *cobra.Command {
+func userCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "user",
 		Short: "Manage users who log in with a password",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(userAdd(g), userList(g), userSet(g), userPassword(g), userRemove(g))
+	c.AddCommand(userAddCommand(g), userListCommand(g), userSetCommand(g), userPasswordCommand(g), userRemoveCommand(g))
 	return c
 }
 
 // userNameHint describes a valid user name in errors.
-const userName = "letters, digits, dots, dashes and underscores"
+const userNameHint = "letters, digits, dots, dashes and underscores"
 
-func userAdd(g *globals) *cobra.Command {
+func userAddCommand(g *globalFlags) *cobra.Command {
 	var role string
 	var scopes []string
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "add NAME --role ROLE",
 		Short: "Create a user",
@@ -45,7 +45,7 @@ a terminal you get a hidden prompt; otherwise the first line of standard input i
 Users have the same roles and scopes as tokens, except the node role. See meridian token
 create --help.`,
 		Example: "  meridian user add anna --role editor --scope zone/example.com\n  pwgen -s 20 1 | meridian user add bert --role viewer",
-		Args:    exactly("NAME", userName),
+		Args:    exactlyOneArg("NAME", userNameHint),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if roles := policy.Roles[1:]; !slices.Contains(roles, role) {
 				return fmt.Errorf("--role is required; choose one of %s", strings.Join(roles, ", "))
@@ -54,31 +54,31 @@ create --help.`,
 			if err != nil {
 				return err
 			}
-			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: notShown}
+			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: secretPlaceholder}
 			call := func() (*http.Response, error) { return conn.CreateUser(cmd.Context(), nil, user) }
-			if done, err := rehearse.show(cmd, g, conn, call); done {
+			if done, err := dryRun.preview(cmd, g, conn, call); done {
 				return err
 			}
 			if user.Password, err = readPassword(cmd, "Password for "+args[0]); err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "Created user "+args[0]+".", func(out io.Writer) { undo(out, "user", "remove", args[0]) })
+			return sendWrite(cmd, g, call, "Created user "+args[0]+".", func(out io.Writer) { printUndo(out, "user", "remove", args[0]) })
 		},
 	}
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }
 
 // secretPlaceholder replaces a password or secret in a request that --dry-run prints.
-const notShown = "(not shown)"
+const secretPlaceholder = "(not shown)"
 
 // userNames lists the users with their roles, for completion.
-func userNames(ctx context.Context, c *client) []string {
-	list, _, err := decode[api.UserList](read(c.ListUsers(ctx)))
+func userNames(ctx context.Context, c *apiClient) []string {
+	list, _, err := decode[api.UserList](readResponse(c.ListUsers(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -90,7 +90,7 @@ func userNames(ctx context.Context, c *client) []string {
 }
 
 // promptHidden reads a line from the terminal without echoing it. Standard input must be a terminal.
-func typed(cmd *cobra.Command, what string) (string, error) {
+func promptHidden(cmd *cobra.Command, what string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), what+": ")
 	b, err := term.ReadPassword(int(cmd.InOrStdin().(*os.File).Fd())) // the caller has checked that it is a terminal
 	fmt.Fprintln(cmd.ErrOrStderr())
@@ -111,7 +111,7 @@ func readPassword(cmd *cobra.Command, what string) (string, error) {
 	var got [2]string
 	for i, prompt := range []string{what, "Repeat to confirm"} {
 		var err error
-		if got[i], err = typed(cmd, prompt); err != nil {
+		if got[i], err = promptHidden(cmd, prompt); err != nil {
 			return "", err
 		}
 	}
@@ -121,14 +121,14 @@ func readPassword(cmd *cobra.Command, what string) (string, error) {
 	return got[0], nil
 }
 
-func userList(g *globals) *cobra.Command {
+func userListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the users",
 		Example: "  meridian user list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.ListUsers(ctx)
 			}, func(out io.Writer, list api.UserList) {
 				var rows [][]string
@@ -137,25 +137,25 @@ func userList(g *globals) *cobra.Command {
 					if u.Disabled {
 						state = "disabled"
 					}
-					rows = append(rows, []string{u.Name, string(u.Role), orDash(strings.Join(u.Scopes, " ")), state, fmt.Sprint(u.Sessions), whenOrDash(u.PasswordAt), cmp.Or(u.CreatedByName, u.CreatedBy, "-")})
+					rows = append(rows, []string{u.Name, string(u.Role), orDash(strings.Join(u.Scopes, " ")), state, fmt.Sprint(u.Sessions), formatTimeOrDash(u.PasswordAt), cmp.Or(u.CreatedByName, u.CreatedBy, "-")})
 				}
-				table(out, []string{"NAME", "ROLE", "SCOPES", "STATE", "SESSIONS", "PASSWORD", "BY"}, rows)
+				printTable(out, []string{"NAME", "ROLE", "SCOPES", "STATE", "SESSIONS", "PASSWORD", "BY"}, rows)
 			})
 		},
 	}
 }
 
-func userSet(g *globals) *cobra.Command {
+func userSetCommand(g *globalFlags) *cobra.Command {
 	var role string
 	var disable, enable bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "set NAME --role ROLE | --disable | --enable",
 		Short: "Change a user's role, or disable or enable the user",
 		Long: `Change a user's role while keeping their scopes, or disable or enable the user. Disabling
 ends their sessions and blocks login until you enable them again.`,
 		Example: "  meridian user set anna --role operator\n  meridian user set anna --disable --reason \"on leave\"",
-		Args:    exactly("NAME", "from meridian user list"), ValidArgsFunction: complete(g, userNames),
+		Args:    exactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: completeArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case role == "" && !disable && !enable:
@@ -167,29 +167,29 @@ ends their sessions and blocks login until you enable them again.`,
 			if err != nil {
 				return err
 			}
-			old, err := userNamed(cmd.Context(), conn, args[0])
+			old, err := findUser(cmd.Context(), conn, args[0])
 			if err != nil {
 				return err
 			}
-			to, done, back := api.UserUpdate{}, []string{}, []string{"user", "set", old.Name}
+			to, done, undoArgs := api.UserUpdate{}, []string{}, []string{"user", "set", old.Name}
 			if role != "" {
 				to.Role, to.Scopes = api.Role(role), old.Scopes // omitting the scopes would clear them
-				done, back = append(done, "now has the role "+role), append(back, "--role", string(old.Role))
+				done, undoArgs = append(done, "now has the role "+role), append(undoArgs, "--role", string(old.Role))
 			}
-			var touches []string
+			var impact []string
 			if disable || enable {
 				to.Disabled = &disable
 				done = append(done, map[bool]string{true: "is disabled and logged out", false: "can log in"}[disable])
-				back = append(back, map[bool]string{true: "--disable", false: "--enable"}[old.Disabled])
+				undoArgs = append(undoArgs, map[bool]string{true: "--disable", false: "--enable"}[old.Disabled])
 			}
 			if disable {
-				touches = append(touches, userGoes(old.Name, "loses access"))
+				impact = append(impact, userLogoutImpact(old.Name, "loses access"))
 			}
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), old.Name, nil, to) }
-			if done, err := rehearse.show(cmd, g, conn, call, touches...); done {
+			if done, err := dryRun.preview(cmd, g, conn, call, impact...); done {
 				return err
 			}
-			return changed(cmd, g, call, "User "+old.Name+" "+strings.Join(done, ", and ")+".", func(out io.Writer) { undo(out, back...) })
+			return sendWrite(cmd, g, call, "User "+old.Name+" "+strings.Join(done, ", and ")+".", func(out io.Writer) { printUndo(out, undoArgs...) })
 		},
 	}
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
@@ -197,14 +197,14 @@ ends their sessions and blocks login until you enable them again.`,
 	c.Flags().BoolVar(&enable, "enable", false, "allow login again")
 	c.MarkFlagsMutuallyExclusive("disable", "enable")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }
 
 // findUser fetches the named user, or returns an error that lists the existing ones.
-func userNamed(ctx context.Context, conn *client, name string) (api.User, error) {
-	list, _, err := decode[api.UserList](read(conn.ListUsers(ctx)))
+func findUser(ctx context.Context, conn *apiClient, name string) (api.User, error) {
+	list, _, err := decode[api.UserList](readResponse(conn.ListUsers(ctx)))
 	if err != nil {
 		return api.User{}, err
 	}
@@ -215,72 +215,72 @@ func userNamed(ctx context.Context, conn *client, name string) (api.User, error)
 		}
 		names = append(names, u.Name)
 	}
-	return api.User{}, fmt.Errorf("there is no user %q; available: %s", name, cmp.Or(some(names), "none"))
+	return api.User{}, fmt.Errorf("there is no user %q; available: %s", name, cmp.Or(shortList(names), "none"))
 }
 
-func userPassword(g *globals) *cobra.Command {
-	var rehearse *dry
+func userPasswordCommand(g *globalFlags) *cobra.Command {
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:     "passwd NAME",
 		Short:   "Change a user's password and end their sessions",
 		Example: "  meridian user passwd anna",
-		Args:    exactly("NAME", "from meridian user list"), ValidArgsFunction: complete(g, userNames),
+		Args:    exactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: completeArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			to := api.UserUpdate{Password: notShown}
+			to := api.UserUpdate{Password: secretPlaceholder}
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), args[0], nil, to) }
-			if done, err := rehearse.show(cmd, g, conn, call, userGoes(args[0], "gets a new password")); done {
+			if done, err := dryRun.preview(cmd, g, conn, call, userLogoutImpact(args[0], "gets a new password")); done {
 				return err
 			}
 			if to.Password, err = readPassword(cmd, "New password for "+args[0]); err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
-				noUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+Quote(args[0]))
+			return sendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
+				printNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+Quote(args[0]))
 			})
 		},
 	}
-	rehearse = dryFlag(c)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
 	return c
 }
 
 // userLogoutImpact describes a change that also ends a user's sessions.
-func userGoes(name, what string) string {
+func userLogoutImpact(name, what string) string {
 	return "user " + name + " " + what + " and is logged out everywhere"
 }
 
-func userRemove(g *globals) *cobra.Command {
-	var rehearse *dry
+func userRemoveCommand(g *globalFlags) *cobra.Command {
+	var dryRun *dryRunner
 	var yes bool
 	c := &cobra.Command{
 		Use:     "remove NAME",
 		Short:   "Remove a user and end their sessions",
 		Example: "  meridian user remove anna",
-		Args:    exactly("NAME", "from meridian user list"), ValidArgsFunction: complete(g, userNames),
+		Args:    exactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: completeArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
 			call := func() (*http.Response, error) { return conn.DeleteUser(cmd.Context(), args[0], nil) }
-			goes := userGoes(args[0], "loses access")
-			if done, err := rehearse.show(cmd, g, conn, call, goes); done {
+			impact := userLogoutImpact(args[0], "loses access")
+			if done, err := dryRun.preview(cmd, g, conn, call, impact); done {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This is permanent: "+goes+"."); err != nil {
+			if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
-			return changed(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
-				noUndo(out, "create the user again with meridian user add "+Quote(args[0])+" --role ROLE")
+			return sendWrite(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
+				printNoUndo(out, "create the user again with meridian user add "+Quote(args[0])+" --role ROLE")
 			})
 		},
 	}
-	rehearse = dryFlag(c)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
 	return c
 }

@@ -22,23 +22,23 @@ import (
 
 // watcher implements --watch (-w). It repeats a command's output after each cluster event, and otherwise at the
 // interval every.
-type watch struct{ every string }
+type watcher struct{ every string }
 
 const (
-	watchEvery = "2s"                   // default interval of -w
-	watchPace  = 200 * time.Millisecond // minimum time between refreshes
+	defaultWatchInterval = "2s"                   // default interval of -w
+	minWatchInterval     = 200 * time.Millisecond // minimum time between refreshes
 )
 
-func watchFlag(c *cobra.Command) *watch {
-	w := &watch{}
+func addWatchFlag(c *cobra.Command) *watcher {
+	w := &watcher{}
 	c.Flags().StringVarP(&w.every, "watch", "w", "", "watch until Ctrl-C, refreshing on each event and at least this often")
-	c.Flags().Lookup("watch").NoOptDefVal = watchEvery
+	c.Flags().Lookup("watch").NoOptDefVal = defaultWatchInterval
 	return w
 }
 
 // joinWatchArgs rewrites "-w 5s" as "--watch=5s", because a flag with an optional value does not consume the next
 // argument.
-func joinWatch(args []string) []string {
+func joinWatchArgs(args []string) []string {
 	var list []string
 	for i := 0; i < len(args); i++ {
 		if (args[i] == "-w" || args[i] == "--watch") && i+1 < len(args) {
@@ -55,13 +55,13 @@ func joinWatch(args []string) []string {
 
 // run calls draw once, or with --watch repeatedly until interrupted. On a terminal, draw's output replaces the screen.
 // Elsewhere, it is printed only when it changes.
-func (w *watch) run(cmd *cobra.Command, g *globals, draw func() error) error {
+func (w *watcher) run(cmd *cobra.Command, g *globalFlags, draw func() error) error {
 	if w.every == "" {
 		return draw()
 	}
 	var every policy.Duration
-	if err := every.UnmarshalText([]byte(w.every)); err != nil || time.Duration(every) < watchPace {
-		return fmt.Errorf("--watch %q must be an interval of at least %v, such as 2s", w.every, watchPace)
+	if err := every.UnmarshalText([]byte(w.every)); err != nil || time.Duration(every) < minWatchInterval {
+		return fmt.Errorf("--watch %q must be an interval of at least %v, such as 2s", w.every, minWatchInterval)
 	}
 	conn, err := g.connect()
 	if err != nil {
@@ -70,20 +70,20 @@ func (w *watch) run(cmd *cobra.Command, g *globals, draw func() error) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	cmd.SetContext(ctx)
-	s := &screen{out: verbatim(cmd.OutOrStdout()), errs: cmd.ErrOrStderr(), format: g.output, title: strings.Join(append([]string{cmd.CommandPath()}, cmd.Flags().Args()...), " ")}
+	s := &watchScreen{out: unescapedWriter(cmd.OutOrStdout()), errs: cmd.ErrOrStderr(), format: g.output, title: strings.Join(append([]string{cmd.CommandPath()}, cmd.Flags().Args()...), " ")}
 	defer cmd.SetOut(cmd.OutOrStdout())
-	woken := conn.wake(ctx, time.Duration(every))
+	events := conn.subscribeEvents(ctx, time.Duration(every))
 	for {
-		p := &page{colour: colourful(s.out)}
-		cmd.SetOut(textWriter{p})
+		p := &pageBuffer{colour: supportsColour(s.out)}
+		cmd.SetOut(escapingWriter{p})
 		err := draw()
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err != nil && (s.seen == "" || !passes(err)):
+		case err != nil && (s.lastPage == "" || !isTransient(err)):
 			return err
 		case err != nil:
-			s.failed(err)
+			s.showError(err)
 		default:
 			s.show(p.String())
 		}
@@ -91,26 +91,26 @@ func (w *watch) run(cmd *cobra.Command, g *globals, draw func() error) error {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(time.Duration(every)):
-		case <-woken:
+		case <-events:
 			select { // let a burst of events cause one refresh
 			case <-ctx.Done():
 				return nil
-			case <-time.After(watchPace):
+			case <-time.After(minWatchInterval):
 			}
 		}
 	}
 }
 
 // isTransient reports whether a retry may succeed: a node can come back, but a deleted object does not.
-func passes(err error) bool {
-	var r *refusal
+func isTransient(err error) bool {
+	var r *apiError
 	return !errors.As(err, &r) || r.Kind == "unavailable" || r.Kind == "not-leader" || r.Kind == "rate-limited"
 }
 
 // subscribeEvents returns a channel that receives a value after cluster events, until ctx is done. If the event stream
-// ends, it reconnects after pause.
-func (c *client) wake(ctx context.Context, pause time.Duration) <-chan struct{} {
-	woken := make(chan struct{}, 1)
+// ends, it reconnects after retryDelay.
+func (c *apiClient) subscribeEvents(ctx context.Context, retryDelay time.Duration) <-chan struct{} {
+	events := make(chan struct{}, 1)
 	go func() {
 		for ctx.Err() == nil {
 			if res, err := c.StreamEvents(ctx, &api.StreamEventsParams{}); err == nil {
@@ -119,7 +119,7 @@ func (c *client) wake(ctx context.Context, pause time.Duration) <-chan struct{} 
 						continue
 					}
 					select {
-					case woken <- struct{}{}:
+					case events <- struct{}{}:
 					default: // a refresh is already pending
 					}
 				}
@@ -127,76 +127,76 @@ func (c *client) wake(ctx context.Context, pause time.Duration) <-chan struct{} 
 			}
 			select {
 			case <-ctx.Done():
-			case <-time.After(pause):
+			case <-time.After(retryDelay):
 			}
 		}
 	}()
-	return woken
+	return events
 }
 
 // watchScreen displays the successive pages of a watch, on a terminal or in a pipe.
-type screen struct {
+type watchScreen struct {
 	out, errs     io.Writer
 	title, format string
-	seen          string // the last page printed
-	trouble       string // the last error reported
+	lastPage      string // the last page printed
+	lastError     string // the last error reported
 }
 
 // volatileValues matches values that change while nothing happens: ages, probe latencies, clock offsets, and the Raft
 // commit index, which health reports advance.
 var (
-	growing = regexp.MustCompile(`\b[0-9][0-9.a-zµ]*s ago| [+-][0-9.]+[mµn]?s\b|"?(age|lastHeard|stateAge|latency|difference|uncertainty)"?: ?"[^"]*"|\b(age|lastHeard|stateAge|latency|difference|uncertainty): [^,}\n]*|"?\bcommit"?: \d+`)
-	blanks  = regexp.MustCompile(` +`)
+	volatileValues = regexp.MustCompile(`\b[0-9][0-9.a-zµ]*s ago| [+-][0-9.]+[mµn]?s\b|"?(age|lastHeard|stateAge|latency|difference|uncertainty)"?: ?"[^"]*"|\b(age|lastHeard|stateAge|latency|difference|uncertainty): [^,}\n]*|"?\bcommit"?: \d+`)
+	spaceRuns      = regexp.MustCompile(` +`)
 )
 
 // stripVolatile removes volatileValues from a page, so that two pages can be compared.
-func steady(text string) string {
-	return blanks.ReplaceAllString(growing.ReplaceAllString(text, ""), " ")
+func stripVolatile(text string) string {
+	return spaceRuns.ReplaceAllString(volatileValues.ReplaceAllString(text, ""), " ")
 }
 
 // show displays a new page. In a pipe, it skips a page that differs from the last only in volatile values.
-func (s *screen) show(text string) {
-	if onTerminal(s.out) {
-		s.draw(text, "")
-		s.seen, s.trouble = text, ""
+func (s *watchScreen) show(text string) {
+	if isTerminal(s.out) {
+		s.redraw(text, "")
+		s.lastPage, s.lastError = text, ""
 		return
 	}
-	s.trouble = ""
-	if s.seen != "" && steady(text) == steady(s.seen) {
+	s.lastError = ""
+	if s.lastPage != "" && stripVolatile(text) == stripVolatile(s.lastPage) {
 		return
 	}
 	switch {
 	case s.format == "yaml":
 		fmt.Fprintln(s.out, "---")
-	case s.seen != "" && s.format == "table":
+	case s.lastPage != "" && s.format == "table":
 		fmt.Fprintln(s.out)
 	}
 	fmt.Fprint(s.out, text)
-	s.seen = text
+	s.lastPage = text
 }
 
 // showError reports err and keeps the last page. In a pipe, it does not repeat the same error.
-func (s *screen) failed(err error) {
-	if onTerminal(s.out) {
-		s.draw(s.seen, "Out of date: "+escapeExcept(err.Error(), "\n"))
-	} else if s.trouble != err.Error() {
+func (s *watchScreen) showError(err error) {
+	if isTerminal(s.out) {
+		s.redraw(s.lastPage, "Out of date: "+escapeExcept(err.Error(), "\n"))
+	} else if s.lastError != err.Error() {
 		fmt.Fprintf(s.errs, "Retrying: %v\n", err)
 	}
-	s.trouble = err.Error()
+	s.lastError = err.Error()
 }
 
 // redraw replaces the terminal's content with a title, any error, and as much of the page as fits.
-func (s *screen) draw(text, trouble string) {
+func (s *watchScreen) redraw(text, errText string) {
 	lines := []string{escape(s.title) + "   " + time.Now().UTC().Format("15:04:05Z") + "   Ctrl-C to quit"}
-	if trouble != "" {
-		lines = append(lines, strings.Split(trouble, "\n")...)
+	if errText != "" {
+		lines = append(lines, strings.Split(errText, "\n")...)
 	}
 	lines = append(lines, "")
 	lines = append(lines, strings.Split(strings.TrimSuffix(text, "\n"), "\n")...)
 	if f, ok := s.out.(*os.File); ok {
 		if _, rows, err := term.GetSize(int(f.Fd())); err == nil && rows > 3 && len(lines) >= rows {
 			hidden := len(lines) - rows + 2
-			lines = append(lines[:rows-2], fmt.Sprintf("… and %s more", count(hidden, "line")))
+			lines = append(lines[:rows-2], fmt.Sprintf("… and %s more", countText(hidden, "line")))
 		}
 	}
 	fmt.Fprint(s.out, "\x1b[H"+strings.Join(lines, "\x1b[K\n")+"\x1b[K\n\x1b[J")

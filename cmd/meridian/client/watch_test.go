@@ -18,47 +18,47 @@ import (
 )
 
 // syncBuffer collects output and can be read while it is being written.
-type paper struct {
+type syncBuffer struct {
 	mu      sync.Mutex
 	b       bytes.Buffer
 	written chan struct{} // signalled after each write
 }
 
-func newPaper() *paper { return &paper{written: make(chan struct{}, 1)} }
+func newSyncBuffer() *syncBuffer { return &syncBuffer{written: make(chan struct{}, 1)} }
 
-func (p *paper) Write(b []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (s *syncBuffer) Write(b []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	select {
-	case p.written <- struct{}{}:
+	case s.written <- struct{}{}:
 	default:
 	}
-	return p.b.Write(b)
+	return s.b.Write(b)
 }
 
-func (p *paper) String() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.b.String()
+func (s *syncBuffer) String() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.b.String()
 }
 
 // await waits until text has been written the given number of times.
-func (p *paper) await(t *testing.T, text string, times int) {
+func (s *syncBuffer) await(t *testing.T, text string, times int) {
 	t.Helper()
 	late := time.After(20 * time.Second)
-	for strings.Count(p.String(), text) < times {
+	for strings.Count(s.String(), text) < times {
 		select {
-		case <-p.written:
+		case <-s.written:
 		case <-late:
-			t.Fatalf("%q was not written %d times within 20 s:\n%s", text, times, p)
+			t.Fatalf("%q was not written %d times within 20 s:\n%s", text, times, s)
 		}
 	}
 }
 
 // startWatch runs a watch command until stop is called. stop returns the exit code.
-func watching(t *testing.T, addr string, args ...string) (out, errs *paper, stop func() int) {
+func startWatch(t *testing.T, addr string, args ...string) (out, errs *syncBuffer, stop func() int) {
 	ctx, cancel := context.WithCancel(t.Context())
-	out, errs = newPaper(), newPaper()
+	out, errs = newSyncBuffer(), newSyncBuffer()
 	ended := make(chan int, 1)
 	go func() {
 		ended <- execute(ctx, append(args, "--addr", addr, "--token", webtest.Token), strings.NewReader(""), out, errs)
@@ -70,16 +70,16 @@ func watching(t *testing.T, addr string, args ...string) (out, errs *paper, stop
 }
 
 // TestWatchSurvivesNodeLoss stops the first node, then the second, and restarts the second.
-func TestWatchGoesOnOverLostNodes(t *testing.T) {
+func TestWatchSurvivesNodeLoss(t *testing.T) {
 	node := loadedNode(t)
 	first, second := apiServer(t, node), apiServer(t, node)
 	addr := first.URL + "," + second.URL
-	out, errs, stop := watching(t, addr, "get", "controls", "-w", "200ms")
+	out, errs, stop := startWatch(t, addr, "get", "controls", "-w", "200ms")
 	out.await(t, "There are no controls.", 1)
 
 	first.CloseClientConnections()
 	first.Close()
-	if text, code := meridianAt(t, addr, "drain", "region/us-east", "--reason", "first is gone"); code != 0 {
+	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "first is gone"); code != 0 {
 		t.Fatal(text)
 	}
 	out.await(t, "first is gone", 1)
@@ -98,7 +98,7 @@ func TestWatchGoesOnOverLostNodes(t *testing.T) {
 	back := &httptest.Server{Listener: listener, Config: &http.Server{Handler: web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})}}
 	back.Start()
 	t.Cleanup(back.Close)
-	if text, code := meridianAt(t, addr, "undrain", "region/us-east"); code != 0 {
+	if text, code := runArgs(t, addr, "undrain", "region/us-east"); code != 0 {
 		t.Fatal(text)
 	}
 	out.await(t, "There are no controls.", 2)
@@ -109,20 +109,20 @@ func TestWatchGoesOnOverLostNodes(t *testing.T) {
 
 // TestWatchPrintsOnlyChanges checks that growing ages do not reprint a page, and that an event triggers an immediate
 // refresh.
-func TestWatchPrintsChangesAlone(t *testing.T) {
+func TestWatchPrintsOnlyChanges(t *testing.T) {
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	for _, format := range []string{"table", "json", "yaml"} {
-		looks := make(chan struct{}, 1000)
+		polls := make(chan struct{}, 1000)
 		counted := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasSuffix(r.URL.Path, "/cluster") {
-				looks <- struct{}{}
+				polls <- struct{}{}
 			}
 			web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)}).ServeHTTP(w, r)
 		}))
-		out, _, stop := watching(t, counted.URL, "cluster", "status", "-w", "200ms", "-o", format)
+		out, _, stop := startWatch(t, counted.URL, "cluster", "status", "-w", "200ms", "-o", format)
 		for range 4 {
-			<-looks
+			<-polls
 		}
 		before := strings.Count(out.String(), "ap-southeast")
 		if code := stop(); code != 0 || before != 1 {
@@ -130,9 +130,9 @@ func TestWatchPrintsChangesAlone(t *testing.T) {
 		}
 		counted.Close()
 	}
-	out, _, stop := watching(t, addr, "get", "controls", "-w", "1h", "-o", "yaml")
+	out, _, stop := startWatch(t, addr, "get", "controls", "-w", "1h", "-o", "yaml")
 	out.await(t, "items: []", 1)
-	if text, code := meridianAt(t, addr, "drain", "region/us-east", "--reason", "woken"); code != 0 {
+	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "woken"); code != 0 {
 		t.Fatal(text)
 	}
 	node.Tell(policy.Event{Type: "control", Text: "something happened"})
@@ -143,25 +143,25 @@ func TestWatchPrintsChangesAlone(t *testing.T) {
 }
 
 // TestWatchStopsOnPermanentError checks that a watch ends if its first request fails or its object is deleted.
-func TestWatchEndsWithWhatDoesNotComeBack(t *testing.T) {
+func TestWatchStopsOnPermanentError(t *testing.T) {
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
-	if out, code := meridianAt(t, "http://127.0.0.1:1", "get", "controls", "-w"); code != 1 || !strings.Contains(out, "nothing is listening") {
+	if out, code := runArgs(t, "http://127.0.0.1:1", "get", "controls", "-w"); code != 1 || !strings.Contains(out, "nothing is listening") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
-	if out, code := meridianAt(t, addr, "get", "controls", "--watch=1ms"); code != 1 || !strings.Contains(out, "must be an interval") {
+	if out, code := runArgs(t, addr, "get", "controls", "--watch=1ms"); code != 1 || !strings.Contains(out, "must be an interval") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
-	if text, code := meridianAt(t, addr, "drain", "region/us-east", "--reason", "x", "-o", "yaml"); code != 0 {
+	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "x", "-o", "yaml"); code != 0 {
 		t.Fatal(text)
 	}
 	var id string
 	for _, c := range node.State().Controls.All {
 		id = c.ID
 	}
-	out, errs, stop := watching(t, addr, "get", "control", id, "-w", "200ms")
+	out, errs, stop := startWatch(t, addr, "get", "control", id, "-w", "200ms")
 	out.await(t, id, 1)
-	if text, code := meridianAt(t, addr, "undrain", id); code != 0 {
+	if text, code := runArgs(t, addr, "undrain", id); code != 0 {
 		t.Fatal(text)
 	}
 	errs.await(t, "there is no control", 1)
@@ -171,7 +171,7 @@ func TestWatchEndsWithWhatDoesNotComeBack(t *testing.T) {
 }
 
 // TestStripVolatile compares pages that differ only in volatile values, and pages that really differ.
-func TestAgesAreNoChange(t *testing.T) {
+func TestStripVolatile(t *testing.T) {
 	for _, c := range []struct {
 		a, b string
 		same bool
@@ -192,7 +192,7 @@ func TestAgesAreNoChange(t *testing.T) {
 		{`{"difference": "-1.2ms", "uncertainty": "40µs", "off": false}`, `{"difference": "2s", "uncertainty": "1ms", "off": false}`, true},
 		{"difference: -1.2ms\noff: false", "difference: 2s\noff: true", false},
 	} {
-		if got := steady(c.a) == steady(c.b); got != c.same {
+		if got := stripVolatile(c.a) == stripVolatile(c.b); got != c.same {
 			t.Errorf("%q and %q: %v", c.a, c.b, got)
 		}
 	}

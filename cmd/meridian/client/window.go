@@ -22,40 +22,40 @@ import (
 )
 
 const (
-	windowLook   = 500 * time.Millisecond // between polls of a TTL window
-	windowGiveUp = 30 * time.Second       // minimum wait for unreachable nodes
+	windowPollInterval = 500 * time.Millisecond // between polls of a TTL window
+	minUnreachableWait = 30 * time.Second       // minimum wait for unreachable nodes
 )
 
 // unreachableTimeout returns how long to wait for unreachable nodes: the largest known TTL window, or at least
 // minUnreachableWait. Tests replace it.
-var stayIncomplete = func(w api.Window) time.Duration {
-	return max(windowGiveUp, time.Duration(w.MaxTTL+1)*time.Second)
+var unreachableTimeout = func(w api.Window) time.Duration {
+	return max(minUnreachableWait, time.Duration(w.MaxTTL+1)*time.Second)
 }
 
 // awaitWindow prints the state of a control's TTL window until it closes. It fails if nodes stay unreachable past
 // unreachableTimeout, the control is lifted, or a service has no other working endpoint.
-func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
+func awaitWindow(cmd *cobra.Command, conn *apiClient, id string) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	out := cmd.OutOrStdout()
-	live := onTerminal(out)
+	live := isTerminal(out)
 	seen, began := "", time.Now()
 	for {
-		v, _, err := decode[api.Control](read(conn.GetControl(ctx, id)))
+		v, _, err := decode[api.Control](readResponse(conn.GetControl(ctx, id)))
 		switch {
 		case ctx.Err() != nil:
 			return errors.New("stopped waiting; the control is still active")
-		case err != nil && !passes(err):
+		case err != nil && !isTransient(err):
 			return fmt.Errorf("stopped waiting for %s: %w", id, err)
 		case err != nil:
 			v.Window = api.Window{State: api.WindowStatePublishing}
 		}
 		w := v.Window
 		text := windowText(w, live)
-		over, late := handedOver(v, time.Now())
-		text = cmp.Or(over, text)
+		handovers, late := handoverProgress(v, time.Now())
+		text = cmp.Or(handovers, text)
 		if live {
-			fmt.Fprint(verbatim(out), "\r\x1b[K"+escape(text))
+			fmt.Fprint(unescapedWriter(out), "\r\x1b[K"+escape(text))
 		} else if text != seen {
 			fmt.Fprintln(out, text)
 		}
@@ -70,14 +70,14 @@ func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
 			if live {
 				fmt.Fprintln(out)
 			}
-			return unsafeToPowerOff(v)
-		case w.State == api.WindowStateIncomplete && time.Since(began) > stayIncomplete(w):
+			return checkSafeToPowerOff(v)
+		case w.State == api.WindowStateIncomplete && time.Since(began) > unreachableTimeout(w):
 			if live {
 				fmt.Fprintln(out)
 			}
-			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the delegation", strings.Join(silentNodes(w), ", "))
+			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. Query them directly (meridian dig NAME --server ADDRESS:53) or remove them from the delegation", strings.Join(unconfirmedNodes(w), ", "))
 		}
-		pause := windowLook
+		pause := windowPollInterval
 		if left := time.Until(w.ClosesAt); !w.ClosesAt.IsZero() && left > 0 && left < pause {
 			pause = left + 10*time.Millisecond
 		}
@@ -89,7 +89,7 @@ func awaitWindow(cmd *cobra.Command, conn *client, id string) error {
 }
 
 // awaitWindowQuietly is like awaitWindow but prints nothing, to keep JSON and YAML output valid.
-func awaitQuietly(cmd *cobra.Command, conn *client, id string) error {
+func awaitWindowQuietly(cmd *cobra.Command, conn *apiClient, id string) error {
 	out := cmd.OutOrStdout()
 	defer cmd.SetOut(out)
 	cmd.SetOut(io.Discard)
@@ -103,7 +103,7 @@ func windowText(w api.Window, live bool) string {
 	case api.WindowStateDrained:
 		return "drained: cached answers have expired at every resolver that honours TTLs"
 	case api.WindowStateIncomplete:
-		return "incomplete: " + strings.Join(silentNodes(w), ", ") + " cannot be reached"
+		return "incomplete: " + strings.Join(unconfirmedNodes(w), ", ") + " cannot be reached"
 	case api.WindowStateDraining:
 		serves := func(n api.NodeWindow) bool { return len(n.StillServed) > 0 }
 		if len(w.StillServed) > 0 && len(w.Nodes) > 0 && !slices.ContainsFunc(w.Nodes, serves) {
@@ -115,7 +115,7 @@ func windowText(w api.Window, live bool) string {
 		if live {
 			return fmt.Sprintf("draining: the TTL window closes in %v (largest TTL %d s)", max(0, time.Until(w.ClosesAt)).Round(time.Second), w.MaxTTL)
 		}
-		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)", second(w.ClosesAt), w.MaxTTL)
+		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)", formatTime(w.ClosesAt), w.MaxTTL)
 	}
 	var behind []string
 	for _, n := range w.Nodes {
@@ -130,7 +130,7 @@ func windowText(w api.Window, live bool) string {
 }
 
 // unconfirmedNodes returns the unreachable nodes that have not confirmed publishing the control.
-func silentNodes(w api.Window) (names []string) {
+func unconfirmedNodes(w api.Window) (names []string) {
 	for _, n := range w.Nodes {
 		if !n.Reachable && (n.PublishedAt.IsZero() || n.JournalledAt.IsZero()) {
 			names = append(names, n.Node)
@@ -153,35 +153,35 @@ func printWindow(w io.Writer, v api.Control) {
 		case len(n.StillServed) > 0:
 			state = "still serving " + strings.Join(n.StillServed, ", ")
 		}
-		rows = append(rows, []string{n.Node, clock(n.PublishedAt), fmt.Sprint(n.MaxTTL), clock(n.LastAnswerAt), clock(n.ClosesAt), state})
+		rows = append(rows, []string{n.Node, formatTimeOfDay(n.PublishedAt), fmt.Sprint(n.MaxTTL), formatTimeOfDay(n.LastAnswerAt), formatTimeOfDay(n.ClosesAt), state})
 	}
 	if len(rows) > 0 {
-		table(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
+		printTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
 	}
-	over, _ := handedOver(v, time.Now())
-	fmt.Fprintln(w, cmp.Or(over, windowText(v.Window, false)))
+	handovers, _ := handoverProgress(v, time.Now())
+	fmt.Fprintln(w, cmp.Or(handovers, windowText(v.Window, false)))
 }
 
 // windowsKind defines get windows, which lists the endpoints that left the answers and when cached answers expire.
-var windowsKind = kind{
+var windowsKind = resourceKind{
 	name: "windows",
-	list: func(c *client, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
+	list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
 
 	heading: []string{"SERVICE", "ENDPOINT", "CAUSE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES"},
-	rows: each(func(d api.Departure) []string {
+	rows: rowPerItem(func(d api.Departure) []string {
 		cause := d.Cause
 		if id, ok := strings.CutPrefix(d.By, "control/"); ok {
 			cause += " " + id
 		}
-		published, closes := clock(d.PublishedAt), clock(d.ClosesAt)
+		published, closes := formatTimeOfDay(d.PublishedAt), formatTimeOfDay(d.ClosesAt)
 		if len(d.Unconfirmed) > 0 {
 			published, closes = "unknown", "unknown: not confirmed by "+strings.Join(d.Unconfirmed, ", ")
 		}
-		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), clock(d.LastAnswerAt), closes}
+		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
 	}),
 }
 
-func residualCommand(g *globals) *cobra.Command {
+func residualCommand(g *globalFlags) *cobra.Command {
 	var since string
 	c := &cobra.Command{
 		Use:   "residual ID|TARGET",
@@ -191,9 +191,9 @@ sit behind resolvers that extend TTLs, or run programs that never resolve the na
 The data comes from access logs you upload with PUT /api/v1/observations.
 
 Give a control's ID, or a TARGET with --since. TARGET is one of
-` + targetLines + `.`,
+` + targetFormsHelp + `.`,
 		Example: "  meridian residual c17\n  meridian residual region/us-east --since 2h",
-		Args:    exactly("ID or TARGET", "from meridian get controls"), ValidArgsFunction: complete(g, drainedNames("")),
+		Args:    exactlyOneArg("ID or TARGET", "from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := api.GetResidualParams{Control: args[0]}
 			if strings.Contains(args[0], "/") {
@@ -213,14 +213,14 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 			if err != nil {
 				return err
 			}
-			list, r, err := decode[api.ResidualList](read(conn.GetResidual(cmd.Context(), &params)))
+			list, r, err := decode[api.ResidualList](readResponse(conn.GetResidual(cmd.Context(), &params)))
 			if err != nil {
 				return err
 			}
-			if done, err := g.structured(cmd.OutOrStdout(), r.body); done || err != nil {
+			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
 				return err
 			}
-			printResidual(cmd.OutOrStdout(), list)
+			printResidualClients(cmd.OutOrStdout(), list)
 			return nil
 		},
 	}
@@ -228,16 +228,16 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 	return c
 }
 
-func printResidual(w io.Writer, list api.ResidualList) {
+func printResidualClients(w io.Writer, list api.ResidualList) {
 	if len(list.Missing) > 0 {
 		fmt.Fprintf(w, "No data from unreachable nodes: %s.\n", strings.Join(list.Missing, ", "))
 	}
 	if len(list.Items) == 0 && !list.Measured {
-		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", second(list.Since))
+		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", formatTime(list.Since))
 		return
 	}
 	if len(list.Items) == 0 {
-		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", second(list.Since))
+		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", formatTime(list.Since))
 		return
 	}
 	rows := make([][]string, 0, len(list.Items))
@@ -246,19 +246,19 @@ func printResidual(w io.Writer, list api.ResidualList) {
 		if r.Asn != 0 {
 			asn = fmt.Sprint("AS", r.Asn)
 		}
-		rows = append(rows, []string{r.Client, asn, orDash(r.Country), r.To, fmt.Sprint(r.Count), moment(r.LastAt), r.After, orDash(r.Source)})
+		rows = append(rows, []string{r.Client, asn, orDash(r.Country), r.To, fmt.Sprint(r.Count), formatTimeMillis(r.LastAt), r.After, orDash(r.Source)})
 	}
-	table(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
+	printTable(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
 	if more := list.Total - len(list.Items); more > 0 {
 		fmt.Fprintf(w, "Networks not shown: %d.\n", more)
 	}
 }
 
 // printControlAndWindow prints a control's details and TTL window from a JSON response.
-func controlDetail(w io.Writer, body []byte) error {
+func printControlAndWindow(w io.Writer, body []byte) error {
 	var v api.Control
 	err := json.Unmarshal(body, &v)
-	printControl(w, v)
+	printControlDetails(w, v)
 	fmt.Fprintln(w)
 	printWindow(w, v)
 	return err

@@ -16,21 +16,21 @@ func TestDrainWaits(t *testing.T) {
 	node := loadedNode(t)
 	s := httptest.NewServer(web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)}))
 	defer s.Close()
-	before := stayIncomplete
-	defer func() { stayIncomplete = before }()
-	stayIncomplete = func(api.Window) time.Duration { return 0 }
+	before := unreachableTimeout
+	defer func() { unreachableTimeout = before }()
+	unreachableTimeout = func(api.Window) time.Duration { return 0 }
 
-	out, code := cli(t, s.URL, "drain region/us-east --reason x --wait", "")
+	out, code := runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
 	if code != 0 || !strings.HasSuffix(out, "drained: cached answers have expired at every resolver that honours TTLs\n") {
 		t.Errorf("%d: %s", code, out)
 	}
-	cli(t, s.URL, "undrain region/us-east", "")
+	runLine(t, s.URL, "undrain region/us-east", "")
 	node.CutOff("ns3", true)
-	out, code = cli(t, s.URL, "drain region/us-east --reason x --wait", "")
+	out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
 	if code != 1 || !strings.Contains(out, "incomplete: ns3 cannot be reached\n") || !strings.Contains(out, "Error: cannot confirm the drain on unreachable nodes: ns3") {
 		t.Errorf("%d: %s", code, out)
 	}
-	if out, code = cli(t, s.URL, "drain region/us-east --reason x --wait --in 1h", ""); code != 1 || !strings.Contains(out, "--wait cannot be used with --in") {
+	if out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait --in 1h", ""); code != 1 || !strings.Contains(out, "--wait cannot be used with --in") {
 		t.Errorf("%d: %s", code, out)
 	}
 }

@@ -17,22 +17,22 @@ import (
 
 const mediaZone = "text/dns"
 
-func zoneCommand(g *globals) *cobra.Command {
+func zoneCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "zone",
 		Short: "Import, export and edit DNS zones",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(zoneSecondary(g), zoneTransfer(g))
-	c.AddCommand(zoneImport(g), zoneExport(g), zoneList(g), zoneDelete(g), zoneCheck(g), zoneSet(g), zoneUnset(g))
-	c.AddCommand(zoneSign(g), zoneStatus(g), zoneDS(g), zoneUnsign(g), zoneKey(g))
+	c.AddCommand(zoneSecondaryCommand(g), zoneTransferCommand(g))
+	c.AddCommand(zoneImportCommand(g), zoneExportCommand(g), zoneListCommand(g), zoneDeleteCommand(g), zoneCheckCommand(g), zoneSetCommand(g), zoneUnsetCommand(g))
+	c.AddCommand(zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneUnsignCommand(g), zoneKeyCommand(g))
 	return c
 }
 
 // parseZoneFile parses a zone file locally, to learn its apex and to find errors without a node. name is the value of
 // --name.
-func readZone(text []byte, file, name string) (*policy.Zone, []policy.Problem, error) {
+func parseZoneFile(text []byte, file, name string) (*policy.Zone, []policy.Problem, error) {
 	var apex policy.Name
 	if name != "" {
 		var err error
@@ -44,9 +44,9 @@ func readZone(text []byte, file, name string) (*policy.Zone, []policy.Problem, e
 	return zone, warnings, err
 }
 
-func zoneImport(g *globals) *cobra.Command {
+func zoneImportCommand(g *globalFlags) *cobra.Command {
 	var name string
-	var rehearse bool
+	var dryRun bool
 	c := &cobra.Command{
 		Use:   "import FILE",
 		Short: "Create or replace a zone from a zone file",
@@ -56,7 +56,7 @@ zone's name comes from its SOA record, or from --name.
 If the file has errors, nothing is imported and each error is listed with its line number.
 A replaced zone is saved in your cache directory so you can undo the import.`,
 		Example: "  meridian zone import example.com.zone\n  meridian zone import db.10 --name 10.in-addr.arpa",
-		Args:    exactly("FILE", "a zone file, or - for standard input"),
+		Args:    exactlyOneArg("FILE", "a zone file, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
@@ -66,42 +66,42 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 			if err != nil {
 				return err
 			}
-			zone, warnings, err := readZone(text, args[0], name)
+			zone, warnings, err := parseZoneFile(text, args[0], name)
 			if err != nil {
 				return err
 			}
-			return importZone(cmd, g, conn, zone, args[0], text, warnings, rehearse)
+			return importZone(cmd, g, conn, zone, args[0], text, warnings, dryRun)
 		},
 	}
-	reasonFlag(c, g)
-	c.Flags().BoolVar(&rehearse, "dry-run", false, "preview the records that would be added and removed")
+	addReasonFlag(c, g)
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the records that would be added and removed")
 	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
 	return c
 }
 
 // importZone uploads a zone file, saves the zone that it replaces, and prints the result. parsed and warnings come from
 // parsing text locally.
-func importZone(cmd *cobra.Command, g *globals, conn *client, parsed *policy.Zone, file string, text []byte, warnings []policy.Problem, rehearse bool) error {
+func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *policy.Zone, file string, text []byte, warnings []policy.Problem, dryRun bool) error {
 	zone := parsed.Name.String()
-	conn.long(cmd.Context(), 3*time.Minute)
+	conn.extendTimeout(cmd.Context(), 3*time.Minute)
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	params := &api.PutZoneParams{IfMatch: `"0"`}
-	before, err := read(conn.GetZone(ctx, zone, header("Accept", mediaZone)))
+	before, err := readResponse(conn.GetZone(ctx, zone, withHeader("Accept", mediaZone)))
 	switch {
 	case err == nil:
 		params.IfMatch = before.revision()
-	case !isKind(err, "not-found"):
+	case !isErrorKind(err, "not-found"):
 		return err
 	}
-	if rehearse {
-		return rehearseImport(cmd, g, zone, before, parsed)
+	if dryRun {
+		return previewZoneImport(cmd, g, zone, before, parsed)
 	}
-	r, err := read(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
-	result, r, err := decode[api.WriteResult](r, in(file, err))
+	r, err := readResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
+	result, r, err := decode[api.WriteResult](r, withFileName(file, err))
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
 	for _, w := range warnings { // the node repeats these warnings, but without the file name
@@ -114,25 +114,25 @@ func importZone(cmd *cobra.Command, g *globals, conn *client, parsed *policy.Zon
 	switch {
 	case before == nil:
 		fmt.Fprintf(out, "Created zone %s at revision %d.\n", parsed.Name.Both(), result.Revision)
-	case unquoted(before.revision()) == fmt.Sprint(result.Revision):
+	case unquoteETag(before.revision()) == fmt.Sprint(result.Revision):
 		fmt.Fprintf(out, "No changes: zone %s already matches the file (revision %d).\n", zone, result.Revision)
 		printWarnings(out, result.Warnings)
 		return nil
 	default:
-		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Both(), result.Revision, unquoted(before.revision()))
+		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Both(), result.Revision, unquoteETag(before.revision()))
 	}
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before == nil {
-		undo(out, "zone", "delete", zone)
-	} else if kept := keep(zone+"-r"+unquoted(before.revision())+".zone", before.body); kept != "" {
-		undo(out, "zone", "import", kept)
+		printUndo(out, "zone", "delete", zone)
+	} else if saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body); saved != "" {
+		printUndo(out, "zone", "import", saved)
 	} else {
-		noUndo(out, "the previous zone could not be saved in your cache directory")
+		printNoUndo(out, "the previous zone could not be saved in your cache directory")
 	}
 	return nil
 }
 
-func zoneExport(g *globals) *cobra.Command {
+func zoneExportCommand(g *globalFlags) *cobra.Command {
 	var signed bool
 	c := &cobra.Command{
 		Use:   "export ZONE",
@@ -142,27 +142,27 @@ func zoneExport(g *globals) *cobra.Command {
 --signed adds the DNSSEC keys, signatures and denial records, for a verifier or another
 nameserver. Steered names then appear as plain records, so do not import that file here.`,
 		Example: "  meridian zone export example.com > example.com.zone\n  meridian zone export example.com --signed | ldns-verify-zone",
-		Args:    exactly("ZONE", "from meridian zone list"), ValidArgsFunction: complete(g, zoneNames),
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
 			if signed {
-				return exportSigned(cmd, g, conn, args[0])
+				return exportSignedZone(cmd, g, conn, args[0])
 			}
-			conn.long(cmd.Context(), time.Minute)
+			conn.extendTimeout(cmd.Context(), time.Minute)
 			media := mediaZone
 			if g.output != "table" {
 				media = "application/json"
 			}
-			r, err := read(conn.GetZone(cmd.Context(), args[0], header("Accept", media)))
+			r, err := readResponse(conn.GetZone(cmd.Context(), args[0], withHeader("Accept", media)))
 			if err != nil {
 				return err
 			}
-			done, err := g.structured(cmd.OutOrStdout(), r.body)
+			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
 			if !done && err == nil {
-				_, err = verbatim(cmd.OutOrStdout()).Write(r.body)
+				_, err = unescapedWriter(cmd.OutOrStdout()).Write(r.body)
 			}
 			return err
 		},
@@ -172,24 +172,24 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 }
 
 // exportSignedZone streams a signed zone to the output, since signatures make it too large to buffer.
-func exportSigned(cmd *cobra.Command, g *globals, conn *client, zone string) error {
+func exportSignedZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, zone string) error {
 	if g.output != "table" {
 		return fmt.Errorf("--signed prints a zone file; omit -o %s", g.output)
 	}
-	conn.long(cmd.Context(), 10*time.Minute)
-	res, err := conn.GetSignedZone(cmd.Context(), zone, header("Accept", mediaZone))
+	conn.extendTimeout(cmd.Context(), 10*time.Minute)
+	res, err := conn.GetSignedZone(cmd.Context(), zone, withHeader("Accept", mediaZone))
 	if err != nil || res.StatusCode != http.StatusOK {
-		_, err = read(res, err)
+		_, err = readResponse(res, err)
 		return err
 	}
 	defer res.Body.Close()
-	if _, err := io.Copy(verbatim(cmd.OutOrStdout()), res.Body); err != nil {
+	if _, err := io.Copy(unescapedWriter(cmd.OutOrStdout()), res.Body); err != nil {
 		return fmt.Errorf("the export is incomplete: %w", err)
 	}
 	return nil
 }
 
-func zoneList(g *globals) *cobra.Command {
+func zoneListCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the zones",
@@ -199,45 +199,45 @@ func zoneList(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			k, _ := kindNamed("zones")
-			return k.get(cmd, g, conn, nil)
+			k, _ := findKind("zones")
+			return k.fetchAndPrint(cmd, g, conn, nil)
 		},
 	}
 }
 
-func zoneDelete(g *globals) *cobra.Command {
+func zoneDeleteCommand(g *globalFlags) *cobra.Command {
 	var yes bool
-	var rehearse *dry
+	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:     "delete ZONE",
 		Short:   "Delete a zone",
 		Long:    "Delete a zone, after confirmation. You cannot delete a zone that contains a service.\nThe zone is saved in your cache directory so you can undo the deletion.",
 		Example: "  meridian zone delete example.com\n  meridian zone delete example.com --yes",
-		Args:    exactly("ZONE", "from meridian zone list"), ValidArgsFunction: complete(g, zoneNames),
-		RunE: func(cmd *cobra.Command, args []string) error { return deleteZone(cmd, g, args[0], yes, rehearse) },
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
+		RunE: func(cmd *cobra.Command, args []string) error { return deleteZone(cmd, g, args[0], yes, dryRun) },
 	}
-	rehearse = dryFlag(c)
-	yesFlag(c, &yes)
-	reasonFlag(c, g)
+	dryRun = addDryRunFlag(c)
+	addYesFlag(c, &yes)
+	addReasonFlag(c, g)
 	return c
 }
 
 // deleteZone confirms and deletes a zone, after saving a copy for undo.
-func deleteZone(cmd *cobra.Command, g *globals, zone string, yes bool, rehearse *dry) error {
+func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRun *dryRunner) error {
 	conn, err := g.connect()
 	if err != nil {
 		return err
 	}
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	conn.long(ctx, time.Minute)
-	before, err := read(conn.GetZone(ctx, zone, header("Accept", mediaZone)))
+	conn.extendTimeout(ctx, time.Minute)
+	before, err := readResponse(conn.GetZone(ctx, zone, withHeader("Accept", mediaZone)))
 	if err != nil {
 		return err
 	}
 	call := func() (*http.Response, error) {
 		return conn.DeleteZone(ctx, zone, &api.DeleteZoneParams{IfMatch: before.revision()})
 	}
-	list, _, err := decode[api.ZoneList](read(conn.ListZones(ctx)))
+	list, _, err := decode[api.ZoneList](readResponse(conn.ListZones(ctx)))
 	if err != nil {
 		return err
 	}
@@ -245,42 +245,42 @@ func deleteZone(cmd *cobra.Command, g *globals, zone string, yes bool, rehearse 
 	if err != nil {
 		return err
 	}
-	goes, signed := "zone "+zone, false
+	impact, signed := "zone "+zone, false
 	for _, z := range list.Items {
 		if n, err := policy.ParseName(zone); err == nil && z.Name == n.String() {
-			goes, signed = zoneReach(z, &cfg), z.Dnssec != "" && z.Dnssec != "unsigned"
+			impact, signed = zoneDeletionImpact(z, &cfg), z.Dnssec != "" && z.Dnssec != "unsigned"
 		}
 	}
 	if signed {
-		goes += ", and its DNSSEC keys"
+		impact += ", and its DNSSEC keys"
 	}
-	if done, err := rehearse.show(cmd, g, conn, call, goes); done || err != nil {
+	if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
 		return err
 	}
-	if err := Confirm(cmd, yes, "This deletes "+goes+"."); err != nil {
+	if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 		return err
 	}
-	kept := keep(zone+"-r"+unquoted(before.revision())+".zone", before.body)
-	result, r, err := decode[api.WriteResult](read(call()))
+	saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body)
+	result, r, err := decode[api.WriteResult](readResponse(call()))
 	if err != nil {
 		return err
 	}
-	if done, err := g.structured(out, r.body); done || err != nil {
+	if done, err := g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "Deleted zone %s at revision %d.\n", zone, result.Revision)
 	if signed {
 		fmt.Fprintln(out, "Its DNSSEC keys are destroyed. Importing the zone again does not bring them back.")
 	}
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
-	if kept != "" {
-		undo(out, "zone", "import", kept)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	if saved != "" {
+		printUndo(out, "zone", "import", saved)
 	}
 	return nil
 }
 
 // zoneImportDiff is the output of zone import --dry-run: the records that the file would add and remove.
-type zoneDifference struct {
+type zoneImportDiff struct {
 	DryRun  bool     `json:"dryRun"`
 	Zone    string   `json:"zone"`
 	Exists  bool     `json:"exists"`
@@ -289,8 +289,8 @@ type zoneDifference struct {
 }
 
 // previewZoneImport compares the current zone, if any, with next and prints the records that differ.
-func rehearseImport(cmd *cobra.Command, g *globals, zone string, before *reply, next *policy.Zone) error {
-	d := zoneDifference{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}}
+func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *apiResponse, next *policy.Zone) error {
+	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}}
 	var old []string
 	if before != nil {
 		z, _, err := zonefile.Parse(bytes.NewReader(before.body), "", zone, zonefile.Limits{})
@@ -305,32 +305,32 @@ func rehearseImport(cmd *cobra.Command, g *globals, zone string, before *reply, 
 	if err != nil {
 		return err
 	}
-	d.Adds, d.Removes = append(d.Adds, missing(now, old)...), append(d.Removes, missing(old, now)...)
+	d.Adds, d.Removes = append(d.Adds, subtractSorted(now, old)...), append(d.Removes, subtractSorted(old, now)...)
 	out := cmd.OutOrStdout()
-	if done, err := g.structure(out, d); done || err != nil {
+	if done, err := g.printStructuredValue(out, d); done || err != nil {
 		return err
 	}
 	if before != nil && len(d.Adds)+len(d.Removes) == 0 {
 		fmt.Fprintf(out, "No changes: zone %s already matches the file.\n", zone)
 		return nil
 	}
-	const most = 50
+	const maxLines = 50
 	for _, part := range []struct {
 		sign  string
 		lines []string
 	}{{"-", d.Removes}, {"+", d.Adds}} {
-		for _, l := range part.lines[:min(most, len(part.lines))] {
-			fmt.Fprintln(out, cut(part.sign+" "+l))
+		for _, l := range part.lines[:min(maxLines, len(part.lines))] {
+			fmt.Fprintln(out, truncateLine(part.sign+" "+l))
 		}
-		if n := len(part.lines) - most; n > 0 {
-			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, count(n, "more record"))
+		if n := len(part.lines) - maxLines; n > 0 {
+			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, countText(n, "more record"))
 		}
 	}
 	what := "Would replace zone " + zone
 	if before == nil {
 		what = "Would create zone " + zone
 	}
-	fmt.Fprintf(out, "%s: %s added, %s removed.\nDry run: nothing was changed. Conflicts with services were not checked.\n", what, count(len(d.Adds), "record"), count(len(d.Removes), "record"))
+	fmt.Fprintf(out, "%s: %s added, %s removed.\nDry run: nothing was changed. Conflicts with services were not checked.\n", what, countText(len(d.Adds), "record"), countText(len(d.Removes), "record"))
 	return nil
 }
 
@@ -350,7 +350,7 @@ func recordLines(z *policy.Zone) (lines []string, err error) {
 }
 
 // subtractSorted returns the lines of a that are not in b. Both must be sorted.
-func missing(a, b []string) (list []string) {
+func subtractSorted(a, b []string) (list []string) {
 	for _, l := range a {
 		if _, ok := slices.BinarySearch(b, l); !ok {
 			list = append(list, l)
@@ -360,7 +360,7 @@ func missing(a, b []string) (list []string) {
 }
 
 // zoneDeletionImpact describes a zone's record count and the steered names that would block its deletion.
-func zoneReach(zone api.ZoneSummary, cfg *policy.Config) string {
+func zoneDeletionImpact(zone api.ZoneSummary, cfg *policy.Config) string {
 	apex, err := policy.ParseName(zone.Name)
 	var steered []string
 	for i := range cfg.Services {
@@ -370,9 +370,9 @@ func zoneReach(zone api.ZoneSummary, cfg *policy.Config) string {
 			}
 		}
 	}
-	text := "zone " + zone.Name + " with " + count(zone.Records, "record")
+	text := "zone " + zone.Name + " with " + countText(zone.Records, "record")
 	if len(steered) > 0 {
-		text += " and " + count(len(steered), "steered name") + " (" + some(steered) + "); the cluster will reject this until those services are deleted"
+		text += " and " + countText(len(steered), "steered name") + " (" + shortList(steered) + "); the cluster will reject this until those services are deleted"
 	}
 	return text
 }

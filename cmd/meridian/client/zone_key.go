@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneKey(g *globals) *cobra.Command {
+func zoneKeyCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "key",
 		Short: "List, roll, import and export DNSSEC keys",
@@ -24,12 +24,12 @@ add-foreign and remove-foreign.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(zoneKeyList(g), zoneKeyRoll(g), zoneKeyImport(g), zoneKeyExport(g), zoneKeyAddForeign(g), zoneKeyRemoveForeign(g))
+	c.AddCommand(zoneKeyListCommand(g), zoneKeyRollCommand(g), zoneKeyImportCommand(g), zoneKeyExportCommand(g), zoneKeyAddForeignCommand(g), zoneKeyRemoveForeignCommand(g))
 	return c
 }
 
 // zoneAndOneArg returns a validator that requires a zone and one more argument, described by what.
-func zoneAnd(what string) cobra.PositionalArgs {
+func zoneAndOneArg(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 2 {
 			return fmt.Errorf("%[1]s needs a ZONE and %[2]s; see %[1]s --help", cmd.CommandPath(), what)
@@ -38,15 +38,15 @@ func zoneAnd(what string) cobra.PositionalArgs {
 	}
 }
 
-func zoneKeyList(g *globals) *cobra.Command {
+func zoneKeyListCommand(g *globalFlags) *cobra.Command {
 	var records bool
 	c := &cobra.Command{
 		Use:     "list ZONE",
 		Short:   "List a zone's keys",
 		Example: "  meridian zone key list example.com\n  meridian zone key list example.com --dnskey",
-		Args:    exactly("ZONE", "from meridian zone list"), ValidArgsFunction: complete(g, zoneNames),
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.GetDnssec(ctx, args[0])
 			}, func(out io.Writer, s api.Dnssec) {
 				switch {
@@ -66,7 +66,7 @@ func zoneKeyList(g *globals) *cobra.Command {
 	return c
 }
 
-func zoneKeyRoll(g *globals) *cobra.Command {
+func zoneKeyRollCommand(g *globalFlags) *cobra.Command {
 	var request api.RolloverRequest
 	var ksk, zsk bool
 	w := &signingWrite{g: g}
@@ -81,7 +81,7 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 		Example: `  meridian zone key roll example.com
   meridian zone key roll example.com --zsk
   meridian zone key roll example.com --algorithm ed25519`,
-		Args: exactly("ZONE", "from meridian zone list"),
+		Args: exactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case ksk && !zsk:
@@ -90,9 +90,9 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 				request.Role = "zsk"
 			}
 			if cmd.Flags().Changed("draft") {
-				return sendDraft(cmd, g, w.rehearse, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
+				return sendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *client) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.RollZoneKeys(ctx, args[0], nil, request)
 			})
 		},
@@ -102,35 +102,35 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 	c.Flags().StringVar(&request.Algorithm, "algorithm", "", "change to ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8)")
 	c.Flags().BoolVar(&request.Emergency, "emergency", false, "the KSK is lost")
 	c.MarkFlagsMutuallyExclusive("zsk", "emergency")
-	w.draftFlag(c)
-	return w.flags(c)
+	w.addDraftFlag(c)
+	return w.addFlags(c)
 }
 
-func zoneKeyAddForeign(g *globals) *cobra.Command {
+func zoneKeyAddForeignCommand(g *globalFlags) *cobra.Command {
 	w := &signingWrite{g: g}
-	return w.flags(&cobra.Command{
+	return w.addFlags(&cobra.Command{
 		Use:   "add-foreign ZONE FILE",
 		Short: "Publish the keys of another provider that signs the zone",
 		Long: `Publish another signer's keys beside Meridian's own (RFC 8901, model 2). Both must use the
 same algorithm. FILE holds DNSKEY, CDNSKEY, CDS or DS records; use - for standard input.
 Foreign KSKs are included in the zone's CDS records and in meridian zone ds.`,
 		Example: "  dig @ns1.example.net example.com DNSKEY | meridian zone key add-foreign example.com -",
-		Args:    zoneAnd("a FILE of records"),
+		Args:    zoneAndOneArg("a FILE of records"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := readText(cmd, args[1])
 			if err != nil {
 				return err
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *client) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.EditForeignKeys(ctx, args[0], nil, api.ForeignKeysEdit{Add: string(text)})
 			})
 		},
 	})
 }
 
-func zoneKeyRemoveForeign(g *globals) *cobra.Command {
+func zoneKeyRemoveForeignCommand(g *globalFlags) *cobra.Command {
 	w := &signingWrite{g: g}
-	return w.flags(&cobra.Command{
+	return w.addFlags(&cobra.Command{
 		Use:   "remove-foreign ZONE TAG|all|FILE",
 		Short: "Retire the keys of another provider",
 		Long: `Retire foreign keys once their signer has stopped using them. Name one by its key tag, or
@@ -138,10 +138,10 @@ all of them, or give a file of records. They leave the CDS records now. They sta
 DNSKEY set for the zone's largest TTL, and until the parent has dropped their DS records.
 This is refused if a delegated server is seen to depend on them.`,
 		Example: "  meridian zone key remove-foreign example.com 3613\n  meridian zone key remove-foreign example.com all",
-		Args:    zoneAnd("a key TAG, all, or a FILE of records"),
+		Args:    zoneAndOneArg("a key TAG, all, or a FILE of records"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.send(cmd, args[0], func(ctx context.Context, conn *client) (*http.Response, error) {
-				text, err := foreignRecords(cmd, conn, args[0], args[1])
+			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				text, err := resolveForeignKeys(cmd, conn, args[0], args[1])
 				if err != nil {
 					return nil, err
 				}
@@ -152,12 +152,12 @@ This is refused if a delegated server is seen to depend on them.`,
 }
 
 // resolveForeignKeys returns the records of the foreign keys that which selects: a key tag, "all" or a file name.
-func foreignRecords(cmd *cobra.Command, conn *client, zone, which string) (text []byte, _ error) {
+func resolveForeignKeys(cmd *cobra.Command, conn *apiClient, zone, which string) (text []byte, _ error) {
 	tag, err := strconv.Atoi(which)
 	if err != nil && which != "all" {
 		return readText(cmd, which)
 	}
-	status, _, err := decode[api.Dnssec](read(conn.GetDnssec(cmd.Context(), zone)))
+	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(cmd.Context(), zone)))
 	for _, k := range status.Foreign {
 		if which == "all" || k.Tag == tag {
 			text = fmt.Appendln(text, k.Record)

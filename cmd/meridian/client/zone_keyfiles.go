@@ -22,9 +22,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneKeyImport(g *globals) *cobra.Command {
-	var settings policyFlags
-	var secret passphrase
+func zoneKeyImportCommand(g *globalFlags) *cobra.Command {
+	var settings signingPolicyFlags
+	var secret passphraseSource
 	var ksks, zsks []string
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -41,7 +41,7 @@ For a zone that Meridian already signs, this only restores keys that are still i
   meridian zone key import example.com example.com.keys --passphrase-file passphrase`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || len(args)+len(ksks)+len(zsks) < 2 {
-				return zoneAnd("at least one key FILE")(cmd, args)
+				return zoneAndOneArg("at least one key FILE")(cmd, args)
 			}
 			return nil
 		},
@@ -50,39 +50,39 @@ For a zone that Meridian already signs, this only restores keys that are still i
 			if in.Files, err = readKeyFiles(cmd, map[string][]string{"": args[1:], "ksk": ksks, "zsk": zsks}); err != nil {
 				return err
 			}
-			if w.rehearse.on { // the request is printed
+			if w.dryRun.enabled { // the request is printed
 				for i := range in.Files {
 					in.Files[i].Content = "(hidden)"
 				}
 			} else if in.Passphrase, err = secret.read(cmd); err != nil {
 				return err
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *client) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				var params api.ImportZoneKeysParams
-				if in.Policy, params.IfMatch, err = settings.edit(cmd, conn, args[0]); err != nil {
+				if in.Policy, params.IfMatch, err = settings.mergedPolicy(cmd, conn, args[0]); err != nil {
 					return nil, err
 				}
-				conn.long(ctx, time.Minute)
+				conn.extendTimeout(ctx, time.Minute)
 				return conn.ImportZoneKeys(ctx, args[0], &params, in)
 			})
 		},
 	}
-	settings.add(c)
-	secret.flag(c)
-	c.Flags().BoolVar(&secret.ask, "passphrase", false, "prompt for the backup's passphrase")
+	settings.addFlags(c)
+	secret.addFileFlag(c)
+	c.Flags().BoolVar(&secret.prompt, "passphrase", false, "prompt for the backup's passphrase")
 	c.Flags().StringArrayVar(&ksks, "ksk", nil, "PEM file of a KSK or combined key")
 	c.Flags().StringArrayVar(&zsks, "zsk", nil, "PEM file of a ZSK")
-	return w.flags(c)
+	return w.addFlags(c)
 }
 
 // maxKeyFileSize is the API's limit on a whole import, in bytes.
-const maxKeyFile = 64 << 10
+const maxKeyFileSize = 64 << 10
 
 // readKeyFiles reads the key files named for each role: "ksk", "zsk", or "" if unspecified.
 func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.KeyFile, _ error) {
 	for _, role := range slices.Sorted(maps.Keys(byRole)) {
-		for _, name := range withOtherHalves(byRole[role]) {
-			if info, err := os.Stat(name); err == nil && (info.IsDir() || info.Size() > maxKeyFile) {
+		for _, name := range expandBINDKeyFiles(byRole[role]) {
+			if info, err := os.Stat(name); err == nil && (info.IsDir() || info.Size() > maxKeyFileSize) {
 				return nil, fmt.Errorf("%s is not a key file; name the K*.private or *.pem files of the zone's active keys", name)
 			}
 			text, err := readText(cmd, name)
@@ -96,7 +96,7 @@ func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.K
 }
 
 // expandBINDKeyFiles replaces any file of a BIND key, or its base name, with its .key and .private files.
-func withOtherHalves(names []string) (list []string) {
+func expandBINDKeyFiles(names []string) (list []string) {
 	for _, name := range names {
 		base := name
 		if extension := filepath.Ext(name); slices.Contains([]string{".key", ".private", ".state"}, extension) {
@@ -112,8 +112,8 @@ func withOtherHalves(names []string) (list []string) {
 	return slices.Compact(list)
 }
 
-func zoneKeyExport(g *globals) *cobra.Command {
-	var secret passphrase
+func zoneKeyExportCommand(g *globalFlags) *cobra.Command {
+	var secret passphraseSource
 	var format string
 	c := &cobra.Command{
 		Use:   "export ZONE FILE|DIRECTORY",
@@ -125,19 +125,19 @@ Restore them with meridian zone key import, and export again after each rollover
 as they are, and Knot DNS with keymgr import-bind. Existing files are never overwritten.`,
 		Example: `  meridian zone key export example.com example.com.keys --passphrase-file passphrase
   meridian zone key export example.com keys --format bind`,
-		Args: zoneAnd("a FILE or DIRECTORY"), ValidArgsFunction: complete(g, zoneNames),
+		Args: zoneAndOneArg("a FILE or DIRECTORY"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			conn.long(cmd.Context(), time.Minute)
+			conn.extendTimeout(cmd.Context(), time.Minute)
 			var files map[string][]byte
 			switch strings.ToLower(format) {
 			case "backup":
-				files, err = conn.keyBackup(cmd, args[0], args[1], secret)
+				files, err = conn.exportKeyBackup(cmd, args[0], args[1], secret)
 			case "bind":
-				files, err = conn.bindKeys(cmd.Context(), args[0], args[1])
+				files, err = conn.exportBINDKeys(cmd.Context(), args[0], args[1])
 			default:
 				err = fmt.Errorf("--format must be backup or bind, not %q", format)
 			}
@@ -147,14 +147,14 @@ as they are, and Knot DNS with keymgr import-bind. Existing files are never over
 			return writeKeyFiles(cmd, g, files)
 		},
 	}
-	secret.flag(c)
-	c.Flags().BoolVar(&secret.ask, "passphrase", false, "prompt for a passphrase")
+	secret.addFileFlag(c)
+	c.Flags().BoolVar(&secret.prompt, "passphrase", false, "prompt for a passphrase")
 	c.Flags().StringVar(&format, "format", "backup", "backup (encrypted) or bind (unencrypted)")
 	return c
 }
 
 // exportKeyBackup fetches a zone's keys, encrypted under the passphrase, and returns them as the content of file.
-func (c *client) keyBackup(cmd *cobra.Command, zone, file string, secret passphrase) (map[string][]byte, error) {
+func (c *apiClient) exportKeyBackup(cmd *cobra.Command, zone, file string, secret passphraseSource) (map[string][]byte, error) {
 	text, err := secret.read(cmd)
 	if err != nil {
 		return nil, err
@@ -162,7 +162,7 @@ func (c *client) keyBackup(cmd *cobra.Command, zone, file string, secret passphr
 	if text == "" {
 		return nil, errors.New("a key backup needs a passphrase: use --passphrase, --passphrase-file or " + passphraseVariable)
 	}
-	r, err := read(c.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
+	r, err := readResponse(c.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
 	if err != nil {
 		return nil, err
 	}
@@ -171,8 +171,8 @@ func (c *client) keyBackup(cmd *cobra.Command, zone, file string, secret passphr
 
 // exportBINDKeys returns a zone's keys as BIND key files by path, and creates their directory. It fetches a backup
 // under a throwaway passphrase and decrypts it locally.
-func (c *client) bindKeys(ctx context.Context, zone, dir string) (map[string][]byte, error) {
-	status, _, err := decode[api.Dnssec](read(c.GetDnssec(ctx, zone)))
+func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[string][]byte, error) {
+	status, _, err := decode[api.Dnssec](readResponse(c.GetDnssec(ctx, zone)))
 	switch {
 	case err != nil:
 		return nil, err
@@ -182,7 +182,7 @@ func (c *client) bindKeys(ctx context.Context, zone, dir string) (map[string][]b
 		return nil, fmt.Errorf("zone %s is in a rollover, which another server cannot continue safely; finish it first", zone)
 	}
 	secret := rand.Text()
-	file, r, err := decode[backup.ZoneKeys](read(c.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
+	file, r, err := decode[backup.ZoneKeys](readResponse(c.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
 	if err != nil {
 		return nil, err
 	}
@@ -205,22 +205,22 @@ func (c *client) bindKeys(ctx context.Context, zone, dir string) (map[string][]b
 }
 
 // writeKeyFiles writes all of the files or none.
-func writeKeyFiles(cmd *cobra.Command, g *globals, files map[string][]byte) error {
+func writeKeyFiles(cmd *cobra.Command, g *globalFlags, files map[string][]byte) error {
 	out := cmd.OutOrStdout()
 	if text, ok := files["-"]; ok {
-		_, err := verbatim(out).Write(text)
+		_, err := unescapedWriter(out).Write(text)
 		return err
 	}
 	names := slices.Sorted(maps.Keys(files))
 	for i, name := range names {
-		if err := createPrivate(name, files[name]); err != nil {
+		if err := createPrivateFile(name, files[name]); err != nil {
 			for _, written := range names[:i] {
 				os.Remove(written)
 			}
 			return err
 		}
 	}
-	if done, err := g.structure(out, map[string]any{"files": names}); done || err != nil {
+	if done, err := g.printStructuredValue(out, map[string]any{"files": names}); done || err != nil {
 		return err
 	}
 	for _, name := range names {
@@ -230,7 +230,7 @@ func writeKeyFiles(cmd *cobra.Command, g *globals, files map[string][]byte) erro
 }
 
 // createPrivateFile writes a new file with mode 0600. It fails if the file exists.
-func createPrivate(name string, text []byte) error {
+func createPrivateFile(name string, text []byte) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%s already exists; remove it or choose another name", name)

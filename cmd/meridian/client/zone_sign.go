@@ -16,21 +16,21 @@ import (
 )
 
 // signingPolicyFlags holds the flags that edit a signing policy.
-type policyFlags struct {
+type signingPolicyFlags struct {
 	given  api.SigningPolicy
 	keyTTL string
 }
 
 // signingPolicyField binds a string field of a signing policy to a flag.
-type policyFlag struct {
+type signingPolicyField struct {
 	name  string
 	field *string
 	usage string
 }
 
 // signingPolicyFields returns the string fields of p that flags can set.
-func policyFields(p *api.SigningPolicy) []policyFlag {
-	return []policyFlag{
+func signingPolicyFields(p *api.SigningPolicy) []signingPolicyField {
+	return []signingPolicyField{
 		{"algorithm", &p.Algorithm, "ecdsap256sha256 (13, the default), ed25519 (15) or rsasha256 (8)"},
 		{"keys", &p.Keys, "combined (the default), or split for a KSK and a ZSK"},
 		{"denial", &p.Denial, "nsec (the default), compact or nsec3"},
@@ -43,8 +43,8 @@ func policyFields(p *api.SigningPolicy) []policyFlag {
 	}
 }
 
-func (f *policyFlags) add(c *cobra.Command) {
-	for _, flag := range policyFields(&f.given) {
+func (f *signingPolicyFlags) addFlags(c *cobra.Command) {
+	for _, flag := range signingPolicyFields(&f.given) {
 		c.Flags().StringVar(flag.field, flag.name, "", flag.usage)
 	}
 	c.Flags().StringVar(&f.keyTTL, "key-ttl", "", "TTL of DNSKEY records (default the SOA's TTL, at most 1h)")
@@ -54,15 +54,15 @@ func (f *policyFlags) add(c *cobra.Command) {
 
 // mergedPolicy fetches a zone's signing policy and overrides it with the flags that were passed. The revision is for
 // If-Match.
-func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api.SigningPolicy, revision string, _ error) {
-	status, r, err := decode[api.Dnssec](read(conn.GetDnssec(cmd.Context(), zone)))
+func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, zone string) (p api.SigningPolicy, revision string, _ error) {
+	status, r, err := decode[api.Dnssec](readResponse(conn.GetDnssec(cmd.Context(), zone)))
 	if err != nil {
 		return p, "", err
 	}
 	p = status.Policy
 	p.Name = status.Zone
-	changed, given := cmd.Flags().Changed, policyFields(&f.given)
-	for i, flag := range policyFields(&p) {
+	changed, given := cmd.Flags().Changed, signingPolicyFields(&f.given)
+	for i, flag := range signingPolicyFields(&p) {
 		text, lifetime := *given[i].field, strings.HasSuffix(flag.name, "-lifetime")
 		if (lifetime || flag.name == "validity") && strings.HasSuffix(text, "M") {
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: --%s %s means minutes, not months; for months, run this again with days, such as 180d\n", flag.name, text)
@@ -72,7 +72,7 @@ func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api
 		case lifetime && text == "unlimited", flag.name == "margin" && text == "10%":
 			*flag.field = "" // the default
 		default:
-			*flag.field = plainDuration(strings.ToLower(text))
+			*flag.field = daysToHours(strings.ToLower(text))
 		}
 	}
 	if changed("key-ttl") {
@@ -81,19 +81,19 @@ func (f *policyFlags) edit(cmd *cobra.Command, conn *client, zone string) (p api
 		}
 	}
 	if changed("parent") {
-		p.Parent.Servers = trimmed(f.given.Parent.Servers)
+		p.Parent.Servers = trimEach(f.given.Parent.Servers)
 		if p.Parent.None = slices.EqualFunc(p.Parent.Servers, []string{"none"}, strings.EqualFold); p.Parent.None {
 			p.Parent.Servers = nil
 		}
 	}
 	if changed("other-signer") {
-		p.OtherSigners = trimmed(f.given.OtherSigners)
+		p.OtherSigners = trimEach(f.given.OtherSigners)
 	}
 	return p, r.revision(), nil
 }
 
 // daysToHours rewrites a duration such as "90d" in hours, which older nodes require. It returns other text unchanged.
-func plainDuration(text string) string {
+func daysToHours(text string) string {
 	var d policy.Duration
 	if strings.HasSuffix(text, "d") && d.UnmarshalText([]byte(text)) == nil {
 		return fmt.Sprintf("%.0fh", time.Duration(d).Hours())
@@ -103,54 +103,54 @@ func plainDuration(text string) string {
 
 // signingWrite holds the flags shared by the commands that change a zone's DNSSEC signing.
 type signingWrite struct {
-	g        *globals
-	rehearse *dry
-	title    string // --draft: create a draft with this title instead
+	g      *globalFlags
+	dryRun *dryRunner
+	title  string // --draft: create a draft with this title instead
 }
 
-func (w *signingWrite) draftFlag(c *cobra.Command) {
+func (w *signingWrite) addDraftFlag(c *cobra.Command) {
 	c.Flags().StringVar(&w.title, "draft", "", "create a draft with this `TITLE` instead, for others to approve")
 }
 
 // addFlags adds --dry-run, --reason and zone completion to c, and returns c.
-func (w *signingWrite) flags(c *cobra.Command) *cobra.Command {
-	c.ValidArgsFunction = complete(w.g, zoneNames)
-	w.rehearse = dryFlag(c)
-	reasonFlag(c, w.g)
+func (w *signingWrite) addFlags(c *cobra.Command) *cobra.Command {
+	c.ValidArgsFunction = completeArgs(w.g, zoneNames)
+	w.dryRun = addDryRunFlag(c)
+	addReasonFlag(c, w.g)
 	return c
 }
 
 // send makes a write call, and then prints the zone's DNSSEC state.
-func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.Context, *client) (*http.Response, error)) error {
+func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.Context, *apiClient) (*http.Response, error)) error {
 	conn, err := w.g.connect()
 	if err != nil {
 		return err
 	}
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	bound := func() (*http.Response, error) { return call(ctx, conn) }
-	if done, err := w.rehearse.show(cmd, w.g, conn, bound, "the signing of zone "+zone); done || err != nil {
+	if done, err := w.dryRun.preview(cmd, w.g, conn, bound, "the signing of zone "+zone); done || err != nil {
 		return err
 	}
-	result, r, err := decode[api.WriteResult](read(bound()))
+	result, r, err := decode[api.WriteResult](readResponse(bound()))
 	if err != nil {
-		return fromFlags(err)
+		return withoutLineNumbers(err)
 	}
-	if done, err := w.g.structured(out, r.body); done || err != nil {
+	if done, err := w.g.printStructured(out, r.body); done || err != nil {
 		return err
 	}
-	status, _, err := decode[api.Dnssec](read(conn.GetDnssec(ctx, zone)))
+	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(ctx, zone)))
 	if err != nil {
 		return fmt.Errorf("the change was made, but the zone's status cannot be read: %w", err)
 	}
 	status.Warnings = slices.DeleteFunc(status.Warnings, func(text string) bool { return slices.Contains(result.Warnings, text) })
 	printSigningState(out, status)
-	printAfter(out, result.Nodes, result.Unpublished, result.Warnings)
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", Quote(status.Zone))
 	return nil
 }
 
-func zoneSign(g *globals) *cobra.Command {
-	var settings policyFlags
+func zoneSignCommand(g *globalFlags) *cobra.Command {
+	var settings signingPolicyFlags
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
 		Use:   "sign ZONE",
@@ -163,10 +163,10 @@ An empty value restores a default. A new algorithm or key scheme starts a rollov
 
 To move in a zone that already has a DS record, see meridian zone key --help.`,
 		Example: "  meridian zone sign example.com\n  meridian zone sign example.com --keys split --zsk-lifetime 90d",
-		Args:    exactly("ZONE", "from meridian zone list"),
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.send(cmd, args[0], func(ctx context.Context, conn *client) (*http.Response, error) {
-				p, revision, err := settings.edit(cmd, conn, args[0])
+			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				p, revision, err := settings.mergedPolicy(cmd, conn, args[0])
 				if err != nil {
 					return nil, err
 				}
@@ -174,11 +174,11 @@ To move in a zone that already has a DS record, see meridian zone key --help.`,
 			})
 		},
 	}
-	settings.add(c)
-	return w.flags(c)
+	settings.addFlags(c)
+	return w.addFlags(c)
 }
 
-func zoneUnsign(g *globals) *cobra.Command {
+func zoneUnsignCommand(g *globalFlags) *cobra.Command {
 	var moved, yes bool
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -192,22 +192,22 @@ Use --moved once the parent delegates the zone to another provider. The DS recor
 and answers stay signed. You can delete the zone one largest TTL after the parent has
 stopped delegating to Meridian.`,
 		Example: "  meridian zone unsign example.com\n  meridian zone unsign example.com --moved",
-		Args:    exactly("ZONE", "from meridian zone list"),
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("draft") {
-				return sendDraft(cmd, g, w.rehearse, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
+				return sendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
 			}
 			question := "This turns DNSSEC off for " + args[0] + " once its parent has removed the DS records."
-			if err := Confirm(cmd, yes || moved || w.rehearse.on || !onTerminal(cmd.InOrStdin()), question); err != nil {
+			if err := Confirm(cmd, yes || moved || w.dryRun.enabled || !isTerminal(cmd.InOrStdin()), question); err != nil {
 				return err
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *client) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				return conn.UnsignZone(ctx, args[0], &api.UnsignZoneParams{Moved: moved})
 			})
 		},
 	}
 	c.Flags().BoolVar(&moved, "moved", false, "another provider serves the zone now; leave its DS records alone")
-	yesFlag(c, &yes)
-	w.draftFlag(c)
-	return w.flags(c)
+	addYesFlag(c, &yes)
+	w.addDraftFlag(c)
+	return w.addFlags(c)
 }

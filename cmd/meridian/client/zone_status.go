@@ -19,13 +19,13 @@ import (
 var signingStates = []string{"unsigned", "signing", "waiting-for-ds", "secure", "rolling", "leaving"}
 
 // signingPollInterval is the initial interval at which zone status --wait polls.
-const signingPoll = 250 * time.Millisecond
+const signingPollInterval = 250 * time.Millisecond
 
-func stateText(state string) string {
+func signingStateText(state string) string {
 	return strings.Replace(state, "waiting-for-ds", "waiting for DS", 1)
 }
 
-func zoneStatus(g *globals) *cobra.Command {
+func zoneStatusCommand(g *globalFlags) *cobra.Command {
 	var state string
 	var limit time.Duration
 	c := &cobra.Command{
@@ -36,18 +36,18 @@ server of its parent.
 
 The states are ` + strings.Join(signingStates, ", ") + ".",
 		Example: "  meridian zone status example.com\n  meridian zone status example.com --wait secure --max-wait 48h",
-		Args:    exactly("ZONE", "from meridian zone list"), ValidArgsFunction: complete(g, zoneNames),
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if state != "" && !slices.Contains(signingStates, state) {
 				return fmt.Errorf("--wait must be one of %s, not %q", strings.Join(signingStates, ", "), state)
 			}
 			progress := cmd.ErrOrStderr()
-			if !onTerminal(progress) {
+			if !isTerminal(progress) {
 				progress = io.Discard
 			}
-			return present(cmd, g, func(ctx context.Context, conn *client) (*http.Response, error) {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				if state != "" {
-					if err := conn.awaitSigning(ctx, progress, args[0], state, limit); err != nil {
+					if err := conn.awaitSigningState(ctx, progress, args[0], state, limit); err != nil {
 						return nil, err
 					}
 				}
@@ -62,10 +62,10 @@ The states are ` + strings.Join(signingStates, ", ") + ".",
 
 // awaitSigningState polls until the zone reaches the given DNSSEC state, and prints changes to progress. A limit of 0
 // means no timeout.
-func (c *client) awaitSigning(ctx context.Context, progress io.Writer, zone, state string, limit time.Duration) error {
+func (c *apiClient) awaitSigningState(ctx context.Context, progress io.Writer, zone, state string, limit time.Duration) error {
 	var shown string
 	for began := time.Now(); ; {
-		status, _, err := decode[api.Dnssec](read(c.GetDnssec(ctx, zone)))
+		status, _, err := decode[api.Dnssec](readResponse(c.GetDnssec(ctx, zone)))
 		if err != nil || status.State == state {
 			return err
 		}
@@ -75,17 +75,17 @@ func (c *client) awaitSigning(ctx context.Context, progress io.Writer, zone, sta
 			fmt.Fprint(progress, shown)
 		}
 		if limit > 0 && time.Since(began) >= limit {
-			return fmt.Errorf("zone %s is still %s after %v; see meridian zone status %[1]s", status.Zone, stateText(status.State), limit)
+			return fmt.Errorf("zone %s is still %s after %v; see meridian zone status %[1]s", status.Zone, signingStateText(status.State), limit)
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(min(max(signingPoll, time.Since(began)/100), time.Minute)):
+		case <-time.After(min(max(signingPollInterval, time.Since(began)/100), time.Minute)):
 		}
 	}
 }
 
-func zoneDS(g *globals) *cobra.Command {
+func zoneDSCommand(g *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "ds ZONE",
 		Short: "Print the DS records for the parent zone",
@@ -93,13 +93,13 @@ func zoneDS(g *globals) *cobra.Command {
 
 This fails while a DS record would break resolvers that still hold unsigned answers.`,
 		Example: "  meridian zone ds example.com",
-		Args:    exactly("ZONE", "from meridian zone list"), ValidArgsFunction: complete(g, zoneNames),
+		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
-			status, _, err := decode[api.Dnssec](read(conn.GetDnssec(cmd.Context(), args[0])))
+			status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(cmd.Context(), args[0])))
 			switch {
 			case err != nil:
 				return err
@@ -108,13 +108,13 @@ This fails while a DS record would break resolvers that still hold unsigned answ
 			case status.State == "leaving":
 				return fmt.Errorf("zone %[1]s is leaving DNSSEC, so it has no DS record to publish; to cancel, run meridian zone sign %[1]s", status.Zone)
 			case len(status.Ds) == 0:
-				return fmt.Errorf("it is too early to publish a DS record: zone %s is waiting for %s", status.Zone, signingWait(status))
+				return fmt.Errorf("it is too early to publish a DS record: zone %s is waiting for %s", status.Zone, signingWaitText(status))
 			}
 			if status.DsWithoutKey {
 				status.Warnings = append(status.Warnings, status.Action)
 			}
 			printWarnings(cmd.ErrOrStderr(), status.Warnings)
-			done, err := g.structure(cmd.OutOrStdout(), map[string]any{"zone": status.Zone, "ds": status.Ds})
+			done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{"zone": status.Zone, "ds": status.Ds})
 			if !done && err == nil {
 				_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(status.Ds, "\n"))
 			}
@@ -124,22 +124,22 @@ This fails while a DS record would break resolvers that still hold unsigned answ
 }
 
 // signingWaitText describes what a zone's signing is waiting for, and until when.
-func signingWait(s api.Dnssec) string {
+func signingWaitText(s api.Dnssec) string {
 	if s.Until.IsZero() {
 		return s.Waiting
 	}
-	return s.Waiting + ", until " + second(s.Until)
+	return s.Waiting + ", until " + formatTime(s.Until)
 }
 
 func printSigningState(w io.Writer, s api.Dnssec) {
-	fmt.Fprintf(w, "Zone %s is %s.\n", both(s.Zone), stateText(s.State))
+	fmt.Fprintf(w, "Zone %s is %s.\n", withUnicodeName(s.Zone), signingStateText(s.State))
 	if len(s.NextSteps) > 0 {
 		fmt.Fprintf(w, "Step: %s (then %s).\n", s.Step, strings.Join(s.NextSteps, ", "))
 	} else if s.State == "rolling" {
 		fmt.Fprintf(w, "Step: %s (the last).\n", s.Step)
 	}
 	if s.Waiting != "" {
-		fmt.Fprintf(w, "Waiting for %s.\n", signingWait(s))
+		fmt.Fprintf(w, "Waiting for %s.\n", signingWaitText(s))
 	}
 	if s.Action != "" {
 		fmt.Fprintf(w, "Action needed: %s\n", s.Action)
@@ -171,7 +171,7 @@ func printSigningStatus(w io.Writer, s api.Dnssec) {
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w)
-		table(w, []string{"PARENT SERVER", "DS FOR KEYS"}, rows)
+		printTable(w, []string{"PARENT SERVER", "DS FOR KEYS"}, rows)
 	}
 	if s.Parent.Problem != "" {
 		problems = append(problems, s.Parent.Problem)
@@ -182,20 +182,20 @@ func printSigningStatus(w io.Writer, s api.Dnssec) {
 func printZoneKeys(w io.Writer, s api.Dnssec) {
 	var rows [][]string
 	for _, k := range s.Keys {
-		ends := whenOrDash(k.RollsAt)
+		ends := formatTimeOrDash(k.RollsAt)
 		if k.Retiring {
 			ends = "in this rollover"
 		}
-		rows = append(rows, []string{strconv.Itoa(k.Tag), k.Role, k.Algorithm, keyUse(k), ends})
+		rows = append(rows, []string{strconv.Itoa(k.Tag), k.Role, k.Algorithm, keyUseText(k), ends})
 	}
 	for _, k := range s.Foreign {
-		rows = append(rows, []string{strconv.Itoa(k.Tag), "foreign", k.Algorithm, k.Type, whenOrDash(k.DropAt)})
+		rows = append(rows, []string{strconv.Itoa(k.Tag), "foreign", k.Algorithm, k.Type, formatTimeOrDash(k.DropAt)})
 	}
-	table(w, []string{"KEY", "ROLE", "ALGORITHM", "USE", "RETIRES"}, rows)
+	printTable(w, []string{"KEY", "ROLE", "ALGORITHM", "USE", "RETIRES"}, rows)
 }
 
 // keyUseText lists whether a key is published and what it signs.
-func keyUse(k api.ZoneKey) string {
+func keyUseText(k api.ZoneKey) string {
 	var uses []string
 	if k.Published {
 		uses = append(uses, "published")

@@ -28,7 +28,7 @@ var (
 )
 
 // bindAnchorsToRecords rewrites trust anchors in the syntax of BIND and delv as zone file records.
-func bindRecords(text string) string {
+func bindAnchorsToRecords(text string) string {
 	var records strings.Builder
 	for _, m := range bindAnchor.FindAllStringSubmatch(text, -1) {
 		zone, typ := m[1], "DNSKEY"
@@ -46,7 +46,7 @@ func bindRecords(text string) string {
 var digestSizes = map[uint8]int{dns.SHA1: 40, dns.SHA256: 64, dns.SHA384: 96}
 
 // validateAnchor rejects a truncated or mistyped anchor, which would make a valid zone look bogus.
-func checkWhole(rr dns.RR) error {
+func validateAnchor(rr dns.RR) error {
 	wire := make([]byte, dns.Len(rr)+1)
 	end, err := dns.PackRR(rr, wire, 0, nil, false)
 	if err != nil {
@@ -66,13 +66,13 @@ func checkWhole(rr dns.RR) error {
 // ParseAnchors reads DS and DNSKEY records in master-file form, or BIND's trust-anchors clause.
 func ParseAnchors(text string) (Anchors, error) {
 	if bindClause.MatchString(text) {
-		text = bindRecords(text)
+		text = bindAnchorsToRecords(text)
 	}
 	anchors := Anchors{}
 	parser := dns.NewZoneParser(strings.NewReader(zonefile.TidyKeys(text)), ".", "")
 	parser.SetDefaultTTL(0)
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
-		if err := checkWhole(rr); err != nil {
+		if err := validateAnchor(rr); err != nil {
 			return nil, fmt.Errorf("a record of %s is damaged: %w", rr.Header().Name, err)
 		}
 		if key, ok := rr.(*dns.DNSKEY); ok {

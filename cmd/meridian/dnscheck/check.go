@@ -69,7 +69,7 @@ func Check(ctx context.Context, zone policy.Name, options Options) (*Report, err
 		}
 		path = append(path, top)
 	}
-	err := c.enter(ctx, top, c.Anchors[top.FQDN()])
+	err := c.addLink(ctx, top, c.Anchors[top.FQDN()])
 	for _, name := range slices.Backward(path) {
 		if err == nil && c.report.Result != Bogus {
 			err = c.descend(ctx, name)
@@ -87,7 +87,7 @@ func Check(ctx context.Context, zone policy.Name, options Options) (*Report, err
 
 // addProblem records a validation error, if err is not nil, and makes a secure result bogus. An insecure result stays,
 // because resolvers ignore errors below an insecure delegation.
-func (c *checker) reject(err error) {
+func (c *checker) addProblem(err error) {
 	if err == nil {
 		return
 	}
@@ -100,22 +100,22 @@ func (c *checker) reject(err error) {
 // descend follows the chain of trust down to name, one label below the previous name. It adds a link only if name
 // starts a zone.
 func (c *checker) descend(ctx context.Context, name policy.Name) error {
-	response, err := ask(ctx, c.Resolver, name.FQDN(), dns.TypeDS)
+	response, err := queryUnvalidated(ctx, c.Resolver, name.FQDN(), dns.TypeDS)
 	if err != nil {
 		return err
 	}
-	if ds := pick(response.Answer, name.FQDN(), dns.TypeDS); len(ds.records) > 0 {
+	if ds := extractRRset(response.Answer, name.FQDN(), dns.TypeDS); len(ds.records) > 0 {
 		_, err := ds.verify(c.keys)
-		c.reject(err)
-		return c.enter(ctx, name, only[*dns.DS](ds.records))
+		c.addProblem(err)
+		return c.addLink(ctx, name, recordsOfType[*dns.DS](ds.records))
 	}
-	soa, err := lookup(ctx, c.Resolver, name.FQDN(), dns.TypeSOA)
+	soa, err := lookupRRset(ctx, c.Resolver, name.FQDN(), dns.TypeSOA)
 	switch {
 	case err != nil:
 		return err
 	case len(soa.records) > 0:
-		c.endChain(name, response)
-		return c.enter(ctx, name, nil)
+		c.checkInsecureDelegation(name, response)
+		return c.addLink(ctx, name, nil)
 	case name == c.report.Zone:
 		return fmt.Errorf("%s finds no zone %s; check the name and its delegation", c.Resolver, name)
 	}
@@ -124,42 +124,42 @@ func (c *checker) descend(ctx context.Context, name policy.Name) error {
 
 // checkInsecureDelegation verifies the parent's proof that a zone has no DS record, and marks the result insecure or
 // bogus.
-func (c *checker) endChain(zone policy.Name, response *dns.Msg) {
+func (c *checker) checkInsecureDelegation(zone policy.Name, response *dns.Msg) {
 	if c.report.Result != Secure {
 		return
 	}
-	sets := proofs(response)
+	sets := denialRRsets(response)
 	if len(sets) == 0 || response.Rcode == dns.RcodeNameError {
-		c.reject(fmt.Errorf("the signed parent does not prove that %s is an unsigned delegation", zone))
+		c.addProblem(fmt.Errorf("the signed parent does not prove that %s is an unsigned delegation", zone))
 	}
 	for _, set := range sets {
 		_, err := set.verify(c.keys)
-		c.reject(err)
+		c.addProblem(err)
 	}
 	if c.report.Result == Secure {
 		c.report.Result = Insecure
-		c.reject(fmt.Errorf("%s has no DS record at its parent; if you have just added one, %s may have cached its absence, so try again later", zone, c.Resolver))
+		c.addProblem(fmt.Errorf("%s has no DS record at its parent; if you have just added one, %s may have cached its absence, so try again later", zone, c.Resolver))
 	}
 }
 
 // addLink fetches a zone's keys, verifies them against the parent's DS records, and appends the zone to the chain.
-func (c *checker) enter(ctx context.Context, zone policy.Name, parent []*dns.DS) error {
-	set, err := lookup(ctx, c.Resolver, zone.FQDN(), dns.TypeDNSKEY)
+func (c *checker) addLink(ctx context.Context, zone policy.Name, parent []*dns.DS) error {
+	set, err := lookupRRset(ctx, c.Resolver, zone.FQDN(), dns.TypeDNSKEY)
 	if err != nil {
 		return err
 	}
 	if zone == policy.Root && len(set.signatures) == 0 {
 		return fmt.Errorf("%s returns no signed root keys; choose a resolver that supports DNSSEC", c.Resolver)
 	}
-	c.ds, c.keys = parent, only[*dns.DNSKEY](set.records)
+	c.ds, c.keys = parent, recordsOfType[*dns.DNSKEY](set.records)
 	link := Link{Zone: zone, DS: []uint16{}, Keys: keyTags(c.keys)}
 	if len(parent) > 0 {
 		link.Expires, err = set.verifyKeys(parent)
-		c.reject(err)
+		c.addProblem(err)
 	}
 	for _, ds := range parent {
 		link.DS = append(link.DS, ds.KeyTag)
-		used := slices.ContainsFunc(c.keys, func(key *dns.DNSKEY) bool { return matches(ds, key) })
+		used := slices.ContainsFunc(c.keys, func(key *dns.DNSKEY) bool { return dsMatchesKey(ds, key) })
 		if !used && err == nil && zone == c.report.Zone {
 			c.report.Warnings = append(c.report.Warnings, fmt.Sprintf("DS %d matches no key; keep it during a rollover or a move, because resolvers "+
 				"may have cached its key; meridian zone status says when a rollover is done with it", ds.KeyTag))

@@ -25,7 +25,7 @@ func must[T any](v T, err error) T {
 
 // signedZone returns a zone signed with a new key, and its DS record. The signatures are valid for an hour from now
 // plus offset.
-func signed(name, records string, denial policy.Denial, offset time.Duration) (text, ds string) {
+func signedZone(name, records string, denial policy.Denial, offset time.Duration) (text, ds string) {
 	apex := policy.MustName(name)
 	private, key, err := sign.Generate(dnskey.ECDSAP256, dnskey.FlagsKSK)
 	signing := &policy.Signing{Zone: apex, Denial: denial, Validity: policy.Duration(time.Hour), KeyTTL: 60,
@@ -67,33 +67,33 @@ func TestCheck(t *testing.T) {
 	var zones []peertest.Zone
 	var delegations string
 	for _, c := range cases {
-		text, ds := signed(c.name+".test", c.records, c.denial, c.offset)
+		text, ds := signedZone(c.name+".test", c.records, c.denial, c.offset)
 		damage := regexp.MustCompile(c.find)
 		zones = append(zones, peertest.Zone{Name: c.name + ".test", Text: damage.ReplaceAllString(text, c.put)})
 		delegations += c.name + " NS ns.invalid.\n" + damage.ReplaceAllString(ds, c.put)
 	}
-	parent, anchor := signed("test", delegations, policy.DenialNSEC, 0)
+	parent, anchor := signedZone("test", delegations, policy.DenialNSEC, 0)
 	server := peertest.NewNameserver(t, peertest.NSD)
 	server.Start(append(zones, peertest.Zone{Name: "test", Text: parent})...)
 	options := Options{Resolver: server.Addr, Anchors: must(ParseAnchors(anchor))}
-	expect := func(zone, result, says string) {
+	expect := func(zone, result, wantText string) {
 		t.Helper()
 		r, err := Check(t.Context(), policy.MustName(zone), options)
-		if err != nil || r.Result != result || len(r.Chain) != 2 || !strings.Contains(fmt.Sprint(r.Problems, r.Warnings), says) {
-			t.Errorf("%s: want %s and %q, got %+v, %v", zone, result, says, r, err)
+		if err != nil || r.Result != result || len(r.Chain) != 2 || !strings.Contains(fmt.Sprint(r.Problems, r.Warnings), wantText) {
+			t.Errorf("%s: want %s and %q, got %+v, %v", zone, result, wantText, r, err)
 		}
 	}
 	for _, c := range cases {
 		expect(c.name+".test", c.result, c.says)
 	}
-	for zone, says := range map[string]string{"missing.test": "finds no zone", "example.com": "no trust anchor"} {
-		if _, err := Check(t.Context(), policy.MustName(zone), options); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: want %q, got %v", zone, says, err)
+	for zone, wantText := range map[string]string{"missing.test": "finds no zone", "example.com": "no trust anchor"} {
+		if _, err := Check(t.Context(), policy.MustName(zone), options); err == nil || !strings.Contains(err.Error(), wantText) {
+			t.Errorf("%s: want %q, got %v", zone, wantText, err)
 		}
 	}
 
 	second := peertest.NewNameserver(t, peertest.NSD)
-	text, _ := signed("good.test", "", policy.DenialNSEC, 0)
+	text, _ := signedZone("good.test", "", policy.DenialNSEC, 0)
 	second.Start(peertest.Zone{Name: "good.test", Text: text})
 	options.Servers = []string{second.Addr}
 	expect("good.test", Bogus, "answers from "+server.Addr+" with keys from "+second.Addr)

@@ -13,9 +13,9 @@ const queryTimeout = 3 * time.Second
 
 // exchange sends a query, and repeats it over TCP if the response is truncated or lost. checkingDisabled sets the CD
 // bit.
-func exchange(ctx context.Context, server, name string, typ uint16, unchecked bool) (response *dns.Msg, err error) {
+func exchange(ctx context.Context, server, name string, typ uint16, checkingDisabled bool) (response *dns.Msg, err error) {
 	query := new(dns.Msg).SetQuestion(name, typ).SetEdns0(1232, true)
-	query.CheckingDisabled = unchecked
+	query.CheckingDisabled = checkingDisabled
 	for _, network := range []string{"udp", "tcp"} {
 		client := dns.Client{Net: network, Timeout: queryTimeout}
 		if response, _, err = client.ExchangeContext(ctx, query, server); err == nil && !response.Truncated {
@@ -30,7 +30,7 @@ func exchange(ctx context.Context, server, name string, typ uint16, unchecked bo
 
 // queryUnvalidated sends a query with the CD bit set, so that a resolver also returns records that it would reject. Any
 // RCODE but NOERROR and NXDOMAIN is an error.
-func ask(ctx context.Context, server, name string, typ uint16) (*dns.Msg, error) {
+func queryUnvalidated(ctx context.Context, server, name string, typ uint16) (*dns.Msg, error) {
 	response, err := exchange(ctx, server, name, typ, true)
 	if err == nil && response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError {
 		return nil, fmt.Errorf("%s answered %s %s with %s", server, name, dns.Type(typ), dns.RcodeToString[response.Rcode])
@@ -39,12 +39,12 @@ func ask(ctx context.Context, server, name string, typ uint16) (*dns.Msg, error)
 }
 
 // lookupRRset queries a server for one RRset, which may be empty.
-func lookup(ctx context.Context, server, name string, typ uint16) (rrset, error) {
-	response, err := ask(ctx, server, name, typ)
+func lookupRRset(ctx context.Context, server, name string, typ uint16) (rrset, error) {
+	response, err := queryUnvalidated(ctx, server, name, typ)
 	if err != nil {
 		return rrset{}, err
 	}
-	return pick(response.Answer, name, typ), nil
+	return extractRRset(response.Answer, name, typ), nil
 }
 
 // rrset is a record set with its signatures.
@@ -58,7 +58,7 @@ type rrset struct {
 func (s rrset) String() string { return s.name + " " + dns.Type(s.typ).String() }
 
 // extractRRset collects an RRset and its signatures from a section of a response.
-func pick(section []dns.RR, name string, typ uint16) rrset {
+func extractRRset(section []dns.RR, name string, typ uint16) rrset {
 	set := rrset{name: name, typ: typ}
 	for _, rr := range section {
 		if !strings.EqualFold(rr.Header().Name, name) {
@@ -74,7 +74,7 @@ func pick(section []dns.RR, name string, typ uint16) rrset {
 }
 
 // recordsOfType returns the records that have the Go type T.
-func only[T dns.RR](records []dns.RR) (found []T) {
+func recordsOfType[T dns.RR](records []dns.RR) (found []T) {
 	for _, rr := range records {
 		if record, ok := rr.(T); ok {
 			found = append(found, record)

@@ -23,9 +23,9 @@ func (s rrset) verify(keys []*dns.DNSKEY) (expires time.Time, err error) {
 			if key.KeyTag() != signature.KeyTag || key.Algorithm != signature.Algorithm {
 				continue
 			}
-			fault := s.fault(signature, key)
+			fault := s.signatureProblem(signature, key)
 			if fault == "" {
-				return moment(signature.Expiration), nil
+				return signatureTime(signature.Expiration), nil
 			}
 			err = fmt.Errorf("the signature of %s by key %d %s", s, signature.KeyTag, fault)
 		}
@@ -37,31 +37,31 @@ func (s rrset) verify(keys []*dns.DNSKEY) (expires time.Time, err error) {
 }
 
 // signatureProblem describes why a signature by key is invalid, or returns "" if it is valid.
-func (s rrset) fault(signature *dns.RRSIG, key *dns.DNSKEY) string {
+func (s rrset) signatureProblem(signature *dns.RRSIG, key *dns.DNSKEY) string {
 	switch err, now := signature.Verify(key, s.records), time.Now(); {
 	case err != nil:
 		return "does not verify: " + strings.TrimPrefix(err.Error(), "dns: ")
 	case signature.ValidityPeriod(now):
 		return ""
-	case now.Before(moment(signature.Inception)):
-		return "is not valid until " + moment(signature.Inception).Format(time.RFC3339) + "; check the clocks"
+	case now.Before(signatureTime(signature.Inception)):
+		return "is not valid until " + signatureTime(signature.Inception).Format(time.RFC3339) + "; check the clocks"
 	}
-	return "expired at " + moment(signature.Expiration).Format(time.RFC3339)
+	return "expired at " + signatureTime(signature.Expiration).Format(time.RFC3339)
 }
 
 // signatureTime converts an RRSIG's inception or expiration to a time.
-func moment(seconds uint32) time.Time { return time.Unix(int64(seconds), 0).UTC() }
+func signatureTime(seconds uint32) time.Time { return time.Unix(int64(seconds), 0).UTC() }
 
 // verifyKeys checks a DNSKEY set against the parent's DS records. Strict resolvers need a valid key for each algorithm
 // in the DS set.
 func (s rrset) verifyKeys(parent []*dns.DS) (expires time.Time, err error) {
-	keys := only[*dns.DNSKEY](s.records)
+	keys := recordsOfType[*dns.DNSKEY](s.records)
 	if len(keys) == 0 {
 		return expires, fmt.Errorf("%s has a DS record but no DNSKEY; sign the zone with that key, or remove the DS", s.name)
 	}
 	for _, ds := range parent {
 		entries := slices.DeleteFunc(slices.Clone(keys), func(key *dns.DNSKEY) bool {
-			return key.Algorithm != ds.Algorithm || !slices.ContainsFunc(parent, func(ds *dns.DS) bool { return matches(ds, key) })
+			return key.Algorithm != ds.Algorithm || !slices.ContainsFunc(parent, func(ds *dns.DS) bool { return dsMatchesKey(ds, key) })
 		})
 		if len(entries) == 0 {
 			return expires, fmt.Errorf("DS %d (algorithm %d) of %s matches none of its keys %v; correct the DS or trust anchor",
@@ -74,7 +74,7 @@ func (s rrset) verifyKeys(parent []*dns.DS) (expires time.Time, err error) {
 	return expires, err
 }
 
-func matches(ds *dns.DS, key *dns.DNSKEY) bool {
+func dsMatchesKey(ds *dns.DS, key *dns.DNSKEY) bool {
 	own := key.ToDS(ds.DigestType)
 	return own != nil && own.KeyTag == ds.KeyTag && own.Algorithm == ds.Algorithm && strings.EqualFold(own.Digest, ds.Digest)
 }
@@ -89,28 +89,28 @@ func keyTags(keys []*dns.DNSKEY) []uint16 {
 }
 
 // denialRRsets returns the NSEC and NSEC3 RRsets in a response's authority section.
-func proofs(response *dns.Msg) (sets []rrset) {
+func denialRRsets(response *dns.Msg) (sets []rrset) {
 	for _, rr := range response.Ns {
 		if h := rr.Header(); h.Rrtype == dns.TypeNSEC || h.Rrtype == dns.TypeNSEC3 {
-			sets = append(sets, pick(response.Ns, h.Name, h.Rrtype))
+			sets = append(sets, extractRRset(response.Ns, h.Name, h.Rrtype))
 		}
 	}
 	return sets
 }
 
 // denialCovers reports whether an NSEC or NSEC3 record of the response matches or covers a name.
-func spans(response *dns.Msg, name string) bool {
-	for _, nsec := range only[*dns.NSEC](response.Ns) {
-		from, to, at := sortKey(nsec.Hdr.Name), sortKey(nsec.NextDomain), sortKey(name)
+func denialCovers(response *dns.Msg, name string) bool {
+	for _, nsec := range recordsOfType[*dns.NSEC](response.Ns) {
+		from, to, at := canonicalSortKey(nsec.Hdr.Name), canonicalSortKey(nsec.NextDomain), canonicalSortKey(name)
 		if from <= at && (at < to || to <= from) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(only[*dns.NSEC3](response.Ns), func(n *dns.NSEC3) bool { return n.Match(name) || n.Cover(name) })
+	return slices.ContainsFunc(recordsOfType[*dns.NSEC3](response.Ns), func(n *dns.NSEC3) bool { return n.Match(name) || n.Cover(name) })
 }
 
 // canonicalSortKey returns a string that sorts in the canonical DNS order of name.
-func sortKey(name string) string {
+func canonicalSortKey(name string) string {
 	var wire [policy.MaxName]byte
 	_, _ = dns.PackDomainName(name, wire[:], 0, nil, false) // the name has been in a message, so it packs
 	return string(policy.AppendKey(nil, wire[:]))

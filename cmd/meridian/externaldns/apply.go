@@ -22,10 +22,10 @@ type nameChange struct {
 }
 
 // groupByName splits a plan into one change per name, with adjusted records.
-func (p plan) byName() (list []*nameChange) {
+func (p plan) groupByName() (list []*nameChange) {
 	index := map[string]*nameChange{}
 	of := func(r record) *nameChange {
-		name := r.subject()
+		name := r.subjectName()
 		if index[name] == nil {
 			index[name] = &nameChange{name: name}
 			list = append(list, index[name])
@@ -46,7 +46,7 @@ func (p plan) byName() (list []*nameChange) {
 // apply writes changes as one revision. If some are invalid, it halves the list until it finds them, so that one bad
 // annotation does not block other names. It previews each write, because ExternalDNS retries forever and rejected writes
 // would fill the audit log.
-func (p *Provider) apply(ctx context.Context, changes []*nameChange, in intent) error {
+func (p *Provider) apply(ctx context.Context, changes []*nameChange, in planIntent) error {
 	if err := p.mirror.refresh(ctx); err != nil || len(changes) == 0 {
 		return err
 	}

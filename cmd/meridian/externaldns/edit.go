@@ -23,129 +23,129 @@ type batch struct {
 type batchItem struct {
 	IfMatch      *uint64        `json:"ifMatch,omitempty"`
 	EditZone     *api.ZoneEdit  `json:"editZone,omitempty"`
-	Config       *merge         `json:"config,omitempty"`
+	Config       *configWrite   `json:"config,omitempty"`
 	DeleteObject *api.ObjectRef `json:"deleteObject,omitempty"`
 }
 
 // configWrite is a batch item's configuration document, which is merged into the cluster's.
-type merge struct {
+type configWrite struct {
 	Document policy.Config `json:"document"`
 	Merge    bool          `json:"merge"`
 }
 
 // batchBuilder accumulates a plan's changes in copies of the mirror's RRsets and pools.
-type edit struct {
+type batchBuilder struct {
 	mirror  *mirror
 	rrsets  map[rrsetKey]*api.RRset
 	pools   map[string]*policy.Pool
 	steered map[string]bool // names whose members changed
 
-	intent   intent
+	intent   planIntent
 	warnings []string
 }
 
 // batchFor turns the changes of some names into one atomic write.
-func (m *mirror) batchFor(changes []*nameChange, in intent) (batch, error) {
-	e := &edit{m, map[rrsetKey]*api.RRset{}, map[string]*policy.Pool{}, map[string]bool{}, in, nil}
+func (m *mirror) batchFor(changes []*nameChange, in planIntent) (batch, error) {
+	b := &batchBuilder{m, map[rrsetKey]*api.RRset{}, map[string]*policy.Pool{}, map[string]bool{}, in, nil}
 	for _, c := range changes {
 		for _, r := range c.remove {
-			if err := e.remove(r); err != nil {
+			if err := b.remove(r); err != nil {
 				return batch{}, fmt.Errorf("%s %s: %w", r.Name, r.Type, err)
 			}
 		}
 	}
 	for _, c := range changes {
 		for _, r := range c.add {
-			if err := e.add(r); err != nil {
+			if err := b.add(r); err != nil {
 				return batch{}, fmt.Errorf("%s %s: %w", r.Name, r.Type, err)
 			}
 		}
 	}
 	// A name cannot have a service and records at once, so records leave first and arrive last.
-	return batch{"ExternalDNS", slices.Concat(e.zoneItems(true), e.configItems(), e.zoneItems(false)), e.warnings}, nil
+	return batch{"ExternalDNS", slices.Concat(b.zoneItems(true), b.configItems(), b.zoneItems(false)), b.warnings}, nil
 }
 
 // validateRecord checks that a record has a valid name and a managed type, and is in a managed zone.
-func (e *edit) check(r record) error {
+func (b *batchBuilder) validateRecord(r record) error {
 	if _, err := policy.ParseName(r.Name); err != nil {
 		return err
 	}
 	switch {
 	case !slices.Contains(managedTypes, r.Type):
 		return fmt.Errorf("the type is not one of %s", strings.Join(managedTypes, ", "))
-	case e.mirror.zoneFor(r.Name) != nil:
+	case b.mirror.zoneFor(r.Name) != nil:
 		return nil
-	case e.mirror.zoneFor(r.subject()) != nil:
+	case b.mirror.zoneFor(r.subjectName()) != nil:
 		return errors.New("the ownership record of a zone's apex falls outside the zone; run ExternalDNS with --txt-prefix=_%{record_type}. to keep it inside")
 	}
 	return errors.New("it is in no zone that this provider manages; import the zone, and check --zone")
 }
 
-func (e *edit) remove(r record) error {
-	switch err := e.check(r); {
+func (b *batchBuilder) remove(r record) error {
+	switch err := b.validateRecord(r); {
 	case err != nil:
 		return err
 	case r.steered():
-		e.removeSteered(r)
+		b.removeSteered(r)
 	default:
-		e.removePlain(r)
+		b.removePlain(r)
 	}
 	return nil
 }
 
-func (e *edit) add(r record) error {
-	switch err := e.check(r); {
+func (b *batchBuilder) add(r record) error {
+	switch err := b.validateRecord(r); {
 	case err != nil:
 		return err
 	case len(r.Targets) == 0:
 		return errors.New("it has no targets")
 	case r.steered():
-		return e.addSteered(r)
+		return b.addSteered(r)
 	}
-	return e.addPlain(r)
+	return b.addPlain(r)
 }
 
 // zoneItems returns the batch items that delete RRsets if deleted is set, or else those that write them.
-func (e *edit) zoneItems(deleted bool) (items []batchItem) {
-	byZone := map[*zone]*api.ZoneEdit{}
-	for _, key := range slices.SortedFunc(maps.Keys(e.rrsets), rrsetKey.compare) {
-		if deleted != (len(e.rrsets[key].Records) == 0) {
+func (b *batchBuilder) zoneItems(deleted bool) (items []batchItem) {
+	byZone := map[*mirroredZone]*api.ZoneEdit{}
+	for _, key := range slices.SortedFunc(maps.Keys(b.rrsets), rrsetKey.compare) {
+		if deleted != (len(b.rrsets[key].Records) == 0) {
 			continue
 		}
-		z := e.mirror.zoneFor(key.name)
+		z := b.mirror.zoneFor(key.name)
 		if byZone[z] == nil {
 			byZone[z] = &api.ZoneEdit{Zone: z.name}
 			items = append(items, batchItem{EditZone: byZone[z]})
 		}
-		addUpdate(byZone[z], key, z.rrsets[key], *e.rrsets[key])
+		addUpdate(byZone[z], key, z.rrsets[key], *b.rrsets[key])
 	}
 	return items
 }
 
 // configItems returns the batch items that write the changed pools and services, and then delete those left empty.
-func (e *edit) configItems() []batchItem {
-	if len(e.pools) == 0 {
+func (b *batchBuilder) configItems() []batchItem {
+	if len(b.pools) == 0 {
 		return nil
 	}
-	put := &merge{Merge: true}
-	items := []batchItem{{IfMatch: new(e.mirror.configRevision), Config: put}}
+	put := &configWrite{Merge: true}
+	items := []batchItem{{IfMatch: new(b.mirror.configRevision), Config: put}}
 	drop := func(object string) { items = append(items, batchItem{DeleteObject: &api.ObjectRef{Object: object}}) }
-	pools := maps.Clone(e.mirror.pools)
-	maps.Copy(pools, e.pools)
+	pools := maps.Clone(b.mirror.pools)
+	maps.Copy(pools, b.pools)
 	members := membersOf(pools)
-	for _, name := range slices.Sorted(maps.Keys(e.steered)) {
+	for _, name := range slices.Sorted(maps.Keys(b.steered)) {
 		switch {
-		case !e.mirror.ownsService(name):
+		case !b.mirror.ownsService(name):
 		case len(members[name]) > 0:
 			put.Document.Services = append(put.Document.Services, serviceFor(name, members[name]))
-		case e.mirror.services[name] != nil:
+		case b.mirror.services[name] != nil:
 			drop("service/" + name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(e.pools)) {
-		if pool := e.pools[name]; len(pool.Endpoints) > 0 {
+	for _, name := range slices.Sorted(maps.Keys(b.pools)) {
+		if pool := b.pools[name]; len(pool.Endpoints) > 0 {
 			put.Document.Pools = append(put.Document.Pools, *pool)
-		} else if e.mirror.pools[name] != nil {
+		} else if b.mirror.pools[name] != nil {
 			drop("pool/" + name)
 		}
 	}

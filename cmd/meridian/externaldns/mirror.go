@@ -14,24 +14,24 @@ import (
 
 // mirror is a copy of the cluster's zones, pools and services.
 type mirror struct {
-	cluster Cluster
-	only    []string      // zones to manage; empty for all
-	shared  []string      // pools that any name may add to
-	scopes  policy.Scopes // scopes of the provider's token
+	cluster     Cluster
+	zoneFilter  []string      // zones to manage; empty for all
+	sharedPools []string      // pools that any name may add to
+	scopes      policy.Scopes // scopes of the provider's token
 
 	revision       uint64
-	ahead          []uint64         // later revisions at which records were read, because the zone changed meanwhile
-	zones          map[string]*zone // nil for a zone that is not managed
+	laterRevisions []uint64                 // revisions at which records were read while their zone was changing
+	zones          map[string]*mirroredZone // nil for a zone that is not managed
 	configRevision uint64
 	pools          map[string]*policy.Pool
 	services       map[string]*policy.Service // by each of their names
 	members        map[string][]member
 	config         *policy.Config
-	users          map[string][]*policy.Service // by pool; filled by usersOf
+	poolUsers      map[string][]*policy.Service // by pool; filled by usersOf
 }
 
 // mirroredZone holds a zone's RRsets of the managed types, as of a revision.
-type zone struct {
+type mirroredZone struct {
 	name     string
 	revision uint64
 	rrsets   map[rrsetKey]api.RRset
@@ -45,20 +45,20 @@ func (m *mirror) refresh(ctx context.Context) error {
 		return err
 	}
 	changed, known := m.changedSince(ctx, revision)
-	zones := make(map[string]*zone, len(list.Items))
+	zones := make(map[string]*mirroredZone, len(list.Items))
 	for _, item := range list.Items {
-		name := plainName(item.Name)
-		if zones[name] = nil; item.Secondary || len(m.only) > 0 && !slices.Contains(m.only, name) {
+		name := normalizeName(item.Name)
+		if zones[name] = nil; item.Secondary || len(m.zoneFilter) > 0 && !slices.Contains(m.zoneFilter, name) {
 			continue
 		}
 		z := m.zones[name]
 		switch {
 		case z != nil && z.revision == item.Revision:
 		case z != nil && known:
-			err = m.readAgain(ctx, z, changed[name])
+			err = m.reloadRRsets(ctx, z, changed[name])
 		default:
-			z = &zone{name: name, rrsets: map[rrsetKey]api.RRset{}}
-			err = m.read(ctx, z, url.Values{})
+			z = &mirroredZone{name: name, rrsets: map[rrsetKey]api.RRset{}}
+			err = m.loadRRsets(ctx, z, url.Values{})
 		}
 		if err != nil {
 			return err
@@ -69,7 +69,7 @@ func (m *mirror) refresh(ctx context.Context) error {
 		return err
 	}
 	m.zones, m.revision = zones, revision
-	m.ahead = slices.DeleteFunc(m.ahead, func(at uint64) bool { return at <= revision })
+	m.laterRevisions = slices.DeleteFunc(m.laterRevisions, func(at uint64) bool { return at <= revision })
 	return nil
 }
 
@@ -80,7 +80,7 @@ func (m *mirror) changedSince(ctx context.Context, revision uint64) (changed map
 		return nil, false
 	}
 	changed = map[string][]rrsetKey{}
-	for _, from := range append([]uint64{m.revision}, m.ahead...) {
+	for _, from := range append([]uint64{m.revision}, m.laterRevisions...) {
 		var diff api.RevisionDiff
 		if _, err := m.cluster.Get(ctx, fmt.Sprintf("/revisions/%d?from=%d", revision, from), &diff); err != nil || diff.More > 0 {
 			return nil, false
@@ -96,10 +96,10 @@ func (m *mirror) changedSince(ctx context.Context, revision uint64) (changed map
 }
 
 // reloadRRsets replaces the given RRsets of z with the cluster's current ones.
-func (m *mirror) readAgain(ctx context.Context, z *zone, keys []rrsetKey) error {
+func (m *mirror) reloadRRsets(ctx context.Context, z *mirroredZone, keys []rrsetKey) error {
 	for _, key := range keys {
 		delete(z.rrsets, key)
-		if err := m.read(ctx, z, url.Values{"name": {key.name + "."}, "type": {key.typ}}); err != nil {
+		if err := m.loadRRsets(ctx, z, url.Values{"name": {key.name + "."}, "type": {key.typ}}); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func (m *mirror) readAgain(ctx context.Context, z *zone, keys []rrsetKey) error 
 }
 
 // loadRRsets fetches the RRsets that match filter and adds them to z.
-func (m *mirror) read(ctx context.Context, z *zone, filter url.Values) error {
+func (m *mirror) loadRRsets(ctx context.Context, z *mirroredZone, filter url.Values) error {
 	filter.Set("limit", "1000")
 	for {
 		var page api.RRsetPage
@@ -115,10 +115,10 @@ func (m *mirror) read(ctx context.Context, z *zone, filter url.Values) error {
 		if err != nil {
 			return err
 		}
-		m.ahead = slices.Compact(append(m.ahead, at))
+		m.laterRevisions = slices.Compact(append(m.laterRevisions, at))
 		for _, rrset := range page.Items {
 			if slices.Contains(managedTypes, rrset.Type) {
-				z.rrsets[rrsetKey{plainName(rrset.Name), rrset.Type}] = rrset
+				z.rrsets[rrsetKey{normalizeName(rrset.Name), rrset.Type}] = rrset
 			}
 		}
 		if page.Next == "" {
@@ -147,12 +147,12 @@ func (m *mirror) refreshConfig(ctx context.Context) error {
 			m.services[name.String()] = &config.Services[i]
 		}
 	}
-	m.members, m.config, m.users = membersOf(m.pools), &config, nil
+	m.members, m.config, m.poolUsers = membersOf(m.pools), &config, nil
 	return nil
 }
 
 // zoneFor returns the closest zone that encloses name, or nil if there is none or it is not managed.
-func (m *mirror) zoneFor(name string) *zone {
+func (m *mirror) zoneFor(name string) *mirroredZone {
 	for more := true; more; _, name, more = strings.Cut(name, ".") {
 		if z, ok := m.zones[name]; ok {
 			return z

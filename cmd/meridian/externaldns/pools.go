@@ -95,25 +95,25 @@ func steeredRecords(name string, members []member) (list []record) {
 }
 
 // editablePool returns the builder's copy of a record's pool, creating it on first use, and marks the name as changed.
-func (e *edit) pool(r record) *policy.Pool {
+func (b *batchBuilder) editablePool(r record) *policy.Pool {
 	name := r.property(poolProperty)
-	e.steered[r.Name] = true
-	if e.pools[name] == nil {
+	b.steered[r.Name] = true
+	if b.pools[name] == nil {
 		pool := policy.Pool{Name: name}
-		if old := e.mirror.pools[name]; old != nil {
+		if old := b.mirror.pools[name]; old != nil {
 			pool = *old
 			pool.Endpoints = slices.Clone(old.Endpoints)
 			for i := range pool.Endpoints {
 				pool.Endpoints[i].Labels = maps.Clone(pool.Endpoints[i].Labels)
 			}
 		}
-		e.pools[name] = &pool
+		b.pools[name] = &pool
 	}
-	return e.pools[name]
+	return b.pools[name]
 }
 
 // isClaimed reports whether any name has a claim label on the endpoint.
-func claimed(e *policy.Endpoint) bool {
+func isClaimed(e *policy.Endpoint) bool {
 	for label := range e.Labels {
 		if strings.HasPrefix(label, claimPrefix) {
 			return true
@@ -123,46 +123,46 @@ func claimed(e *policy.Endpoint) bool {
 }
 
 // removeSteered removes a record's claims from its pool, and deletes the endpoints that no name claims any more.
-func (e *edit) removeSteered(r record) {
-	pool := e.pool(r)
+func (b *batchBuilder) removeSteered(r record) {
+	pool := b.editablePool(r)
 	pool.Endpoints = slices.DeleteFunc(pool.Endpoints, func(endpoint policy.Endpoint) bool {
 		label, ok := endpoint.Labels[claimPrefix+r.Name]
 		if typ, _ := answerOf(&endpoint); !ok || typ != r.Type || parseClaim(label).set != r.Set {
 			return false
 		}
 		delete(endpoint.Labels, claimPrefix+r.Name)
-		return !claimed(&endpoint)
+		return !isClaimed(&endpoint)
 	})
 }
 
 // addSteered claims an endpoint in the record's pool for each target, creating it if needed.
-func (e *edit) addSteered(r record) error {
-	pool := e.pool(r)
+func (b *batchBuilder) addSteered(r record) error {
+	pool := b.editablePool(r)
 	for _, target := range r.Targets {
 		want, err := newEndpoint(r, target)
 		if err != nil {
 			return err
 		}
-		guest, err := e.admit(r, target, want)
+		guest, err := b.authorizeEndpoint(r, target, want)
 		if err != nil {
 			return err
 		}
 		i := slices.IndexFunc(pool.Endpoints, func(old policy.Endpoint) bool { return old.Name == want.Name })
 		if i < 0 {
 			i, pool.Endpoints = len(pool.Endpoints), append(pool.Endpoints, want)
-		} else if !shareable(pool.Endpoints[i], want, r) {
+		} else if !canShareEndpoint(pool.Endpoints[i], want, r) {
 			return fmt.Errorf("pool %s already has %s for another owner or with other annotations; use another pool", pool.Name, target)
 		}
-		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, e.mirror.ownsService(r.Name), guest}.String()
+		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, b.mirror.ownsService(r.Name), guest}.String()
 	}
 	return nil
 }
 
 // canShareEndpoint reports whether an existing endpoint can stand for the one that a record wants.
-func shareable(old, want policy.Endpoint, r record) bool {
+func canShareEndpoint(old, want policy.Endpoint, r record) bool {
 	label, taken := old.Labels[claimPrefix+r.Name]
 	want.Labels = old.Labels
-	return claimed(&old) && reflect.DeepEqual(old, want) && (!taken || parseClaim(label).set == r.Set)
+	return isClaimed(&old) && reflect.DeepEqual(old, want) && (!taken || parseClaim(label).set == r.Set)
 }
 
 // newEndpoint returns the endpoint for one target of a record. It is named after the target, so it keeps its health and

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	media       = "application/external.dns.webhook+json"
-	contentType = media + ";version=1" // ExternalDNS compares this byte for byte
+	mediaType   = "application/external.dns.webhook+json"
+	contentType = mediaType + ";version=1" // ExternalDNS compares this byte for byte
 	maxBody     = 32 << 20
 	maxValues   = maxBody / 16 // a tiny value decodes to forty times its size
 )
@@ -42,7 +42,7 @@ type Provider struct {
 func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger) (*Provider, error) {
 	p := &Provider{log: log, mirror: mirror{cluster: cluster}}
 	for _, name := range zones {
-		p.mirror.only = append(p.mirror.only, plainName(name))
+		p.mirror.zoneFilter = append(p.mirror.zoneFilter, normalizeName(name))
 	}
 	if err := p.mirror.refresh(ctx); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger)
 	if err := p.mirror.refreshScopes(ctx); err != nil {
 		return nil, err
 	}
-	for _, name := range p.mirror.only {
+	for _, name := range p.mirror.zoneFilter {
 		if p.mirror.zones[name] == nil {
 			return nil, fmt.Errorf("there is no zone %s that takes edits; see meridian zone list", name)
 		}
@@ -61,10 +61,10 @@ func New(ctx context.Context, cluster Cluster, zones []string, log *slog.Logger)
 // Handler returns the HTTP handler for the routes that ExternalDNS calls.
 func (p *Provider) Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{$}", p.negotiate)
-	mux.HandleFunc("GET /records", p.list)
-	mux.HandleFunc("POST /records", p.write)
-	mux.HandleFunc("POST /adjustendpoints", p.adjust)
+	mux.HandleFunc("GET /{$}", p.handleNegotiate)
+	mux.HandleFunc("GET /records", p.handleListRecords)
+	mux.HandleFunc("POST /records", p.handleApplyChanges)
+	mux.HandleFunc("POST /adjustendpoints", p.handleAdjustEndpoints)
 	mux.HandleFunc("GET /healthz", Health)
 	return mux
 }
@@ -74,30 +74,30 @@ func Health(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") }
 
 // handleNegotiate sends the domain filter. ExternalDNS reads it only once, so it lists zones only if they were named at
 // startup.
-func (p *Provider) negotiate(w http.ResponseWriter, _ *http.Request) {
-	p.respond(w, struct {
+func (p *Provider) handleNegotiate(w http.ResponseWriter, _ *http.Request) {
+	p.writeJSON(w, struct {
 		Include []string `json:"include,omitempty"`
-	}{p.mirror.only})
+	}{p.mirror.zoneFilter})
 }
 
-func (p *Provider) list(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleListRecords(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// Reading a large zone may outlast ExternalDNS's timeout. Its next attempt then finds the work done.
 	if err := p.mirror.refresh(context.WithoutCancel(r.Context())); err != nil {
-		p.fail(w, err)
+		p.writeError(w, err)
 		return
 	}
-	p.respond(w, p.mirror.records())
+	p.writeJSON(w, p.mirror.records())
 }
 
 // handleAdjustEndpoints returns the records as they would read back once stored. It drops names outside the managed
 // zones, which another provider may serve.
-func (p *Provider) adjust(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request) {
 	var wanted []record
 	p.mu.Lock() // lock first, so that only one body is in memory
 	defer p.mu.Unlock()
-	if !decode(w, r, &wanted) {
+	if !decodeRequest(w, r, &wanted) {
 		return
 	}
 	adjusted := []record{}
@@ -106,19 +106,19 @@ func (p *Provider) adjust(w http.ResponseWriter, r *http.Request) {
 			adjusted = append(adjusted, r)
 		}
 	}
-	p.respond(w, adjusted)
+	p.writeJSON(w, adjusted)
 }
 
-func (p *Provider) write(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) handleApplyChanges(w http.ResponseWriter, r *http.Request) {
 	var changes plan
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !decode(w, r, &changes) {
+	if !decodeRequest(w, r, &changes) {
 		return
 	}
-	list := changes.byName()
+	list := changes.groupByName()
 	if err := p.apply(context.WithoutCancel(r.Context()), list, intentOf(list)); err != nil {
-		p.fail(w, err)
+		p.writeError(w, err)
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)
@@ -126,12 +126,12 @@ func (p *Provider) write(w http.ResponseWriter, r *http.Request) {
 
 // decodeRequest decodes a JSON request body and reports whether it succeeded; on failure it has sent the error
 // response. The protocol has no authentication, so it refuses requests from web pages.
-func decode(w http.ResponseWriter, r *http.Request, into any) bool {
+func decodeRequest(w http.ResponseWriter, r *http.Request, into any) bool {
 	if r.Header.Get("Origin") != "" {
 		http.Error(w, "browsers cannot use the webhook", http.StatusForbidden)
 		return false
 	}
-	if got, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); got != media {
+	if got, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); got != mediaType {
 		http.Error(w, "Content-Type must be "+contentType, http.StatusUnsupportedMediaType)
 		return false
 	}
@@ -149,7 +149,7 @@ func decode(w http.ResponseWriter, r *http.Request, into any) bool {
 	return true
 }
 
-func (p *Provider) respond(w http.ResponseWriter, body any) {
+func (p *Provider) writeJSON(w http.ResponseWriter, body any) {
 	w.Header().Set("Content-Type", contentType)
 	if err := json.NewEncoder(w).Encode(body); err != nil {
 		p.log.Warn("ExternalDNS did not read the response; raise its --webhook-provider-read-timeout", "error", err)
@@ -158,7 +158,7 @@ func (p *Provider) respond(w http.ResponseWriter, body any) {
 
 // writeError logs err and responds with 500 whatever the cause: ExternalDNS retries that, but exits on a 4xx.
 // ExternalDNS never logs the body.
-func (p *Provider) fail(w http.ResponseWriter, err error) {
+func (p *Provider) writeError(w http.ResponseWriter, err error) {
 	p.log.Error("request failed; ExternalDNS will retry", "error", err)
 	http.Error(w, err.Error(), http.StatusInternalServerError)
 }

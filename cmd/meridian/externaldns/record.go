@@ -67,16 +67,16 @@ func (r *record) addProperty(name, value string) {
 func (r *record) steered() bool { return r.property(poolProperty) != "" }
 
 // subjectName returns the name that the record concerns: its own or, for an ownership record, the name that it owns.
-func (r *record) subject() string { return plainName(cmp.Or(r.Labels["ownedRecord"], r.Name)) }
+func (r *record) subjectName() string { return normalizeName(cmp.Or(r.Labels["ownedRecord"], r.Name)) }
 
 // adjusted returns the record as it reads back once it is stored. Any difference would make ExternalDNS write it again
 // at every interval. Invalid values are kept, and reported when the record is written.
 func (r record) adjusted() record {
 	out := r
-	out.Name, out.Targets, out.Properties = plainName(r.Name), nil, nil
+	out.Name, out.Targets, out.Properties = normalizeName(r.Name), nil, nil
 	for _, target := range r.Targets {
-		if text, err := rdata(r.Type, target); err == nil {
-			target = targetOf(r.Type, text)
+		if text, err := targetToRData(r.Type, target); err == nil {
+			target = rdataToTarget(r.Type, text)
 		}
 		out.Targets = append(out.Targets, target)
 	}
@@ -101,7 +101,7 @@ func (r record) adjusted() record {
 }
 
 // normalizeName returns a DNS name in lower case without the final dot.
-func plainName(name string) string {
+func normalizeName(name string) string {
 	if n, err := policy.ParseName(name); err == nil {
 		return n.String()
 	}
@@ -119,7 +119,7 @@ func objectName(text string) string {
 }
 
 // targetToRData converts an ExternalDNS target to record data in the API's format.
-func rdata(typ, target string) (string, error) {
+func targetToRData(typ, target string) (string, error) {
 	t, err := zonefile.ParseType(typ)
 	if err != nil {
 		return "", err
@@ -135,13 +135,13 @@ func rdata(typ, target string) (string, error) {
 }
 
 // txtStringJoiner removes the boundaries between the strings of a TXT record, and leaves escapes intact.
-var joinStrings = strings.NewReplacer(`\\`, `\\`, `\"`, `\"`, `" "`, "")
+var txtStringJoiner = strings.NewReplacer(`\\`, `\\`, `\"`, `\"`, `" "`, "")
 
 // rdataToTarget is the inverse of targetToRData.
-func targetOf(typ, text string) string {
+func rdataToTarget(typ, text string) string {
 	switch {
 	case typ == "TXT": // ExternalDNS expects one string of any length
-		return text[:1] + joinStrings.Replace(text[1:])
+		return text[:1] + txtStringJoiner.Replace(text[1:])
 	case slices.Contains(hostTypes, typ) && !strings.HasSuffix(text, " ."):
 		return strings.TrimSuffix(text, ".")
 	}

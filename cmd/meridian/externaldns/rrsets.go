@@ -26,7 +26,7 @@ func (k rrsetKey) compare(other rrsetKey) int {
 }
 
 // cutSetIdentifier splits a stored record into its data and its set identifier.
-func cutSet(text string) (rest, set string) {
+func cutSetIdentifier(text string) (rest, set string) {
 	rest, set, _ = strings.Cut(text, setMarker)
 	set, err := url.QueryUnescape(strings.TrimSuffix(set, `"`))
 	if err != nil {
@@ -38,47 +38,47 @@ func cutSet(text string) (rest, set string) {
 // recordsOf returns one record for each set identifier in an RRset.
 func recordsOf(key rrsetKey, rrset api.RRset) (list []record) {
 	for _, text := range rrset.Records {
-		text, set := cutSet(text)
+		text, set := cutSetIdentifier(text)
 		i := slices.IndexFunc(list, func(r record) bool { return r.Set == set })
 		if i < 0 {
 			i, list = len(list), append(list, record{Name: key.name, Type: key.typ, Set: set, TTL: rrset.Ttl})
 		}
-		list[i].Targets = append(list[i].Targets, targetOf(key.typ, text))
+		list[i].Targets = append(list[i].Targets, rdataToTarget(key.typ, text))
 	}
 	return list
 }
 
 // editableRRset returns the builder's copy of a record's RRset, creating it on first use.
-func (e *edit) rrset(r record) *api.RRset {
+func (b *batchBuilder) editableRRset(r record) *api.RRset {
 	key := rrsetKey{r.Name, r.Type}
-	if e.rrsets[key] == nil {
-		old := e.mirror.rrset(key)
+	if b.rrsets[key] == nil {
+		old := b.mirror.rrset(key)
 		old.Records = slices.Clone(old.Records)
-		e.rrsets[key] = &old
+		b.rrsets[key] = &old
 	}
-	return e.rrsets[key]
+	return b.rrsets[key]
 }
 
 // inSet reports whether a stored record has r's set identifier.
 func (r *record) inSet(text string) bool {
-	_, set := cutSet(text)
+	_, set := cutSetIdentifier(text)
 	return set == r.Set
 }
 
 // removePlain removes the data with r's set identifier from its RRset.
-func (e *edit) removePlain(r record) {
-	rrset := e.rrset(r)
+func (b *batchBuilder) removePlain(r record) {
+	rrset := b.editableRRset(r)
 	rrset.Records = slices.DeleteFunc(rrset.Records, r.inSet)
 }
 
 // addPlain adds an unsteered record to its RRset. It refuses to replace different data with the same set identifier.
-func (e *edit) addPlain(r record) error {
+func (b *batchBuilder) addPlain(r record) error {
 	if r.Set != "" && r.Type != "TXT" {
 		return errors.New("only A, AAAA and CNAME records can have a set identifier")
 	}
 	var texts []string
 	for _, target := range r.Targets {
-		text, err := rdata(r.Type, target)
+		text, err := targetToRData(r.Type, target)
 		if err != nil {
 			return fmt.Errorf("target %q: %w", target, err)
 		}
@@ -87,7 +87,7 @@ func (e *edit) addPlain(r record) error {
 		}
 		texts = append(texts, text)
 	}
-	rrset := e.rrset(r)
+	rrset := b.editableRRset(r)
 	if slices.ContainsFunc(rrset.Records, func(old string) bool { return r.inSet(old) && !slices.Contains(texts, old) }) {
 		return errors.New("it already exists with other data; delete it with meridian zone unset to let ExternalDNS take over")
 	}

@@ -42,7 +42,7 @@ func (r *Result) LeftOut() bool {
 }
 
 // position is a file and line in the input.
-type place struct {
+type position struct {
 	file string
 	line int
 }
@@ -56,33 +56,37 @@ type builder struct {
 	regions  []policy.Region
 	monitors []policy.Monitor
 	pools    []policy.Pool
-	services []candidate
+	services []pendingService
 	zones    []*policy.Zone
 	notes    []Note
 }
 
 // pendingService is a translated service that has not been validated yet.
-type candidate struct {
-	at   place
+type pendingService struct {
+	at   position
 	spec policy.Service
 }
 
 // addNote records a note, unless an identical one exists.
-func (b *builder) say(at place, left bool, format string, args ...any) {
-	n := Note{File: at.file, Line: at.line, Left: left, Message: fmt.Sprintf(format, args...)}
+func (b *builder) addNote(at position, skipped bool, format string, args ...any) {
+	n := Note{File: at.file, Line: at.line, Left: skipped, Message: fmt.Sprintf(format, args...)}
 	if !slices.Contains(b.notes, n) {
 		b.notes = append(b.notes, n)
 	}
 }
 
 // noteSkipped records that some input could not be translated.
-func (b *builder) left(at place, format string, args ...any) { b.say(at, true, format, args...) }
+func (b *builder) noteSkipped(at position, format string, args ...any) {
+	b.addNote(at, true, format, args...)
+}
 
 // note records that some input behaves differently in Meridian.
-func (b *builder) note(at place, format string, args ...any) { b.say(at, false, format, args...) }
+func (b *builder) note(at position, format string, args ...any) {
+	b.addNote(at, false, format, args...)
+}
 
 // objectName converts any text to an object name that passes [policy.CheckLabel].
-func label(text string) string {
+func objectName(text string) string {
 	name := strings.Map(func(r rune) rune {
 		if r < 0x80 && policy.CheckLabel("x"+string(r)) == nil {
 			return r
@@ -100,8 +104,8 @@ func label(text string) string {
 
 // addUnique appends spec to list and returns its name, with a numeric suffix if a different object has that name. If an
 // equal object exists, it returns that object's name instead.
-func put[T any](list *[]T, spec T, name func(*T) *string) string {
-	base := label(*name(&spec))
+func addUnique[T any](list *[]T, spec T, name func(*T) *string) string {
+	base := objectName(*name(&spec))
 	for i := 1; ; i++ {
 		n := base
 		if i > 1 {
@@ -120,7 +124,7 @@ func put[T any](list *[]T, spec T, name func(*T) *string) string {
 }
 
 // prefixed returns name with the builder's prefix, unless it already has it.
-func (b *builder) own(name string) string {
+func (b *builder) prefixed(name string) string {
 	if b.prefix == "" || name == b.prefix || strings.HasPrefix(name, b.prefix+"-") {
 		return name
 	}
@@ -128,30 +132,30 @@ func (b *builder) own(name string) string {
 }
 
 // addMonitor adds a monitor and returns its final name.
-func (b *builder) monitor(m policy.Monitor) string {
-	m.Name = b.own(m.Name)
-	return put(&b.monitors, m, func(m *policy.Monitor) *string { return &m.Name })
+func (b *builder) addMonitor(m policy.Monitor) string {
+	m.Name = b.prefixed(m.Name)
+	return addUnique(&b.monitors, m, func(m *policy.Monitor) *string { return &m.Name })
 }
 
 // addPool adds a pool and returns its final name. It makes the endpoints' names valid and unique.
-func (b *builder) pool(p policy.Pool) string {
+func (b *builder) addPool(p policy.Pool) string {
 	var named []policy.Endpoint
 	for _, e := range p.Endpoints {
-		put(&named, e, func(e *policy.Endpoint) *string { return &e.Name })
+		addUnique(&named, e, func(e *policy.Endpoint) *string { return &e.Name })
 	}
 	p.Endpoints = named
 	if p.MinAvailable.Count == 1 {
 		p.MinAvailable.Count = 0 // the default
 	}
 	if !strings.Contains(p.Name, b.prefix) { // a pool named after a name in the zone already contains the prefix
-		p.Name = b.own(p.Name)
+		p.Name = b.prefixed(p.Name)
 	}
-	return put(&b.pools, p, func(p *policy.Pool) *string { return &p.Name })
+	return addUnique(&b.pools, p, func(p *policy.Pool) *string { return &p.Name })
 }
 
 // addRegion adds a region unless it exists, and returns its final name. The first non-nil place is kept.
-func (b *builder) region(name string, at *policy.Place) string {
-	name = label(name)
+func (b *builder) addRegion(name string, at *policy.Place) string {
+	name = objectName(name)
 	for i := range b.regions {
 		if r := &b.regions[i]; r.Name == name {
 			r.Place = cmp.Or(r.Place, at)
@@ -172,11 +176,11 @@ func (b *builder) findPool(name string) *policy.Pool {
 }
 
 // addService queues a service for validation by finish.
-func (b *builder) service(at place, s policy.Service) {
+func (b *builder) addService(at position, s policy.Service) {
 	if s.Answers == 1 {
 		s.Answers = 0 // the default
 	}
-	b.services = append(b.services, candidate{at, s})
+	b.services = append(b.services, pendingService{at, s})
 }
 
 // finish validates each service, and returns a configuration of the valid ones and the objects that they use.
@@ -185,7 +189,7 @@ func (b *builder) finish() (*Result, error) {
 	owners := map[policy.Name]bool{}
 	used := map[string]bool{}
 	for _, s := range b.services {
-		if !b.inOrder(s, owners) {
+		if !b.validateService(s, owners) {
 			continue
 		}
 		for _, n := range s.spec.Owners() {
@@ -194,7 +198,7 @@ func (b *builder) finish() (*Result, error) {
 		for pool := range poolsOf(&s.spec) {
 			used[pool] = true
 		}
-		if v4, v6 := b.families(&s.spec); v4 && v6 {
+		if v4, v6 := b.addressFamilies(&s.spec); v4 && v6 {
 			s.spec.Families = "independent" // all source servers steer IPv4 and IPv6 independently
 		}
 		if len(s.spec.Names) == 1 {
@@ -229,7 +233,7 @@ func (b *builder) finish() (*Result, error) {
 }
 
 // addressFamilies reports whether a service has IPv4 endpoints and IPv6 endpoints.
-func (b *builder) families(s *policy.Service) (v4, v6 bool) {
+func (b *builder) addressFamilies(s *policy.Service) (v4, v6 bool) {
 	for pool := range poolsOf(s) {
 		for _, e := range b.findPool(pool).Endpoints {
 			v4 = v4 || !e.Alias() && e.Has(policy.IPv4)
@@ -241,11 +245,11 @@ func (b *builder) families(s *policy.Service) (v4, v6 bool) {
 
 // validateService reports whether apply would accept a service and its pools, and notes the reasons if not. owners
 // holds the names that earlier services steer.
-func (b *builder) inOrder(s candidate, owners map[policy.Name]bool) bool {
+func (b *builder) validateService(s pendingService, owners map[policy.Name]bool) bool {
 	name := s.spec.ID()
 	for _, n := range s.spec.Owners() {
 		if owners[n] {
-			b.left(s.at, "%s is already steered by an earlier entry", n)
+			b.noteSkipped(s.at, "%s is already steered by an earlier entry", n)
 			return false
 		}
 	}
@@ -260,13 +264,13 @@ func (b *builder) inOrder(s candidate, owners map[policy.Name]bool) bool {
 	var e *policy.Error
 	if errors.As(trial.Validate(), &e) {
 		for _, p := range e.Problems {
-			b.left(s.at, "service %s: %s", name, p.Message)
+			b.noteSkipped(s.at, "service %s: %s", name, p.Message)
 		}
 		return false
 	}
 	for _, n := range s.spec.Owners() {
-		if what := b.beside(n); alias && what != "" {
-			b.left(s.at, "%s would return a CNAME, which is not allowed %s (RFC 2181 section 10.1); give its endpoints addresses, or set resolve: flatten on each hostname", n, what)
+		if what := b.cnameConflict(n); alias && what != "" {
+			b.noteSkipped(s.at, "%s would return a CNAME, which is not allowed %s (RFC 2181 section 10.1); give its endpoints addresses, or set resolve: flatten on each hostname", n, what)
 			return false
 		}
 	}
@@ -274,7 +278,7 @@ func (b *builder) inOrder(s candidate, owners map[policy.Name]bool) bool {
 }
 
 // cnameConflict returns the reason why a CNAME is not allowed at n, or "" if it is.
-func (b *builder) beside(n policy.Name) string {
+func (b *builder) cnameConflict(n policy.Name) string {
 	for _, z := range b.zones {
 		if n == z.Name {
 			return "at the apex of a zone"
@@ -289,12 +293,12 @@ func (b *builder) beside(n policy.Name) string {
 // poolsOf returns an iterator over the names of a service's pools, possibly with duplicates.
 func poolsOf(s *policy.Service) func(func(string) bool) {
 	return func(yield func(string) bool) {
-		_ = eachPool(&s.Steer, yield) && eachPool(resort(s.LastResort), yield)
+		_ = eachPool(&s.Steer, yield) && eachPool(lastResortTree(s.LastResort), yield)
 	}
 }
 
 // lastResortTree returns the steering tree of a last resort, or nil if r is nil or only sets a mode.
-func resort(r *policy.LastResort) *policy.Steering {
+func lastResortTree(r *policy.LastResort) *policy.Steering {
 	if r == nil || r.Mode != "" {
 		return nil
 	}
@@ -306,7 +310,7 @@ func eachPool(s *policy.Steering, yield func(string) bool) bool {
 	if s == nil {
 		return true
 	}
-	if !eachPool(resort(s.LastResort), yield) {
+	if !eachPool(lastResortTree(s.LastResort), yield) {
 		return false
 	}
 	if s.Pool != "" {
@@ -322,10 +326,10 @@ func eachPool(s *policy.Steering, yield func(string) bool) bool {
 }
 
 // poolLeaf returns a steering tree that consists of one pool.
-func inPool(name string) policy.Steering { return policy.Steering{Pool: name} }
+func poolLeaf(name string) policy.Steering { return policy.Steering{Pool: name} }
 
 // failoverTree returns a tree that picks the first available entry of list. A single entry is returned as is.
-func failover(list []policy.Steering) policy.Steering {
+func failoverTree(list []policy.Steering) policy.Steering {
 	if len(list) == 1 {
 		return list[0]
 	}
@@ -339,4 +343,4 @@ func failover(list []policy.Steering) policy.Steering {
 func ptr[T any](v T) *T { return &v }
 
 // placeAt returns a place with the given coordinates.
-func at(lat, lon float64) *policy.Place { return &policy.Place{Lat: &lat, Lon: &lon} }
+func placeAt(lat, lon float64) *policy.Place { return &policy.Place{Lat: &lat, Lon: &lon} }

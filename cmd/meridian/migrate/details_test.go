@@ -9,37 +9,37 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-func octodnsOf(t *testing.T, zone, text string) *Result {
+func importOctodns(t *testing.T, zone, text string) *Result {
 	t.Helper()
 	r, err := Octodns([]byte(text), zone+".yaml", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	sound(t, r)
+	checkResult(t, r)
 	return r
 }
 
-func pdnsOf(t *testing.T, text string) *Result {
+func importPowerDNS(t *testing.T, text string) *Result {
 	t.Helper()
 	r, err := PowerDNS([]byte("$ORIGIN example.com.\n"+text), "f", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	sound(t, r)
+	checkResult(t, r)
 	return r
 }
 
-func route53Of(t *testing.T, text string) *Result {
+func importRoute53(t *testing.T, text string) *Result {
 	t.Helper()
 	r, err := Route53(Route53Files{Records: []byte(text), RecordsName: "f"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	sound(t, r)
+	checkResult(t, r)
 	return r
 }
 
-func configText(t *testing.T, r *Result) string {
+func configYAML(t *testing.T, r *Result) string {
 	t.Helper()
 	text, err := document.Encode(r.Config, document.YAML)
 	if err != nil {
@@ -50,17 +50,17 @@ func configText(t *testing.T, r *Result) string {
 
 // TestImportedZonesDoNotClash checks that two zones share no differing object, so applying the second does not change
 // the first.
-func TestZonesKeepApart(t *testing.T) {
+func TestImportedZonesDoNotClash(t *testing.T) {
 	const octo = "'': {type: NS, value: ns.example.net.}\nwww:\n  type: A\n  dynamic: {pools: {main: {values: [{value: 192.0.2.1}]}}, rules: [{pool: main}]}\n  value: 192.0.2.1\n  octodns: {healthcheck: {protocol: HTTP, port: 8100, path: /ZONE}}\n"
-	const lua = "$ORIGIN ZONE.\n" + soa + "www 60 IN LUA A \"ifportup(443, {'192.0.2.1'}, {timeout=TIME})\"\n"
+	const lua = "$ORIGIN ZONE.\n" + apexRecords + "www 60 IN LUA A \"ifportup(443, {'192.0.2.1'}, {timeout=TIME})\"\n"
 	const aws = `{"ResourceRecordSets": [{"Name": "ZONE.", "Type": "SOA", "TTL": 1, "ResourceRecords": [{"Value": "ns. h. 1 2 3 4 5"}]},
 {"Name": "w.ZONE.", "Type": "A", "SetIdentifier": "1", "Region": "us-east-1", "ResourceRecords": [{"Value": "192.0.2.1"}], "HealthCheckId": "x"}]}`
 	const checks = `{"HealthChecks": [{"Id": "x", "HealthCheckConfig": {"Type": "TCP", "Port": 443, "RequestInterval": TIME0}}]}`
 	deep := strings.Repeat("a-long-label-of-a-name.", 4)
 	for format, of := range map[string]func(zone, time string) *Result{
-		"octodns": func(zone, _ string) *Result { return octodnsOf(t, zone, strings.ReplaceAll(octo, "ZONE", zone)) },
+		"octodns": func(zone, _ string) *Result { return importOctodns(t, zone, strings.ReplaceAll(octo, "ZONE", zone)) },
 		"pdns-lua": func(zone, time string) *Result {
-			return pdnsOf(t, strings.NewReplacer("ZONE", zone, "TIME", time).Replace(lua))
+			return importPowerDNS(t, strings.NewReplacer("ZONE", zone, "TIME", time).Replace(lua))
 		},
 		"route53": func(zone, time string) *Result {
 			r, err := Route53(Route53Files{Records: []byte(strings.ReplaceAll(aws, "ZONE", zone)), HealthChecks: []byte(strings.ReplaceAll(checks, "TIME", time))})
@@ -70,9 +70,9 @@ func TestZonesKeepApart(t *testing.T) {
 			return r
 		},
 		"gdnsd": func(zone, time string) *Result {
-			r, err := Gdnsd(write(t, map[string]string{
+			r, err := Gdnsd(writeFiles(t, map[string]string{
 				"config":        "service_types => { web => { plugin => tcp_connect, port => 443, interval => " + time + " } }\nplugins => { multifo => { www => { service_types => web, a => 192.0.2." + time + " } } }\n",
-				"zones/" + zone: soa + "www 60 DYNA multifo!www\n",
+				"zones/" + zone: apexRecords + "www 60 DYNA multifo!www\n",
 			}))
 			if err != nil {
 				t.Fatal(err)
@@ -102,19 +102,19 @@ func TestZonesKeepApart(t *testing.T) {
 func TestOctodnsBackupValues(t *testing.T) {
 	const head = "'': {type: NS, value: ns.example.net.}\nwww:\n"
 	const dynamic = "dynamic: {pools: {us: {values: [{value: ONE}]}}, rules: [{pool: us}]}"
-	r := octodnsOf(t, "e.example", head+"  - {type: A, values: [203.0.113.8, 203.0.113.9], "+strings.Replace(dynamic, "ONE", "192.0.2.1", 1)+"}\n"+
+	r := importOctodns(t, "e.example", head+"  - {type: A, values: [203.0.113.8, 203.0.113.9], "+strings.Replace(dynamic, "ONE", "192.0.2.1", 1)+"}\n"+
 		"  - {type: AAAA, value: '2001:db8::8', "+strings.Replace(dynamic, "ONE", "'2001:db8::1'", 1)+"}\n")
 	resort := r.Config.Services[0].Steer.LastResort
 	if r.LeftOut() || resort == nil || resort.Pool != "www.e.example-backup" {
-		t.Fatalf("%s\n%s", notesOf(r), configText(t, r))
+		t.Fatalf("%s\n%s", notesText(r), configYAML(t, r))
 	}
 	for _, p := range r.Config.Pools {
 		if p.Name == resort.Pool && (p.Monitor != "" || len(p.Endpoints) != 1 || len(p.Endpoints[0].Addrs()) != 3) {
 			t.Errorf("%+v", p)
 		}
 	}
-	if r := octodnsOf(t, "e.example", head+"  {type: CNAME, value: other.example.net., "+strings.Replace(dynamic, "ONE", "lb.example.net.", 1)+"}\n"); !strings.Contains(configText(t, r), "hostname: other.example.net") {
-		t.Error(configText(t, r))
+	if r := importOctodns(t, "e.example", head+"  {type: CNAME, value: other.example.net., "+strings.Replace(dynamic, "ONE", "lb.example.net.", 1)+"}\n"); !strings.Contains(configYAML(t, r), "hostname: other.example.net") {
+		t.Error(configYAML(t, r))
 	}
 	for text, want := range map[string]string{
 		"  {type: A, value: nonsense., " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n":                                       "last resort:",
@@ -122,25 +122,25 @@ func TestOctodnsBackupValues(t *testing.T) {
 		"  {type: A, value: 192.0.2.1, octodns: {cloudflare: {proxied: true}}}\n":                                                        "octodns.cloudflare is provider-specific",
 		"  {type: A, value: 192.0.2.1, octodns: {healthcheck: {timeout: 3}}, " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n": "octodns.healthcheck.timeout",
 	} {
-		if r := octodnsOf(t, "e.example", head+text); !r.LeftOut() || !strings.Contains(notesOf(r), want) {
-			t.Errorf("%s: %s", text, notesOf(r))
+		if r := importOctodns(t, "e.example", head+text); !r.LeftOut() || !strings.Contains(notesText(r), want) {
+			t.Errorf("%s: %s", text, notesText(r))
 		}
 	}
 }
 
 func TestPowerDNSDetails(t *testing.T) {
-	r := pdnsOf(t, soa+"a 60 LUA A \"ifurlup('https://a.example/x', {{'192.0.2.1'},{'192.0.2.2'}}, {backupSelector='empty'})\"\n")
+	r := importPowerDNS(t, apexRecords+"a 60 LUA A \"ifurlup('https://a.example/x', {{'192.0.2.1'},{'192.0.2.2'}}, {backupSelector='empty'})\"\n")
 	s := r.Config.Services[0]
 	if r.LeftOut() || s.Steer.LastResort == nil || s.Steer.LastResort.Mode != policy.ResortNoData {
-		t.Errorf("%s\n%s", notesOf(r), configText(t, r))
+		t.Errorf("%s\n%s", notesText(r), configYAML(t, r))
 	}
-	if !r.Config.Monitors[0].HTTPS.Insecure || !strings.Contains(notesOf(r), "accepts any certificate, as in PowerDNS") {
-		t.Errorf("PowerDNS looks at no certificate: %s", notesOf(r))
+	if !r.Config.Monitors[0].HTTPS.Insecure || !strings.Contains(notesText(r), "accepts any certificate, as in PowerDNS") {
+		t.Errorf("PowerDNS looks at no certificate: %s", notesText(r))
 	}
-	if r := pdnsOf(t, soa+"_dmarc 60 TXT v=DMARC1; p=none\n"); !strings.Contains(notesOf(r), "f:4: note: the text ends at the semicolon") {
-		t.Errorf("a text that is cut: %s", notesOf(r))
+	if r := importPowerDNS(t, apexRecords+"_dmarc 60 TXT v=DMARC1; p=none\n"); !strings.Contains(notesText(r), "f:4: note: the text ends at the semicolon") {
+		t.Errorf("a text that is cut: %s", notesText(r))
 	}
-	r = pdnsOf(t, "$TTL 60\n"+soa+"a LUA A \"'192.0.2.1'\"\n$TTL 2m\nb LUA A \"'192.0.2.1'\"\n")
+	r = importPowerDNS(t, "$TTL 60\n"+apexRecords+"a LUA A \"'192.0.2.1'\"\n$TTL 2m\nb LUA A \"'192.0.2.1'\"\n")
 	if a, b := r.Config.Services[0].TTL.Max, r.Config.Services[1].TTL.Max; a != 60 || b != 120 {
 		t.Errorf("TTLs are %d and %d", a, b)
 	}
@@ -148,14 +148,14 @@ func TestPowerDNSDetails(t *testing.T) {
 
 // Each $TTL applies from its line onward.
 func TestGdnsdTTLs(t *testing.T) {
-	r, err := Gdnsd(write(t, map[string]string{
+	r, err := Gdnsd(writeFiles(t, map[string]string{
 		"config":            "options => { zones_default_ttl => 100 }\nplugins => { multifo => { www => [ 192.0.2.1 ] } }\n",
-		"zones/example.com": soa + "a DYNA multifo!www\nx A 192.0.2.9\n$TTL 200\nb DYNA multifo!www\n$TTL 300\nc DYNA multifo!www\ny A 192.0.2.9\n",
+		"zones/example.com": apexRecords + "a DYNA multifo!www\nx A 192.0.2.9\n$TTL 200\nb DYNA multifo!www\n$TTL 300\nc DYNA multifo!www\ny A 192.0.2.9\n",
 	}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	sound(t, r)
+	checkResult(t, r)
 	for i, want := range []policy.Seconds{100, 200, 300} {
 		if got := r.Config.Services[i].TTL.Max; got != want {
 			t.Errorf("%s has %d, want %d", r.Config.Services[i].Name, got, want)
@@ -176,9 +176,9 @@ func TestRoute53Details(t *testing.T) {
 	first := `{"ResourceRecordSets": [` + head + `, ` + one(`\\052.w.e.`, "CNAME", `a\\100b.e.`, "") + `], "IsTruncated": true, "NextRecordName": "x.e."}`
 	second := `{"ResourceRecordSets": [` + one("x.e.", "TXT", `\"\\303\\274 \\\\052\"`, "") + `, ` + one("y.e.", "MX", `10 mx\\055a.e`, `, "SetIdentifier": "1", "Weight": 1`) + `], "IsTruncated": false}`
 	for name, text := range map[string]string{"one after another": first + "\n" + second, "in a list": "[" + first + ", " + second + "]"} {
-		r := route53Of(t, text)
+		r := importRoute53(t, text)
 		if r.LeftOut() {
-			t.Errorf("%s: %s", name, notesOf(r))
+			t.Errorf("%s: %s", name, notesText(r))
 		}
 		for owner, want := range map[string]string{"*.w.e": "\x03a@b\x01e\x00", "x.e": "\x07\xc3\xbc \\052"} {
 			o := r.Zones[0].Owner(policy.MustName(owner))
@@ -186,13 +186,13 @@ func TestRoute53Details(t *testing.T) {
 				t.Errorf("%s: %s is %+v, want %q", name, owner, o, want)
 			}
 		}
-		if !strings.Contains(configText(t, r), "10 mx-a.e.") {
-			t.Error(configText(t, r))
+		if !strings.Contains(configYAML(t, r), "10 mx-a.e.") {
+			t.Error(configYAML(t, r))
 		}
 	}
 	for _, text := range []string{first, strings.Replace(first, `"IsTruncated": true`, `"NextToken": "eyJ"`, 1)} {
-		if r := route53Of(t, text); !r.LeftOut() || !strings.Contains(notesOf(r), "ResourceRecordSets is truncated") {
-			t.Errorf("a first page alone: %s", notesOf(r))
+		if r := importRoute53(t, text); !r.LeftOut() || !strings.Contains(notesText(r), "ResourceRecordSets is truncated") {
+			t.Errorf("a first page alone: %s", notesText(r))
 		}
 	}
 }

@@ -29,7 +29,7 @@ func setAddresses(e *policy.Endpoint, addrs ...netip.Addr) {
 }
 
 // parseEndpoint returns an endpoint for text, which is an IP address or else a hostname.
-func endpointAt(name, text string) (policy.Endpoint, error) {
+func parseEndpoint(name, text string) (policy.Endpoint, error) {
 	e := policy.Endpoint{Name: name}
 	if a, err := netip.ParseAddr(text); err == nil {
 		e.Address = a.Unmap()
@@ -41,7 +41,7 @@ func endpointAt(name, text string) (policy.Endpoint, error) {
 }
 
 // parseTTL parses a TTL in zone file syntax: 300, 30M, 1h30m.
-func seconds(text string) (policy.Seconds, bool) {
+func parseTTL(text string) (policy.Seconds, bool) {
 	total, n, digits := uint64(0), uint64(0), false
 	for _, c := range strings.ToLower(text) {
 		unit := map[rune]uint64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400, 'w': 604800}[c]
@@ -62,14 +62,14 @@ func seconds(text string) (policy.Seconds, bool) {
 }
 
 // maxServiceTTL is the largest TTL of a service, in seconds.
-const maxTTL = 86400
+const maxServiceTTL = 86400
 
 // serviceTTL returns a TTL range clamped to the limits of a service, and notes a reduction.
-func (b *builder) ttl(at place, longest, least policy.Seconds) *policy.TTL {
-	if longest > maxTTL {
-		b.note(at, "TTL reduced from %d s to %d s, the maximum for a service", longest, maxTTL)
+func (b *builder) serviceTTL(at position, longest, least policy.Seconds) *policy.TTL {
+	if longest > maxServiceTTL {
+		b.note(at, "TTL reduced from %d s to %d s, the maximum for a service", longest, maxServiceTTL)
 	}
-	longest = min(longest, maxTTL)
+	longest = min(longest, maxServiceTTL)
 	least = min(least, longest)
 	if least == 0 && longest > 0 {
 		least = 1
@@ -78,7 +78,7 @@ func (b *builder) ttl(at place, longest, least policy.Seconds) *policy.TTL {
 }
 
 // atoiOr parses an integer, or returns fallback if text is not one.
-func atoi(text string, fallback int) int {
+func atoiOr(text string, fallback int) int {
 	if n, err := strconv.Atoi(text); err == nil {
 		return n
 	}

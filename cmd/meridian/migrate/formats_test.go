@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func notesOf(r *Result) string {
+func notesText(r *Result) string {
 	var b strings.Builder
 	for _, n := range r.Notes {
 		b.WriteString(n.String() + "\n")
@@ -15,7 +15,7 @@ func notesOf(r *Result) string {
 	return b.String()
 }
 
-func TestRoute53Mistakes(t *testing.T) {
+func TestRoute53Errors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                  `f: expected a JSON object with "ResourceRecordSets"`,
 		"[]":                                `f: expected a JSON object with "ResourceRecordSets"`,
@@ -32,7 +32,7 @@ func TestRoute53Mistakes(t *testing.T) {
 }
 
 // TestRoute53UntranslatedRecords checks the notes for conflicting routing policies, invalid aliases and missing input.
-func TestRoute53LeavesOut(t *testing.T) {
+func TestRoute53UntranslatedRecords(t *testing.T) {
 	const text = `{"ResourceRecordSets": [
 {"Name": "e.", "Type": "SOA", "TTL": 1, "ResourceRecords": [{"Value": "ns. h. 1 2 3 4 5"}]},
 {"Name": "e.", "Type": "NS", "TTL": 1, "ResourceRecords": [{"Value": "ns.example.net."}]},
@@ -49,7 +49,7 @@ func TestRoute53LeavesOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sound(t, r)
+	checkResult(t, r)
 	for _, want := range []string{
 		"f:4: not translated: e would return a CNAME, which is not allowed at the apex of a zone",
 		"f:6: not translated: w.e: health check x: pass the output of aws route53 list-health-checks with --health-checks",
@@ -59,16 +59,16 @@ func TestRoute53LeavesOut(t *testing.T) {
 		"f:11: not translated: n.e: NAPTR records cannot be steered",
 		`f:12: not translated: c.e: the networks of CIDR location "paris" are missing; pass --cidr-blocks`,
 	} {
-		if !strings.Contains(notesOf(r), want) {
-			t.Errorf("%q is not in\n%s", want, notesOf(r))
+		if !strings.Contains(notesText(r), want) {
+			t.Errorf("%q is not in\n%s", want, notesText(r))
 		}
 	}
-	if n, err := parseName53(`\052.e.`); err != nil || !n.Wildcard() {
+	if n, err := parseRoute53Name(`\052.e.`); err != nil || !n.Wildcard() {
 		t.Errorf(`\052 is %s, %v`, n, err)
 	}
 }
 
-func TestOctodnsLeavesOut(t *testing.T) {
+func TestOctodnsUntranslatedRecords(t *testing.T) {
 	const text = `
 '': {type: NS, value: ns.example.net.}
 a:
@@ -93,7 +93,7 @@ e:
 	if err != nil {
 		t.Fatal(err)
 	}
-	sound(t, r)
+	checkResult(t, r)
 	for _, want := range []string{
 		"f:7: not translated: a.example.com: the fallbacks of pool x lead back to x",
 		`f:12: not translated: b.example.com: there is no pool "z"`,
@@ -102,8 +102,8 @@ e:
 		`f:19: not translated: "EUROPE" is not a valid continent`,
 		"f:19: not translated: e.example.com: 192.0.2.1 has status down",
 	} {
-		if !strings.Contains(notesOf(r), want) {
-			t.Errorf("%q is not in\n%s", want, notesOf(r))
+		if !strings.Contains(notesText(r), want) {
+			t.Errorf("%q is not in\n%s", want, notesText(r))
 		}
 	}
 	for in, want := range map[string]string{"- a": "f: expected a mapping of names", "a: [": "f:1: did not find expected node content", "a: {}\nb:\u00a0c\nd: {}": "f:2:3: found a no-break space"} {
@@ -116,7 +116,7 @@ e:
 	}
 }
 
-func TestLuaMistakes(t *testing.T) {
+func TestLuaErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                       "expected a value but the code ends",
 		"pickrandom({'192.0.2.1'":                `"}" is missing before the end`,
@@ -133,8 +133,8 @@ func TestLuaMistakes(t *testing.T) {
 		";if country('a') return 'b'":            `"then" is missing before "return"`,
 		strings.Repeat("{", 99):                  "nested more than 32 deep",
 	} {
-		p := &pdns{builder: &builder{}, record: zoneRecord{data: []word{{text: "A"}}}}
-		_, err := p.translate([]word{{text: text, quoted: true}})
+		p := &pdnsImporter{builder: &builder{}, record: steeredRecord{data: []zoneToken{{text: "A"}}}}
+		_, err := p.translateLua([]zoneToken{{text: text, quoted: true}})
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", text, err, want)
 		}
@@ -149,10 +149,10 @@ func FuzzLua(f *testing.F) {
 	f.Add("pickclosest({'8.8.8.8', '::'})")
 	f.Fuzz(func(t *testing.T, text string) {
 		quotable := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", " ").Replace(text)
-		r, err := PowerDNS([]byte(soa+"www 60 IN LUA A \""+quotable+"\"\n"), "f", policy.MustName("example.com"))
+		r, err := PowerDNS([]byte(apexRecords+"www 60 IN LUA A \""+quotable+"\"\n"), "f", policy.MustName("example.com"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		sound(t, r)
+		checkResult(t, r)
 	})
 }

@@ -15,16 +15,16 @@ import (
 )
 
 // gdnsdImporter holds the state of one gdnsd translation.
-type gdnsd struct {
+type gdnsdImporter struct {
 	*builder
-	dir     string
-	types   *value // service_types
-	plugins *value
-	way     []string // resources being translated, outermost first, to detect loops
+	dir       string
+	types     *vscfValue // service_types
+	plugins   *vscfValue
+	resolving []string // resources being translated, outermost first, to detect loops
 }
 
 // gdnsdResource is a translated plugin resource, the target of a DYNA or DYNC record.
-type resource struct {
+type gdnsdResource struct {
 	steer   policy.Steering
 	answers int // endpoints per answer; 0 if unspecified
 }
@@ -38,28 +38,28 @@ func Gdnsd(path string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &gdnsd{builder: &builder{}, dir: filepath.Dir(path), types: root.get("service_types"), plugins: root.get("plugins")}
+	g := &gdnsdImporter{builder: &builder{}, dir: filepath.Dir(path), types: root.get("service_types"), plugins: root.get("plugins")}
 	if root.get("plugins") == nil {
-		g.note(place{file: path}, "the configuration has no plugins, so nothing is steered")
+		g.note(position{file: path}, "the configuration has no plugins, so nothing is steered")
 	}
 	zones, err := filepath.Glob(filepath.Join(g.dir, "zones", "*"))
 	if err != nil {
 		return nil, err
 	}
 	if len(zones) == 0 {
-		g.left(place{file: filepath.Join(g.dir, "zones")}, "no zone files found, so there are no DYNA or DYNC records to turn into services")
+		g.noteSkipped(position{file: filepath.Join(g.dir, "zones")}, "no zone files found, so there are no DYNA or DYNC records to turn into services")
 	}
 	for _, z := range zones {
-		if n, err := zoneOf(z); err == nil && g.prefix == "" && !strings.HasPrefix(filepath.Base(z), ".") {
+		if n, err := zoneNameOfFile(z); err == nil && g.prefix == "" && !strings.HasPrefix(filepath.Base(z), ".") {
 			g.prefix = n.String() // use the first zone, so that shared resources are translated once
 		}
 	}
-	ttl := seconds0(root.get("options").get("zones_default_ttl").str(), maxTTL)
+	ttl := parseTTLOr(root.get("options").get("zones_default_ttl").str(), maxServiceTTL)
 	for _, z := range zones {
 		if strings.HasPrefix(filepath.Base(z), ".") {
 			continue
 		}
-		if err := g.zoneFile(z, ttl); err != nil {
+		if err := g.importZoneFile(z, ttl); err != nil {
 			return nil, err
 		}
 	}
@@ -67,128 +67,128 @@ func Gdnsd(path string) (*Result, error) {
 }
 
 // parseTTLOr is like parseTTL, but returns fallback for invalid text.
-func seconds0(text string, fallback policy.Seconds) policy.Seconds {
-	if s, ok := seconds(text); ok {
+func parseTTLOr(text string, fallback policy.Seconds) policy.Seconds {
+	if s, ok := parseTTL(text); ok {
 		return s
 	}
 	return fallback
 }
 
 // gdnsdOriginShortcuts matches @Z and @F, gdnsd's shortcuts for the zone's and the file's origin.
-var shortcutNames = regexp.MustCompile(`(?m)(^|[ \t.])@[ZF]([ \t\r]|$)`)
+var gdnsdOriginShortcuts = regexp.MustCompile(`(?m)(^|[ \t.])@[ZF]([ \t\r]|$)`)
 
 // zoneNameOfFile returns the zone name that a gdnsd zone file's name encodes.
-func zoneOf(file string) (policy.Name, error) {
+func zoneNameOfFile(file string) (policy.Name, error) {
 	return policy.ParseName(strings.ReplaceAll(filepath.Base(file), "@", "/"))
 }
 
 // importZoneFile reads a zone file and turns its DYNA and DYNC records into services. Names with the same resource and
 // TTL share one service.
-func (g *gdnsd) zoneFile(file string, ttl policy.Seconds) error {
+func (g *gdnsdImporter) importZoneFile(file string, ttl policy.Seconds) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	apex, err := zoneOf(file)
+	apex, err := zoneNameOfFile(file)
 	if err != nil {
-		g.left(place{file: file}, "the file name is not a zone name: %v", err)
+		g.noteSkipped(position{file: file}, "the file name is not a zone name: %v", err)
 		return nil
 	}
-	text = shortcutNames.ReplaceAll(policy.PlainText(text), []byte("${1}"+apex.FQDN()+"${2}"))
-	ours := map[string]int{}
-	for _, r := range g.splitZone(text, apex, file, ttl, func(t string) bool { return t == "DYNA" || t == "DYNC" }) {
+	text = gdnsdOriginShortcuts.ReplaceAll(policy.PlainText(text), []byte("${1}"+apex.FQDN()+"${2}"))
+	serviceIndex := map[string]int{}
+	for _, r := range g.extractSteeredRecords(text, apex, file, ttl, func(t string) bool { return t == "DYNA" || t == "DYNC" }) {
 		longest, least, _ := strings.Cut(r.ttl, "/")
-		t := policy.TTL{Max: seconds0(longest, seconds0(r.usual, ttl))}
-		t.Min = max(min(5, t.Max), seconds0(least, t.Max/2))
+		t := policy.TTL{Max: parseTTLOr(longest, parseTTLOr(r.defaultTTL, ttl))}
+		t.Min = max(min(5, t.Max), parseTTLOr(least, t.Max/2))
 		if len(r.data) != 1 {
-			g.left(r.at, "%s: a %s record needs one plugin!resource, not %d words", r.owner, r.typ, len(r.data))
+			g.noteSkipped(r.at, "%s: a %s record needs one plugin!resource, not %d words", r.owner, r.typ, len(r.data))
 			continue
 		}
 		ref := r.data[0].text
 		key := fmt.Sprint(ref, t)
-		if i, ok := ours[key]; ok {
+		if i, ok := serviceIndex[key]; ok {
 			g.services[i].spec.Names = append(g.services[i].spec.Names, r.owner)
 			continue
 		}
-		res, ok := g.reference(r.at, ref)
+		res, ok := g.translateReference(r.at, ref)
 		if !ok { // translateReference has noted the reason
-			g.left(r.at, "%s: its resource could not be translated", r.owner)
+			g.noteSkipped(r.at, "%s: its resource could not be translated", r.owner)
 			continue
 		}
-		ours[key] = len(g.services)
-		g.service(r.at, policy.Service{Names: []policy.Name{r.owner}, TTL: g.ttl(r.at, t.Max, t.Min), Steer: res.steer, Answers: res.answers})
+		serviceIndex[key] = len(g.services)
+		g.addService(r.at, policy.Service{Names: []policy.Name{r.owner}, TTL: g.serviceTTL(r.at, t.Max, t.Min), Steer: res.steer, Answers: res.answers})
 	}
 	return nil
 }
 
 // translateReference translates the resource named by plugin!resource or plugin!resource/datacenter. On failure, it
 // notes the reason and returns false.
-func (g *gdnsd) reference(at place, ref string) (resource, bool) {
+func (g *gdnsdImporter) translateReference(at position, ref string) (gdnsdResource, bool) {
 	plugin, name, ok := strings.Cut(strings.TrimPrefix(ref, "%"), "!")
 	if !ok && plugin != "reflect" && plugin != "null" || plugin == "" {
-		g.left(at, "%q is not in the form plugin!resource, such as multifo!www", ref)
-		return resource{}, false
+		g.noteSkipped(at, "%q is not in the form plugin!resource, such as multifo!www", ref)
+		return gdnsdResource{}, false
 	}
 	key := plugin + "!" + name
-	if slices.Contains(g.way, key) {
-		g.left(at, "resources form a loop: %s", strings.Join(append(g.way, key), " -> "))
-		return resource{}, false
+	if slices.Contains(g.resolving, key) {
+		g.noteSkipped(at, "resources form a loop: %s", strings.Join(append(g.resolving, key), " -> "))
+		return gdnsdResource{}, false
 	}
-	g.way = append(g.way, key)
-	defer func() { g.way = g.way[:len(g.way)-1] }()
+	g.resolving = append(g.resolving, key)
+	defer func() { g.resolving = g.resolving[:len(g.resolving)-1] }()
 	conf := g.plugins.get(plugin)
 	if plugin == "reflect" || plugin == "null" {
-		g.left(at, "plugin %s generates its own answers and has no equivalent in Meridian", plugin)
-		return resource{}, false
+		g.noteSkipped(at, "plugin %s generates its own answers and has no equivalent in Meridian", plugin)
+		return gdnsdResource{}, false
 	}
 	if conf == nil {
-		g.left(at, "plugin %q is not configured", plugin)
-		return resource{}, false
+		g.noteSkipped(at, "plugin %q is not configured", plugin)
+		return gdnsdResource{}, false
 	}
 	if plugin == "metafo" || plugin == "geoip" {
 		name, dc, _ := strings.Cut(name, "/")
 		res := conf.get("resources").get(name)
 		if res == nil {
-			g.left(at, "%s has no resource %q", plugin, name)
-			return resource{}, false
+			g.noteSkipped(at, "%s has no resource %q", plugin, name)
+			return gdnsdResource{}, false
 		}
-		return g.meta(plugin, name, dc, scope{res, conf})
+		return g.translateMetaResource(plugin, name, dc, paramScope{res, conf})
 	}
 	res := conf.get(name)
 	if res == nil {
-		g.left(at, "plugin %s has no resource %q", plugin, name)
-		return resource{}, false
+		g.noteSkipped(at, "plugin %s has no resource %q", plugin, name)
+		return gdnsdResource{}, false
 	}
-	return g.simple(plugin, name, scope{res, conf}, "")
+	return g.translateAddressPlugin(plugin, name, paramScope{res, conf}, "")
 }
 
 // translateAddressPlugin translates a resource of a plugin that lists addresses itself: simplefo, multifo, weighted or
 // static.
-func (g *gdnsd) simple(plugin, name string, s scope, region string) (resource, bool) {
+func (g *gdnsdImporter) translateAddressPlugin(plugin, name string, s paramScope, region string) (gdnsdResource, bool) {
 	switch plugin {
 	case "simplefo":
-		return g.simplefo(name, s, region)
+		return g.translateSimplefo(name, s, region)
 	case "multifo":
-		return g.multifo(name, s, region)
+		return g.translateMultifo(name, s, region)
 	case "weighted":
-		return g.weighted(name, s, region)
+		return g.translateWeighted(name, s, region)
 	case "static":
-		e, err := endpointAt("a", s[0].str())
+		e, err := parseEndpoint("a", s[0].str())
 		if err != nil {
-			g.left(s[0].at, "static resource %s: %v", name, err)
-			return resource{}, false
+			g.noteSkipped(s[0].at, "static resource %s: %v", name, err)
+			return gdnsdResource{}, false
 		}
-		return resource{steer: inPool(g.pool(policy.Pool{Name: name, Region: region, Endpoints: []policy.Endpoint{e}}))}, true
+		return gdnsdResource{steer: poolLeaf(g.addPool(policy.Pool{Name: name, Region: region, Endpoints: []policy.Endpoint{e}}))}, true
 	}
-	g.left(s[0].at, "plugin %q has no equivalent in Meridian", plugin)
-	return resource{}, false
+	g.noteSkipped(s[0].at, "plugin %q has no equivalent in Meridian", plugin)
+	return gdnsdResource{}, false
 }
 
 // paramScope lists the nested hashes in which a gdnsd parameter is looked up, innermost first.
-type scope []*value
+type paramScope []*vscfValue
 
 // get returns the innermost value of key, or nil.
-func (s scope) get(key string) *value {
+func (s paramScope) get(key string) *vscfValue {
 	for _, v := range s {
 		if i := v.get(key); i != nil {
 			return i
@@ -198,10 +198,10 @@ func (s scope) get(key string) *value {
 }
 
 // push returns the scope with v as its innermost hash.
-func (s scope) in(v *value) scope { return append(scope{v}, s...) }
+func (s paramScope) push(v *vscfValue) paramScope { return append(paramScope{v}, s...) }
 
 // monitorForScope adds a monitor for the scope's service_types and returns its name, or "" if there is none.
-func (g *gdnsd) monitorOf(s scope) string {
+func (g *gdnsdImporter) monitorForScope(s paramScope) string {
 	types := s.get("service_types")
 	name := ""
 	for _, t := range types.strs() {
@@ -209,34 +209,34 @@ func (g *gdnsd) monitorOf(s scope) string {
 			continue
 		}
 		if t == "down" {
-			g.left(types.at, "service type down: drain the pool after you apply the document (meridian drain)")
+			g.noteSkipped(types.at, "service type down: drain the pool after you apply the document (meridian drain)")
 			continue
 		}
-		m, ok := g.serviceType(t, types.at)
+		m, ok := g.translateServiceType(t, types.at)
 		switch {
 		case !ok:
 		case name != "":
-			g.left(types.at, "an imported pool gets one monitor: using %s and skipping %s", name, t)
+			g.noteSkipped(types.at, "an imported pool gets one monitor: using %s and skipping %s", name, t)
 		default:
-			name = g.builder.monitor(m)
+			name = g.builder.addMonitor(m)
 		}
 	}
 	return name
 }
 
 // translateServiceType converts a gdnsd service type to a monitor. ok is false if there is no equivalent.
-func (g *gdnsd) serviceType(name string, at place) (m policy.Monitor, ok bool) {
+func (g *gdnsdImporter) translateServiceType(name string, at position) (m policy.Monitor, ok bool) {
 	t := g.types.get(name)
 	if t == nil {
-		g.left(at, "there is no service type %q", name)
+		g.noteSkipped(at, "there is no service type %q", name)
 		return m, false
 	}
-	number := func(key string, fallback, most int) int {
+	number := func(key string, fallback, limit int) int {
 		v := t.get(key)
-		n := atoi(v.str(), fallback)
-		if n > most {
-			g.note(v.at, "%s reduced from %d to the maximum of %d", key, n, most)
-			n = most
+		n := atoiOr(v.str(), fallback)
+		if n > limit {
+			g.note(v.at, "%s reduced from %d to the maximum of %d", key, n, limit)
+			n = limit
 		}
 		return max(n, 1)
 	}
@@ -255,34 +255,34 @@ func (g *gdnsd) serviceType(name string, at place) (m policy.Monitor, ok bool) {
 	}
 	switch plugin := t.get("plugin").str(); plugin {
 	case "http_status":
-		c := &policy.HTTPCheck{Port: atoi(t.get("port").str(), 0), Path: t.get("url_path").str(), Host: t.get("vhost").str()}
+		c := &policy.HTTPCheck{Port: atoiOr(t.get("port").str(), 0), Path: t.get("url_path").str(), Host: t.get("vhost").str()}
 		for _, code := range t.get("ok_codes").strs() {
-			c.Status = append(c.Status, policy.Statuses(atoi(code, 0))...)
+			c.Status = append(c.Status, policy.Statuses(atoiOr(code, 0))...)
 		}
 		m.HTTP = c
 	case "tcp_connect":
-		m.TCP = &policy.TCPCheck{Port: atoi(t.get("port").str(), 0)}
+		m.TCP = &policy.TCPCheck{Port: atoiOr(t.get("port").str(), 0)}
 	case "extmon", "extfile":
-		g.left(t.at, "service type %s: %s depends on a local command or file. Its endpoints are unmonitored; add an http, https or tcp monitor", name, plugin)
+		g.noteSkipped(t.at, "service type %s: %s depends on a local command or file. Its endpoints are unmonitored; add an http, https or tcp monitor", name, plugin)
 		return m, false
 	default:
-		g.left(t.at, "service type %s: plugin %q has no equivalent in Meridian. Its endpoints are unmonitored", name, plugin)
+		g.noteSkipped(t.at, "service type %s: plugin %q has no equivalent in Meridian. Its endpoints are unmonitored", name, plugin)
 		return m, false
 	}
 	return m, true
 }
 
 // parseAddress parses an IP address, and notes an invalid one.
-func (g *gdnsd) address(at place, text string) (netip.Addr, bool) {
+func (g *gdnsdImporter) parseAddress(at position, text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(text)
 	if err != nil {
-		g.left(at, "%q is not an address", text)
+		g.noteSkipped(at, "%q is not an address", text)
 	}
 	return a.Unmap(), err == nil
 }
 
 // fractionOr parses v as a number in (0, 1], or returns fallback.
-func fraction(v *value, fallback float64) float64 {
+func fractionOr(v *vscfValue, fallback float64) float64 {
 	if f, err := strconv.ParseFloat(v.str(), 64); err == nil && f > 0 && f <= 1 {
 		return f
 	}

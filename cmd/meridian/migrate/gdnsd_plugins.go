@@ -12,13 +12,13 @@ import (
 )
 
 // parameterKeys lists the keys of a resource that are settings, not address labels.
-var parameters = []string{"service_types", "up_thresh", "ignore_health", "multi", "plugin", "addrs_v4", "addrs_v6", "skip_first", "map", "dcmap", "datacenters"}
+var parameterKeys = []string{"service_types", "up_thresh", "ignore_health", "multi", "plugin", "addrs_v4", "addrs_v6", "skip_first", "map", "dcmap", "datacenters"}
 
 // familyScopes returns a scope for each of a resource's addrs_v4 and addrs_v6 hashes, or s itself if it has neither.
-func families(s scope) (list []scope) {
+func familyScopes(s paramScope) (list []paramScope) {
 	for _, key := range []string{"addrs_v4", "addrs_v6"} {
 		if v := s[0].get(key); v != nil {
-			list = append(list, s.in(v))
+			list = append(list, s.push(v))
 		}
 	}
 	if len(list) == 0 {
@@ -28,48 +28,48 @@ func families(s scope) (list []scope) {
 }
 
 // monitorForFamilies returns the monitor of a resource's first address family, and notes if another family's differs.
-func (g *gdnsd) monitorOfAll(list []scope) string {
-	m := g.monitorOf(list[0])
+func (g *gdnsdImporter) monitorForFamilies(list []paramScope) string {
+	m := g.monitorForScope(list[0])
 	for _, s := range list[1:] {
-		if other := g.monitorOf(s); other != m {
-			g.left(s[0].at, "an imported pool gets one monitor: this address family uses the same one as the other (%s)", cmp.Or(m, "none"))
+		if other := g.monitorForScope(s); other != m {
+			g.noteSkipped(s[0].at, "an imported pool gets one monitor: this address family uses the same one as the other (%s)", cmp.Or(m, "none"))
 		}
 	}
 	return m
 }
 
 // translateSimplefo translates a simplefo resource into a failover from a primary pool to a secondary one.
-func (g *gdnsd) simplefo(name string, s scope, region string) (resource, bool) {
-	list := families(s)
-	monitor := g.monitorOfAll(list)
+func (g *gdnsdImporter) translateSimplefo(name string, s paramScope, region string) (gdnsdResource, bool) {
+	list := familyScopes(s)
+	monitor := g.monitorForFamilies(list)
 	var trees []policy.Steering
 	for _, role := range []string{"primary", "secondary"} {
 		pool := policy.Pool{Name: name + "-" + role, Region: region, Monitor: monitor}
 		for i, f := range list {
 			v := f[0].get(role)
 			if v == nil {
-				g.left(f[0].at, "simplefo resource %s has no %s", name, role)
-				return resource{}, false
+				g.noteSkipped(f[0].at, "simplefo resource %s has no %s", name, role)
+				return gdnsdResource{}, false
 			}
-			a, ok := g.address(v.at, v.str())
+			a, ok := g.parseAddress(v.at, v.str())
 			if !ok {
-				return resource{}, false
+				return gdnsdResource{}, false
 			}
 			pool.Endpoints = append(pool.Endpoints, policy.Endpoint{Name: []string{role, role + "-v6"}[i], Address: a})
 		}
-		trees = append(trees, inPool(g.pool(pool)))
+		trees = append(trees, poolLeaf(g.addPool(pool)))
 	}
-	return resource{steer: failover(trees), answers: 1}, true
+	return gdnsdResource{steer: failoverTree(trees), answers: 1}, true
 }
 
 // translateMultifo translates a multifo resource into one pool, whose answers hold all available endpoints.
-func (g *gdnsd) multifo(name string, s scope, region string) (resource, bool) {
-	list := families(s)
-	pool := policy.Pool{Name: name, Region: region, Monitor: g.monitorOfAll(list)}
+func (g *gdnsdImporter) translateMultifo(name string, s paramScope, region string) (gdnsdResource, bool) {
+	list := familyScopes(s)
+	pool := policy.Pool{Name: name, Region: region, Monitor: g.monitorForFamilies(list)}
 	for _, f := range list {
-		items, n := f[0].rest(parameters...), 0
-		add := func(label string, v *value) {
-			if a, ok := g.address(v.at, v.str()); ok {
+		items, n := f[0].keysExcept(parameterKeys...), 0
+		add := func(label string, v *vscfValue) {
+			if a, ok := g.parseAddress(v.at, v.str()); ok {
 				pool.Endpoints = append(pool.Endpoints, policy.Endpoint{Name: label, Address: a})
 				n++
 			}
@@ -83,7 +83,7 @@ func (g *gdnsd) multifo(name string, s scope, region string) (resource, bool) {
 		if f[0].kind == 's' {
 			add("1", f[0])
 		}
-		least := int(math.Ceil(fraction(f.get("up_thresh"), 0.5)*float64(n) - 1e-9))
+		least := int(math.Ceil(fractionOr(f.get("up_thresh"), 0.5)*float64(n) - 1e-9))
 		switch {
 		case pool.MinAvailable.Count == 0:
 			pool.MinAvailable.Count = least
@@ -92,75 +92,75 @@ func (g *gdnsd) multifo(name string, s scope, region string) (resource, bool) {
 			pool.MinAvailable.Count = min(least, pool.MinAvailable.Count)
 		}
 	}
-	if v := s.get("ignore_health"); v.truth() {
-		g.left(v.at, "ignore_health of %s: its endpoints are unmonitored, so it never triggers a failover", name)
+	if v := s.get("ignore_health"); v.isTrue() {
+		g.noteSkipped(v.at, "ignore_health of %s: its endpoints are unmonitored, so it never triggers a failover", name)
 		pool.Monitor = ""
 	}
 	if len(pool.Endpoints) == 0 {
-		g.left(s[0].at, "multifo resource %s has no address", name)
-		return resource{}, false
+		g.noteSkipped(s[0].at, "multifo resource %s has no address", name)
+		return gdnsdResource{}, false
 	}
-	return resource{steer: inPool(g.pool(pool)), answers: policy.MaxAnswers}, true
+	return gdnsdResource{steer: poolLeaf(g.addPool(pool)), answers: policy.MaxAnswers}, true
 }
 
 // weightedGroup is a group of endpoints in a weighted resource, with their total and largest weight.
-type weights struct {
-	endpoints []policy.Endpoint
-	sum, most int
+type weightedGroup struct {
+	endpoints    []policy.Endpoint
+	sum, largest int
 }
 
-func (w *weights) add(e policy.Endpoint, weight int) {
+func (w *weightedGroup) add(e policy.Endpoint, weight int) {
 	e.Weight = &weight
 	w.endpoints = append(w.endpoints, e)
 	w.sum += weight
-	w.most = max(w.most, weight)
+	w.largest = max(w.largest, weight)
 }
 
 // translateWeighted translates a weighted resource into one pool per group.
-func (g *gdnsd) weighted(name string, s scope, region string) (resource, bool) {
-	list := families(s)
-	groups, order := map[string]*weights{}, []string{}
-	into := func(group string) *weights {
+func (g *gdnsdImporter) translateWeighted(name string, s paramScope, region string) (gdnsdResource, bool) {
+	list := familyScopes(s)
+	groups, order := map[string]*weightedGroup{}, []string{}
+	into := func(group string) *weightedGroup {
 		if groups[group] == nil {
-			groups[group] = &weights{}
+			groups[group] = &weightedGroup{}
 			order = append(order, group)
 		}
 		return groups[group]
 	}
 	for _, f := range list {
-		for _, label := range f[0].rest(parameters...) {
+		for _, label := range f[0].keysExcept(parameterKeys...) {
 			switch v := f[0].items[label]; v.kind {
 			case '{':
 				for _, member := range v.keys {
-					g.weight(into(label), member, v.items[member])
+					g.addWeightedEndpoint(into(label), member, v.items[member])
 				}
 			default:
-				g.weight(into(""), label, v)
+				g.addWeightedEndpoint(into(""), label, v)
 			}
 		}
 	}
 	if len(order) == 0 || slices.ContainsFunc(order, func(o string) bool { return len(groups[o].endpoints) == 0 }) {
-		g.left(s[0].at, "weighted resource %s has no valid address", name)
-		return resource{}, false
+		g.noteSkipped(s[0].at, "weighted resource %s has no valid address", name)
+		return gdnsdResource{}, false
 	}
-	monitor := g.monitorOfAll(list)
-	multi := list[0].get("multi").truth()
-	thresh := fraction(list[0].get("up_thresh"), 0.5)
+	monitor := g.monitorForFamilies(list)
+	multi := list[0].get("multi").isTrue()
+	thresh := fractionOr(list[0].get("up_thresh"), 0.5)
 	var branches []policy.Branch
 	for _, o := range order {
 		w := groups[o]
 		pool := policy.Pool{Name: strings.TrimSuffix(name+"-"+o, "-"), Region: region, Monitor: monitor, Endpoints: w.endpoints}
 		if o == "" {
-			pool.MinAvailable.Count = g.leastOf(s[0].at, name, w, len(list), thresh)
+			pool.MinAvailable.Count = g.minAvailableFor(s[0].at, name, w, len(list), thresh)
 		}
-		branches = append(branches, policy.Branch{Steering: inPool(g.pool(pool)), Weight: ptr(w.sum)})
+		branches = append(branches, policy.Branch{Steering: poolLeaf(g.addPool(pool)), Weight: ptr(w.sum)})
 	}
-	res := resource{steer: policy.Steering{Weighted: branches}, answers: 1}
+	res := gdnsdResource{steer: policy.Steering{Weighted: branches}, answers: 1}
 	switch w := groups[order[0]]; {
 	case len(order) == 1:
 		res.steer = branches[0].Steering
 		if multi {
-			res.answers = int(math.Round(float64(w.sum) / float64(w.most) / float64(len(list))))
+			res.answers = int(math.Round(float64(w.sum) / float64(w.largest) / float64(len(list))))
 			g.note(s[0].at, "weighted resource %s with multi: Meridian picks %d endpoints per answer by weight; gdnsd decides for each endpoint separately", name, res.answers)
 		}
 	case multi:
@@ -173,15 +173,15 @@ func (g *gdnsd) weighted(name string, s scope, region string) (resource, bool) {
 }
 
 // addWeightedEndpoint parses [address or hostname, weight] and adds the endpoint to a group.
-func (g *gdnsd) weight(w *weights, label string, v *value) {
+func (g *gdnsdImporter) addWeightedEndpoint(w *weightedGroup, label string, v *vscfValue) {
 	if v.kind != '[' || len(v.list) != 2 {
-		g.left(v.at, "%s: expected [address, weight]", label)
+		g.noteSkipped(v.at, "%s: expected [address, weight]", label)
 		return
 	}
-	e, err := endpointAt(label, v.list[0].str())
+	e, err := parseEndpoint(label, v.list[0].str())
 	n, err2 := strconv.Atoi(v.list[1].str())
 	if err != nil || err2 != nil {
-		g.left(v.at, "%s: cannot parse %q with weight %q", label, v.list[0].str(), v.list[1].str())
+		g.noteSkipped(v.at, "%s: cannot parse %q with weight %q", label, v.list[0].str(), v.list[1].str())
 		return
 	}
 	if n > policy.MaxWeight {
@@ -192,7 +192,7 @@ func (g *gdnsd) weight(w *weights, label string, v *value) {
 
 // minAvailableFor converts up_thresh, a share of the total weight, to the smallest number of endpoints per address
 // family that can reach it.
-func (g *gdnsd) leastOf(at place, name string, w *weights, families int, thresh float64) int {
+func (g *gdnsdImporter) minAvailableFor(at position, name string, w *weightedGroup, families int, thresh float64) int {
 	var list []int
 	for _, e := range w.endpoints {
 		list = append(list, e.WeightOr1())
@@ -209,7 +209,7 @@ func (g *gdnsd) leastOf(at place, name string, w *weights, families int, thresh 
 }
 
 // parseCoordinates parses an array of latitude and longitude.
-func coordinates(v *value) (lat, lon float64, ok bool) {
+func parseCoordinates(v *vscfValue) (lat, lon float64, ok bool) {
 	list := v.strs()
 	if len(list) != 2 {
 		return 0, 0, false
@@ -220,7 +220,7 @@ func coordinates(v *value) (lat, lon float64, ok bool) {
 }
 
 // parseNetwork parses a key of nets. As in gdnsd, an IPv4-compatible IPv6 prefix stands for an IPv4 prefix.
-func network(text string) (netip.Prefix, bool) {
+func parseNetwork(text string) (netip.Prefix, bool) {
 	p, err := netip.ParsePrefix(text)
 	if err != nil {
 		return p, false

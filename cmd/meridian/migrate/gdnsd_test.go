@@ -8,7 +8,7 @@ import (
 )
 
 // writeFiles creates a temporary directory with the given files and returns its path.
-func write(t testing.TB, files map[string]string) string {
+func writeFiles(t testing.TB, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
@@ -23,7 +23,7 @@ func write(t testing.TB, files map[string]string) string {
 	return dir
 }
 
-const soa = "@ 300 SOA ns1.example.net. hostmaster 1 7200 1800 1209600 300\n@ 300 NS ns1.example.net.\n"
+const apexRecords = "@ 300 SOA ns1.example.net. hostmaster 1 7200 1800 1209600 300\n@ 300 NS ns1.example.net.\n"
 
 func TestVSCF(t *testing.T) {
 	for text, want := range map[string]string{
@@ -49,7 +49,7 @@ func TestVSCF(t *testing.T) {
 	}
 }
 
-func TestVSCFMistakes(t *testing.T) {
+func TestVSCFErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"a = b\na = c":            `f:2: duplicate key "a"; the first is on line 1`,
 		"a = {\n b = c\n":         `f:1: this { is not closed`,
@@ -70,20 +70,20 @@ func TestVSCFMistakes(t *testing.T) {
 	}
 }
 
-func TestGdnsdIncludesAndMistakes(t *testing.T) {
-	dir := write(t, map[string]string{
+func TestGdnsdIncludesAndErrors(t *testing.T) {
+	dir := writeFiles(t, map[string]string{
 		"config":            "plugins => { $include{plugins.d} }\nservice_types => $include{types}\n",
 		"types":             "web => { plugin => http_status, ok_codes => 204 }\n",
 		"plugins.d/multifo": "multifo => { www => { service_types => web, addrs_v4 => [ 192.0.2.1 ], addrs_v6 => [ 2001:db8::1 ] }, bad => { a => 1.2.3 } }\n",
 		"plugins.d/metafo": "metafo => { resources => {\n one => { datacenters => [ a, b ], dcmap => { a => %metafo!two, b => 192.0.2.9 } }\n" +
 			" two => { datacenters => [ a ], dcmap => { a => %metafo!one } }\n short => { datacenters => [ a, b ], dcmap => { a => 192.0.2.8 } } } }\n",
-		"zones/example.com": "$TTL 60\n" + soa + "@ DYNA multifo!www\nsub.@Z DYNA multifo!www\nx DYNA multifo!nothing\ny 60 DYNA nobody!www\nz DYNA metafo!one\nbad DYNA multifo!bad\nshort DYNA metafo!short\nc DYNC static!c\n",
+		"zones/example.com": "$TTL 60\n" + apexRecords + "@ DYNA multifo!www\nsub.@Z DYNA multifo!www\nx DYNA multifo!nothing\ny 60 DYNA nobody!www\nz DYNA metafo!one\nbad DYNA multifo!bad\nshort DYNA metafo!short\nc DYNC static!c\n",
 	})
 	r, err := Gdnsd(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	sound(t, r)
+	checkResult(t, r)
 	var all []string
 	for _, n := range r.Notes {
 		all = append(all, strings.TrimPrefix(n.String(), dir+"/"))
@@ -105,7 +105,7 @@ func TestGdnsdIncludesAndMistakes(t *testing.T) {
 	if len(s.Names) != 2 || s.Names[1].String() != "sub.example.com" || s.Families != "independent" || r.Config.Monitors[0].HTTP.Status[0].String() != "204" {
 		t.Errorf("got %+v and %+v", s, r.Config.Monitors)
 	}
-	if _, err := Gdnsd(write(t, map[string]string{"config": "plugins => $include{none}"})); err == nil || !strings.Contains(err.Error(), "there is no such file") {
+	if _, err := Gdnsd(writeFiles(t, map[string]string{"config": "plugins => $include{none}"})); err == nil || !strings.Contains(err.Error(), "there is no such file") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -123,13 +123,13 @@ func FuzzVSCF(f *testing.F) {
 		if strings.Contains(config, "include") || strings.Contains(config, "nets") && strings.Contains(config, "/dev") {
 			return // never read files outside the test's directory
 		}
-		for file, text := range map[string]string{"config": config, "zones/example.com": soa + zone} {
+		for file, text := range map[string]string{"config": config, "zones/example.com": apexRecords + zone} {
 			if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if r, err := Gdnsd(dir); err == nil {
-			sound(t, r)
+			checkResult(t, r)
 		} else if strings.Contains(err.Error(), "importer bug") {
 			t.Error(err)
 		}

@@ -9,29 +9,29 @@ import (
 
 // luaExpr is an expression in the subset of Lua that most LUA records use. kind is 's' (string), 'n' (number), 'b'
 // (boolean), '{' (table) or 'c' (call).
-type expr struct {
+type luaExpr struct {
 	kind  byte
-	text  string // a literal's text, or the name of the called function
-	items []expr // a table's elements, or a call's arguments
-	keys  map[string]expr
+	text  string    // a literal's text, or the name of the called function
+	items []luaExpr // a table's elements, or a call's arguments
+	keys  map[string]luaExpr
 }
 
 // luaBranch is one branch of an if statement: its condition (nil for else) and its body.
-type arm struct {
-	test   *expr
-	result *program
+type luaBranch struct {
+	condition *luaExpr
+	body      *luaProgram
 }
 
 // luaProgram is the code of a LUA record or branch: either an expression or the branches of an if statement.
-type program struct {
-	expr *expr
-	arms []arm
+type luaProgram struct {
+	expr     *luaExpr
+	branches []luaBranch
 }
 
 const maxLuaDepth = 32
 
 // luaParser is a recursive descent parser over the remaining tokens.
-type luaReader struct {
+type luaParser struct {
 	tokens []luaToken
 	depth  int
 }
@@ -44,19 +44,19 @@ type luaToken struct {
 
 // parseLua parses the code of a LUA record. Code that starts with a semicolon is a statement; other code is an
 // expression.
-func parseLua(text string) (*program, error) {
-	tokens, err := luaTokens(text)
+func parseLua(text string) (*luaProgram, error) {
+	tokens, err := tokenizeLua(text)
 	if err != nil {
 		return nil, err
 	}
-	r := &luaReader{tokens: tokens}
-	var p *program
-	if r.take(";") {
-		p, err = r.statement()
+	r := &luaParser{tokens: tokens}
+	var p *luaProgram
+	if r.accept(";") {
+		p, err = r.parseStatement()
 	} else {
-		var e expr
-		e, err = r.expr()
-		p = &program{expr: &e}
+		var e luaExpr
+		e, err = r.parseExpr()
+		p = &luaProgram{expr: &e}
 	}
 	if err == nil && len(r.tokens) > 0 {
 		err = fmt.Errorf("unsupported Lua at %q", r.tokens[0].text)
@@ -64,7 +64,7 @@ func parseLua(text string) (*program, error) {
 	return p, err
 }
 
-func luaTokens(text string) (list []luaToken, err error) {
+func tokenizeLua(text string) (list []luaToken, err error) {
 	for i := 0; i < len(text); {
 		c := text[i]
 		rest := text[i:]
@@ -89,9 +89,9 @@ func luaTokens(text string) (list []luaToken, err error) {
 			}
 			list = append(list, luaToken{'s', rest[1 : n+1]})
 			i += n + 2
-		case luaLetter(c) || c >= '0' && c <= '9':
+		case isLuaLetter(c) || c >= '0' && c <= '9':
 			n := 1
-			for n < len(rest) && (luaLetter(rest[n]) || rest[n] >= '0' && rest[n] <= '9' || rest[n] == '.' && c <= '9') {
+			for n < len(rest) && (isLuaLetter(rest[n]) || rest[n] >= '0' && rest[n] <= '9' || rest[n] == '.' && c <= '9') {
 				n++
 			}
 			kind := byte('a')
@@ -110,10 +110,10 @@ func luaTokens(text string) (list []luaToken, err error) {
 	return list, nil
 }
 
-func luaLetter(c byte) bool { return c == '_' || c|0x20 >= 'a' && c|0x20 <= 'z' }
+func isLuaLetter(c byte) bool { return c == '_' || c|0x20 >= 'a' && c|0x20 <= 'z' }
 
 // accept consumes the next token if it is the given keyword or punctuation, and reports whether it did.
-func (r *luaReader) take(text string) bool {
+func (r *luaParser) accept(text string) bool {
 	if len(r.tokens) > 0 && r.tokens[0].kind != 's' && r.tokens[0].text == text {
 		r.tokens = r.tokens[1:]
 		return true
@@ -122,15 +122,15 @@ func (r *luaReader) take(text string) bool {
 }
 
 // expect is like accept, but returns an error if the token is missing.
-func (r *luaReader) want(text string) error {
-	if r.take(text) {
+func (r *luaParser) expect(text string) error {
+	if r.accept(text) {
 		return nil
 	}
-	return fmt.Errorf("%q is missing before %s", text, r.next())
+	return fmt.Errorf("%q is missing before %s", text, r.describeNext())
 }
 
 // describeNext returns the next token as it appears in error messages.
-func (r *luaReader) next() string {
+func (r *luaParser) describeNext() string {
 	if len(r.tokens) == 0 {
 		return "the end"
 	}
@@ -138,64 +138,64 @@ func (r *luaReader) next() string {
 }
 
 // parseStatement parses "return EXPR" or an if statement.
-func (r *luaReader) statement() (*program, error) {
+func (r *luaParser) parseStatement() (*luaProgram, error) {
 	if r.depth++; r.depth > maxLuaDepth {
 		return nil, fmt.Errorf("nested more than %d deep", maxLuaDepth)
 	}
 	defer func() { r.depth-- }()
-	if r.take("return") {
-		e, err := r.expr()
-		r.take(";")
-		return &program{expr: &e}, err
+	if r.accept("return") {
+		e, err := r.parseExpr()
+		r.accept(";")
+		return &luaProgram{expr: &e}, err
 	}
-	if !r.take("if") {
-		return nil, fmt.Errorf("only if and return statements are supported, not %s", r.next())
+	if !r.accept("if") {
+		return nil, fmt.Errorf("only if and return statements are supported, not %s", r.describeNext())
 	}
-	p := &program{}
+	p := &luaProgram{}
 	for {
-		bracket := r.take("(")
-		test, err := r.expr()
+		bracket := r.accept("(")
+		test, err := r.parseExpr()
 		if err == nil && bracket {
-			err = r.want(")")
+			err = r.expect(")")
 		}
 		if err == nil {
-			err = r.want("then")
+			err = r.expect("then")
 		}
 		if err != nil {
 			return nil, err
 		}
-		result, err := r.statement()
+		result, err := r.parseStatement()
 		if err != nil {
 			return nil, err
 		}
-		p.arms = append(p.arms, arm{&test, result})
+		p.branches = append(p.branches, luaBranch{&test, result})
 		switch {
-		case r.take("elseif"):
+		case r.accept("elseif"):
 			continue
-		case r.take("else"):
-			result, err := r.statement()
+		case r.accept("else"):
+			result, err := r.parseStatement()
 			if err != nil {
 				return nil, err
 			}
-			p.arms = append(p.arms, arm{nil, result})
+			p.branches = append(p.branches, luaBranch{nil, result})
 		}
-		if err := r.want("end"); err != nil {
+		if err := r.expect("end"); err != nil {
 			return nil, err
 		}
-		r.take(";")
-		if r.take("return") { // a return after an if without else acts as the else
-			if p.arms[len(p.arms)-1].test == nil {
+		r.accept(";")
+		if r.accept("return") { // a return after an if without else acts as the else
+			if p.branches[len(p.branches)-1].condition == nil {
 				return nil, fmt.Errorf("a return after an else is never reached")
 			}
-			e, err := r.expr()
-			p.arms = append(p.arms, arm{nil, &program{expr: &e}})
+			e, err := r.parseExpr()
+			p.branches = append(p.branches, luaBranch{nil, &luaProgram{expr: &e}})
 			return p, err
 		}
 		return p, nil
 	}
 }
 
-func (r *luaReader) expr() (e expr, err error) {
+func (r *luaParser) parseExpr() (e luaExpr, err error) {
 	if r.depth++; r.depth > maxLuaDepth {
 		return e, fmt.Errorf("nested more than %d deep", maxLuaDepth)
 	}
@@ -207,29 +207,29 @@ func (r *luaReader) expr() (e expr, err error) {
 	r.tokens = r.tokens[1:]
 	switch {
 	case t.kind == 's' || t.kind == 'n':
-		return expr{kind: t.kind, text: t.text}, nil
+		return luaExpr{kind: t.kind, text: t.text}, nil
 	case t.kind == '{':
-		return r.table()
+		return r.parseTable()
 	case t.text == "true" || t.text == "false":
-		return expr{kind: 'b', text: t.text}, nil
+		return luaExpr{kind: 'b', text: t.text}, nil
 	case t.kind == 'a' && !slices.Contains([]string{"if", "then", "else", "elseif", "end", "return", "local", "function", "not", "and", "or", "for", "while"}, t.text):
-		e = expr{kind: 'c', text: t.text}
+		e = luaExpr{kind: 'c', text: t.text}
 		if len(r.tokens) > 0 && (r.tokens[0].kind == '{' || r.tokens[0].kind == 's') { // f{...} and f'...' are calls
-			arg, err := r.expr()
-			e.items = []expr{arg}
+			arg, err := r.parseExpr()
+			e.items = []luaExpr{arg}
 			return e, err
 		}
-		if err := r.want("("); err != nil {
+		if err := r.expect("("); err != nil {
 			return e, fmt.Errorf("unsupported Lua at %q", t.text)
 		}
-		for !r.take(")") {
-			arg, err := r.expr()
+		for !r.accept(")") {
+			arg, err := r.parseExpr()
 			if err != nil {
 				return e, err
 			}
 			e.items = append(e.items, arg)
-			if !r.take(",") {
-				return e, r.want(")")
+			if !r.accept(",") {
+				return e, r.expect(")")
 			}
 		}
 		return e, nil
@@ -238,26 +238,26 @@ func (r *luaReader) expr() (e expr, err error) {
 }
 
 // parseTable parses a table constructor, after its opening brace.
-func (r *luaReader) table() (e expr, err error) {
-	e = expr{kind: '{', keys: map[string]expr{}}
-	for !r.take("}") {
+func (r *luaParser) parseTable() (e luaExpr, err error) {
+	e = luaExpr{kind: '{', keys: map[string]luaExpr{}}
+	for !r.accept("}") {
 		if len(r.tokens) > 1 && r.tokens[0].kind == 'a' && r.tokens[1].kind == '=' {
 			key := r.tokens[0].text
 			r.tokens = r.tokens[2:]
-			v, err := r.expr()
+			v, err := r.parseExpr()
 			if err != nil {
 				return e, err
 			}
 			e.keys[key] = v
 		} else {
-			v, err := r.expr()
+			v, err := r.parseExpr()
 			if err != nil {
 				return e, err
 			}
 			e.items = append(e.items, v)
 		}
-		if !r.take(",") && !r.take(";") {
-			return e, r.want("}")
+		if !r.accept(",") && !r.accept(";") {
+			return e, r.expect("}")
 		}
 	}
 	return e, nil

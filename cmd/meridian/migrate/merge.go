@@ -12,9 +12,9 @@ import (
 // mergeTrees adds the addresses and records of the second tree's endpoints to those of the first, for example to
 // combine A and AAAA records. The trees must have the same branches in the same order, over pools with the same size,
 // weights and monitors. Otherwise it changes nothing and returns the reason.
-func (b *builder) merge(first, second *policy.Steering) error {
+func (b *builder) mergeTrees(first, second *policy.Steering) error {
 	pairs := map[string]string{} // pool of second to its counterpart in first
-	if err := parallel(first, second, pairs); err != nil {
+	if err := pairPools(first, second, pairs); err != nil {
 		return err
 	}
 	merged := map[string]policy.Pool{}
@@ -26,7 +26,7 @@ func (b *builder) merge(first, second *policy.Steering) error {
 		if _, twice := merged[own]; twice {
 			return fmt.Errorf("pool %s has two counterparts", own)
 		}
-		p, err := union(*b.findPool(own), b.findPool(other))
+		p, err := mergePools(*b.findPool(own), b.findPool(other))
 		if err != nil {
 			return err
 		}
@@ -40,11 +40,11 @@ func (b *builder) merge(first, second *policy.Steering) error {
 
 // pairPools maps each pool of second to its counterpart in first. It returns an error if the trees differ in anything
 // but their pools.
-func parallel(first, second *policy.Steering, pairs map[string]string) error {
+func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 	kind, own := first.Kind()
 	kind2, others := second.Kind()
-	if r, other := resort(first.LastResort), resort(second.LastResort); r != nil && other != nil {
-		if err := parallel(r, other, pairs); err != nil {
+	if r, other := lastResortTree(first.LastResort), lastResortTree(second.LastResort); r != nil && other != nil {
+		if err := pairPools(r, other, pairs); err != nil {
 			return err
 		}
 	}
@@ -53,7 +53,7 @@ func parallel(first, second *policy.Steering, pairs map[string]string) error {
 		return fmt.Errorf("one is %s where the other is %s", kind, kind2)
 	case len(own) != len(others):
 		return fmt.Errorf("%s has %d branches in one and %d in the other", kind, len(own), len(others))
-	case !reflect.DeepEqual(first.LastResort, second.LastResort) && (resort(first.LastResort) == nil || resort(second.LastResort) == nil):
+	case !reflect.DeepEqual(first.LastResort, second.LastResort) && (lastResortTree(first.LastResort) == nil || lastResortTree(second.LastResort) == nil):
 		return fmt.Errorf("their last resorts differ")
 	case first.Fence != second.Fence || (first.Default == nil) != (second.Default == nil):
 		return fmt.Errorf("one has a default and the other has none")
@@ -70,7 +70,7 @@ func parallel(first, second *policy.Steering, pairs map[string]string) error {
 		if !reflect.DeepEqual(x, y) {
 			return fmt.Errorf("branch %d of %s differs in its weight, bias, place or match", i+1, kind)
 		}
-		if err := parallel(&own[i].Steering, &others[i].Steering, pairs); err != nil {
+		if err := pairPools(&own[i].Steering, &others[i].Steering, pairs); err != nil {
 			return err
 		}
 	}
@@ -78,7 +78,7 @@ func parallel(first, second *policy.Steering, pairs map[string]string) error {
 }
 
 // mergePools returns a copy of p in which each endpoint also has the addresses and records of its counterpart in q.
-func union(p policy.Pool, q *policy.Pool) (policy.Pool, error) {
+func mergePools(p policy.Pool, q *policy.Pool) (policy.Pool, error) {
 	if len(p.Endpoints) != len(q.Endpoints) || p.MinAvailable != q.MinAvailable || p.Region != q.Region {
 		return p, fmt.Errorf("pool %s has %d endpoints and %s has %d", p.Name, len(p.Endpoints), q.Name, len(q.Endpoints))
 	}

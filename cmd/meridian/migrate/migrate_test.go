@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-func read(t *testing.T, file string) []byte {
+func readTestdata(t *testing.T, file string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("testdata", file))
 	if err != nil {
@@ -26,25 +26,25 @@ func read(t *testing.T, file string) []byte {
 }
 
 // sampleImports holds, for each format, a function that imports its sample in testdata.
-var inputs = map[string]func(t *testing.T) (*Result, error){
+var sampleImports = map[string]func(t *testing.T) (*Result, error){
 	"gdnsd": func(*testing.T) (*Result, error) { return Gdnsd("testdata/gdnsd") },
 	"route53": func(t *testing.T) (*Result, error) {
 		return Route53(Route53Files{
-			Records: read(t, "route53/records.json"), HealthChecks: read(t, "route53/health-checks.json"), CIDRBlocks: read(t, "route53/cidr-blocks.json"),
+			Records: readTestdata(t, "route53/records.json"), HealthChecks: readTestdata(t, "route53/health-checks.json"), CIDRBlocks: readTestdata(t, "route53/cidr-blocks.json"),
 			RecordsName: "records.json", ChecksName: "health-checks.json", CIDRName: "cidr-blocks.json",
 		})
 	},
 	"octodns": func(t *testing.T) (*Result, error) {
-		return Octodns(read(t, "octodns/shop.example.yaml"), "shop.example.yaml", "")
+		return Octodns(readTestdata(t, "octodns/shop.example.yaml"), "shop.example.yaml", "")
 	},
 	"pdns-lua": func(t *testing.T) (*Result, error) {
-		return PowerDNS(read(t, "pdns/shop.example.zone"), "shop.example.zone", "")
+		return PowerDNS(readTestdata(t, "pdns/shop.example.zone"), "shop.example.zone", "")
 	},
 }
 
-func translated(t *testing.T, format string) *Result {
+func importSample(t *testing.T, format string) *Result {
 	t.Helper()
-	r, err := inputs[format](t)
+	r, err := sampleImports[format](t)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func translated(t *testing.T, format string) *Result {
 }
 
 // checkResult checks that a result is valid, survives a round trip through YAML, and has zones that can be written.
-func sound(t *testing.T, r *Result) {
+func checkResult(t *testing.T, r *Result) {
 	t.Helper()
 	if err := r.Config.Validate(); err != nil {
 		t.Fatal(err)
@@ -82,11 +82,11 @@ func sound(t *testing.T, r *Result) {
 	}
 }
 
-func TestResultsAreSound(t *testing.T) {
-	for format := range inputs {
+func TestSampleResultsAreValid(t *testing.T) {
+	for format := range sampleImports {
 		t.Run(format, func(t *testing.T) {
-			r := translated(t, format)
-			sound(t, r)
+			r := importSample(t, format)
+			checkResult(t, r)
 			if len(r.Config.Services) < 2 || len(r.Zones) != 1 {
 				t.Errorf("%d services and %d zones", len(r.Config.Services), len(r.Zones))
 			}
@@ -117,7 +117,7 @@ func TestNotes(t *testing.T) {
 		},
 	} {
 		var got []string
-		r := translated(t, format)
+		r := importSample(t, format)
 		for _, n := range r.Notes {
 			if n.Left {
 				got = append(got, n.String())
@@ -133,7 +133,7 @@ func TestNotes(t *testing.T) {
 }
 
 // compileSnapshot compiles a result into the snapshot that a node would serve.
-func compiled(t *testing.T, r *Result) *snapshot.Snapshot {
+func compileSnapshot(t *testing.T, r *Result) *snapshot.Snapshot {
 	t.Helper()
 	s := policy.NewState()
 	s.Index = 1
@@ -162,7 +162,7 @@ func compiled(t *testing.T, r *Result) *snapshot.Snapshot {
 }
 
 // TestAnswersMatchSourceServer checks that clients get the answers that the original server would give.
-func TestClientsGetTheSame(t *testing.T) {
+func TestAnswersMatchSourceServer(t *testing.T) {
 	const german, american, office = "91.10.0.1", "8.8.8.8", "203.0.113.5"
 	type question struct {
 		name, typ, client, assume string
@@ -210,7 +210,7 @@ func TestClientsGetTheSame(t *testing.T) {
 			{"law.shop.example", "A", office, "", "192.0.2.11"},
 		},
 	} {
-		s := compiled(t, translated(t, format))
+		s := compileSnapshot(t, importSample(t, format))
 		for _, q := range list {
 			typ, err := zonefile.ParseType(q.typ)
 			if err != nil {

@@ -37,7 +37,7 @@ type octoRecord struct {
 	}
 	Others map[string]any `yaml:",inline"`
 
-	at    place
+	at    position
 	owner policy.Name
 }
 
@@ -56,6 +56,7 @@ type octoRule struct {
 	Geos, Subnets []string
 }
 
+// octoCheck holds the octodns.healthcheck settings of a record.
 type octoCheck struct {
 	Host, Path, Protocol string
 	Port                 octoNumber
@@ -75,10 +76,10 @@ func (n *octoNumber) UnmarshalYAML(v *yaml.Node) error {
 }
 
 // defaultRecordTTL is the TTL of an octoDNS or PowerDNS record that has none, in seconds.
-const octoTTL = 3600
+const defaultRecordTTL = 3600
 
 // octodnsImporter holds the state of one octoDNS translation.
-type octodns struct {
+type octodnsImporter struct {
 	*builder
 	apex policy.Name
 	zone *policy.Zone
@@ -101,7 +102,7 @@ func Octodns(text []byte, file string, name policy.Name) (*Result, error) {
 	if root == nil || root.Kind != yaml.MappingNode {
 		return nil, fmt.Errorf("%s: expected a mapping of names to records", file)
 	}
-	o := &octodns{builder: &builder{prefix: name.String()}, apex: name, zone: policy.NewZone(name)}
+	o := &octodnsImporter{builder: &builder{prefix: name.String()}, apex: name, zone: policy.NewZone(name)}
 	steered := map[policy.Name]*policy.Service{}
 	var order []*octoRecord
 	top := root.Content
@@ -111,13 +112,13 @@ func Octodns(text []byte, file string, name policy.Name) (*Result, error) {
 			list = top[i+1].Content
 		}
 		for _, n := range list {
-			r := &octoRecord{at: place{file, n.Line}}
+			r := &octoRecord{at: position{file, n.Line}}
 			if err := n.Decode(r); err != nil {
 				return nil, fmt.Errorf("%s: %w", file, err)
 			}
-			owner, err := absolute(cmp.Or(top[i].Value, "@"), name)
+			owner, err := absoluteName(cmp.Or(top[i].Value, "@"), name)
 			if err != nil {
-				o.left(r.at, "%v", err)
+				o.noteSkipped(r.at, "%v", err)
 				continue
 			}
 			r.owner = owner
@@ -125,23 +126,23 @@ func Octodns(text []byte, file string, name policy.Name) (*Result, error) {
 		}
 	}
 	for _, r := range order {
-		o.others(r)
+		o.noteUnknownKeys(r)
 		switch {
 		case r.Octodns.Ignored:
 			o.note(r.at, "%s %s is marked as ignored and was skipped", r.owner, r.Type)
 		case r.Dynamic != nil:
-			o.dynamic(r, steered)
+			o.addDynamicRecord(r, steered)
 		case !r.Geo.IsZero():
-			o.left(r.at, "%s %s: geo is octoDNS's legacy format; convert it to dynamic. Its values were added to the zone as static records", r.owner, r.Type)
+			o.noteSkipped(r.at, "%s %s: geo is octoDNS's legacy format; convert it to dynamic. Its values were added to the zone as static records", r.owner, r.Type)
 			fallthrough
 		default:
-			o.plain(r)
+			o.addStaticRecord(r)
 		}
 	}
-	o.authority(place{file: file})
+	o.finishZone(position{file: file})
 	for _, r := range order {
 		if s := steered[r.owner]; s != nil {
-			o.service(r.at, *s)
+			o.addService(r.at, *s)
 			delete(steered, r.owner)
 		}
 	}
@@ -149,22 +150,22 @@ func Octodns(text []byte, file string, name policy.Name) (*Result, error) {
 }
 
 // noteUnknownKeys notes each key of a record that the importer does not support.
-func (o *octodns) others(r *octoRecord) {
+func (o *octodnsImporter) noteUnknownKeys(r *octoRecord) {
 	for _, key := range slices.Sorted(maps.Keys(r.Others)) {
-		o.left(r.at, "%s %s: %s", r.owner, r.Type, key)
+		o.noteSkipped(r.at, "%s %s: %s", r.owner, r.Type, key)
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.Octodns.Others)) {
-		o.left(r.at, "%s %s: octodns.%s is provider-specific", r.owner, r.Type, key)
+		o.noteSkipped(r.at, "%s %s: octodns.%s is provider-specific", r.owner, r.Type, key)
 	}
 	if c := r.Octodns.Healthcheck; c != nil {
 		for _, key := range slices.Sorted(maps.Keys(c.Others)) {
-			o.left(r.at, "%s %s: octodns.healthcheck.%s is not supported", r.owner, r.Type, key)
+			o.noteSkipped(r.at, "%s %s: octodns.healthcheck.%s is not supported", r.owner, r.Type, key)
 		}
 	}
 }
 
 // finishZone adds the SOA record, which octoDNS leaves to the provider, and adds the zone to the result.
-func (o *octodns) authority(at place) {
+func (o *octodnsImporter) finishZone(at position) {
 	server := policy.MustName("ns1." + o.apex.FQDN())
 	if len(o.apex)+4 > policy.MaxName {
 		server = o.apex
@@ -172,99 +173,99 @@ func (o *octodns) authority(at place) {
 	if owner := o.zone.Owner(o.apex); owner != nil && owner.Find(policy.TypeNS) != nil {
 		server = policy.Name(owner.Find(policy.TypeNS).Data[0])
 	} else {
-		o.left(at, "zone %s has no NS record: add NS records for your nodes before you import it", o.apex)
+		o.noteSkipped(at, "zone %s has no NS record: add NS records for your nodes before you import it", o.apex)
 	}
 	soa := fmt.Sprintf("%s hostmaster.%s 1 7200 1800 1209600 300", server.FQDN(), o.apex.FQDN())
 	if err := addRecords(o.zone, o.apex, "SOA", 3600, []string{soa}); err != nil {
-		o.left(at, "%v", err)
+		o.noteSkipped(at, "%v", err)
 	}
 	o.note(at, "octoDNS has no SOA record, so this one was added: %s", soa)
 	o.addZone(at, o.zone)
 }
 
 // addStaticRecord adds a record that is not steered to the zone.
-func (o *octodns) plain(r *octoRecord) {
-	ttl := uint32(octoTTL)
+func (o *octodnsImporter) addStaticRecord(r *octoRecord) {
+	ttl := uint32(defaultRecordTTL)
 	if r.TTL != nil {
 		ttl = uint32(*r.TTL)
 	}
-	data, err := octoData(r)
+	data, err := octoRData(r)
 	if err == nil {
 		err = addRecords(o.zone, r.owner, r.Type, ttl, data)
 	}
 	if err != nil {
-		o.left(r.at, "%s %s: %v", r.owner, r.Type, err)
+		o.noteSkipped(r.at, "%s %s: %v", r.owner, r.Type, err)
 	}
 }
 
 // addDynamicRecord turns a dynamic record into a service in steered, or merges it into the name's service for another
 // address family.
-func (o *octodns) dynamic(r *octoRecord, steered map[policy.Name]*policy.Service) {
+func (o *octodnsImporter) addDynamicRecord(r *octoRecord, steered map[policy.Name]*policy.Service) {
 	if !slices.Contains([]string{"A", "AAAA", "CNAME"}, r.Type) {
-		o.left(r.at, "%s: dynamic %s records are not supported; octoDNS allows A, AAAA and CNAME", r.owner, r.Type)
+		o.noteSkipped(r.at, "%s: dynamic %s records are not supported; octoDNS allows A, AAAA and CNAME", r.owner, r.Type)
 		return
 	}
-	steer, ok := o.tree(r)
+	steer, ok := o.translateRules(r)
 	if !ok {
 		return
 	}
-	if !o.backup(r, &steer) {
+	if !o.setLastResort(r, &steer) {
 		return
 	}
 	if s := steered[r.owner]; s != nil {
-		if err := o.merge(&s.Steer, &steer); err != nil {
-			o.left(r.at, "the %s record of %s is steered differently from the previous one, but a name can have only one steering tree: %v", r.Type, r.owner, err)
+		if err := o.mergeTrees(&s.Steer, &steer); err != nil {
+			o.noteSkipped(r.at, "the %s record of %s is steered differently from the previous one, but a name can have only one steering tree: %v", r.Type, r.owner, err)
 		}
 		return
 	}
-	ttl := policy.Seconds(octoTTL)
+	ttl := policy.Seconds(defaultRecordTTL)
 	if r.TTL != nil {
 		ttl = policy.Seconds(*r.TTL)
 	}
-	steered[r.owner] = &policy.Service{Names: []policy.Name{r.owner}, TTL: o.ttl(r.at, ttl, ttl), Steer: steer}
+	steered[r.owner] = &policy.Service{Names: []policy.Name{r.owner}, TTL: o.serviceTTL(r.at, ttl, ttl), Steer: steer}
 }
 
 // setLastResort makes a dynamic record's top-level values the unmonitored last resort of steer. It reports whether the
 // values are valid.
-func (o *octodns) backup(r *octoRecord, steer *policy.Steering) bool {
+func (o *octodnsImporter) setLastResort(r *octoRecord, steer *policy.Steering) bool {
 	if (r.Value.IsZero() || r.Value.Tag == "!!null") && r.Values.IsZero() {
 		return true
 	}
-	values, err := octoData(r)
+	values, err := octoRData(r)
 	all := policy.Endpoint{Name: "all"} // the values form a single answer
 	var addrs []netip.Addr
 	for _, v := range values {
-		e, wrong := endpointAt("", v)
-		if err = cmp.Or(err, wrong); err == nil && (e.Hostname != "") != (r.Type == "CNAME") {
+		e, parseErr := parseEndpoint("", v)
+		if err = cmp.Or(err, parseErr); err == nil && (e.Hostname != "") != (r.Type == "CNAME") {
 			err = fmt.Errorf("%q is not a valid %s value", v, r.Type)
 		}
 		all.Hostname, addrs = e.Hostname, append(addrs, e.Addrs()...)
 	}
 	if err != nil {
-		o.left(r.at, "%s: last resort: %v", r.owner, err)
+		o.noteSkipped(r.at, "%s: last resort: %v", r.owner, err)
 		return false
 	}
 	setAddresses(&all, addrs...)
 	if len(values) > 0 {
 		backup := policy.Pool{Name: r.owner.String() + "-backup", Endpoints: []policy.Endpoint{all}}
-		steer.LastResort = &policy.LastResort{Steering: inPool(o.pool(backup))}
+		steer.LastResort = &policy.LastResort{Steering: poolLeaf(o.addPool(backup))}
 	}
 	return true
 }
 
 // translateRules returns the steering tree for a dynamic record's rules.
-func (o *octodns) tree(r *octoRecord) (policy.Steering, bool) {
+func (o *octodnsImporter) translateRules(r *octoRecord) (policy.Steering, bool) {
 	var list []policy.Branch
 	var fallback *policy.Steering
 	for i := range r.Dynamic.Rules {
 		n := &r.Dynamic.Rules[i]
-		at := place{r.at.file, n.Line}
+		at := position{r.at.file, n.Line}
 		var rule octoRule
 		if err := n.Decode(&rule); err != nil {
-			o.left(at, "%s: cannot parse the rule: %v", r.owner, err)
+			o.noteSkipped(at, "%s: cannot parse the rule: %v", r.owner, err)
 			return policy.Steering{}, false
 		}
-		tree, ok := o.chain(r, at, rule.Pool)
+		tree, ok := o.fallbackChain(r, at, rule.Pool)
 		switch {
 		case !ok:
 			return policy.Steering{}, false
@@ -274,13 +275,13 @@ func (o *octodns) tree(r *octoRecord) (policy.Steering, bool) {
 		}
 		m := &policy.Match{}
 		for _, g := range rule.Geos {
-			o.geo(at, g, m)
+			o.addGeoCode(at, g, m)
 		}
 		for _, s := range rule.Subnets {
 			if p, err := netip.ParsePrefix(s); err == nil {
 				m.CIDRs = append(m.CIDRs, p.Masked())
 			} else {
-				o.left(at, "%v", err)
+				o.noteSkipped(at, "%v", err)
 			}
 		}
 		list = append(list, policy.Branch{Steering: tree, Match: m})
@@ -291,18 +292,18 @@ func (o *octodns) tree(r *octoRecord) (policy.Steering, bool) {
 	case fallback != nil:
 		return *fallback, true
 	}
-	o.left(r.at, "%s: the dynamic record has no rules", r.owner)
+	o.noteSkipped(r.at, "%s: the dynamic record has no rules", r.owner)
 	return policy.Steering{}, false
 }
 
-var octoGeo = regexp.MustCompile(`^([A-Z]{2})(?:-([A-Z]{2})(?:-([A-Z0-9]{1,3}))?)?$`)
+var octoGeoCode = regexp.MustCompile(`^([A-Z]{2})(?:-([A-Z]{2})(?:-([A-Z0-9]{1,3}))?)?$`)
 
 // addGeoCode adds a location such as "EU", "EU-DE" or "NA-US-CA" to a match.
-func (o *octodns) geo(at place, code string, m *policy.Match) {
-	p := octoGeo.FindStringSubmatch(code)
+func (o *octodnsImporter) addGeoCode(at position, code string, m *policy.Match) {
+	p := octoGeoCode.FindStringSubmatch(code)
 	switch {
 	case p == nil:
-		o.left(at, "%q is not a valid continent, country or subdivision code", code)
+		o.noteSkipped(at, "%q is not a valid continent, country or subdivision code", code)
 	case p[3] != "":
 		m.Subdivisions = append(m.Subdivisions, p[2]+"-"+p[3])
 	case p[2] != "":
@@ -313,41 +314,41 @@ func (o *octodns) geo(at place, code string, m *policy.Match) {
 }
 
 // fallbackChain returns a failover tree over the named pool and its fallbacks.
-func (o *octodns) chain(r *octoRecord, at place, name string) (policy.Steering, bool) {
+func (o *octodnsImporter) fallbackChain(r *octoRecord, at position, name string) (policy.Steering, bool) {
 	var list []policy.Steering
 	seen := []string{}
 	for ; name != ""; name = r.Dynamic.Pools[name].Fallback {
 		if slices.Contains(seen, name) {
-			o.left(at, "%s: the fallbacks of pool %s lead back to %s", r.owner, seen[0], name)
+			o.noteSkipped(at, "%s: the fallbacks of pool %s lead back to %s", r.owner, seen[0], name)
 			return policy.Steering{}, false
 		}
 		seen = append(seen, name)
 		p, ok := r.Dynamic.Pools[name]
 		if !ok {
-			o.left(at, "%s: there is no pool %q", r.owner, name)
+			o.noteSkipped(at, "%s: there is no pool %q", r.owner, name)
 			return policy.Steering{}, false
 		}
-		pool, ok := o.octoPool(r, at, name, p)
+		pool, ok := o.translatePool(r, at, name, p)
 		if !ok {
 			return policy.Steering{}, false
 		}
-		list = append(list, inPool(pool))
+		list = append(list, poolLeaf(pool))
 	}
 	if len(list) == 0 {
-		o.left(at, "%s: the rule names no pool", r.owner)
+		o.noteSkipped(at, "%s: the rule names no pool", r.owner)
 		return policy.Steering{}, false
 	}
-	return failover(list), true
+	return failoverTree(list), true
 }
 
 // translatePool adds a pool of a dynamic record and returns its final name.
-func (o *octodns) octoPool(r *octoRecord, at place, name string, p octoPool) (string, bool) {
+func (o *octodnsImporter) translatePool(r *octoRecord, at position, name string, p octoPool) (string, bool) {
 	pool := policy.Pool{Name: r.owner.String() + "-" + name}
 	always := 0
 	for i, v := range p.Values {
-		e, err := endpointAt(fmt.Sprint(i+1), v.Value)
+		e, err := parseEndpoint(fmt.Sprint(i+1), v.Value)
 		if err != nil || (e.Hostname != "") != (r.Type == "CNAME") {
-			o.left(at, "%s: pool %s: %q is not a valid %s value", r.owner, name, v.Value, r.Type)
+			o.noteSkipped(at, "%s: pool %s: %q is not a valid %s value", r.owner, name, v.Value, r.Type)
 			return "", false
 		}
 		if v.Weight != nil && *v.Weight != 1 { // 1 is the default
@@ -355,7 +356,7 @@ func (o *octodns) octoPool(r *octoRecord, at place, name string, p octoPool) (st
 		}
 		switch v.Status {
 		case "down":
-			o.left(at, "%s: %s has status down and was left out of pool %s", r.owner, v.Value, name)
+			o.noteSkipped(at, "%s: %s has status down and was left out of pool %s", r.owner, v.Value, name)
 			continue
 		case "up":
 			always++
@@ -364,20 +365,20 @@ func (o *octodns) octoPool(r *octoRecord, at place, name string, p octoPool) (st
 	}
 	switch {
 	case len(pool.Endpoints) == 0:
-		o.left(at, "%s: pool %s has no endpoints left", r.owner, name)
+		o.noteSkipped(at, "%s: pool %s has no endpoints left", r.owner, name)
 		return "", false
 	case always < len(pool.Endpoints):
 		if always > 0 {
-			o.left(at, "%s: pool %s: status up is only supported for a whole pool, so all its endpoints are monitored", r.owner, name)
+			o.noteSkipped(at, "%s: pool %s: status up is only supported for a whole pool, so all its endpoints are monitored", r.owner, name)
 		}
-		pool.Monitor = o.monitorOf(r)
+		pool.Monitor = o.monitorFor(r)
 	}
-	return o.pool(pool), true
+	return o.addPool(pool), true
 }
 
 // monitorFor adds a monitor for a record's health check and returns its name, or "" if it is unsupported. The octoDNS
 // default is GET https://NAME/_dns.
-func (o *octodns) monitorOf(r *octoRecord) string {
+func (o *octodnsImporter) monitorFor(r *octoRecord) string {
 	c := octoCheck{}
 	if r.Octodns.Healthcheck != nil {
 		c = *r.Octodns.Healthcheck
@@ -396,8 +397,8 @@ func (o *octodns) monitorOf(r *octoRecord) string {
 	case "TCP":
 		m.TCP = &policy.TCPCheck{Port: port}
 	default:
-		o.left(r.at, "%s: %s health checks cannot be imported; the endpoints are unmonitored", r.owner, protocol)
+		o.noteSkipped(r.at, "%s: %s health checks cannot be imported; the endpoints are unmonitored", r.owner, protocol)
 		return ""
 	}
-	return o.monitor(m)
+	return o.addMonitor(m)
 }

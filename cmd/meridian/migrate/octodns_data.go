@@ -20,7 +20,7 @@ var octoFields = map[string][]string{
 }
 
 // octoRData returns a record's values in zone file syntax.
-func octoData(r *octoRecord) ([]string, error) {
+func octoRData(r *octoRecord) ([]string, error) {
 	var nodes []*yaml.Node
 	switch {
 	case r.Values.Kind == yaml.SequenceNode:
@@ -34,7 +34,7 @@ func octoData(r *octoRecord) ([]string, error) {
 	}
 	var list []string
 	for _, n := range nodes {
-		text, err := octoValue(r.Type, n)
+		text, err := octoValueText(r.Type, n)
 		if err != nil {
 			return nil, err
 		}
@@ -44,7 +44,7 @@ func octoData(r *octoRecord) ([]string, error) {
 }
 
 // octoValueText converts one octoDNS value to zone file syntax.
-func octoValue(typ string, n *yaml.Node) (string, error) {
+func octoValueText(typ string, n *yaml.Node) (string, error) {
 	fields, mapped := octoFields[typ]
 	switch {
 	case mapped && n.Kind == yaml.MappingNode:
@@ -65,7 +65,7 @@ func octoValue(typ string, n *yaml.Node) (string, error) {
 				return "", fmt.Errorf("its value has no %s", name)
 			}
 			if f != name {
-				v = quoted(v)
+				v = quoteString(v)
 			}
 			words = append(words, v)
 		}
@@ -73,7 +73,7 @@ func octoValue(typ string, n *yaml.Node) (string, error) {
 	case n.Kind != yaml.ScalarNode:
 		return "", fmt.Errorf("this value cannot be converted to a record")
 	case typ == "TXT" || typ == "SPF":
-		return strings.Join(chunks(strings.ReplaceAll(n.Value, `\;`, ";")), " "), nil
+		return strings.Join(splitTXT(strings.ReplaceAll(n.Value, `\;`, ";")), " "), nil
 	case typ == "ALIAS":
 		return "", fmt.Errorf("create a service whose endpoint has hostname: %s and resolve: flatten", n.Value)
 	}
@@ -81,15 +81,15 @@ func octoValue(typ string, n *yaml.Node) (string, error) {
 }
 
 // quoteString quotes text as a character string in a zone file.
-func quoted(text string) string {
+func quoteString(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
 }
 
 // splitTXT splits text into the quoted strings of a TXT record, each of at most 255 bytes.
-func chunks(text string) (list []string) {
+func splitTXT(text string) (list []string) {
 	for len(text) > 255 {
-		list = append(list, quoted(text[:255]))
+		list = append(list, quoteString(text[:255]))
 		text = text[255:]
 	}
-	return append(list, quoted(text))
+	return append(list, quoteString(text))
 }

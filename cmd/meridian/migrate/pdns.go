@@ -15,10 +15,10 @@ import (
 )
 
 // pdnsImporter holds the state of one PowerDNS translation.
-type pdns struct {
+type pdnsImporter struct {
 	*builder
-	record zoneRecord // the record being translated
-	base   string     // base name of that record's pools
+	record   steeredRecord // the record being translated
+	poolName string        // base name of that record's pools
 }
 
 // luaService is a translated LUA record: its steering tree and the settings of its service.
@@ -31,9 +31,9 @@ type luaService struct {
 // PowerDNS translates a zone file with LUA records. name is the zone's name, and may be empty unless the file has
 // relative names without $ORIGIN.
 func PowerDNS(text []byte, file string, name policy.Name) (*Result, error) {
-	p := &pdns{builder: &builder{}}
-	made := map[policy.Name]int{}
-	list := p.splitZone(policy.PlainText(text), name, file, 0, func(t string) bool { return t == "LUA" })
+	p := &pdnsImporter{builder: &builder{}}
+	serviceIndex := map[policy.Name]int{}
+	list := p.extractSteeredRecords(policy.PlainText(text), name, file, 0, func(t string) bool { return t == "LUA" })
 	switch {
 	case len(p.zones) > 0:
 		p.prefix = p.zones[0].Name.String()
@@ -45,62 +45,62 @@ func PowerDNS(text []byte, file string, name policy.Name) (*Result, error) {
 	for _, r := range list {
 		p.record = r
 		if len(r.data) < 2 {
-			p.left(r.at, "%s: a LUA record needs a type and Lua code", r.owner)
+			p.noteSkipped(r.at, "%s: a LUA record needs a type and Lua code", r.owner)
 			continue
 		}
 		typ := strings.ToUpper(r.data[0].text)
 		if typ != "A" && typ != "AAAA" && typ != "CNAME" {
-			p.left(r.at, "%s: LUA %s: only A, AAAA and CNAME records are supported", r.owner, typ)
+			p.noteSkipped(r.at, "%s: LUA %s: only A, AAAA and CNAME records are supported", r.owner, typ)
 			continue
 		}
-		p.base = r.owner.String()
-		s, err := p.translate(r.data[1:])
+		p.poolName = r.owner.String()
+		s, err := p.translateLua(r.data[1:])
 		if err != nil {
-			p.left(r.at, "%s: LUA %s: %v", r.owner, typ, err)
+			p.noteSkipped(r.at, "%s: LUA %s: %v", r.owner, typ, err)
 			continue
 		}
-		if i, ok := made[r.owner]; ok {
-			p.second(&p.services[i].spec, s, typ)
+		if i, ok := serviceIndex[r.owner]; ok {
+			p.mergeRecord(&p.services[i].spec, s, typ)
 			continue
 		}
-		ttl := seconds0(r.ttl, p.usual(&r))
-		made[r.owner] = len(p.services)
-		service := policy.Service{Names: []policy.Name{r.owner}, TTL: p.ttl(r.at, ttl, ttl), Steer: s.steer, Answers: s.answers}
+		ttl := parseTTLOr(r.ttl, p.defaultTTL(&r))
+		serviceIndex[r.owner] = len(p.services)
+		service := policy.Service{Names: []policy.Name{r.owner}, TTL: p.serviceTTL(r.at, ttl, ttl), Steer: s.steer, Answers: s.answers}
 		if s.sticky {
 			service.Sticky = &policy.Sticky{}
 		}
-		p.service(r.at, service)
+		p.addService(r.at, service)
 	}
 	return p.finish()
 }
 
 // mergeRecord merges a name's further LUA record, of another type, into the name's service.
-func (p *pdns) second(first *policy.Service, s luaService, typ string) {
-	err := p.merge(&first.Steer, &s.steer)
+func (p *pdnsImporter) mergeRecord(first *policy.Service, s luaService, typ string) {
+	err := p.mergeTrees(&first.Steer, &s.steer)
 	if err == nil && (s.sticky != (first.Sticky != nil) || max(s.answers, 1) != max(first.Answers, 1)) {
 		err = fmt.Errorf("they select endpoints differently")
 	}
 	if err != nil {
-		p.left(p.record.at, "the LUA %s record of %s is steered differently from the previous one, but a name can have only one steering tree: %v", typ, p.record.owner, err)
+		p.noteSkipped(p.record.at, "the LUA %s record of %s is steered differently from the previous one, but a name can have only one steering tree: %v", typ, p.record.owner, err)
 	}
 }
 
 // defaultTTL returns the TTL for a record that has none: from $TTL, else from the zone's SOA record, else
 // defaultRecordTTL.
-func (p *pdns) usual(r *zoneRecord) policy.Seconds {
-	if r.usual != "" {
-		return seconds0(r.usual, octoTTL)
+func (p *pdnsImporter) defaultTTL(r *steeredRecord) policy.Seconds {
+	if r.defaultTTL != "" {
+		return parseTTLOr(r.defaultTTL, defaultRecordTTL)
 	}
 	for _, z := range p.zones {
 		if soa := z.SOA(); soa != nil && r.owner.Under(z.Name) {
 			return policy.Seconds(soa.TTL)
 		}
 	}
-	return octoTTL
+	return defaultRecordTTL
 }
 
 // translateLua parses and translates the Lua code of the current record.
-func (p *pdns) translate(words []word) (s luaService, err error) {
+func (p *pdnsImporter) translateLua(words []zoneToken) (s luaService, err error) {
 	var b strings.Builder
 	for _, w := range words {
 		b.WriteString(w.text)
@@ -112,26 +112,26 @@ func (p *pdns) translate(words []word) (s luaService, err error) {
 	if err != nil {
 		return s, err
 	}
-	s.steer, err = p.program(prog, &s)
+	s.steer, err = p.translateProgram(prog, &s)
 	return s, err
 }
 
 // translateProgram translates an expression, or an if statement into geo branches. It sets the service's options in s.
-func (p *pdns) program(prog *program, s *luaService) (policy.Steering, error) {
+func (p *pdnsImporter) translateProgram(prog *luaProgram, s *luaService) (policy.Steering, error) {
 	if prog.expr != nil {
-		return p.expr(prog.expr, s)
+		return p.translateExpr(prog.expr, s)
 	}
 	tree := policy.Steering{Geo: []policy.Branch{}}
-	for i, a := range prog.arms {
-		child, err := p.program(a.result, s)
+	for i, a := range prog.branches {
+		child, err := p.translateProgram(a.body, s)
 		if err != nil {
 			return tree, err
 		}
-		if a.test == nil {
+		if a.condition == nil {
 			tree.Default = &child
 			continue
 		}
-		m, err := luaMatch(a.test)
+		m, err := translateCondition(a.condition)
 		if err != nil {
 			return tree, err
 		}
@@ -149,7 +149,7 @@ func (p *pdns) program(prog *program, s *luaService) (policy.Steering, error) {
 
 // translateCondition converts country('DE'), continent({'EU', 'NA'}), asnum(64500) or netmask({'192.0.2.0/24'}) to a
 // match.
-func luaMatch(e *expr) (*policy.Match, error) {
+func translateCondition(e *luaExpr) (*policy.Match, error) {
 	if e.kind != 'c' || len(e.items) != 1 {
 		return nil, fmt.Errorf("a condition must be country, continent, asnum or netmask, with one argument")
 	}
@@ -185,62 +185,62 @@ func luaMatch(e *expr) (*policy.Match, error) {
 }
 
 // translateExpr translates the value that a record or a branch returns. It sets the service's options in s.
-func (p *pdns) expr(e *expr, s *luaService) (policy.Steering, error) {
+func (p *pdnsImporter) translateExpr(e *luaExpr, s *luaService) (policy.Steering, error) {
 	switch {
 	case e.kind == 's' || e.kind == '{':
 		if e.kind == '{' {
 			s.answers = policy.MaxAnswers
 		}
-		return p.poolOf(e, "", nil)
+		return p.addressPool(e, "", nil)
 	case e.kind != 'c':
 		return policy.Steering{}, fmt.Errorf("%s is not an address", e.text)
 	}
-	arg := func(i int) *expr {
+	arg := func(i int) *luaExpr {
 		if i < len(e.items) {
 			return &e.items[i]
 		}
-		return &expr{}
+		return &luaExpr{}
 	}
 	switch e.text {
 	case "pickrandom", "pickhashed":
 		s.sticky = s.sticky || e.text == "pickhashed"
-		return p.poolOf(arg(0), "", nil)
+		return p.addressPool(arg(0), "", nil)
 	case "pickwrandom", "pickwhashed":
 		s.sticky = s.sticky || e.text == "pickwhashed"
-		return p.weighted(arg(0))
+		return p.weightedPool(arg(0))
 	case "pickrandomsample":
 		n, err := strconv.Atoi(arg(0).text)
 		if err != nil || n < 1 {
 			return policy.Steering{}, fmt.Errorf("pickrandomsample: %q is not a number", arg(0).text)
 		}
 		s.answers = max(s.answers, n)
-		return p.poolOf(arg(1), "", nil)
+		return p.addressPool(arg(1), "", nil)
 	case "all":
 		s.answers = policy.MaxAnswers
-		return p.poolOf(arg(0), "", nil)
+		return p.addressPool(arg(0), "", nil)
 	case "pickclosest":
-		return p.closest(arg(0), "")
+		return p.nearestTree(arg(0), "")
 	case "ifportup":
 		port, err := strconv.Atoi(arg(0).text)
 		if err != nil {
 			return policy.Steering{}, fmt.Errorf("ifportup: %q is not a port", arg(0).text)
 		}
-		m := p.monitorOf(arg(2))
+		m := p.monitorTimings(arg(2))
 		m.Name, m.TCP = fmt.Sprintf("tcp-%d", port), &policy.TCPCheck{Port: port}
-		return p.checked(m, arg(1), arg(2), s)
+		return p.monitoredTree(m, arg(1), arg(2), s)
 	case "ifurlup":
 		m, err := p.urlMonitor(arg(0).text, arg(2))
 		if err != nil {
 			return policy.Steering{}, err
 		}
-		return p.checked(m, arg(1), arg(2), s)
+		return p.monitoredTree(m, arg(1), arg(2), s)
 	}
 	return policy.Steering{}, fmt.Errorf("the function %s is not supported", e.text)
 }
 
 // monitorTimings returns a monitor with the timings in options. The PowerDNS defaults are a 5 s interval, a 2 s timeout
 // and one failure.
-func (p *pdns) monitorOf(options *expr) policy.Monitor {
+func (p *pdnsImporter) monitorTimings(options *luaExpr) policy.Monitor {
 	m := policy.Monitor{Interval: policy.Duration(5 * time.Second), Timeout: policy.Duration(2 * time.Second), Fall: 1, Rise: 1}
 	for key, to := range map[string]*policy.Duration{"interval": &m.Interval, "timeout": &m.Timeout} {
 		if n, err := strconv.Atoi(options.keys[key].text); err == nil && n > 0 {
@@ -255,19 +255,19 @@ func (p *pdns) monitorOf(options *expr) policy.Monitor {
 }
 
 // urlMonitor returns the HTTP or HTTPS monitor for an ifurlup call.
-func (p *pdns) urlMonitor(text string, options *expr) (m policy.Monitor, err error) {
+func (p *pdnsImporter) urlMonitor(text string, options *luaExpr) (m policy.Monitor, err error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return m, fmt.Errorf("ifurlup: %q is not an http or https URL", text)
 	}
-	m = p.monitorOf(options)
+	m = p.monitorTimings(options)
 	c := &policy.HTTPCheck{Path: u.RequestURI(), Host: u.Hostname()}
 	if u.Port() != "" {
 		c.Port, _ = strconv.Atoi(u.Port()) // url.Parse accepts only digits
 	}
-	m.Name = label(u.Scheme + "-" + u.Host)
+	m.Name = objectName(u.Scheme + "-" + u.Host)
 	if status, ok := options.keys["httpcode"]; ok {
-		c.Status = policy.Statuses(atoi(status.text, 200))
+		c.Status = policy.Statuses(atoiOr(status.text, 200))
 	}
 	if u.Scheme == "http" {
 		m.HTTP = c
@@ -284,10 +284,10 @@ var luaOptions = []string{"selector", "interval", "timeout", "minimumFailures", 
 
 // monitoredTree translates the addresses of ifportup or ifurlup: one list becomes a monitored pool, and a list of lists
 // becomes a failover.
-func (p *pdns) checked(m policy.Monitor, addrs, options *expr, s *luaService) (policy.Steering, error) {
+func (p *pdnsImporter) monitoredTree(m policy.Monitor, addrs, options *luaExpr, s *luaService) (policy.Steering, error) {
 	for _, k := range slices.Sorted(maps.Keys(options.keys)) {
 		if !slices.Contains(luaOptions, k) {
-			p.left(p.record.at, "%s: the option %s is not supported", p.record.owner, k)
+			p.noteSkipped(p.record.at, "%s: the option %s is not supported", p.record.owner, k)
 		}
 	}
 	selector := options.keys["selector"].text
@@ -306,38 +306,38 @@ func (p *pdns) checked(m policy.Monitor, addrs, options *expr, s *luaService) (p
 	case "empty":
 		resort = &policy.LastResort{Mode: policy.ResortNoData}
 	default:
-		p.left(p.record.at, "%s: backupSelector %s: when all endpoints are down, Meridian answers as if all were up", p.record.owner, b)
+		p.noteSkipped(p.record.at, "%s: backupSelector %s: when all endpoints are down, Meridian answers as if all were up", p.record.owner, b)
 	}
-	monitor := p.monitor(m)
+	monitor := p.addMonitor(m)
 	var trees []policy.Steering
-	groups := []expr{*addrs}
+	groups := []luaExpr{*addrs}
 	if len(addrs.items) > 0 && addrs.items[0].kind == '{' {
 		groups = addrs.items
 	}
 	for i := range groups {
-		tree, err := p.poolOf(&groups[i], monitor, nil)
+		tree, err := p.addressPool(&groups[i], monitor, nil)
 		if selector == "pickclosest" {
-			tree, err = p.closest(&groups[i], monitor)
+			tree, err = p.nearestTree(&groups[i], monitor)
 		}
 		if err != nil {
 			return tree, err
 		}
 		trees = append(trees, tree)
 	}
-	tree := failover(trees)
+	tree := failoverTree(trees)
 	tree.LastResort = resort
 	return tree, nil
 }
 
 // addressPool adds a pool for a string or a table of strings, and returns its tree. weights may be nil.
-func (p *pdns) poolOf(e *expr, monitor string, weights []int) (policy.Steering, error) {
+func (p *pdnsImporter) addressPool(e *luaExpr, monitor string, weights []int) (policy.Steering, error) {
 	list := e.items
 	if e.kind == 's' {
-		list = []expr{*e}
+		list = []luaExpr{*e}
 	}
-	pool := policy.Pool{Name: p.base, Monitor: monitor}
+	pool := policy.Pool{Name: p.poolName, Monitor: monitor}
 	for i, v := range list {
-		end, err := endpointAt(strconv.Itoa(i+1), v.text)
+		end, err := parseEndpoint(strconv.Itoa(i+1), v.text)
 		switch isCNAME := strings.EqualFold(p.record.data[0].text, "CNAME"); {
 		case v.kind != 's' || err != nil:
 			return policy.Steering{}, fmt.Errorf("addresses must be strings in a table, such as {'192.0.2.1', '192.0.2.2'}")
@@ -352,12 +352,12 @@ func (p *pdns) poolOf(e *expr, monitor string, weights []int) (policy.Steering, 
 	if len(pool.Endpoints) == 0 {
 		return policy.Steering{}, fmt.Errorf("there is no address")
 	}
-	return inPool(p.pool(pool)), nil
+	return poolLeaf(p.addPool(pool)), nil
 }
 
 // weightedPool adds a pool for {{weight, address}, ...}, and returns its tree.
-func (p *pdns) weighted(e *expr) (policy.Steering, error) {
-	plain := &expr{kind: '{'}
+func (p *pdnsImporter) weightedPool(e *luaExpr) (policy.Steering, error) {
+	plain := &luaExpr{kind: '{'}
 	weights := []int{}
 	for _, pair := range e.items {
 		if len(pair.items) != 2 {
@@ -370,19 +370,19 @@ func (p *pdns) weighted(e *expr) (policy.Steering, error) {
 		weights = append(weights, n)
 		plain.items = append(plain.items, pair.items[1])
 	}
-	return p.poolOf(plain, "", weights)
+	return p.addressPool(plain, "", weights)
 }
 
 // nearestTree translates pickclosest into a nearest tree with one pool per address. Like PowerDNS, it locates each
 // address with geographic data.
-func (p *pdns) closest(e *expr, monitor string) (policy.Steering, error) {
+func (p *pdnsImporter) nearestTree(e *luaExpr, monitor string) (policy.Steering, error) {
 	table, err := geo.Embedded()
 	if err != nil {
 		return policy.Steering{}, err
 	}
 	s := policy.Steering{Nearest: []policy.Branch{}}
 	for i := range e.items {
-		tree, err := p.poolOf(&e.items[i], monitor, nil)
+		tree, err := p.addressPool(&e.items[i], monitor, nil)
 		if err != nil {
 			return s, err
 		}
@@ -394,10 +394,10 @@ func (p *pdns) closest(e *expr, monitor string) (policy.Steering, error) {
 			found = table.Places()[n]
 		}
 		if found.Located {
-			b.Place = at(found.Point.Lat, found.Point.Lon)
+			b.Place = placeAt(found.Point.Lat, found.Point.Lon)
 			p.note(p.record.at, "%s: %s was placed at the centre of %s; set its exact place", p.record.owner, e.items[i].text, found.Country)
 		} else {
-			p.left(p.record.at, "%s: cannot locate %s; give its branch a place, such as {iata: FRA}", p.record.owner, e.items[i].text)
+			p.noteSkipped(p.record.at, "%s: cannot locate %s; give its branch a place, such as {iata: FRA}", p.record.owner, e.items[i].text)
 		}
 		s.Nearest = append(s.Nearest, b)
 	}

@@ -39,38 +39,38 @@ type recordSet struct {
 	}
 	TrafficPolicyInstanceId string
 
-	at    place
+	at    position
 	owner policy.Name
 }
 
 // hasRoutingPolicy reports whether the set is one of several among which Route 53 chooses.
-func (r *recordSet) steered() bool { return r.SetIdentifier != "" }
+func (r *recordSet) hasRoutingPolicy() bool { return r.SetIdentifier != "" }
 
 // routingPolicies reports which of the routing policies with settings the set has.
-func (r *recordSet) routing() [6]bool {
+func (r *recordSet) routingPolicies() [6]bool {
 	return [...]bool{r.Weight != nil, r.Failover != "", r.Region != "", r.GeoLocation != nil, r.GeoProximityLocation != nil, r.CidrRoutingConfig != nil}
 }
 
 // needsService reports whether the set becomes part of a service instead of the zone: it has a routing policy or is an
 // alias.
-func (r *recordSet) forService() bool { return r.steered() || r.AliasTarget != nil }
+func (r *recordSet) needsService() bool { return r.hasRoutingPolicy() || r.AliasTarget != nil }
 
 // steerableTypes lists the record types that a service can answer with.
-var types = []string{"A", "AAAA", "CNAME", "MX", "TXT", "SRV", "HTTPS", "SVCB"}
+var steerableTypes = []string{"A", "AAAA", "CNAME", "MX", "TXT", "SRV", "HTTPS", "SVCB"}
 
 // route53Importer holds the state of one Route 53 translation.
-type route53 struct {
+type route53Importer struct {
 	*builder
-	sets   map[policy.Name][]*recordSet
-	checks map[string]*healthCheck
-	cidrs  map[string][]string // CIDR blocks by location name
-	given  Route53Files
-	done   map[policy.Name]*tree53
-	way    []policy.Name
+	sets      map[policy.Name][]*recordSet
+	checks    map[string]*healthCheck
+	cidrs     map[string][]string // CIDR blocks by location name
+	files     Route53Files
+	trees     map[policy.Name]*route53Tree
+	resolving []policy.Name
 }
 
 // route53Tree is the translated steering tree of a name, with its answer count and TTL.
-type tree53 struct {
+type route53Tree struct {
 	steer   policy.Steering
 	answers int
 	ttl     uint32
@@ -78,23 +78,23 @@ type tree53 struct {
 
 // Route53 translates the record sets of a hosted zone.
 func Route53(f Route53Files) (*Result, error) {
-	r := &route53{builder: &builder{prefix: "route53"}, sets: map[policy.Name][]*recordSet{}, given: f, done: map[policy.Name]*tree53{}}
-	list, err := elements(r.builder, f.Records, f.RecordsName, "ResourceRecordSets", func(s *recordSet, at place) { s.at = at })
+	r := &route53Importer{builder: &builder{prefix: "route53"}, sets: map[policy.Name][]*recordSet{}, files: f, trees: map[policy.Name]*route53Tree{}}
+	list, err := readAWSList(r.builder, f.Records, f.RecordsName, "ResourceRecordSets", func(s *recordSet, at position) { s.at = at })
 	if err != nil {
 		return nil, err
 	}
-	if err := r.readChecks(); err != nil {
+	if err := r.readChecksAndCIDRs(); err != nil {
 		return nil, err
 	}
 	var order []policy.Name
 	for i := range list {
 		s := &list[i]
 		s.Type = strings.ToUpper(strings.TrimSpace(s.Type))
-		if s.owner, err = parseName53(s.Name); err != nil {
+		if s.owner, err = parseRoute53Name(s.Name); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", s.at.file, s.at.line, err)
 		}
 		if s.TrafficPolicyInstanceId != "" {
-			r.left(s.at, "%s comes from a traffic policy; only its record sets are translated", s.owner)
+			r.noteSkipped(s.at, "%s comes from a traffic policy; only its record sets are translated", s.owner)
 		}
 		if r.sets[s.owner] == nil {
 			order = append(order, s.owner)
@@ -102,47 +102,49 @@ func Route53(f Route53Files) (*Result, error) {
 		r.sets[s.owner] = append(r.sets[s.owner], s)
 	}
 	if len(order) > 0 {
-		r.prefix = zoneOfAll(order).String()
+		r.prefix = commonAncestor(order).String()
 	}
-	r.plain(list)
+	r.addStaticZone(list)
 	for _, n := range order {
-		i := slices.IndexFunc(r.sets[n], (*recordSet).forService)
+		i := slices.IndexFunc(r.sets[n], (*recordSet).needsService)
 		if i < 0 {
 			continue
 		}
-		if t := r.tree(n); t != nil {
+		if t := r.treeForName(n); t != nil {
 			ttl := policy.Seconds(cmp.Or(t.ttl, policy.DefaultTTL))
 			first := r.sets[n][i]
-			r.service(first.at, policy.Service{Name: n, TTL: r.ttl(first.at, ttl, ttl), Steer: t.steer, Answers: t.answers})
+			r.addService(first.at, policy.Service{Name: n, TTL: r.serviceTTL(first.at, ttl, ttl), Steer: t.steer, Answers: t.answers})
 		}
 	}
 	return r.finish()
 }
 
 // addStaticZone builds the zone from the record sets that do not need a service.
-func (r *route53) plain(list []recordSet) {
+func (r *route53Importer) addStaticZone(list []recordSet) {
 	i := slices.IndexFunc(list, func(s recordSet) bool { return s.Type == "SOA" })
 	if i < 0 {
-		r.left(place{file: r.given.RecordsName}, "there is no SOA record, so the zone is not written; export all record sets of the hosted zone")
+		r.noteSkipped(position{file: r.files.RecordsName}, "there is no SOA record, so the zone is not written; export all record sets of the hosted zone")
 		return
 	}
 	zone := policy.NewZone(list[i].owner)
 	for _, s := range list {
-		if s.forService() {
+		if s.needsService() {
 			continue
 		}
-		if err := addRecords(zone, s.owner, s.Type, s.TTL, values(&s)); err != nil {
-			r.left(s.at, "%s %s: %v", s.owner, s.Type, err)
+		if err := addRecords(zone, s.owner, s.Type, s.TTL, recordValues(&s)); err != nil {
+			r.noteSkipped(s.at, "%s %s: %v", s.owner, s.Type, err)
 		}
 	}
-	r.addZone(place{file: r.given.RecordsName}, zone)
+	r.addZone(position{file: r.files.RecordsName}, zone)
 }
 
 // parseRoute53Name parses a DNS name with Route 53's octal escapes.
-func parseName53(text string) (policy.Name, error) { return policy.ParseName(decimal(text)) }
+func parseRoute53Name(text string) (policy.Name, error) {
+	return policy.ParseName(octalToDecimalEscapes(text))
+}
 
 // octalToDecimalEscapes converts the octal escapes in Route 53's names and values to the decimal escapes of zone files.
-func decimal(text string) string {
+func octalToDecimalEscapes(text string) string {
 	var b strings.Builder
 	for i := 0; i < len(text); i++ {
 		b.WriteByte(text[i])
@@ -164,7 +166,7 @@ func decimal(text string) string {
 
 // commonAncestor returns the closest name that all names are at or below. If that is the root, it returns the first
 // name.
-func zoneOfAll(names []policy.Name) policy.Name {
+func commonAncestor(names []policy.Name) policy.Name {
 	zone := names[0]
 	for _, n := range names {
 		for !n.Under(zone) {
@@ -201,48 +203,48 @@ func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, da
 
 // addZone adds a zone to the result and notes its errors. An invalid zone is still written, so that the user can repair
 // it.
-func (b *builder) addZone(at place, zone *policy.Zone) {
-	mistakes, _ := zonefile.Check(zone)
-	for _, p := range mistakes {
-		b.left(at, "zone %s must be repaired before it can be imported: %s", zone.Name, p.Message)
+func (b *builder) addZone(at position, zone *policy.Zone) {
+	problems, _ := zonefile.Check(zone)
+	for _, p := range problems {
+		b.noteSkipped(at, "zone %s must be repaired before it can be imported: %s", zone.Name, p.Message)
 	}
 	b.zones = append(b.zones, zone)
 }
 
 // recordValues returns a set's values in zone file syntax.
-func values(s *recordSet) (list []string) {
+func recordValues(s *recordSet) (list []string) {
 	for _, v := range s.ResourceRecords {
-		list = append(list, decimal(v.Value))
+		list = append(list, octalToDecimalEscapes(v.Value))
 	}
 	return list
 }
 
 // treeForName translates each record type of a name and merges the trees. It returns nil, after noting the reason, if
 // the name cannot be translated. Results are cached.
-func (r *route53) tree(n policy.Name) *tree53 {
-	if t, ok := r.done[n]; ok {
+func (r *route53Importer) treeForName(n policy.Name) *route53Tree {
+	if t, ok := r.trees[n]; ok {
 		return t
 	}
-	if i := slices.Index(r.way, n); i >= 0 {
-		r.left(r.sets[n][0].at, "%s is an alias that leads back to itself", n)
+	if i := slices.Index(r.resolving, n); i >= 0 {
+		r.noteSkipped(r.sets[n][0].at, "%s is an alias that leads back to itself", n)
 		return nil
 	}
-	r.way = append(r.way, n)
-	defer func() { r.way = r.way[:len(r.way)-1] }()
-	var whole *tree53
-	for _, typ := range types {
-		group := r.group(n, typ)
+	r.resolving = append(r.resolving, n)
+	defer func() { r.resolving = r.resolving[:len(r.resolving)-1] }()
+	var whole *route53Tree
+	for _, typ := range steerableTypes {
+		group := r.steeredSets(n, typ)
 		if len(group) == 0 {
 			continue
 		}
-		t := r.ofType(n, typ, group)
+		t := r.treeForType(n, typ, group)
 		switch {
 		case t == nil:
 		case whole == nil:
 			whole = t
 		default:
-			if err := r.merge(&whole.steer, &t.steer); err != nil {
-				r.left(group[0].at, "the %s records of %s are steered differently from the previous ones, but a name can have only one steering tree: %v", typ, n, err)
+			if err := r.mergeTrees(&whole.steer, &t.steer); err != nil {
+				r.noteSkipped(group[0].at, "the %s records of %s are steered differently from the previous ones, but a name can have only one steering tree: %v", typ, n, err)
 				continue
 			}
 			if t.ttl != 0 && whole.ttl != 0 && t.ttl != whole.ttl {
@@ -253,20 +255,20 @@ func (r *route53) tree(n policy.Name) *tree53 {
 		}
 	}
 	for _, s := range r.sets[n] {
-		if s.forService() && !slices.Contains(types, s.Type) {
-			r.left(s.at, "%s: %s records cannot be steered", n, s.Type)
+		if s.needsService() && !slices.Contains(steerableTypes, s.Type) {
+			r.noteSkipped(s.at, "%s: %s records cannot be steered", n, s.Type)
 		}
 	}
-	r.done[n] = whole
+	r.trees[n] = whole
 	return whole
 }
 
 // steeredSets returns the sets of a name and type that form its tree: those that need a service or, if the name has
 // none, as for an alias target, its plain A, AAAA or CNAME sets.
-func (r *route53) group(n policy.Name, typ string) (list []*recordSet) {
-	plain := !slices.ContainsFunc(r.sets[n], (*recordSet).forService) && slices.Contains([]string{"A", "AAAA", "CNAME"}, typ)
+func (r *route53Importer) steeredSets(n policy.Name, typ string) (list []*recordSet) {
+	plain := !slices.ContainsFunc(r.sets[n], (*recordSet).needsService) && slices.Contains([]string{"A", "AAAA", "CNAME"}, typ)
 	for _, s := range r.sets[n] {
-		if s.Type == typ && (plain || s.forService()) {
+		if s.Type == typ && (plain || s.needsService()) {
 			list = append(list, s)
 		}
 	}
@@ -275,7 +277,7 @@ func (r *route53) group(n policy.Name, typ string) (list []*recordSet) {
 
 // multivalueTree translates multivalue routing: one pool of all endpoints if they share a monitor, or else a weighted
 // tree over the branches.
-func (r *route53) together(n policy.Name, branches []policy.Branch) policy.Steering {
+func (r *route53Importer) multivalueTree(n policy.Name, branches []policy.Branch) policy.Steering {
 	pool := policy.Pool{Name: n.String()}
 	for i, b := range branches {
 		p := r.findPool(b.Pool)
@@ -285,17 +287,17 @@ func (r *route53) together(n policy.Name, branches []policy.Branch) policy.Steer
 		pool.Monitor = p.Monitor
 		pool.Endpoints = append(pool.Endpoints, p.Endpoints...)
 	}
-	return inPool(r.pool(pool))
+	return poolLeaf(r.addPool(pool))
 }
 
 // treeForType translates the record sets of one name and type according to their routing policy. It returns nil on
 // failure.
-func (r *route53) ofType(n policy.Name, typ string, group []*recordSet) *tree53 {
-	t := &tree53{}
+func (r *route53Importer) treeForType(n policy.Name, typ string, group []*recordSet) *route53Tree {
+	t := &route53Tree{}
 	var branches []policy.Branch
 	var from []*recordSet
 	for _, s := range group {
-		child, answers, ok := r.leaf(s)
+		child, answers, ok := r.translateRecordSet(s)
 		if !ok {
 			continue
 		}
@@ -307,15 +309,15 @@ func (r *route53) ofType(n policy.Name, typ string, group []*recordSet) *tree53 
 		from = append(from, s)
 	}
 	if len(branches) == 0 {
-		r.left(group[0].at, "%s %s: none of its record sets can be translated", n, typ)
+		r.noteSkipped(group[0].at, "%s %s: none of its record sets can be translated", n, typ)
 		return nil
 	}
 	first := from[0]
 	switch {
-	case !first.steered():
+	case !first.hasRoutingPolicy():
 		t.steer = branches[0].Steering
-	case slices.ContainsFunc(from, func(s *recordSet) bool { return s.routing() != first.routing() }):
-		r.left(first.at, "%s %s: its record sets have different routing policies, which Route 53 does not allow; export them again", n, typ)
+	case slices.ContainsFunc(from, func(s *recordSet) bool { return s.routingPolicies() != first.routingPolicies() }):
+		r.noteSkipped(first.at, "%s %s: its record sets have different routing policies, which Route 53 does not allow; export them again", n, typ)
 		return nil
 	case first.Weight != nil:
 		for i := range branches {
@@ -325,24 +327,24 @@ func (r *route53) ofType(n policy.Name, typ string, group []*recordSet) *tree53 
 	case first.Failover != "":
 		t.steer = primaryFirst(branches, from)
 	case first.Region != "":
-		t.steer = r.latency(branches, from)
+		t.steer = r.latencyTree(branches, from)
 	case first.GeoLocation != nil:
-		t.steer = r.location(branches, from)
+		t.steer = r.geolocationTree(branches, from)
 	case first.GeoProximityLocation != nil:
-		t.steer = r.proximity(branches, from)
+		t.steer = r.geoproximityTree(branches, from)
 	case first.CidrRoutingConfig != nil:
-		t.steer = r.cidr(branches, from)
+		t.steer = r.cidrTree(branches, from)
 	case first.MultiValueAnswer:
-		t.steer, t.answers = r.together(n, branches), 8
+		t.steer, t.answers = r.multivalueTree(n, branches), 8
 	default:
-		r.left(first.at, "%s %s: its routing policy has no equivalent in Meridian", n, typ)
+		r.noteSkipped(first.at, "%s %s: its routing policy has no equivalent in Meridian", n, typ)
 		return nil
 	}
 	if len(branches) == 1 && (first.Weight != nil || first.Failover != "") {
 		t.steer = branches[0].Steering
 	}
 	if kind, children := t.steer.Kind(); kind == "geo" && len(children) == 0 {
-		r.left(first.at, "%s %s: none of its locations can be translated", n, typ)
+		r.noteSkipped(first.at, "%s %s: none of its locations can be translated", n, typ)
 		return nil
 	}
 	return t
@@ -361,7 +363,7 @@ func primaryFirst(branches []policy.Branch, from []*recordSet) policy.Steering {
 	return s
 }
 
-func number(text string) (float64, bool) {
+func parseFloat(text string) (float64, bool) {
 	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	return f, err == nil
 }

@@ -11,20 +11,20 @@ import (
 )
 
 // healthyStatuses lists the assigned 2xx and 3xx status codes, all of which Route 53 treats as healthy.
-var goodStatuses = []int{200, 201, 202, 203, 204, 205, 206, 207, 208, 226, 300, 301, 302, 303, 304, 305, 307, 308}
+var healthyStatuses = []int{200, 201, 202, 203, 204, 205, 206, 207, 208, 226, 300, 301, 302, 303, 304, 305, 307, 308}
 
 // attachHealthCheck sets the monitor and probe address of a record set's pool from its health check.
-func (r *route53) check(s *recordSet, pool *policy.Pool) {
+func (r *route53Importer) attachHealthCheck(s *recordSet, pool *policy.Pool) {
 	if s.HealthCheckId == "" {
 		return
 	}
 	h := r.checks[s.HealthCheckId]
 	if h == nil {
-		how := "it is not in " + r.given.ChecksName
-		if r.given.HealthChecks == nil {
+		how := "it is not in " + r.files.ChecksName
+		if r.files.HealthChecks == nil {
 			how = "pass the output of aws route53 list-health-checks with --health-checks"
 		}
-		r.left(s.at, "%s: health check %s: %s. The endpoint is unmonitored", s.owner, s.HealthCheckId, how)
+		r.noteSkipped(s.at, "%s: health check %s: %s. The endpoint is unmonitored", s.owner, s.HealthCheckId, how)
 		return
 	}
 	c := &h.HealthCheckConfig
@@ -32,7 +32,7 @@ func (r *route53) check(s *recordSet, pool *policy.Pool) {
 	if !ok {
 		return
 	}
-	pool.Monitor = r.monitor(m)
+	pool.Monitor = r.addMonitor(m)
 	e := &pool.Endpoints[0]
 	probed, err := netip.ParseAddr(c.IPAddress)
 	switch {
@@ -47,7 +47,7 @@ func (r *route53) check(s *recordSet, pool *policy.Pool) {
 }
 
 // monitorFor converts a health check to a monitor. ok is false if the check is disabled or has no equivalent.
-func (r *route53) monitorFor(h *healthCheck) (m policy.Monitor, ok bool) {
+func (r *route53Importer) monitorFor(h *healthCheck) (m policy.Monitor, ok bool) {
 	c := &h.HealthCheckConfig
 	interval := max(c.RequestInterval, 10)
 	n := max(c.FailureThreshold, 1)
@@ -59,11 +59,11 @@ func (r *route53) monitorFor(h *healthCheck) (m policy.Monitor, ok bool) {
 		r.note(h.at, "health check %s is disabled; its endpoints are unmonitored", h.Id)
 		return m, false
 	case c.Inverted:
-		r.left(h.at, "health check %s is inverted; its endpoints are unmonitored", h.Id)
+		r.noteSkipped(h.at, "health check %s is inverted; its endpoints are unmonitored", h.Id)
 		return m, false
 	}
 	kind, match, _ := strings.Cut(c.Type, "_")
-	web := &policy.HTTPCheck{Port: c.Port, Path: c.ResourcePath, Host: c.FullyQualifiedDomainName, Status: policy.Statuses(goodStatuses...)}
+	web := &policy.HTTPCheck{Port: c.Port, Path: c.ResourcePath, Host: c.FullyQualifiedDomainName, Status: policy.Statuses(healthyStatuses...)}
 	if web.Path != "" && !strings.HasPrefix(web.Path, "/") {
 		web.Path = "/" + web.Path
 	}
@@ -80,11 +80,11 @@ func (r *route53) monitorFor(h *healthCheck) (m policy.Monitor, ok bool) {
 		r.note(h.at, "health check %s accepts any certificate, as in Route 53; remove insecure from the monitor to verify it", h.Id)
 		m.HTTPS = web
 	default:
-		r.left(h.at, "health check %s of type %s has no equivalent in Meridian; its endpoints are unmonitored", h.Id, c.Type)
+		r.noteSkipped(h.at, "health check %s of type %s has no equivalent in Meridian; its endpoints are unmonitored", h.Id, c.Type)
 		return m, false
 	}
 	if match != "" {
-		r.left(h.at, "health check %s expects %q in the body; the imported monitor checks only the status", h.Id, c.SearchString)
+		r.noteSkipped(h.at, "health check %s expects %q in the body; the imported monitor checks only the status", h.Id, c.SearchString)
 	}
 	m.Name = fmt.Sprintf("%s-%d", strings.ToLower(kind), c.Port)
 	if c.Port == 0 {

@@ -12,52 +12,52 @@ import (
 
 // translateRecordSet returns the tree for one record set: a pool whose single endpoint has all the values or, for an
 // alias within the zone, the target's tree.
-func (r *route53) leaf(s *recordSet) (tree policy.Steering, answers int, ok bool) {
+func (r *route53Importer) translateRecordSet(s *recordSet) (tree policy.Steering, answers int, ok bool) {
 	name := s.owner.String()
-	if s.steered() {
+	if s.hasRoutingPolicy() {
 		name += "-" + s.SetIdentifier
 	}
-	pool := policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: label(cmp.Or(s.SetIdentifier, "all"))}}}
+	pool := policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: objectName(cmp.Or(s.SetIdentifier, "all"))}}}
 	e := &pool.Endpoints[0]
 	if s.Region != "" {
-		pool.Region = r.region("aws-"+s.Region, r.cloud(s.at, s.Region))
+		pool.Region = r.addRegion("aws-"+s.Region, r.awsRegionPlace(s.at, s.Region))
 	}
 	switch {
 	case s.AliasTarget != nil:
-		target, err := parseName53(s.AliasTarget.DNSName)
+		target, err := parseRoute53Name(s.AliasTarget.DNSName)
 		if err != nil {
-			r.left(s.at, "%s: %v", s.owner, err)
+			r.noteSkipped(s.at, "%s: %v", s.owner, err)
 			return tree, 0, false
 		}
-		if !s.AliasTarget.EvaluateTargetHealth && s.steered() {
+		if !s.AliasTarget.EvaluateTargetHealth && s.hasRoutingPolicy() {
 			r.note(s.at, "%s: EvaluateTargetHealth is false, but Meridian always skips unavailable branches", s.owner)
 		}
 		if len(r.sets[target]) > 0 {
-			return r.inZone(s, target)
+			return r.aliasTree(s, target)
 		}
 		e.Hostname = target
 	case s.Type == "A" || s.Type == "AAAA":
 		var addrs []netip.Addr
-		for _, v := range values(s) {
+		for _, v := range recordValues(s) {
 			a, err := netip.ParseAddr(v)
 			if err != nil {
-				r.left(s.at, "%s %s: %q is not an address", s.owner, s.Type, v)
+				r.noteSkipped(s.at, "%s %s: %q is not an address", s.owner, s.Type, v)
 				return tree, 0, false
 			}
 			addrs = append(addrs, a)
 		}
 		setAddresses(e, addrs...)
 	case s.Type == "CNAME":
-		target, err := policy.ParseName(strings.Join(values(s), " "))
+		target, err := policy.ParseName(strings.Join(recordValues(s), " "))
 		if err != nil {
-			r.left(s.at, "%s CNAME: %v", s.owner, err)
+			r.noteSkipped(s.at, "%s CNAME: %v", s.owner, err)
 			return tree, 0, false
 		}
 		e.Hostname = target
 	default:
 		typ, err := zonefile.ParseType(s.Type)
 		var list []string
-		for _, v := range values(s) {
+		for _, v := range recordValues(s) {
 			var data []byte
 			if data, err = zonefile.ParseRData(typ, v, policy.Root); err != nil { // Route 53 treats names without a final dot as absolute
 				break
@@ -66,64 +66,64 @@ func (r *route53) leaf(s *recordSet) (tree policy.Steering, answers int, ok bool
 			list = append(list, text)
 		}
 		if err != nil {
-			r.left(s.at, "%s %s: %v", s.owner, s.Type, err)
+			r.noteSkipped(s.at, "%s %s: %v", s.owner, s.Type, err)
 			return tree, 0, false
 		}
 		e.Records = map[string][]string{s.Type: list}
 	}
-	r.check(s, &pool)
-	return inPool(r.pool(pool)), 0, true
+	r.attachHealthCheck(s, &pool)
+	return poolLeaf(r.addPool(pool)), 0, true
 }
 
 // aliasTree returns the tree of an alias's target within the hosted zone.
-func (r *route53) inZone(s *recordSet, target policy.Name) (policy.Steering, int, bool) {
+func (r *route53Importer) aliasTree(s *recordSet, target policy.Name) (policy.Steering, int, bool) {
 	if s.HealthCheckId != "" {
-		r.left(s.at, "%s: the alias's health check is skipped; its target's own checks apply", s.owner)
+		r.noteSkipped(s.at, "%s: the alias's health check is skipped; its target's own checks apply", s.owner)
 	}
-	t := r.tree(target)
+	t := r.treeForName(target)
 	if t == nil {
-		r.left(s.at, "%s: its target %s is not translated", s.owner, target)
+		r.noteSkipped(s.at, "%s: its target %s is not translated", s.owner, target)
 		return policy.Steering{}, 0, false
 	}
 	return t.steer, t.answers, true
 }
 
 // awsRegionPlace returns the place of an AWS region, or nil if it is unknown.
-func (r *route53) cloud(at place, region string) *policy.Place {
+func (r *route53Importer) awsRegionPlace(at position, region string) *policy.Place {
 	p := &policy.Place{Cloud: "aws/" + region}
 	if _, _, ok := p.Coordinates(); !ok {
-		r.left(at, "unknown AWS region %q; give the branch a place", region)
+		r.noteSkipped(at, "unknown AWS region %q; give the branch a place", region)
 		return nil
 	}
 	return p
 }
 
 // latencyTree translates latency-based routing.
-func (r *route53) latency(branches []policy.Branch, from []*recordSet) policy.Steering {
+func (r *route53Importer) latencyTree(branches []policy.Branch, from []*recordSet) policy.Steering {
 	for i, f := range from {
-		branches[i].Place = r.cloud(f.at, f.Region)
+		branches[i].Place = r.awsRegionPlace(f.at, f.Region)
 	}
 	return policy.Steering{Latency: branches}
 }
 
 // geoproximityTree translates geoproximity routing into a nearest tree.
-func (r *route53) proximity(branches []policy.Branch, from []*recordSet) policy.Steering {
+func (r *route53Importer) geoproximityTree(branches []policy.Branch, from []*recordSet) policy.Steering {
 	for i, f := range from {
 		g := f.GeoProximityLocation
 		branches[i].Bias = g.Bias
 		switch {
 		case g.AWSRegion != "":
-			branches[i].Place = r.cloud(f.at, g.AWSRegion)
+			branches[i].Place = r.awsRegionPlace(f.at, g.AWSRegion)
 		case g.Coordinates != nil:
-			lat, ok := number(g.Coordinates.Latitude)
-			lon, ok2 := number(g.Coordinates.Longitude)
+			lat, ok := parseFloat(g.Coordinates.Latitude)
+			lon, ok2 := parseFloat(g.Coordinates.Longitude)
 			if !ok || !ok2 {
-				r.left(f.at, "cannot parse the coordinates %q, %q", g.Coordinates.Latitude, g.Coordinates.Longitude)
+				r.noteSkipped(f.at, "cannot parse the coordinates %q, %q", g.Coordinates.Latitude, g.Coordinates.Longitude)
 				continue
 			}
-			branches[i].Place = at(lat, lon)
+			branches[i].Place = placeAt(lat, lon)
 		default:
-			r.left(f.at, "cannot locate the local zone group %q; give the branch a place", g.LocalZoneGroup)
+			r.noteSkipped(f.at, "cannot locate the local zone group %q; give the branch a place", g.LocalZoneGroup)
 		}
 	}
 	return policy.Steering{Nearest: branches}
@@ -131,7 +131,7 @@ func (r *route53) proximity(branches []policy.Branch, from []*recordSet) policy.
 
 // geoTree returns a geo tree over branches. Without a fallback, the tree is fenced, so that clients never leave their
 // branch.
-func (r *route53) fenced(branches []policy.Branch, fallback *policy.Steering, at place) policy.Steering {
+func (r *route53Importer) geoTree(branches []policy.Branch, fallback *policy.Steering, at position) policy.Steering {
 	s := policy.Steering{Geo: branches, Default: fallback}
 	if fallback == nil {
 		s.Fence = true
@@ -141,7 +141,7 @@ func (r *route53) fenced(branches []policy.Branch, fallback *policy.Steering, at
 }
 
 // geolocationTree translates geolocation routing.
-func (r *route53) location(branches []policy.Branch, from []*recordSet) policy.Steering {
+func (r *route53Importer) geolocationTree(branches []policy.Branch, from []*recordSet) policy.Steering {
 	list := []policy.Branch{}
 	var fallback *policy.Steering
 	for i, f := range from {
@@ -163,11 +163,11 @@ func (r *route53) location(branches []policy.Branch, from []*recordSet) policy.S
 	if len(list) == 0 && fallback != nil {
 		return *fallback
 	}
-	return r.fenced(list, fallback, from[0].at)
+	return r.geoTree(list, fallback, from[0].at)
 }
 
 // cidrTree translates IP-based routing.
-func (r *route53) cidr(branches []policy.Branch, from []*recordSet) policy.Steering {
+func (r *route53Importer) cidrTree(branches []policy.Branch, from []*recordSet) policy.Steering {
 	list := []policy.Branch{}
 	var fallback *policy.Steering
 	for i, f := range from {
@@ -182,11 +182,11 @@ func (r *route53) cidr(branches []policy.Branch, from []*recordSet) policy.Steer
 			if p, err := netip.ParsePrefix(text); err == nil {
 				b.Match.CIDRs = append(b.Match.CIDRs, p.Masked())
 			} else {
-				r.left(f.at, "%s: %v", where, err)
+				r.noteSkipped(f.at, "%s: %v", where, err)
 			}
 		}
 		if len(b.Match.CIDRs) == 0 {
-			r.left(f.at, "%s: the networks of CIDR location %q are missing; pass --cidr-blocks with the output of aws route53 list-cidr-blocks --collection-id %s", f.owner, where, f.CidrRoutingConfig.CollectionId)
+			r.noteSkipped(f.at, "%s: the networks of CIDR location %q are missing; pass --cidr-blocks with the output of aws route53 list-cidr-blocks --collection-id %s", f.owner, where, f.CidrRoutingConfig.CollectionId)
 			continue
 		}
 		list = append(list, b)
@@ -194,7 +194,7 @@ func (r *route53) cidr(branches []policy.Branch, from []*recordSet) policy.Steer
 	if len(list) == 0 && fallback != nil {
 		return *fallback
 	}
-	return r.fenced(list, fallback, from[0].at)
+	return r.geoTree(list, fallback, from[0].at)
 }
 
 // healthCheck is an element of the output of aws route53 list-health-checks.
@@ -207,14 +207,14 @@ type healthCheck struct {
 		EnableSNI                                                             *bool
 	}
 
-	at place
+	at position
 }
 
 // readChecksAndCIDRs parses the optional health check and CIDR block files.
-func (r *route53) readChecks() error {
+func (r *route53Importer) readChecksAndCIDRs() error {
 	r.checks, r.cidrs = map[string]*healthCheck{}, map[string][]string{}
-	if r.given.HealthChecks != nil {
-		list, err := elements(r.builder, r.given.HealthChecks, r.given.ChecksName, "HealthChecks", func(h *healthCheck, at place) { h.at = at })
+	if r.files.HealthChecks != nil {
+		list, err := readAWSList(r.builder, r.files.HealthChecks, r.files.ChecksName, "HealthChecks", func(h *healthCheck, at position) { h.at = at })
 		if err != nil {
 			return err
 		}
@@ -222,11 +222,11 @@ func (r *route53) readChecks() error {
 			r.checks[list[i].Id] = &list[i]
 		}
 	}
-	if r.given.CIDRBlocks == nil {
+	if r.files.CIDRBlocks == nil {
 		return nil
 	}
 	type block struct{ CidrBlock, LocationName string }
-	list, err := elements(r.builder, r.given.CIDRBlocks, r.given.CIDRName, "CidrBlocks", func(*block, place) {})
+	list, err := readAWSList(r.builder, r.files.CIDRBlocks, r.files.CIDRName, "CidrBlocks", func(*block, position) {})
 	for _, b := range list {
 		if !slices.Contains(r.cidrs[b.LocationName], b.CidrBlock) {
 			r.cidrs[b.LocationName] = append(r.cidrs[b.LocationName], b.CidrBlock)

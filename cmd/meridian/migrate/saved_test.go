@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-func wide(order binary.AppendByteOrder, text string) (b []byte) {
+func encodeUTF16(order binary.AppendByteOrder, text string) (b []byte) {
 	for _, u := range utf16.Encode([]rune(text)) {
 		b = order.AppendUint16(b, u)
 	}
@@ -20,13 +20,13 @@ func wide(order binary.AppendByteOrder, text string) (b []byte) {
 }
 
 // encodingVariants returns text in the encodings and line endings that editors, Windows and spreadsheets produce.
-func saved(text string) map[string][]byte {
+func encodingVariants(text string) map[string][]byte {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	return map[string][]byte{
 		"UTF-8 with a mark":            []byte("\ufeff" + text),
-		"UTF-16LE, as PowerShell":      wide(binary.LittleEndian, "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n")),
-		"UTF-16BE":                     wide(binary.BigEndian, "\ufeff"+text),
-		"UTF-16LE without a mark":      wide(binary.LittleEndian, text),
+		"UTF-16LE, as PowerShell":      encodeUTF16(binary.LittleEndian, "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n")),
+		"UTF-16BE":                     encodeUTF16(binary.BigEndian, "\ufeff"+text),
+		"UTF-16LE without a mark":      encodeUTF16(binary.LittleEndian, text),
 		"CRLF":                         []byte(strings.ReplaceAll(text, "\n", "\r\n")),
 		"CR":                           []byte(strings.ReplaceAll(text, "\n", "\r")),
 		"blanks at the ends":           []byte(strings.Join(lines, "  \n") + "  \n"),
@@ -35,9 +35,9 @@ func saved(text string) map[string][]byte {
 	}
 }
 
-const savedZone = "$ORIGIN shop.example.\n$TTL 1h\n@ SOA ns1.example.net. h 1 2 3 4 5\n@ NS ns1.example.net.\n@ NS ns2.example.net.\nwww A 192.0.2.1\nbücher TXT \"grüße; (1)\"\n"
+const encodingTestZone = "$ORIGIN shop.example.\n$TTL 1h\n@ SOA ns1.example.net. h 1 2 3 4 5\n@ NS ns1.example.net.\n@ NS ns2.example.net.\nwww A 192.0.2.1\nbücher TXT \"grüße; (1)\"\n"
 
-const savedDocument = `pools:
+const encodingTestDocument = `pools:
   - name: shop
     endpoints:
       - {name: a, address: 192.0.2.1, records: {TXT: ["v=DMARC1; p=none"]}}
@@ -46,7 +46,7 @@ services:
 `
 
 // TestEncodingsReadTheSame checks that each format parses identically in every encoding variant.
-func TestSavedAgain(t *testing.T) {
+func TestEncodingsReadTheSame(t *testing.T) {
 	result := func(r *Result, err error) (string, error) {
 		if err != nil {
 			return "", err
@@ -61,16 +61,16 @@ func TestSavedAgain(t *testing.T) {
 	}
 	gdnsdWith := func(file string) func([]byte) (string, error) {
 		return func(text []byte) (string, error) {
-			files := map[string]string{"config": string(read(t, "gdnsd/config")), "zones/shop.example": string(read(t, "gdnsd/zones/shop.example"))}
+			files := map[string]string{"config": string(readTestdata(t, "gdnsd/config")), "zones/shop.example": string(readTestdata(t, "gdnsd/zones/shop.example"))}
 			files[file] = string(text)
-			return result(Gdnsd(write(t, files)))
+			return result(Gdnsd(writeFiles(t, files)))
 		}
 	}
 	for name, c := range map[string]struct {
 		text string
 		read func([]byte) (string, error)
 	}{
-		"zone": {savedZone, func(text []byte) (string, error) {
+		"zone": {encodingTestZone, func(text []byte) (string, error) {
 			z, _, err := zonefile.Parse(bytes.NewReader(text), "", "f", zonefile.Limits{})
 			if err != nil {
 				return "", err
@@ -79,7 +79,7 @@ func TestSavedAgain(t *testing.T) {
 			err = zonefile.Write(&b, z)
 			return b.String(), err
 		}},
-		"document": {savedDocument, func(text []byte) (string, error) {
+		"document": {encodingTestDocument, func(text []byte) (string, error) {
 			c, err := document.Decode(text, "f")
 			if err != nil {
 				return "", err
@@ -87,23 +87,23 @@ func TestSavedAgain(t *testing.T) {
 			out, err := document.Encode(c, document.YAML)
 			return string(out), err
 		}},
-		"octodns": {string(read(t, "octodns/shop.example.yaml")), func(text []byte) (string, error) {
+		"octodns": {string(readTestdata(t, "octodns/shop.example.yaml")), func(text []byte) (string, error) {
 			return result(Octodns(text, "f", policy.MustName("shop.example")))
 		}},
-		"pdns-lua": {string(read(t, "pdns/shop.example.zone")), func(text []byte) (string, error) {
+		"pdns-lua": {string(readTestdata(t, "pdns/shop.example.zone")), func(text []byte) (string, error) {
 			return result(PowerDNS(text, "f", policy.MustName("shop.example")))
 		}},
-		"route53": {string(read(t, "route53/records.json")), func(text []byte) (string, error) {
+		"route53": {string(readTestdata(t, "route53/records.json")), func(text []byte) (string, error) {
 			return result(Route53(Route53Files{Records: text, RecordsName: "f"}))
 		}},
-		"gdnsd's config": {string(read(t, "gdnsd/config")), gdnsdWith("config")},
-		"gdnsd's zone":   {string(read(t, "gdnsd/zones/shop.example")), gdnsdWith("zones/shop.example")},
+		"gdnsd's config": {string(readTestdata(t, "gdnsd/config")), gdnsdWith("config")},
+		"gdnsd's zone":   {string(readTestdata(t, "gdnsd/zones/shop.example")), gdnsdWith("zones/shop.example")},
 	} {
 		want, err := c.read([]byte(c.text))
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		for how, text := range saved(c.text) {
+		for how, text := range encodingVariants(c.text) {
 			if got, err := c.read(text); err != nil || got != want {
 				t.Errorf("%s, %s: %v\n%.600s", name, how, err, got)
 			}

@@ -12,39 +12,39 @@ import (
 )
 
 // vscfValue is a value in vscf, gdnsd's configuration language: a string, an array or an ordered hash.
-type value struct {
-	at    place
+type vscfValue struct {
+	at    position
 	kind  byte // 's', '[' or '{'
 	text  string
-	list  []*value
+	list  []*vscfValue
 	keys  []string
-	items map[string]*value
+	items map[string]*vscfValue
 }
 
 const (
-	maxNesting  = 64
-	maxIncludes = 16 // nesting depth of $include
+	maxNesting      = 64
+	maxIncludeDepth = 16 // nesting depth of $include
 )
 
 // vscfParser parses one vscf file.
-type vscfReader struct {
+type vscfParser struct {
 	file    string
 	text    []byte
 	pos     int
 	line    int
 	depth   int
-	include func(path string) ([]*value, error) // nil if $include is not allowed
+	include func(path string) ([]*vscfValue, error) // nil if $include is not allowed
 }
 
 // readVSCF reads and parses a file and the files that it includes. depth counts the enclosing includes.
-func readVSCF(file string, depth int) (*value, error) {
+func readVSCF(file string, depth int) (*vscfValue, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
-	return parseVSCF(bytes.ReplaceAll(policy.PlainText(text), []byte(noBreak), []byte("  ")), file, func(path string) ([]*value, error) {
-		if depth >= maxIncludes {
-			return nil, fmt.Errorf("$include is nested more than %d deep", maxIncludes)
+	return parseVSCF(bytes.ReplaceAll(policy.PlainText(text), []byte(noBreakSpace), []byte("  ")), file, func(path string) ([]*vscfValue, error) {
+		if depth >= maxIncludeDepth {
+			return nil, fmt.Errorf("$include is nested more than %d deep", maxIncludeDepth)
 		}
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(file), path)
@@ -61,7 +61,7 @@ func readVSCF(file string, depth int) (*value, error) {
 		if len(files) == 0 && pattern == path {
 			return nil, fmt.Errorf("$include{%s}: there is no such file", path)
 		}
-		var list []*value
+		var list []*vscfValue
 		for _, f := range files {
 			v, err := readVSCF(f, depth+1)
 			if err != nil {
@@ -74,32 +74,32 @@ func readVSCF(file string, depth int) (*value, error) {
 }
 
 // parseVSCF parses a file's content: a hash without braces, or an array.
-func parseVSCF(text []byte, file string, include func(string) ([]*value, error)) (*value, error) {
-	r := &vscfReader{file: file, text: text, line: 1, include: include}
-	r.space()
-	v, err := &value{}, error(nil)
+func parseVSCF(text []byte, file string, include func(string) ([]*vscfValue, error)) (*vscfValue, error) {
+	r := &vscfParser{file: file, text: text, line: 1, include: include}
+	r.skipSpace()
+	v, err := &vscfValue{}, error(nil)
 	if r.peek() == '[' {
-		v, err = r.value()
+		v, err = r.parseValue()
 	} else {
-		v, err = r.hash(0, r.here())
+		v, err = r.parseHash(0, r.position())
 	}
-	r.space()
+	r.skipSpace()
 	if err == nil && r.pos < len(r.text) {
-		err = r.fail("expected the end of the file, found %q", r.text[r.pos])
+		err = r.errorf("expected the end of the file, found %q", r.text[r.pos])
 	}
 	return v, err
 }
 
 // errorf returns a validation error at the current line.
-func (r *vscfReader) fail(format string, args ...any) error {
+func (r *vscfParser) errorf(format string, args ...any) error {
 	p := policy.Problem{File: r.file, Line: r.line, Message: fmt.Sprintf(format, args...)}
 	return &policy.Error{Kind: policy.Invalid, Problems: []policy.Problem{p}}
 }
 
-func (r *vscfReader) here() place { return place{r.file, r.line} }
+func (r *vscfParser) position() position { return position{r.file, r.line} }
 
 // peek returns the next byte, or 0 at the end.
-func (r *vscfReader) peek() byte {
+func (r *vscfParser) peek() byte {
 	if r.pos < len(r.text) {
 		return r.text[r.pos]
 	}
@@ -107,7 +107,7 @@ func (r *vscfReader) peek() byte {
 }
 
 // skipSpace skips white space and comments.
-func (r *vscfReader) space() {
+func (r *vscfParser) skipSpace() {
 	for ; r.pos < len(r.text); r.pos++ {
 		switch c := r.text[r.pos]; {
 		case c == '\n':
@@ -124,34 +124,34 @@ func (r *vscfReader) space() {
 }
 
 // skipComma skips white space and the optional comma after an item.
-func (r *vscfReader) comma() {
-	r.space()
+func (r *vscfParser) skipComma() {
+	r.skipSpace()
 	if r.peek() == ',' {
 		r.pos++
-		r.space()
+		r.skipSpace()
 	}
 }
 
-func (r *vscfReader) value() (*value, error) {
+func (r *vscfParser) parseValue() (*vscfValue, error) {
 	if r.depth++; r.depth > maxNesting {
-		return nil, r.fail("nested more than %d deep", maxNesting)
+		return nil, r.errorf("nested more than %d deep", maxNesting)
 	}
 	defer func() { r.depth-- }()
-	at := r.here()
+	at := r.position()
 	switch c := r.peek(); {
 	case c == '{':
 		r.pos++
-		r.space()
-		return r.hash('}', at)
+		r.skipSpace()
+		return r.parseHash('}', at)
 	case c == '[':
 		r.pos++
-		v := &value{at: at, kind: '['}
-		for r.space(); r.peek() != ']'; r.comma() {
+		v := &vscfValue{at: at, kind: '['}
+		for r.skipSpace(); r.peek() != ']'; r.skipComma() {
 			if r.pos == len(r.text) {
 				r.line = at.line
-				return nil, r.fail("this [ is not closed")
+				return nil, r.errorf("this [ is not closed")
 			}
-			item, err := r.value()
+			item, err := r.parseValue()
 			if err != nil {
 				return nil, err
 			}
@@ -159,40 +159,40 @@ func (r *vscfReader) value() (*value, error) {
 		}
 		r.pos++
 		return v, nil
-	case r.including():
-		list, err := r.included()
+	case r.atInclude():
+		list, err := r.parseInclude()
 		if err == nil && len(list) != 1 {
-			err = r.fail("$include used as a value must match one file, not %d", len(list))
+			err = r.errorf("$include used as a value must match one file, not %d", len(list))
 		}
 		if err != nil {
 			return nil, err
 		}
 		return list[0], nil
 	}
-	text, err := r.word()
-	return &value{at: at, kind: 's', text: text}, err
+	text, err := r.parseString()
+	return &vscfValue{at: at, kind: 's', text: text}, err
 }
 
 // parseHash parses entries up to the closing byte, or to the end of the file if closing is 0.
-func (r *vscfReader) hash(closing byte, at place) (*value, error) {
-	v := &value{at: at, kind: '{', items: map[string]*value{}}
-	add := func(key string, item *value) error {
+func (r *vscfParser) parseHash(closing byte, at position) (*vscfValue, error) {
+	v := &vscfValue{at: at, kind: '{', items: map[string]*vscfValue{}}
+	add := func(key string, item *vscfValue) error {
 		if v.items[key] != nil {
-			return r.fail("duplicate key %q; the first is on line %d", key, v.items[key].at.line)
+			return r.errorf("duplicate key %q; the first is on line %d", key, v.items[key].at.line)
 		}
 		v.keys = append(v.keys, key)
 		v.items[key] = item
 		return nil
 	}
-	for ; r.pos < len(r.text) && (closing == 0 || r.peek() != closing); r.comma() {
-		if r.including() {
-			list, err := r.included()
+	for ; r.pos < len(r.text) && (closing == 0 || r.peek() != closing); r.skipComma() {
+		if r.atInclude() {
+			list, err := r.parseInclude()
 			if err != nil {
 				return nil, err
 			}
 			for _, in := range list {
 				if in.kind != '{' {
-					return nil, r.fail("the included file must be a hash, not an array")
+					return nil, r.errorf("the included file must be a hash, not an array")
 				}
 				for _, k := range in.keys {
 					if err := add(k, in.items[k]); err != nil {
@@ -202,20 +202,20 @@ func (r *vscfReader) hash(closing byte, at place) (*value, error) {
 			}
 			continue
 		}
-		key, err := r.word()
+		key, err := r.parseString()
 		if err != nil {
 			return nil, err
 		}
-		r.space()
+		r.skipSpace()
 		if r.peek() != '=' {
-			return nil, r.fail("expected = or => after key %q", key)
+			return nil, r.errorf("expected = or => after key %q", key)
 		}
 		r.pos++
 		if r.peek() == '>' {
 			r.pos++
 		}
-		r.space()
-		item, err := r.value()
+		r.skipSpace()
+		item, err := r.parseValue()
 		if err == nil {
 			err = add(key, item)
 		}
@@ -226,41 +226,41 @@ func (r *vscfReader) hash(closing byte, at place) (*value, error) {
 	if closing != 0 {
 		if r.pos == len(r.text) {
 			r.line = v.at.line
-			return nil, r.fail("this { is not closed")
+			return nil, r.errorf("this { is not closed")
 		}
 		r.pos++
 	}
 	return v, nil
 }
 
-const includeWord = "$include{"
+const includeKeyword = "$include{"
 
 // atInclude reports whether an $include directive comes next.
-func (r *vscfReader) including() bool {
-	return strings.HasPrefix(string(r.text[r.pos:min(len(r.text), r.pos+len(includeWord))]), includeWord)
+func (r *vscfParser) atInclude() bool {
+	return strings.HasPrefix(string(r.text[r.pos:min(len(r.text), r.pos+len(includeKeyword))]), includeKeyword)
 }
 
 // parseInclude parses an $include directive and returns the content of the files that it matches.
-func (r *vscfReader) included() ([]*value, error) {
-	r.pos += len(includeWord)
-	r.space()
-	path, err := r.word()
+func (r *vscfParser) parseInclude() ([]*vscfValue, error) {
+	r.pos += len(includeKeyword)
+	r.skipSpace()
+	path, err := r.parseString()
 	if err != nil {
 		return nil, err
 	}
-	r.space()
+	r.skipSpace()
 	if r.peek() != '}' {
-		return nil, r.fail("$include{%s is not closed with }", path)
+		return nil, r.errorf("$include{%s is not closed with }", path)
 	}
 	r.pos++
 	if r.include == nil {
-		return nil, r.fail("$include is not allowed here")
+		return nil, r.errorf("$include is not allowed here")
 	}
 	return r.include(path)
 }
 
 // parseString parses a quoted or unquoted string.
-func (r *vscfReader) word() (string, error) {
+func (r *vscfParser) parseString() (string, error) {
 	var b []byte
 	quoted := r.peek() == '"'
 	start, line := r.pos, r.line
@@ -275,13 +275,13 @@ func (r *vscfReader) word() (string, error) {
 			return string(b), nil
 		case !quoted && (strings.IndexByte(" \t\r\n][}{;#,\"=", c) >= 0 || c == '$' && r.pos == start):
 			if r.pos == start {
-				return "", r.fail("expected a key or a value, found %q", c)
+				return "", r.errorf("expected a key or a value, found %q", c)
 			}
 			return string(b), nil
 		case c == '\\':
 			escaped, n := unescape(r.text[r.pos+1:])
 			if n == 0 {
-				return "", r.fail("a backslash must be followed by one character, or by three digits up to 255")
+				return "", r.errorf("a backslash must be followed by one character, or by three digits up to 255")
 			}
 			b = append(b, escaped)
 			r.pos += 1 + n
@@ -294,7 +294,7 @@ func (r *vscfReader) word() (string, error) {
 	}
 	if quoted || r.pos == start {
 		r.line = line
-		return "", r.fail("the file ends within a value that begins here")
+		return "", r.errorf("the file ends within a value that begins here")
 	}
 	return string(b), nil
 }
@@ -318,7 +318,7 @@ func unescape(text []byte) (c byte, n int) {
 }
 
 // get returns a hash's item, or nil if it is missing or v is nil or not a hash.
-func (v *value) get(key string) *value {
+func (v *vscfValue) get(key string) *vscfValue {
 	if v == nil {
 		return nil
 	}
@@ -326,7 +326,7 @@ func (v *value) get(key string) *value {
 }
 
 // str returns a string's text, or "" if v is nil.
-func (v *value) str() string {
+func (v *vscfValue) str() string {
 	if v == nil {
 		return ""
 	}
@@ -334,7 +334,7 @@ func (v *value) str() string {
 }
 
 // strs returns the strings of an array. A single value counts as an array of one.
-func (v *value) strs() (list []string) {
+func (v *vscfValue) strs() (list []string) {
 	switch {
 	case v == nil:
 	case v.kind == '[':
@@ -348,10 +348,10 @@ func (v *value) strs() (list []string) {
 }
 
 // isTrue reports whether v is the string "true", in any case.
-func (v *value) truth() bool { return v != nil && strings.EqualFold(v.text, "true") }
+func (v *vscfValue) isTrue() bool { return v != nil && strings.EqualFold(v.text, "true") }
 
 // keysExcept returns a hash's keys in order, omitting the given ones.
-func (v *value) rest(without ...string) (keys []string) {
+func (v *vscfValue) keysExcept(without ...string) (keys []string) {
 	for _, k := range v.keys {
 		if !slices.Contains(without, k) {
 			keys = append(keys, k)

@@ -12,33 +12,33 @@ import (
 )
 
 // steeredRecord is a zone file record, such as DYNA or LUA, that becomes a service instead of staying in the zone.
-type zoneRecord struct {
-	at    place
-	owner policy.Name
-	ttl   string // as written; "" if omitted
-	usual string // the $TTL in effect; "" if there is none
-	typ   string
-	data  []word
+type steeredRecord struct {
+	at         position
+	owner      policy.Name
+	ttl        string // as written; "" if omitted
+	defaultTTL string // the $TTL in effect; "" if there is none
+	typ        string
+	data       []zoneToken
 }
 
 // zoneToken is a word or quoted string in a zone file.
-type word struct {
+type zoneToken struct {
 	text   string
 	quoted bool
 }
 
 // zoneEntry is a record or directive in a zone file. It may span several lines.
-type entry struct {
-	line   int
-	raw    []byte
-	blank  bool // starts with white space, so it has the previous record's owner
-	tokens []word
+type zoneEntry struct {
+	line          int
+	raw           []byte
+	inheritsOwner bool // starts with white space, so it has the previous record's owner
+	tokens        []zoneToken
 }
 
 // splitEntries splits a zone file into entries. It leaves syntax errors for [zonefile.Parse] to find.
-func entries(text []byte) (list []entry) {
+func splitEntries(text []byte) (list []zoneEntry) {
 	for line := 1; len(text) > 0; {
-		e, n := cutEntry(text)
+		e, n := scanEntry(text)
 		e.line = line
 		e.raw = text[:n]
 		line += bytes.Count(e.raw, []byte("\n"))
@@ -49,12 +49,12 @@ func entries(text []byte) (list []entry) {
 }
 
 // noBreakSpace appears in text copied from web pages. Package zonefile also treats it as white space.
-const noBreak = "\u00a0"
+const noBreakSpace = "\u00a0"
 
 // scanEntry returns the first entry of text and its length in bytes.
-func cutEntry(text []byte) (e entry, n int) {
+func scanEntry(text []byte) (e zoneEntry, n int) {
 	depth := 0
-	e.blank = text[0] == ' ' || text[0] == '\t' || bytes.HasPrefix(text, []byte(noBreak))
+	e.inheritsOwner = text[0] == ' ' || text[0] == '\t' || bytes.HasPrefix(text, []byte(noBreakSpace))
 	for n < len(text) {
 		switch c := text[n]; {
 		case c == '\n':
@@ -64,8 +64,8 @@ func cutEntry(text []byte) (e entry, n int) {
 			}
 		case c == ' ' || c == '\t' || c == '\r' || c == 0:
 			n++
-		case bytes.HasPrefix(text[n:], []byte(noBreak)):
-			n += len(noBreak)
+		case bytes.HasPrefix(text[n:], []byte(noBreakSpace)):
+			n += len(noBreakSpace)
 		case c == ';':
 			for n < len(text) && text[n] != '\n' {
 				n++
@@ -75,7 +75,7 @@ func cutEntry(text []byte) (e entry, n int) {
 		case c == ')':
 			depth, n = max(0, depth-1), n+1
 		default:
-			w, size := cutWord(text[n:])
+			w, size := scanToken(text[n:])
 			e.tokens = append(e.tokens, w)
 			n += size
 		}
@@ -84,7 +84,7 @@ func cutEntry(text []byte) (e entry, n int) {
 }
 
 // scanToken returns the first token of text and its length in bytes.
-func cutWord(text []byte) (w word, n int) {
+func scanToken(text []byte) (w zoneToken, n int) {
 	var b strings.Builder
 	if text[0] == '"' {
 		w.quoted, n = true, 1
@@ -95,7 +95,7 @@ func cutWord(text []byte) (w word, n int) {
 		case w.quoted && c == '"':
 			w.text = b.String()
 			return w, n + 1
-		case !w.quoted && (strings.IndexByte(" \t\r\n;()\"\x00", c) >= 0 || bytes.HasPrefix(text[n:], []byte(noBreak))):
+		case !w.quoted && (strings.IndexByte(" \t\r\n;()\"\x00", c) >= 0 || bytes.HasPrefix(text[n:], []byte(noBreakSpace))):
 			w.text = b.String()
 			return w, n
 		case c == '\\' && n+1 < len(text):
@@ -121,42 +121,42 @@ var (
 
 // extractSteeredRecords returns the records of a zone file whose types satisfy steered, and adds the remainder as a
 // zone. Line numbers are preserved. If the remainder has errors, it notes them and adds no zone.
-func (b *builder) splitZone(text []byte, apex policy.Name, file string, ttl policy.Seconds, steered func(typ string) bool) []zoneRecord {
+func (b *builder) extractSteeredRecords(text []byte, apex policy.Name, file string, ttl policy.Seconds, steered func(typ string) bool) []steeredRecord {
 	origin := apex
 	var owner policy.Name
-	var list []zoneRecord
+	var list []steeredRecord
 	var rest bytes.Buffer
-	usual := ""
-	lost := false // the line that named the current owner was extracted
-	for _, e := range entries(text) {
-		at := place{file, e.line}
-		gone := bytes.Repeat([]byte("\n"), bytes.Count(e.raw, []byte("\n")))
+	defaultTTL := ""
+	ownerRemoved := false // the line that named the current owner was extracted
+	for _, e := range splitEntries(text) {
+		at := position{file, e.line}
+		blankLines := bytes.Repeat([]byte("\n"), bytes.Count(e.raw, []byte("\n")))
 		switch {
 		case len(e.tokens) == 0:
 			rest.Write(e.raw)
 			continue
 		case strings.EqualFold(e.tokens[0].text, "$INCLUDE"):
-			b.left(at, "$INCLUDE is not supported: paste the included file into %s", file)
-			rest.Write(gone)
+			b.noteSkipped(at, "$INCLUDE is not supported: paste the included file into %s", file)
+			rest.Write(blankLines)
 			continue
 		case strings.HasPrefix(e.tokens[0].text, "$"):
 			if strings.EqualFold(e.tokens[0].text, "$ORIGIN") && len(e.tokens) > 1 {
-				if n, err := absolute(e.tokens[1].text, origin); err == nil {
+				if n, err := absoluteName(e.tokens[1].text, origin); err == nil {
 					origin = n
 				}
 			}
 			if strings.EqualFold(e.tokens[0].text, "$TTL") && len(e.tokens) > 1 {
-				usual = e.tokens[1].text
+				defaultTTL = e.tokens[1].text
 			}
 			rest.Write(e.raw)
 			continue
 		}
 		words := e.tokens
-		if !e.blank {
-			owner, _ = absolute(words[0].text, origin) // errors are reported when the zone is parsed or the owner is used
+		if !e.inheritsOwner {
+			owner, _ = absoluteName(words[0].text, origin) // errors are reported when the zone is parsed or the owner is used
 			words = words[1:]
 		}
-		r := zoneRecord{at: at, owner: owner, usual: usual}
+		r := steeredRecord{at: at, owner: owner, defaultTTL: defaultTTL}
 		for len(words) > 0 && !words[0].quoted && (ttlWord.MatchString(words[0].text) || classWord.MatchString(words[0].text)) {
 			if !classWord.MatchString(words[0].text) {
 				r.ttl = words[0].text
@@ -166,27 +166,27 @@ func (b *builder) splitZone(text []byte, apex policy.Name, file string, ttl poli
 		if len(words) > 0 && steered(strings.ToUpper(words[0].text)) {
 			r.typ, r.data = strings.ToUpper(words[0].text), words[1:]
 			if r.owner == "" {
-				b.left(at, "%s record has no valid owner name; pass --name or add $ORIGIN", r.typ)
+				b.noteSkipped(at, "%s record has no valid owner name; pass --name or add $ORIGIN", r.typ)
 			} else {
 				list = append(list, r)
 			}
-			lost = lost || !e.blank
-			rest.Write(gone)
+			ownerRemoved = ownerRemoved || !e.inheritsOwner
+			rest.Write(blankLines)
 			continue
 		}
-		if e.blank && lost && owner != "" {
+		if e.inheritsOwner && ownerRemoved && owner != "" {
 			rest.WriteString(owner.FQDN())
 		}
-		lost = lost && e.blank
+		ownerRemoved = ownerRemoved && e.inheritsOwner
 		rest.Write(e.raw)
 	}
-	b.zone(rest.Bytes(), apex, file, ttl)
+	b.parseZone(rest.Bytes(), apex, file, ttl)
 	return list
 }
 
 // parseZone parses a zone file and adds the zone, or notes its errors. A nonzero ttl is the default before the first
 // $TTL.
-func (b *builder) zone(text []byte, apex policy.Name, file string, ttl policy.Seconds) {
+func (b *builder) parseZone(text []byte, apex policy.Name, file string, ttl policy.Seconds) {
 	before := 0
 	if ttl > 0 {
 		text, before = append(fmt.Appendf(nil, "$TTL %d\n", ttl), text...), 1
@@ -198,20 +198,20 @@ func (b *builder) zone(text []byte, apex policy.Name, file string, ttl policy.Se
 		b.zones = append(b.zones, zone)
 		for _, w := range warnings {
 			if w.Column > 0 { // syntax warnings only; zone import repeats the others
-				b.note(place{w.File, max(0, w.Line-before)}, "%s", w.Message)
+				b.note(position{w.File, max(0, w.Line-before)}, "%s", w.Message)
 			}
 		}
 	case errors.As(err, &e) && len(e.Problems) > 0:
 		for _, p := range e.Problems {
-			b.left(place{p.File, max(0, p.Line-before)}, "the zone is not written: %s", p.Message)
+			b.noteSkipped(position{p.File, max(0, p.Line-before)}, "the zone is not written: %s", p.Message)
 		}
 	default:
-		b.left(place{file: file}, "the zone is not written: %v", err)
+		b.noteSkipped(position{file: file}, "the zone is not written: %v", err)
 	}
 }
 
 // absoluteName resolves a zone file name, which may be relative or "@", against origin.
-func absolute(text string, origin policy.Name) (policy.Name, error) {
+func absoluteName(text string, origin policy.Name) (policy.Name, error) {
 	switch {
 	case text == "@" && origin != "":
 		return origin, nil
