@@ -182,3 +182,12 @@ func TestBreakGlassUsesUnixSocket(t *testing.T) {
 		t.Errorf("an address that is a socket: %s", &b)
 	}
 }
+
+func TestPlainHTTPToHTTPSNodeSuggestsHTTPS(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	_, err := readResponse(server.Client().Get("http://" + server.Listener.Addr().String()))
+	if err == nil || !strings.Contains(err.Error(), "uses HTTPS") {
+		t.Errorf("got %v, want advice to use HTTPS", err)
+	}
+}

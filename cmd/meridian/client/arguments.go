@@ -1,10 +1,13 @@
 package client
 
 import (
-	"errors"
+	"fmt"
 	"strings"
+	"time"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // trimEach trims the spaces around each item of a list flag that was typed as "a, b".
@@ -15,16 +18,45 @@ func trimEach(list []string) (out []string) {
 	return out
 }
 
-// withoutLineNumbers removes line numbers from the API error for a request that was built from flags, since the user
-// never saw its body.
-func withoutLineNumbers(err error) error {
-	if r, ok := errors.AsType[*apiError](err); ok {
-		if r.Code == message.Unreadable {
-			r.Detail = "the settings are not valid"
-		}
-		for i := range r.Problems {
-			r.Problems[i].Line = 0
-		}
+// durationFlag is a flag value that parses durations as configuration documents do, so it also accepts days.
+type durationFlag time.Duration
+
+func (d *durationFlag) Set(text string) error {
+	return (*policy.Duration)(d).UnmarshalText([]byte(text))
+}
+
+func (d *durationFlag) Type() string { return "duration" }
+
+func (d *durationFlag) String() string {
+	if *d == 0 {
+		return "0" // help leaves this default out
 	}
-	return err
+	return time.Duration(*d).String()
+}
+
+// exactlyOneArg returns a validator that requires one argument. Its error gives the argument's name and the hint what.
+func exactlyOneArg(name, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) != 1 {
+			return fmt.Errorf("%s needs exactly one %s (%s) but got %d; see %s --help", cmd.CommandPath(), name, what, len(args), cmd.CommandPath())
+		}
+		return nil
+	}
+}
+
+// nameAndTypeArgs validates arguments of the form NAME [TYPE].
+func nameAndTypeArgs(cmd *cobra.Command, args []string) error {
+	if len(args) < 1 || len(args) > 2 {
+		return fmt.Errorf("%s takes a name and an optional record type, for example: %s www.example.com AAAA", cmd.CommandPath(), cmd.CommandPath())
+	}
+	return nil
+}
+
+// parsePositiveDuration validates a flag's duration and returns it in the API's format.
+func parsePositiveDuration(flag, text string) (string, error) {
+	var d policy.Duration
+	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
+		return "", fmt.Errorf("--%s %q is not a positive duration, such as 30m or 2h", flag, text)
+	}
+	return d.String(), nil
 }

@@ -11,6 +11,7 @@
 //	api_response.go         decoding responses and API errors
 //	connection_settings.go  the address and token, from flags, environment or context
 //	arguments.go            validating arguments and flag values
+//	input.go                reading files and passwords
 //	completion.go           shell completion
 //	write_commands.go       --reason, --override, --yes, and sending a write
 //	dry_run.go              --dry-run

@@ -104,11 +104,3 @@ func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, draf
 	}
 	return err
 }
-
-// nameAndTypeArgs validates arguments of the form NAME [TYPE].
-func nameAndTypeArgs(cmd *cobra.Command, args []string) error {
-	if len(args) < 1 || len(args) > 2 {
-		return fmt.Errorf("%s takes a name and an optional record type, for example: %s www.example.com AAAA", cmd.CommandPath(), cmd.CommandPath())
-	}
-	return nil
-}

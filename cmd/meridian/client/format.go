@@ -114,3 +114,34 @@ func withUnicodeName(name string) string {
 	}
 	return name
 }
+
+// formatSize formats a number of bytes, as in "1.5 MiB".
+func formatSize(numBytes int64) string {
+	switch {
+	case numBytes >= 10<<20:
+		return fmt.Sprintf("%d MiB", numBytes>>20)
+	case numBytes >= 1<<20:
+		return fmt.Sprintf("%.1f MiB", float64(numBytes)/(1<<20))
+	case numBytes >= 1<<10:
+		return fmt.Sprintf("%d KiB", numBytes>>10)
+	}
+	return fmt.Sprintf("%d bytes", numBytes)
+}
+
+// wrapText splits text at spaces into lines of at most width characters.
+func wrapText(text string, width int) (lines []string) {
+	line := ""
+	for _, word := range strings.Fields(text) {
+		if line != "" && len([]rune(line))+1+len([]rune(word)) > width {
+			lines, line = append(lines, line), ""
+		}
+		if line != "" {
+			line += " "
+		}
+		line += word
+	}
+	if line != "" {
+		lines = append(lines, line)
+	}
+	return lines
+}

@@ -44,16 +44,3 @@ func (p *progressMeter) Write(b []byte) (int, error) {
 	p.transferred.Add(int64(len(b)))
 	return len(b), nil
 }
-
-// formatSize formats a number of bytes, as in "1.5 MiB".
-func formatSize(numBytes int64) string {
-	switch {
-	case numBytes >= 10<<20:
-		return fmt.Sprintf("%d MiB", numBytes>>20)
-	case numBytes >= 1<<20:
-		return fmt.Sprintf("%.1f MiB", float64(numBytes)/(1<<20))
-	case numBytes >= 1<<10:
-		return fmt.Sprintf("%d KiB", numBytes>>10)
-	}
-	return fmt.Sprintf("%d bytes", numBytes)
-}

@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"strings"
 
 	"github.com/spf13/cobra"
-
-	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
 // Exit codes shared by all commands.
@@ -117,45 +114,4 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	add("access", "Access:", tokenCommand(g), tsigCommand(g), userCommand(g), oidcCommand(g), contextCommand(g))
 	root.AddCommand(checkCommand(g), importCommand(), versionCommand(g, version, commit))
 	return root
-}
-
-func versionCommand(g *globalFlags, version, commit string) *cobra.Command {
-	return &cobra.Command{
-		Use:   "version",
-		Short: "Show the version and the source of the built-in geographic data",
-		Args:  cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			out := cmd.OutOrStdout()
-			if g.output != "table" {
-				return writeVersion(out, g, version, commit)
-			}
-			full := version
-			if commit != "" {
-				full += " (" + commit + ")"
-			}
-			fmt.Fprintf(out, "meridian %s, %s %s/%s\n", full, runtime.Version(), runtime.GOOS, runtime.GOARCH)
-			t, err := geo.Embedded()
-			if err != nil {
-				return err
-			}
-			s := t.Source()
-			fmt.Fprintf(out, "geographic data: %s of %s, %d networks\n%s, %s (CC BY 4.0); locations: GeoNames, https://www.geonames.org (CC BY 4.0)\n",
-				s.Name, s.Built.Format("2006-01-02"), s.Networks, s.Attribution, s.Link)
-			return nil
-		},
-	}
-}
-
-// writeVersion prints the version information as JSON or YAML.
-func writeVersion(w io.Writer, g *globalFlags, version, commit string) error {
-	t, err := geo.Embedded()
-	if err != nil {
-		return err
-	}
-	s := t.Source()
-	_, err = g.printStructuredValue(w, map[string]any{
-		"version": version, "commit": commit, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,
-		"geo": map[string]any{"name": s.Name, "built": s.Built.Format("2006-01-02"), "networks": s.Networks, "attribution": s.Attribution, "link": s.Link},
-	})
-	return err
 }

@@ -17,7 +17,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -179,79 +178,6 @@ var windowsKind = resourceKind{
 		}
 		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
 	}),
-}
-
-func residualCommand(g *globalFlags) *cobra.Command {
-	var since string
-	c := &cobra.Command{
-		Use:   "residual ID|TARGET",
-		Short: "Show clients that still reach drained endpoints",
-		Long: `List client networks seen at drained endpoints after the TTL window closed. These usually
-sit behind resolvers that extend TTLs, or run programs that never resolve the name again.
-The data comes from access logs you upload with PUT /api/v1/observations.
-
-Give a control's ID, or a TARGET with --since. TARGET is one of
-` + targetFormsHelp + `.`,
-		Example: "  meridian residual c17\n  meridian residual region/us-east --since 2h",
-		Args:    exactlyOneArg("ID or TARGET", "from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			params := api.GetResidualParams{Control: args[0]}
-			if strings.Contains(args[0], "/") {
-				var ago policy.Duration
-				at, err := time.Parse(time.RFC3339, since)
-				if err != nil {
-					if err := ago.UnmarshalText([]byte(since)); err != nil || ago <= 0 {
-						return errors.New("a target needs --since with a duration (2h) or a timestamp (2026-01-02T03:04:05Z)")
-					}
-					at = time.Now().Add(-time.Duration(ago))
-				}
-				params = api.GetResidualParams{Target: args[0], Since: at.UTC()}
-			} else if since != "" {
-				return errors.New("--since only works with a target; for a control, the list starts when its TTL window closed")
-			}
-			conn, err := g.connect()
-			if err != nil {
-				return err
-			}
-			list, r, err := decode[api.ResidualList](readResponse(conn.GetResidual(cmd.Context(), &params)))
-			if err != nil {
-				return err
-			}
-			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
-				return err
-			}
-			printResidualClients(cmd.OutOrStdout(), list)
-			return nil
-		},
-	}
-	c.Flags().StringVar(&since, "since", "", "with a target: start this long ago (2h) or at this time (2026-01-02T03:04:05Z)")
-	return c
-}
-
-func printResidualClients(w io.Writer, list api.ResidualList) {
-	if len(list.Missing) > 0 {
-		fmt.Fprintf(w, "No data from unreachable nodes: %s.\n", strings.Join(list.Missing, ", "))
-	}
-	if len(list.Items) == 0 && !list.Measured {
-		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", formatTime(list.Since))
-		return
-	}
-	if len(list.Items) == 0 {
-		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", formatTime(list.Since))
-		return
-	}
-	rows := make([][]string, 0, len(list.Items))
-	for _, r := range list.Items {
-		asn := "-"
-		if r.Asn != 0 {
-			asn = fmt.Sprint("AS", r.Asn)
-		}
-		rows = append(rows, []string{r.Client, asn, orDash(r.Country), r.To, fmt.Sprint(r.Count), formatTimeMillis(r.LastAt), r.After, orDash(r.Source)})
-	}
-	printTable(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
-	if more := list.Total - len(list.Items); more > 0 {
-		fmt.Fprintf(w, "Networks not shown: %d.\n", more)
-	}
 }
 
 // printControlAndWindow prints a control's details and TTL window from a JSON response.

@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -73,9 +71,6 @@ create --help.`,
 	return c
 }
 
-// secretPlaceholder replaces a password or secret in a request that --dry-run prints.
-const secretPlaceholder = "(not shown)"
-
 // userNames lists the users with their roles, for completion.
 func userNames(ctx context.Context, c *apiClient) []string {
 	list, _, err := decode[api.UserList](readResponse(c.ListUsers(ctx)))
@@ -87,38 +82,6 @@ func userNames(ctx context.Context, c *apiClient) []string {
 		names = append(names, u.Name+"\t"+string(u.Role))
 	}
 	return names
-}
-
-// promptHidden reads a line from the terminal without echoing it. Standard input must be a terminal.
-func promptHidden(cmd *cobra.Command, what string) (string, error) {
-	fmt.Fprint(cmd.ErrOrStderr(), what+": ")
-	b, err := term.ReadPassword(int(cmd.InOrStdin().(*os.File).Fd())) // the caller has checked that it is a terminal
-	fmt.Fprintln(cmd.ErrOrStderr())
-	return string(b), err
-}
-
-// readPassword prompts for a password twice on a terminal. Otherwise it reads the first line of standard input.
-func readPassword(cmd *cobra.Command, what string) (string, error) {
-	in, ok := cmd.InOrStdin().(*os.File)
-	if !ok || !term.IsTerminal(int(in.Fd())) {
-		data, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), policy.MaxPassword+2))
-		line, _, _ := strings.Cut(string(data), "\n")
-		if line = strings.TrimSuffix(line, "\r"); err == nil && line == "" {
-			err = errors.New("there is no password on standard input; pipe it in, or run this in a terminal")
-		}
-		return line, err
-	}
-	var got [2]string
-	for i, prompt := range []string{what, "Repeat to confirm"} {
-		var err error
-		if got[i], err = promptHidden(cmd, prompt); err != nil {
-			return "", err
-		}
-	}
-	if got[0] != got[1] {
-		return "", errors.New("the entries do not match; nothing was changed")
-	}
-	return got[0], nil
 }
 
 func userListCommand(g *globalFlags) *cobra.Command {

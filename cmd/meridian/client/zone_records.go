@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -197,23 +196,6 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	}
 	printUndo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
 	return nil
-}
-
-// withoutPositions reduces an API error to its problem messages. It is for requests that a command generated, where
-// positions in the body mean nothing to the user.
-func withoutPositions(err error) error {
-	var r *apiError
-	if !errors.As(err, &r) || len(r.Problems) == 0 {
-		return err
-	}
-	var list []string
-	for _, p := range r.Problems {
-		if strings.Contains(p.Pointer, "/prerequisites/") {
-			p.Message = "someone else changed this record set at the same time: " + p.Message + "; check it and try again"
-		}
-		list = append(list, p.Message)
-	}
-	return errors.New(strings.Join(list, "\n"))
 }
 
 // printRRset fetches and prints the RRset that u updated.

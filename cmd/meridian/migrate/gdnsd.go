@@ -66,14 +66,6 @@ func Gdnsd(path string) (*Result, error) {
 	return g.finish()
 }
 
-// parseTTLOr is like parseTTL, but returns fallback for invalid text.
-func parseTTLOr(text string, fallback policy.Seconds) policy.Seconds {
-	if s, ok := parseTTL(text); ok {
-		return s
-	}
-	return fallback
-}
-
 // gdnsdOriginShortcuts matches @Z and @F, gdnsd's shortcuts for the zone's and the file's origin.
 var gdnsdOriginShortcuts = regexp.MustCompile(`(?m)(^|[ \t.])@[ZF]([ \t\r]|$)`)
 

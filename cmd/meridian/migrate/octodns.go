@@ -75,9 +75,6 @@ func (n *octoNumber) UnmarshalYAML(v *yaml.Node) error {
 	return nil
 }
 
-// defaultRecordTTL is the TTL of an octoDNS or PowerDNS record that has none, in seconds.
-const defaultRecordTTL = 3600
-
 // octodnsImporter holds the state of one octoDNS translation.
 type octodnsImporter struct {
 	*builder

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // Route53Files holds the JSON output of the aws command, and the file names to use in messages. Only Records is
@@ -177,38 +175,6 @@ func commonAncestor(names []policy.Name) policy.Name {
 		return names[0]
 	}
 	return zone
-}
-
-// addRecords parses records in zone file syntax and stores them in zone as one RRset.
-func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, data []string) error {
-	t, err := zonefile.ParseType(typ)
-	if err == nil {
-		err = zonefile.Storable(t)
-	}
-	if err != nil {
-		return err
-	}
-	set := policy.RRset{Type: t, TTL: ttl}
-	for _, text := range data {
-		rdata, err := zonefile.ParseRData(t, text, policy.Root)
-		if err != nil {
-			return err
-		}
-		set.Data = append(set.Data, rdata)
-	}
-	slices.SortFunc(set.Data, bytes.Compare)
-	set.Data = slices.CompactFunc(set.Data, bytes.Equal)
-	return zone.Set(owner, set)
-}
-
-// addZone adds a zone to the result and notes its errors. An invalid zone is still written, so that the user can repair
-// it.
-func (b *builder) addZone(at position, zone *policy.Zone) {
-	problems, _ := zonefile.Check(zone)
-	for _, p := range problems {
-		b.noteSkipped(at, "zone %s must be repaired before it can be imported: %s", zone.Name, p.Message)
-	}
-	b.zones = append(b.zones, zone)
 }
 
 // recordValues returns a set's values in zone file syntax.

@@ -92,3 +92,41 @@ func (r *route53Importer) monitorFor(h *healthCheck) (m policy.Monitor, ok bool)
 	}
 	return m, true
 }
+
+// healthCheck is an element of the output of aws route53 list-health-checks.
+type healthCheck struct {
+	Id                string
+	HealthCheckConfig struct {
+		IPAddress, Type, ResourcePath, FullyQualifiedDomainName, SearchString string
+		Port, RequestInterval, FailureThreshold                               int
+		Inverted, Disabled                                                    bool
+		EnableSNI                                                             *bool
+	}
+
+	at position
+}
+
+// readChecksAndCIDRs parses the optional health check and CIDR block files.
+func (r *route53Importer) readChecksAndCIDRs() error {
+	r.checks, r.cidrs = map[string]*healthCheck{}, map[string][]string{}
+	if r.files.HealthChecks != nil {
+		list, err := readAWSList(r.builder, r.files.HealthChecks, r.files.ChecksName, "HealthChecks", func(h *healthCheck, at position) { h.at = at })
+		if err != nil {
+			return err
+		}
+		for i := range list {
+			r.checks[list[i].Id] = &list[i]
+		}
+	}
+	if r.files.CIDRBlocks == nil {
+		return nil
+	}
+	type block struct{ CidrBlock, LocationName string }
+	list, err := readAWSList(r.builder, r.files.CIDRBlocks, r.files.CIDRName, "CidrBlocks", func(*block, position) {})
+	for _, b := range list {
+		if !slices.Contains(r.cidrs[b.LocationName], b.CidrBlock) {
+			r.cidrs[b.LocationName] = append(r.cidrs[b.LocationName], b.CidrBlock)
+		}
+	}
+	return err
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -221,4 +222,36 @@ func absoluteName(text string, origin policy.Name) (policy.Name, error) {
 		return "", errors.New("a relative name before any $ORIGIN")
 	}
 	return policy.ParseName(text + "." + origin.FQDN())
+}
+
+// addRecords parses records in zone file syntax and stores them in zone as one RRset.
+func addRecords(zone *policy.Zone, owner policy.Name, typ string, ttl uint32, data []string) error {
+	t, err := zonefile.ParseType(typ)
+	if err == nil {
+		err = zonefile.Storable(t)
+	}
+	if err != nil {
+		return err
+	}
+	set := policy.RRset{Type: t, TTL: ttl}
+	for _, text := range data {
+		rdata, err := zonefile.ParseRData(t, text, policy.Root)
+		if err != nil {
+			return err
+		}
+		set.Data = append(set.Data, rdata)
+	}
+	slices.SortFunc(set.Data, bytes.Compare)
+	set.Data = slices.CompactFunc(set.Data, bytes.Equal)
+	return zone.Set(owner, set)
+}
+
+// addZone adds a zone to the result and notes its errors. An invalid zone is still written, so that the user can repair
+// it.
+func (b *builder) addZone(at position, zone *policy.Zone) {
+	problems, _ := zonefile.Check(zone)
+	for _, p := range problems {
+		b.noteSkipped(at, "zone %s must be repaired before it can be imported: %s", zone.Name, p.Message)
+	}
+	b.zones = append(b.zones, zone)
 }

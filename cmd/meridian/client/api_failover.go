@@ -1,0 +1,148 @@
+package client
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// failoverTransport sends a request to the first address that can serve it, starting with the one that served the
+// previous request. Writes carry an Idempotency-Key, so they can be retried safely when a response is lost.
+type failoverTransport struct {
+	bases         []*url.URL
+	token         string
+	reason        string // sent with every write
+	override      string // safety rules to override, sent with every write
+	roots         *x509.CertPool
+	headerTimeout time.Duration // wait for response headers, per address
+
+	textOutput bool // responses are formatted as text, not printed as JSON or YAML
+
+	once    sync.Once
+	clients []*http.Client // one per address
+	last    atomic.Int32   // index of the address that served the last request
+
+	captureWrites bool // for --dry-run: record writes instead of sending them
+	captured      *capturedRequest
+}
+
+// extendTimeout raises the response timeout for slow calls. It first finds a responsive address with the short timeout,
+// so that a hung node does not use up the long one.
+func (c *apiClient) extendTimeout(ctx context.Context, timeout time.Duration) {
+	if len(c.transport.bases) > 1 {
+		_, _ = readResponse(c.GetCluster(ctx)) // the real call reports any error
+	}
+	c.transport.headerTimeout = timeout
+	c.transport.once = sync.Once{}
+}
+
+// Do implements [api.HttpRequestDoer]. It tries the next address after a network error or a 503 response.
+func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
+	if f.captureWrites && req.Method != http.MethodGet {
+		var err error
+		if f.captured, err = captureRequest(req); err != nil {
+			return nil, err
+		}
+		f.captured.Reason = f.reason
+		return nil, errRequestCaptured
+	}
+	f.once.Do(func() {
+		dialer := &net.Dialer{Timeout: 2 * time.Second}
+		tcpTransport := &http.Transport{
+			Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
+			TLSClientConfig: &tls.Config{RootCAs: f.roots}, TLSHandshakeTimeout: 5 * time.Second,
+			ResponseHeaderTimeout: f.headerTimeout, ForceAttemptHTTP2: true,
+		}
+		f.clients = nil
+		for _, base := range f.bases {
+			t := tcpTransport
+			if base.Scheme == "unix" {
+				t = &http.Transport{ResponseHeaderTimeout: f.headerTimeout, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+					return dialer.DialContext(ctx, "unix", base.Path)
+				}}
+			}
+			f.clients = append(f.clients, &http.Client{
+				Transport:     t,
+				CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to another address
+			})
+		}
+	})
+	req.Header.Set("Authorization", "Bearer "+f.token)
+	req.Header.Set("User-Agent", "meridian")
+	if req.Method != http.MethodGet {
+		req.Header.Set("Idempotency-Key", rand.Text())
+		if f.reason != "" {
+			req.Header.Set("X-Reason", f.reason)
+		}
+		if f.override != "" {
+			req.Header.Set("X-Override", f.override)
+		}
+	}
+	var failed []error
+	begin := int(f.last.Load())
+	for i := range f.bases {
+		at := (begin + i) % len(f.bases)
+		base := f.bases[at]
+		attempt := req.Clone(context.WithValue(req.Context(), textOutputKey{}, f.textOutput))
+		attempt.URL.Scheme, attempt.URL.Host, attempt.Host = base.Scheme, base.Host, ""
+		if base.Scheme == "unix" {
+			attempt.URL.Scheme, attempt.URL.Host = "http", "localhost"
+		} else if p := strings.TrimSuffix(base.Path, "/"); p != "" {
+			attempt.URL.Path, attempt.URL.RawPath = p+attempt.URL.Path, ""
+		}
+		if req.GetBody != nil {
+			body, err := req.GetBody()
+			if err != nil {
+				return nil, err
+			}
+			attempt.Body = body
+		}
+		res, err := f.clients[at].Do(attempt)
+		isProblem := err == nil && strings.HasPrefix(res.Header.Get("Content-Type"), "application/problem+json")
+		if err == nil && (res.StatusCode != http.StatusServiceUnavailable || isProblem && i == len(f.bases)-1) {
+			f.last.Store(int32(at))
+			return res, nil
+		}
+		if err == nil {
+			if err = fmt.Errorf("%s returned %s, which is not a Meridian API response", base, res.Status); isProblem {
+				_, err = readResponse(res, nil)
+				err = fmt.Errorf("%s: %w", base, err)
+			}
+			res.Body.Close()
+		} else if err = unreachableError(base, err); req.Context().Err() != nil {
+			return nil, err
+		}
+		failed = append(failed, err)
+	}
+	return nil, errors.Join(failed...)
+}
+
+// unreachableError turns a network error at base into a message that suggests a remedy.
+func unreachableError(base *url.URL, err error) error {
+	var wrapped *url.Error
+	if errors.As(err, &wrapped) {
+		err = wrapped.Err
+	}
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return fmt.Errorf("nothing is listening at %s: start a node (meridian serve or meridian demo), or set --addr or MERIDIAN_ADDR", base)
+	case errors.Is(err, context.Canceled):
+		return err
+	}
+	var timeout interface{ Timeout() bool }
+	if errors.As(err, &timeout) && timeout.Timeout() {
+		return fmt.Errorf("%s timed out: to fail over to other nodes, list them in --addr or MERIDIAN_ADDR, separated by commas", base)
+	}
+	return fmt.Errorf("%s cannot be reached: %w (check --addr or MERIDIAN_ADDR)", base, err)
+}

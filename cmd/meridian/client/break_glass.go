@@ -1,0 +1,50 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// breakGlassFlags holds the flags that let a command act on a single node with that node's own token, while the cluster
+// has no leader.
+type breakGlassFlags struct {
+	enabled bool
+	file    string
+}
+
+func (b *breakGlassFlags) addFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&b.enabled, "break-glass", false, "act on this node only, while it has no leader; such drains last 1h (--for: up to 24h)")
+	c.Flags().StringVar(&b.file, "token-file", "", "for --break-glass: path to breakglass.token in the node's data directory")
+}
+
+// apply replaces the user's token in g with the node's break-glass token, if --break-glass is set.
+func (b *breakGlassFlags) apply(g *globalFlags) error {
+	switch {
+	case !b.enabled && b.file == "":
+		return nil
+	case !b.enabled:
+		return errors.New("--token-file requires --break-glass; set MERIDIAN_TOKEN for other tokens")
+	case b.file == "":
+		return errors.New("--break-glass needs --token-file with the path to breakglass.token in the node's data directory")
+	}
+	data, err := os.ReadFile(b.file)
+	if err != nil {
+		return fmt.Errorf("cannot read the break-glass token: %w", err)
+	}
+	g.token = strings.TrimSpace(string(data))
+	// Using the socket next to the token proves that the caller is on the node. There is none for an older node or a
+	// copied token.
+	if at, err := filepath.Abs(filepath.Join(filepath.Dir(b.file), policy.SocketName)); err == nil {
+		if f, err := os.Stat(at); err == nil && f.Mode()&os.ModeSocket != 0 {
+			g.socket = at
+		}
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package client
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+
+	"github.com/spf13/cobra"
+)
+
+// dryRunner implements --dry-run for calls that have no dry run in the API. It prints the request instead of sending
+// it, along with the impact that the command worked out by reading.
+type dryRunner struct {
+	enabled  bool
+	validate func() error // optional: asks the API whether it would accept the request
+}
+
+// addDryRunFlag adds --dry-run to a command and returns the dryRunner that the flag enables.
+func addDryRunFlag(c *cobra.Command) *dryRunner {
+	d := &dryRunner{}
+	c.Flags().BoolVar(&d.enabled, "dry-run", false, "show the request and what it affects, without changing anything")
+	return d
+}
+
+// capturedRequest is a write that --dry-run prints instead of sending.
+type capturedRequest struct {
+	Method string          `json:"method"`
+	Path   string          `json:"path"`
+	Reason string          `json:"reason,omitempty"` // sent as a header
+	Body   json.RawMessage `json:"body,omitempty"`
+}
+
+// errRequestCaptured is returned by the transport in place of a response when it captures a write for --dry-run.
+var errRequestCaptured = errors.New("the request was withheld")
+
+// captureRequest records a request for printing. A body that is not JSON is replaced by its size and type.
+func captureRequest(req *http.Request) (*capturedRequest, error) {
+	w := &capturedRequest{Method: req.Method, Path: req.URL.RequestURI()}
+	if req.Body == nil {
+		return w, nil
+	}
+	body, err := io.ReadAll(req.Body)
+	if err != nil {
+		return nil, err
+	}
+	if json.Valid(body) {
+		w.Body = body
+		return w, nil
+	}
+	w.Body, err = json.Marshal(fmt.Sprintf("%d bytes of %s", len(body), req.Header.Get("Content-Type")))
+	return w, err
+}
+
+// preview implements --dry-run: it runs call with writes captured, then prints the request and its impact. Without
+// --dry-run, it does nothing and done is false.
+func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient, call func() (*http.Response, error), impact ...string) (done bool, err error) {
+	if !d.enabled {
+		return false, nil
+	}
+	conn.transport.captureWrites = true
+	_, err = call() //nolint:bodyclose // nothing is sent
+	conn.transport.captureWrites = false
+	if !errors.Is(err, errRequestCaptured) {
+		return true, err
+	}
+	out, sent := cmd.OutOrStdout(), conn.transport.captured
+	if g.output != "table" {
+		body, err := json.MarshalIndent(struct {
+			DryRun  bool             `json:"dryRun"`
+			Request *capturedRequest `json:"request"`
+			Touches []string         `json:"touches"`
+		}{true, sent, impact}, "", "  ")
+		if err == nil {
+			_, err = g.printStructured(out, append(body, '\n'))
+		}
+		if err == nil && d.validate != nil {
+			err = d.validate()
+		}
+		return true, err
+	}
+	fmt.Fprintf(out, "Would send %s %s\n", sent.Method, sent.Path)
+	if sent.Reason != "" {
+		fmt.Fprintf(out, "  Reason: %s\n", sent.Reason)
+	}
+	if len(sent.Body) > 0 {
+		var b bytes.Buffer
+		if json.Indent(&b, sent.Body, "  ", "  ") == nil {
+			fmt.Fprintf(out, "  %s\n", b.String())
+		}
+	}
+	for _, t := range impact {
+		fmt.Fprintf(out, "Impact: %s.\n", t)
+	}
+	if d.validate != nil {
+		fmt.Fprintln(out, "Dry run: nothing was changed.")
+		if err := d.validate(); err != nil {
+			return true, err
+		}
+		fmt.Fprintln(out, "The cluster would accept this request now.")
+		return true, nil
+	}
+	fmt.Fprintln(out, "Dry run: nothing was changed. The cluster cannot check this request in advance and may still reject it.")
+	return true, nil
+}
+
+// secretPlaceholder replaces a password or secret in a request that --dry-run prints.
+const secretPlaceholder = "(not shown)"

@@ -1,0 +1,63 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// readFile reads a file, or standard input for "-".
+func readFile(c *cobra.Command, file string) ([]byte, error) {
+	switch file {
+	case "":
+		return nil, errors.New("no document given: use -f FILE, or -f - for standard input")
+	case "-":
+		return io.ReadAll(c.InOrStdin())
+	}
+	return os.ReadFile(file)
+}
+
+// readText is like readFile, but normalizes the encoding and line endings of the text. See [policy.PlainText].
+func readText(c *cobra.Command, file string) ([]byte, error) {
+	data, err := readFile(c, file)
+	return policy.PlainText(data), err
+}
+
+// promptHidden reads a line from the terminal without echoing it. Standard input must be a terminal.
+func promptHidden(cmd *cobra.Command, what string) (string, error) {
+	fmt.Fprint(cmd.ErrOrStderr(), what+": ")
+	b, err := term.ReadPassword(int(cmd.InOrStdin().(*os.File).Fd())) // the caller has checked that it is a terminal
+	fmt.Fprintln(cmd.ErrOrStderr())
+	return string(b), err
+}
+
+// readPassword prompts for a password twice on a terminal. Otherwise it reads the first line of standard input.
+func readPassword(cmd *cobra.Command, what string) (string, error) {
+	in, ok := cmd.InOrStdin().(*os.File)
+	if !ok || !term.IsTerminal(int(in.Fd())) {
+		data, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), policy.MaxPassword+2))
+		line, _, _ := strings.Cut(string(data), "\n")
+		if line = strings.TrimSuffix(line, "\r"); err == nil && line == "" {
+			err = errors.New("there is no password on standard input; pipe it in, or run this in a terminal")
+		}
+		return line, err
+	}
+	var got [2]string
+	for i, prompt := range []string{what, "Repeat to confirm"} {
+		var err error
+		if got[i], err = promptHidden(cmd, prompt); err != nil {
+			return "", err
+		}
+	}
+	if got[0] != got[1] {
+		return "", errors.New("the entries do not match; nothing was changed")
+	}
+	return got[0], nil
+}

@@ -1,0 +1,155 @@
+package client
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func undrainCommand(g *globalFlags) *cobra.Command {
+	return liftControlsCommand(g, &cobra.Command{
+		Use:   "undrain TARGET|ID",
+		Short: "Return a drained target to service",
+		Long: `Lift one drain by ID, or all drains on a target. Other drains still apply: undraining
+pool/web does not lift a drain on its region.
+
+With --over, clients return gradually and the drain is lifted at the end.`,
+		Example: "  meridian undrain region/us-east\n  meridian undrain c17\n  meridian undrain region/us-east --over 10m",
+		Args:    exactlyOneArg("TARGET or ID", "from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
+	}, "drain", "drained")
+}
+
+func liftCommand(g *globalFlags) *cobra.Command {
+	return liftControlsCommand(g, &cobra.Command{
+		Use:   "lift TARGET|ID",
+		Short: "Lift a drain, share or forced state",
+		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
+down. Other controls that cover the same endpoints still apply.`,
+		Example: "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
+		Args:    exactlyOneArg("TARGET or ID", "from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
+	}, "", "under any control")
+}
+
+// liftControlsCommand makes c a command that lifts controls by ID or target. A target matches controls with the given
+// action, or all controls if action is "". word completes the error "TARGET is not ...".
+func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) *cobra.Command {
+	var breakGlass breakGlassFlags
+	var over string
+	dryRun := addDryRunFlag(c)
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		params, err := gradualLiftParams(over)
+		if err != nil {
+			return err
+		}
+		if err := breakGlass.apply(g); err != nil {
+			return err
+		}
+		conn, err := g.connect()
+		if err != nil {
+			return err
+		}
+		list, _, err := decode[api.ControlList](readResponse(conn.ListControls(cmd.Context())))
+		if err != nil {
+			return err
+		}
+		var found []api.Control
+		var others []string
+		for _, v := range list.Items {
+			if v.Id == args[0] || v.Target == args[0] && (action == "" || v.Action == action) {
+				found = append(found, v)
+			} else {
+				others = append(others, fmt.Sprintf("%s (%s)", v.Id, v.Target))
+			}
+		}
+		if len(found) == 0 {
+			if len(others) == 0 {
+				return fmt.Errorf("%s is not %s; there are no controls", args[0], word)
+			}
+			return fmt.Errorf("%s is not %s; current controls: %s", args[0], word, strings.Join(others, ", "))
+		}
+		return liftControls(cmd, g, conn, found, params, dryRun)
+	}
+	c.Flags().StringVar(&over, "over", "", "return clients gradually over this period, such as 10m (default: all at once)")
+	breakGlass.addFlags(c)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
+	return c
+}
+
+// durationUntil formats the time until at as a flag value, in whole seconds and at least 1s.
+func durationUntil(at time.Time) string {
+	return max(time.Second, time.Until(at).Round(time.Second)).String()
+}
+
+// gradualLiftParams converts --over to the parameters of DeleteControl. It returns nil if over is empty.
+func gradualLiftParams(over string) (*api.DeleteControlParams, error) {
+	if over == "" {
+		return nil, nil
+	}
+	d, err := parsePositiveDuration("over", over)
+	return &api.DeleteControlParams{Over: d}, err
+}
+
+// liftControls deletes the given controls, and prints the commands that would create them again.
+func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []api.Control, params *api.DeleteControlParams, dryRun *dryRunner) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	var bodies []json.RawMessage
+	for i, v := range found {
+		call := func() (*http.Response, error) { return conn.DeleteControl(ctx, v.Id, params) }
+		if done, err := dryRun.preview(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, v.Target, v.Id)); done || err != nil {
+			if err != nil || i == len(found)-1 {
+				return err
+			}
+			continue
+		}
+		result, r, err := decode[api.WriteResult](readResponse(call()))
+		if err != nil {
+			return fmt.Errorf("cannot lift %s on %s: %w", v.Id, v.Target, err)
+		}
+		bodies = append(bodies, r.body)
+		if g.output != "table" {
+			continue
+		}
+		if params == nil {
+			fmt.Fprintf(out, "Lifted %s of %s (%s).\n", v.Action, v.Target, v.Id)
+		} else {
+			fmt.Fprintf(out, "Lifting the %s of %s (%s) gradually over %s.\n", v.Action, v.Target, v.Id, params.Over)
+		}
+		if i == len(found)-1 {
+			printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+		}
+	}
+	if g.output == "table" {
+		for _, v := range found {
+			recreate := append(controlCommandLine(v), "--reason", v.Reason)
+			if v.Phase == "planned" || v.Phase == "near" {
+				recreate = append(recreate, "--in", durationUntil(v.StartsAt))
+			}
+			if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // resume the ramp at its current step
+				steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
+				recreate = append(recreate, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
+			}
+			if !v.ExpiresAt.IsZero() { // keep the remaining duration
+				lifetime := durationUntil(v.ExpiresAt)
+				if v.StartsAt.After(time.Now()) {
+					lifetime = v.ExpiresAt.Sub(v.StartsAt).String()
+				}
+				recreate = append(recreate, "--for", lifetime)
+			}
+			printUndo(out, recreate...)
+		}
+		return nil
+	}
+	all, err := json.MarshalIndent(bodies, "", "  ")
+	if err != nil {
+		return err
+	}
+	_, err = g.printStructured(out, append(all, '\n'))
+	return err
+}

@@ -1,0 +1,88 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func loadCommand(g *globalFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "load",
+		Short: "Report the load on regions, pools, endpoints and services",
+		Long:  "Report load in the same unit as the configured capacity. View it with meridian get load.",
+	}
+	c.AddCommand(loadSetCommand(g))
+	return c
+}
+
+func loadSetCommand(g *globalFlags) *cobra.Command {
+	var age string
+	var dryRun *dryRunner
+	c := &cobra.Command{
+		Use:   "set TARGET=VALUE...",
+		Short: "Set the load of one or more targets",
+		Long: `TARGET is endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME. VALUE is 0 to 1e15,
+in the same unit as the configured capacity.
+
+If any value is rejected, none is stored. Each value expires after --max-age unless you
+report it again.`,
+		Example: `  meridian load set pool/web-us-east=850 pool/web-eu=120
+  meridian load set endpoint/web-us-east/a=0.4 --max-age 30s`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return fmt.Errorf("%s takes at least one TARGET=VALUE; see %s --help", cmd.CommandPath(), cmd.CommandPath())
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var body api.LoadPut
+			lifetime, err := parseMaxAge(age)
+			if err != nil {
+				return err
+			}
+			var invalid []error
+			for _, arg := range args {
+				target, value, err := parseAssignment(arg, "TARGET=VALUE")
+				if err != nil {
+					invalid = append(invalid, fmt.Errorf("%s: %w", arg, err))
+				}
+				body.Loads = append(body.Loads, api.LoadValue{Target: target, Value: value, MaxAge: lifetime})
+			}
+			if err := errors.Join(invalid...); err != nil {
+				return err
+			}
+			before := func(conn *apiClient) ([][]string, error) { return conn.loadUndoCommands(cmd.Context(), body.Loads) }
+			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *apiClient) (*http.Response, error) {
+				return conn.PutLoad(cmd.Context(), nil, body)
+			})
+		},
+		ValidArgsFunction: completeAssignments(g, 0, loadTargetNames),
+	}
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
+	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 24h (default 1m)")
+	return c
+}
+
+// loadUndoCommands returns the command lines that restore the loads which written replaces.
+func (c *apiClient) loadUndoCommands(ctx context.Context, written []api.LoadValue) (undoLines [][]string, err error) {
+	list, _, err := decode[api.LoadList](readResponse(c.ListLoad(ctx)))
+	words := []string{"load", "set"}
+	for _, l := range list.Items {
+		if slices.ContainsFunc(written, func(v api.LoadValue) bool { return v.Target == l.Target }) {
+			words = append(words, l.Target+"="+formatFloat(l.Value))
+		}
+	}
+	if len(words) > 2 {
+		undoLines = append(undoLines, words)
+	}
+	return undoLines, err
+}

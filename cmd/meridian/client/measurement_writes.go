@@ -1,0 +1,84 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// parseAssignment parses NAME=NUMBER. form describes the syntax in errors.
+func parseAssignment(arg, form string) (name string, value float64, err error) {
+	i := strings.LastIndexByte(arg, '=')
+	if i < 1 {
+		return "", 0, fmt.Errorf("expected %s", form)
+	}
+	if value, err = strconv.ParseFloat(arg[i+1:], 64); err != nil {
+		return "", 0, fmt.Errorf("%q is not a number", arg[i+1:])
+	}
+	return arg[:i], value, nil
+}
+
+// parseMaxAge validates --max-age and returns it in the API's format. It returns "" if the flag is empty.
+func parseMaxAge(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	var d policy.Duration
+	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
+		return "", fmt.Errorf("--max-age %q is not a positive duration, such as 30s or 2h", text)
+	}
+	return d.String(), nil
+}
+
+// sendMeasurements sends a write that has one item per argument, and prints the result. Errors in an item name its
+// argument. before runs first, and returns the command lines that undo the write.
+func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, args []string, done string, before func(*apiClient) (undo [][]string, err error), put func(*apiClient) (*http.Response, error)) error {
+	conn, err := g.connect()
+	if err != nil {
+		return err
+	}
+	undoLines, err := before(conn)
+	if err != nil {
+		return err
+	}
+	if dryRun.enabled {
+		_, err := dryRun.preview(cmd, g, conn, func() (*http.Response, error) { return put(conn) })
+		return err
+	}
+	result, r, err := decode[api.WriteResult](readResponse(put(conn)))
+	var refused *apiError
+	if errors.As(err, &refused) {
+		for i := range refused.Problems {
+			p := &refused.Problems[i]
+			p.Line = 0 // the user never saw the request body
+			if parts := strings.Split(p.Pointer, "/"); len(parts) > 2 {
+				if n, err := strconv.Atoi(parts[2]); err == nil && n < len(args) {
+					p.Pointer = args[n]
+				}
+			}
+		}
+	}
+	if err != nil {
+		return err
+	}
+	out := cmd.OutOrStdout()
+	if done, err := g.printStructured(out, r.body); done || err != nil {
+		return err
+	}
+	fmt.Fprintln(out, done)
+	printWriteStatus(out, nil, result.Unpublished, result.Warnings)
+	for _, words := range undoLines {
+		printUndo(out, words...)
+	}
+	if len(undoLines) == 0 {
+		printNoUndo(out, "there was no previous value; new values expire automatically")
+	}
+	return nil
+}

@@ -1,0 +1,178 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func planCommand(g *globalFlags) *cobra.Command {
+	o := &applyOptions{}
+	c := &cobra.Command{
+		Use:   "plan -f FILE",
+		Short: "Preview the changes that apply would make",
+		Long: `Preview a configuration document without applying it. The plan lists each changed field,
+the clients that would get a different answer, and any warnings.
+
+Exits with 2 if there are changes and 0 if there are none.`,
+		Example: "  meridian plan -f meridian.yaml\n  meridian plan -f meridian.yaml --prune -o json",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			o.hasRevision = cmd.Flags().Changed("if-revision")
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+			text, err := readText(cmd, o.file)
+			if err != nil {
+				return err
+			}
+			plan, r, err := o.plan(cmd.Context(), conn, text)
+			if err != nil {
+				return err
+			}
+			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); err != nil {
+				return err
+			} else if !done {
+				printPlan(cmd.OutOrStdout(), plan)
+			}
+			if len(plan.Changes) > 0 {
+				return errFound
+			}
+			return nil
+		},
+	}
+	o.addFlags(c)
+	return c
+}
+
+// mayBeTruncated reports whether a plan may be incomplete: it comes from an older node that sends no totals, and it has
+// reached that node's limit of 1,000 changes.
+func mayBeTruncated(plan api.ConfigResult) bool {
+	return plan.Deletes == nil && len(plan.Changes) >= 1000
+}
+
+// changeCountText returns a plan's total number of changes, including unlisted ones, as in "3 changes".
+func changeCountText(plan api.ConfigResult) string {
+	if mayBeTruncated(plan) {
+		return "at least " + countText(len(plan.Changes), "change")
+	}
+	return countText(len(plan.Changes)+plan.More, "change")
+}
+
+// deletionSummary describes the objects that a plan deletes and the plan's effect on answers, for a confirmation
+// prompt. It returns "" if the plan deletes no object.
+func deletionSummary(plan api.ConfigResult) string {
+	var gone []string
+	for _, e := range plan.Changes {
+		if e.Op == "remove" && e.Field == "" {
+			gone = append(gone, e.Object)
+		}
+	}
+	total := len(gone)
+	switch {
+	case plan.Deletes != nil:
+		total = plan.Deletes.Objects
+	case mayBeTruncated(plan):
+		return "an unknown number of objects: the node runs an older version, which lists only the first 1,000 differences"
+	}
+	if total == 0 {
+		return ""
+	}
+	text := countText(total, "object") + ": " + shortListOf(gone, total)
+	var moved []string
+	for _, e := range plan.Effects {
+		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, formatPercent(e.Moved)))
+	}
+	if len(moved) == 0 {
+		return text + ". " + recordChangesText(plan.Records)
+	}
+	return text + ". Answers change for " + shortList(moved)
+}
+
+func printPlan(w io.Writer, plan api.ConfigResult) {
+	if len(plan.Changes) == 0 {
+		fmt.Fprintf(w, "No changes: the configuration already matches the document (revision %d).\n", plan.Revision)
+	} else {
+		printChanges(w, plan.Changes)
+		printEffects(w, plan.Effects, plan.Records)
+		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCountText(plan), plan.Revision)
+	}
+	printWarnings(w, plan.Warnings)
+}
+
+// recordChangesText describes the effect of a change that alters no steered answer, given the number of DNS records
+// that it changes.
+func recordChangesText(records int) string {
+	switch records {
+	case 0:
+		return "No DNS answers change"
+	case 1:
+		return "No steered answer changes; 1 DNS record changes"
+	}
+	return fmt.Sprintf("No steered answer changes; %d DNS records change", records)
+}
+
+// printEffects prints the share of each service's clients that would get a different answer, measured in IPv4 address
+// space. Changed zone records affect all clients.
+func printEffects(w io.Writer, effects []api.Effect, records int) {
+	if len(effects) == 0 {
+		fmt.Fprintf(w, "\n%s.\n", recordChangesText(records))
+		return
+	}
+	fmt.Fprintln(w, "\nEffect on answers (as a share of the world's IPv4 addresses):")
+	for i, e := range effects {
+		if i == 10 {
+			fmt.Fprintf(w, "  and %s more (-o json lists them)\n", countText(len(effects)-10, "service"))
+			break
+		}
+		fmt.Fprintf(w, "  %s %s: %s of clients get a different answer\n", e.Service, e.Type, formatPercent(e.Moved))
+		for j, m := range e.Moves {
+			if j == 5 {
+				fmt.Fprintf(w, "      and %d more moves\n", len(e.Moves)-5+e.More)
+				break
+			}
+			fmt.Fprintf(w, "      %-2s  %s -> %s  %s, %s of the country\n", cmp.Or(m.Country, "?"), m.From, m.To, formatPercent(m.Share), formatPercent(m.OfCountry))
+		}
+	}
+	if records > 0 {
+		fmt.Fprintf(w, "  %s changed for all clients\n", countText(records, "DNS record"))
+	}
+	fmt.Fprintln(w)
+}
+
+// printChanges prints one line per edit, marked with +, - or ~.
+func printChanges(w io.Writer, changes []api.Edit) {
+	for _, e := range changes {
+		sign := map[api.EditOp]string{"add": "+", "remove": "-"}[e.Op]
+		if sign == "" {
+			sign = "~"
+		}
+		line := sign + " " + e.Object
+		if e.Field != "" {
+			line += "  " + e.Field
+		}
+		switch {
+		case e.Op == "change":
+			line += ": " + e.Old + " → " + e.New
+		case e.New != "":
+			line += "  " + e.New
+		case e.Field != "":
+			line += "  " + e.Old
+		}
+		if !startsDNSSECSteps(e) {
+			line = truncateLine(line)
+		}
+		fmt.Fprintln(w, line)
+	}
+}
+
+// startsDNSSECSteps reports whether an edit starts DNSSEC steps, such as a rollover.
+func startsDNSSECSteps(e api.Edit) bool {
+	return e.Field == "dnssec" && strings.HasPrefix(e.Object, "zone/")
+}

@@ -1,0 +1,46 @@
+package client
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func shareCommand(g *globalFlags) *cobra.Command {
+	f := &controlFlags{body: api.ControlRequest{Action: "share"}}
+	c := &cobra.Command{
+		Use:   "share TARGET PERCENT --reason TEXT",
+		Short: "Limit a target to a percentage of its usual clients",
+		Long: `Limit TARGET to PERCENT (0 to 100) of its usual clients. The rest move to their next
+choice; clients with no alternative stay. 0 acts as a drain. To end it, run meridian lift.
+For gradual changes and their conditions, see meridian drain --help.
+
+TARGET is one of
+` + strings.Replace(targetFormsHelp, ", service/NAME", "", 1) + `.
+A service cannot be the target, because its clients have nowhere else to go.`,
+		Example: `  meridian share region/us-east 20 --reason "one uplink is down"
+  meridian share pool/web 50 --over 10m --back-when signal:errors --reason "new release"`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 2 {
+				return fmt.Errorf("%s takes a TARGET and a PERCENT, as in region/us-east 20, not %d arguments; see %s --help", cmd.CommandPath(), len(args), cmd.CommandPath())
+			}
+			return nil
+		},
+		ValidArgsFunction: completeArgs(g, targetNames),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			percent, err := strconv.Atoi(strings.TrimSuffix(args[1], "%"))
+			if err != nil || percent < 0 || percent > 100 {
+				return fmt.Errorf("%q is not a percentage from 0 to 100; give the share of its usual clients that %s should keep", args[1], args[0])
+			}
+			f.body.Share = &percent
+			return f.run(cmd, g, args[0])
+		},
+	}
+	f.addFlags(c, g)
+	f.addRampFlags(c)
+	return c
+}

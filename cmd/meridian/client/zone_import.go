@@ -1,0 +1,196 @@
+package client
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// parseZoneFile parses a zone file locally, to learn its apex and to find errors without a node. name is the value of
+// --name.
+func parseZoneFile(text []byte, file, name string) (*policy.Zone, []policy.Problem, error) {
+	var apex policy.Name
+	if name != "" {
+		var err error
+		if apex, err = policy.ParseName(name); err != nil {
+			return nil, nil, fmt.Errorf("--name: %w", err)
+		}
+	}
+	zone, warnings, err := zonefile.Parse(bytes.NewReader(text), apex, file, zonefile.Limits{})
+	return zone, warnings, err
+}
+
+func zoneImportCommand(g *globalFlags) *cobra.Command {
+	var name string
+	var dryRun bool
+	c := &cobra.Command{
+		Use:   "import FILE",
+		Short: "Create or replace a zone from a zone file",
+		Long: `Create or replace a whole zone from a zone file (RFC 1035, with $TTL and $GENERATE). The
+zone's name comes from its SOA record, or from --name.
+
+If the file has errors, nothing is imported and each error is listed with its line number.
+A replaced zone is saved in your cache directory so you can undo the import.`,
+		Example: "  meridian zone import example.com.zone\n  meridian zone import db.10 --name 10.in-addr.arpa",
+		Args:    exactlyOneArg("FILE", "a zone file, or - for standard input"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+			text, err := readText(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			zone, warnings, err := parseZoneFile(text, args[0], name)
+			if err != nil {
+				return err
+			}
+			return importZone(cmd, g, conn, zone, args[0], text, warnings, dryRun)
+		},
+	}
+	addReasonFlag(c, g)
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the records that would be added and removed")
+	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
+	return c
+}
+
+// importZone uploads a zone file, saves the zone that it replaces, and prints the result. parsed and warnings come from
+// parsing text locally.
+func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *policy.Zone, file string, text []byte, warnings []policy.Problem, dryRun bool) error {
+	zone := parsed.Name.String()
+	conn.extendTimeout(cmd.Context(), 3*time.Minute)
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	params := &api.PutZoneParams{IfMatch: `"0"`}
+	before, err := readResponse(conn.GetZone(ctx, zone, withHeader("Accept", mediaZone)))
+	switch {
+	case err == nil:
+		params.IfMatch = before.revision()
+	case !isErrorKind(err, "not-found"):
+		return err
+	}
+	if dryRun {
+		return previewZoneImport(cmd, g, zone, before, parsed)
+	}
+	r, err := readResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
+	result, r, err := decode[api.WriteResult](r, withFileName(file, err))
+	if err != nil {
+		return err
+	}
+	if done, err := g.printStructured(out, r.body); done || err != nil {
+		return err
+	}
+	for _, w := range warnings { // the node repeats these warnings, but without the file name
+		full := w.String()
+		w.File = ""
+		if i := slices.Index(result.Warnings, w.String()); i >= 0 {
+			result.Warnings[i] = full
+		}
+	}
+	switch {
+	case before == nil:
+		fmt.Fprintf(out, "Created zone %s at revision %d.\n", parsed.Name.Both(), result.Revision)
+	case unquoteETag(before.revision()) == fmt.Sprint(result.Revision):
+		fmt.Fprintf(out, "No changes: zone %s already matches the file (revision %d).\n", zone, result.Revision)
+		printWarnings(out, result.Warnings)
+		return nil
+	default:
+		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Both(), result.Revision, unquoteETag(before.revision()))
+	}
+	printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	if before == nil {
+		printUndo(out, "zone", "delete", zone)
+	} else if saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body); saved != "" {
+		printUndo(out, "zone", "import", saved)
+	} else {
+		printNoUndo(out, "the previous zone could not be saved in your cache directory")
+	}
+	return nil
+}
+
+// zoneImportDiff is the output of zone import --dry-run: the records that the file would add and remove.
+type zoneImportDiff struct {
+	DryRun  bool     `json:"dryRun"`
+	Zone    string   `json:"zone"`
+	Exists  bool     `json:"exists"`
+	Adds    []string `json:"adds"`
+	Removes []string `json:"removes"`
+}
+
+// previewZoneImport compares the current zone, if any, with next and prints the records that differ.
+func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *apiResponse, next *policy.Zone) error {
+	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}}
+	var old []string
+	if before != nil {
+		z, _, err := zonefile.Parse(bytes.NewReader(before.body), "", zone, zonefile.Limits{})
+		if err != nil {
+			return err
+		}
+		if old, err = recordLines(z); err != nil {
+			return err
+		}
+	}
+	now, err := recordLines(next)
+	if err != nil {
+		return err
+	}
+	d.Adds, d.Removes = append(d.Adds, subtractSorted(now, old)...), append(d.Removes, subtractSorted(old, now)...)
+	out := cmd.OutOrStdout()
+	if done, err := g.printStructuredValue(out, d); done || err != nil {
+		return err
+	}
+	if before != nil && len(d.Adds)+len(d.Removes) == 0 {
+		fmt.Fprintf(out, "No changes: zone %s already matches the file.\n", zone)
+		return nil
+	}
+	const maxLines = 50
+	for _, part := range []struct {
+		sign  string
+		lines []string
+	}{{"-", d.Removes}, {"+", d.Adds}} {
+		for _, l := range part.lines[:min(maxLines, len(part.lines))] {
+			fmt.Fprintln(out, truncateLine(part.sign+" "+l))
+		}
+		if n := len(part.lines) - maxLines; n > 0 {
+			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, countText(n, "more record"))
+		}
+	}
+	what := "Would replace zone " + zone
+	if before == nil {
+		what = "Would create zone " + zone
+	}
+	fmt.Fprintf(out, "%s: %s added, %s removed.\nDry run: nothing was changed. Conflicts with services were not checked.\n", what, countText(len(d.Adds), "record"), countText(len(d.Removes), "record"))
+	return nil
+}
+
+// recordLines returns a zone's records as sorted lines of text.
+func recordLines(z *policy.Zone) (lines []string, err error) {
+	for name, set := range z.Sets {
+		for _, data := range set.Data {
+			text, err := zonefile.FormatRData(set.Type, data)
+			if err != nil {
+				return nil, err
+			}
+			lines = append(lines, fmt.Sprintf("%s %d %s %s", name, set.TTL, zonefile.TypeString(set.Type), text))
+		}
+	}
+	slices.Sort(lines)
+	return lines, nil
+}
+
+// subtractSorted returns the lines of a that are not in b. Both must be sorted.
+func subtractSorted(a, b []string) (list []string) {
+	for _, l := range a {
+		if _, ok := slices.BinarySearch(b, l); !ok {
+			list = append(list, l)
+		}
+	}
+	return list
+}

@@ -1,0 +1,55 @@
+package migrate
+
+import (
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// parseTTL parses a TTL in zone file syntax: 300, 30M, 1h30m.
+func parseTTL(text string) (policy.Seconds, bool) {
+	total, n, digits := uint64(0), uint64(0), false
+	for _, c := range strings.ToLower(text) {
+		unit := map[rune]uint64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400, 'w': 604800}[c]
+		switch {
+		case c >= '0' && c <= '9':
+			n, digits = n*10+uint64(c-'0'), true
+		case unit > 0 && digits:
+			total, n, digits = total+n*unit, 0, false
+		default:
+			return 0, false
+		}
+		if n > policy.MaxTTL || total > policy.MaxTTL {
+			return 0, false
+		}
+	}
+	total += n
+	return policy.Seconds(total), text != "" && total <= policy.MaxTTL
+}
+
+// maxServiceTTL is the largest TTL of a service, in seconds.
+const maxServiceTTL = 86400
+
+// serviceTTL returns a TTL range clamped to the limits of a service, and notes a reduction.
+func (b *builder) serviceTTL(at position, longest, least policy.Seconds) *policy.TTL {
+	if longest > maxServiceTTL {
+		b.note(at, "TTL reduced from %d s to %d s, the maximum for a service", longest, maxServiceTTL)
+	}
+	longest = min(longest, maxServiceTTL)
+	least = min(least, longest)
+	if least == 0 && longest > 0 {
+		least = 1
+	}
+	return &policy.TTL{Max: longest, Min: least}
+}
+
+// parseTTLOr is like parseTTL, but returns fallback for invalid text.
+func parseTTLOr(text string, fallback policy.Seconds) policy.Seconds {
+	if s, ok := parseTTL(text); ok {
+		return s
+	}
+	return fallback
+}
+
+// defaultRecordTTL is the TTL of an octoDNS or PowerDNS record that has none, in seconds.
+const defaultRecordTTL = 3600
