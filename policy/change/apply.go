@@ -9,36 +9,38 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// MaxRequests is how many outcomes are kept by request id: a retry within so many writes is answered, not done again.
+// MaxRequests is how many outcomes the state keeps by request ID. A retry within that many writes gets the stored
+// outcome and is not applied again.
 const MaxRequests = 8192
 
-// making is a state in the making, with the change that makes it.
+// txn is a change in progress: the working copy of the state that the change modifies, and the change's bookkeeping.
 type making struct {
 	*policy.State
-	base    *policy.State // before the change: what If-Match is about
+	base    *policy.State // the state before the change, which If-Match refers to
 	change  *Change
 	outcome *policy.Outcome
-	staged  *Body // where CommitStaged says what it brought in
-	// approved is the draft that PublishDraft makes.
+	staged  *Body // the body in effect; CommitStaged replaces it with the staged one
+	// approvedDraft is the draft that PublishDraft is publishing, if any.
 	approved *policy.Draft
-	whole    bool // it is part of several changes that are judged together, when all are made
-	each     bool // each part of it is judged by itself: what waits or is refused is one control, not the change
-	restores bool // it brings in a backup, which no draft can hold: an admin may override review rules, too
-	fetches  bool // it brings in transfers, which alone may change fetched zones
-	// past is the state that the audit goes on from, if the change brings an audit along; nil: that before the change.
+	whole    bool // safety is checked once, after all parts of the batch
+	each     bool // safety is checked per control, so one control is held or rejected, not the change
+	restores bool // a restore cannot be a draft, so an admin may also override review rules
+	fetches  bool // the change records zone transfers, the only way to modify a fetched zone
+	// auditBase is the state that the audit log continues from if the change brings its own history. If it is nil, the
+	// log continues from base.
 	past *policy.State
-	// spent are the overrides that a part of the change was in need of.
+	// usedOverrides holds the overridden safety rules that some part of the change needed.
 	spent map[string]bool
-	// unreviewed exempts the change from review rules.
+	// skipReview exempts the change from review rules.
 	unreviewed bool
-	// served is the last step that takes all undrained endpoints from no service.
+	// emptyChecked identifies the last transition that is known to leave every service an undrained endpoint. See
+	// emptyCheckKey.
 	served [2][9]uint64
 }
 
-// Apply gives the state after a change. Whether it was accepted or refused is
-// in the outcome; a refusal changes nothing but index, clock and the table of
-// requests. An error means that this version cannot apply the change at all
-// and must stop applying here.
+// Apply returns the state after a change. The outcome says whether the change was accepted or rejected. A rejection
+// changes only the index, the clock and the records of the request. An error means that this version cannot apply the
+// change at all, and must not apply any later entry.
 func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outcome, error) {
 	if c.Body == nil {
 		return s, policy.Outcome{}, policy.Errorf(policy.Unsupported, "a change without a body")
@@ -89,6 +91,7 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 	return next, outcome, nil
 }
 
+// stamp returns a copy of s at the given log index, with its clock advanced to clock if that is later.
 func stamp(s *policy.State, index uint64, clock int64) *policy.State {
 	next := s.Clone()
 	next.Index = index
@@ -96,7 +99,7 @@ func stamp(s *policy.State, index uint64, clock int64) *policy.State {
 	return next
 }
 
-// unstage frees the space of a staged write that its commit did not use, because it was refused or was a retry.
+// dropStaged frees a staged write that its commit did not use, because the commit was rejected or was a retry.
 func unstage(s *policy.State, b Body) {
 	switch b := b.(type) {
 	case *CommitStaged:
@@ -106,10 +109,11 @@ func unstage(s *policy.State, b Body) {
 	}
 }
 
-// maxProblems is how many mistakes of a refused change are kept for its retries.
+// maxProblems is how many problems of a rejected change are kept for its retries. It also limits some lists of
+// warnings.
 const maxProblems = 20
 
-// remember keeps the outcome for retries, and forgets the oldest beyond MaxRequests.
+// recordOutcome stores the outcome for retries, and drops the oldest outcomes beyond MaxRequests.
 func remember(s *policy.State, o policy.Outcome) {
 	if o.Request == "" {
 		return
@@ -131,17 +135,18 @@ func remember(s *policy.State, o policy.Outcome) {
 	}
 }
 
-// next is the revision that the change makes if it changes anything.
+// nextRevision returns the revision that the change will have if it changes anything.
 func (d *making) next() uint64 { return d.base.Revision + 1 }
 
-// revise raises the revision, once for a change, and gives it.
+// bumpRevision gives the state and the outcome the change's revision, and returns it. Repeated calls within one change
+// have no further effect.
 func (d *making) revise() uint64 {
 	d.Revision = d.next()
 	d.outcome.Revision = d.Revision
 	return d.Revision
 }
 
-// match refuses a change that was based on another revision than the current one (I-03).
+// checkIfMatch rejects a change whose IfMatch differs from the current revision of the named object (I-03).
 func (d *making) match(what string, current uint64) error {
 	if m := d.change.IfMatch; m != nil && *m != current {
 		return policy.Errorf(policy.Stale, "%s is now at revision %d, but this change is based on %d; reload it and try again", what, current, *m)
@@ -149,7 +154,7 @@ func (d *making) match(what string, current uint64) error {
 	return nil
 }
 
-// matchZone is match for a zone; one that is not there is at revision 0.
+// checkZoneIfMatch is like checkIfMatch for a zone. A zone that does not exist is at revision 0.
 func (d *making) matchZone(name policy.Name) error {
 	var rev uint64
 	if z, ok := d.base.Zones.Get(name.Key()); ok {
@@ -158,7 +163,8 @@ func (d *making) matchZone(name policy.Name) error {
 	return d.match("zone "+name.String(), rev)
 }
 
-// id gives an object its stable number, for as long as it exists.
+// assignID returns an object's numeric ID, and assigns one if it has none. The ID is stable for as long as the object
+// exists.
 func (d *making) id(object string) uint32 {
 	if id, ok := d.IDs.Get(object); ok {
 		return id

@@ -22,11 +22,11 @@ func TestInitOnce(t *testing.T) {
 func TestFeatureLevel(t *testing.T) {
 	m := started(t)
 	m.ok(RaiseFeature{1})
-	m.ok(RaiseFeature{0}) // lower than what is in force: nothing happens
+	m.ok(RaiseFeature{0}) // a lower level has no effect
 	mustEqual(t, "the feature level", m.s.Feature, 1)
 	m.ok(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
 	m.refuse(policy.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
-	// A level above this version's own stops it: it must not guess.
+	// A level above this version's must stop the node, which cannot know what it means.
 	before := m.s
 	if _, _, err := Apply(m.s, m.index+1, Change{Body: &RaiseFeature{policy.FeatureLevel + 1}}); policy.KindOf(err) != policy.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Fatalf("%v", err)
@@ -74,13 +74,13 @@ func TestRequestsOnce(t *testing.T) {
 	if !again.Replayed || again.Made != first.Made || again.Index != first.Index || m.s.Controls.Len() != 1 {
 		t.Fatalf("the retry gives %+v; there are %d controls", again, m.s.Controls.Len())
 	}
-	// A refusal is an outcome too.
+	// A rejection is stored like any other outcome.
 	gone := Change{Request: "r2", Body: DeleteControl{ID: "c999"}}
 	m.refused(policy.NotFound, "no control", gone)
 	if o := m.do(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != policy.NotFound {
 		t.Fatalf("%+v", o)
 	}
-	// Without a request id every one counts.
+	// Without a request ID, each change is applied.
 	drain.Request = ""
 	m.accepted(drain)
 	m.accepted(drain)
@@ -113,7 +113,7 @@ func TestRequestsBounded(t *testing.T) {
 	}
 }
 
-// TestRefusalIsKeptShort: a table of 8192 outcomes must not hold 8192 long lists of mistakes.
+// The table of 8192 outcomes must not hold 8192 long lists of problems.
 func TestRefusalIsKeptShort(t *testing.T) {
 	m := started(t)
 	c := config("us", "eu", "ap")
@@ -137,7 +137,7 @@ func TestClockNeverGoesBack(t *testing.T) {
 	mustEqual(t, "the clock after a refusal", m.s.Clock, 7000)
 }
 
-// TestIfMatch: the check is part of Apply, so that a delayed write loses against one that came between (I-03).
+// Apply itself checks IfMatch, so that a delayed write loses against one that came in between (I-03).
 func TestIfMatch(t *testing.T) {
 	m := started(t)
 	m.ok(PutSecret{policy.Secret{Name: "s", Sealed: []byte{1}}})
@@ -156,7 +156,7 @@ func TestIfMatch(t *testing.T) {
 		{DeleteControl{ID: control}, func() uint64 { return m.s.Revision }},
 		{PutSecret{policy.Secret{Name: "s", Sealed: []byte{2}}}, func() uint64 { return m.s.Revision }},
 		{DeleteSecret{"s"}, func() uint64 { return m.s.Revision }},
-		{PutZone{zone(t, "example.org")}, func() uint64 { return 0 }}, // only if it is not there yet
+		{PutZone{zone(t, "example.org")}, func() uint64 { return 0 }}, // create only
 		{PutZone{zone(t, "example.org", "a.example.org A")}, func() uint64 { o, _ := m.s.Zones.Get(name("example.org").Key()); return o.Rev }},
 		{DeleteZone{name("example.org")}, func() uint64 { o, _ := m.s.Zones.Get(name("example.org").Key()); return o.Rev }},
 	} {
@@ -172,12 +172,12 @@ func TestIfMatch(t *testing.T) {
 			t.Fatalf("%s says revision %d; the state is at %d", KindOf(c.body), o.Revision, m.s.Revision)
 		}
 	}
-	// The zone that is there already is no match for "only if it is not there".
+	// An existing zone fails a create-only write.
 	m.refused(policy.Stale, "", Change{IfMatch: of(uint64(0)), Body: PutZone{changed}})
 }
 
-// TestRevisions: the configuration has a revision of its own, which neither
-// verdicts nor zones touch; what stays the same keeps its revision.
+// The configuration has its own revision, which verdicts and zones do not raise. Unchanged objects keep their
+// revisions.
 func TestRevisions(t *testing.T) {
 	m := started(t)
 	rev, conf := m.s.Revision, m.s.ConfigRevision
@@ -229,7 +229,7 @@ func TestVerdicts(t *testing.T) {
 	}
 	m.ok(RecordVerdicts{[]policy.Edge{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
 	mustList(t, "the verdicts", keys(m.s.Verdicts), "eu/b@web", "us/a@web")
-	// An edited monitor keeps the last verdict; a check that is gone does not.
+	// An edited monitor keeps its last verdict, and a deleted check loses it.
 	c := config("us", "ap")
 	c.Monitors[0].HTTP.Path = "/other"
 	m.ok(PutConfig{Config: c})
@@ -269,7 +269,7 @@ func TestUnknownChanges(t *testing.T) {
 	}
 }
 
-// TestEncodeRefuses: what Decode could not read must not reach a log, where it would stop every node.
+// A change that Decode cannot read must not reach the log, where it would stop every node.
 func TestEncodeRefuses(t *testing.T) {
 	for what, b := range map[string]Body{
 		"a zone without a name": DeleteZone{}, "no zone": PutZone{}, "no zone, by pointer": &PutZone{},
@@ -283,7 +283,7 @@ func TestEncodeRefuses(t *testing.T) {
 	if _, err := Encode(Change{}); err == nil {
 		t.Error("no body is written down")
 	}
-	// Applied without a log, as a dry run is, it is refused and nothing worse.
+	// Applied without encoding, as in a dry run, such a change is only rejected.
 	m := started(t)
 	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: of(nan()), Lon: of(0.0)}}}}}} {
 		if _, o, err := Apply(m.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != policy.Invalid {

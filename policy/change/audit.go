@@ -9,15 +9,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// unaudited are the kinds of change that the audit leaves out: what the cluster and
-// programs say all the time, and the pieces of a write that is audited when it is whole.
+// unaudited lists the kinds of change that the audit log omits: frequent automatic updates from the cluster and from
+// programs, and the chunks of a staged write, which is audited on commit.
 var unaudited = map[string]bool{
 	"verdicts.record": true, "primaries.step": true, "switchover.failed": true, "latency.put": true, "load.put": true, "measured.expire": true, "signal.put": true, "zone.fetch": true, "serials.raise": true,
-	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.touch": true, "session.delete": true, // as many as somebody likes, and of no effect
+	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.touch": true, "session.delete": true, // anyone can create many, and they change no answers
 	"notified.put": true, "drill.schedule": true, "report.put": true, "resolutions.record": true,
 }
 
-// audit records what a change did, or that it was refused. It gives how many edits were too many to keep.
+// recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it
+// returns their number.
 func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (omitted int) {
 	kind := KindOf(body)
 	if was.Feature < policy.FeatureReview || unaudited[kind] {
@@ -42,13 +43,13 @@ func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (
 		e.Code, e.Refused, e.Note = why.Code, strings.Join(append([]string{why.Code}, why.Args...), " "), refused.Error()
 	}
 	if refused == nil && e.Revision == 0 && len(e.Edits) == 0 && e.Omitted == 0 && kind != "dnssec.export" && kind != "backup.create" {
-		return 0 // nothing happened
+		return 0 // nothing changed
 	}
 	is.Record(e)
 	return e.Omitted
 }
 
-// subject is the one thing that a change is about, or "".
+// subject returns the ID of the one object that a change is about, or "" if there is no single object.
 func subject(b Body) string {
 	switch b := b.(type) {
 	case interface{ subject() string }:
@@ -114,7 +115,7 @@ func subject(b Body) string {
 	case *DeleteObject:
 		id, name, _ := strings.Cut(b.Object, "/")
 		if kind, ok := policy.KindOfObject(id); ok {
-			id = kind.ID // "safety-rule", as its edit has it
+			id = kind.ID // "safety-rule", as in the entry's edits
 		}
 		return id + "/" + name
 	case *StartDrill:
@@ -133,7 +134,8 @@ func subject(b Body) string {
 	return ""
 }
 
-// Beside is what a restore makes another beside the document and the zones: controls, tokens, users and secrets.
+// Beside returns the differences between two states outside the configuration document and the zones, such as controls,
+// tokens, users and secrets. It is used to preview a restore.
 func Beside(was, is *policy.State) (list []policy.AuditEdit) {
 	for _, t := range otherTables {
 		for _, key := range t.touched(was, is) {
@@ -146,11 +148,12 @@ func Beside(was, is *policy.State) (list []policy.AuditEdit) {
 	return list
 }
 
-// maxNewOwners is how many names a new zone may have for the audit to tell of each. Nothing is lost when it
-// does not: to undo it, the zone goes.
+// maxNewOwners is the most owner names that a new zone can have for the audit log to list its RRsets. Omitting them
+// loses nothing, because undoing the change deletes the zone.
 const maxNewOwners = 10_000
 
-// edits is what differs between two states, or how much when it is too much to keep.
+// auditEdits returns the differences between two states. If they exceed policy.MaxAuditEdits bytes, it returns only
+// their number.
 func edits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 	size, n := 0, 0
 	note := func(object, zone string, before, after json.RawMessage) {
@@ -190,7 +193,7 @@ func edits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 				note(rrsetID(name, set.Type), zone, rrsetValue(a), rrsetValue(b))
 			})
 		}
-		if now == nil { // at the end: who goes backwards makes the zone first
+		if now == nil { // last, so that a rollback, which goes backwards, creates the zone first
 			whole()
 		}
 	}
@@ -200,8 +203,8 @@ func edits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 	return list, 0
 }
 
-// ZoneDiff goes through the record sets that differ between two zones, by name
-// and type; old or now is nil for a set that is not there. A nil zone is an empty one.
+// ZoneDiff calls differ for each RRset that differs between two zones, in order of name and type. old or now is nil if
+// the RRset does not exist on that side. A nil zone counts as empty.
 func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *policy.RRset)) {
 	none := policy.NewZone("")
 	if was == nil {
@@ -219,7 +222,7 @@ func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *poli
 		if b == nil {
 			b = &policy.Owner{}
 		}
-		if slices.EqualFunc(a.RRsets, b.RRsets, sameSet) { // as most are where the trees are not related
+		if slices.EqualFunc(a.RRsets, b.RRsets, sameSet) { // the common case when the trees share no structure
 			continue
 		}
 		name := policy.NameOfKey(key)
@@ -232,10 +235,12 @@ func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *poli
 	}
 }
 
+// sameRRset reports whether two RRsets have the same type, TTL and records, in the same order.
 func sameSet(a, b policy.RRset) bool {
 	return a.Type == b.Type && a.TTL == b.TTL && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
 }
 
+// unionOfTypes returns the sorted RR types that either owner has.
 func typesOfBoth(a, b *policy.Owner) (types []uint16) {
 	for _, o := range []*policy.Owner{a, b} {
 		for i := range o.RRsets {
@@ -246,7 +251,7 @@ func typesOfBoth(a, b *policy.Owner) (types []uint16) {
 	return slices.Compact(types)
 }
 
-// Current is an object of the audit as it is in a state; nil when there is none.
+// Current returns the value in s of the object that an audit edit refers to, or nil if the object does not exist.
 func Current(s *policy.State, edit policy.AuditEdit) json.RawMessage {
 	if zone, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		return zoneValue(zoneNamed(s, zone))
@@ -266,6 +271,7 @@ func Current(s *policy.State, edit policy.AuditEdit) json.RawMessage {
 	return nil
 }
 
+// zoneNamed returns the zone with the name given as text, or nil.
 func zoneNamed(s *policy.State, text string) *policy.Zone {
 	name, err := policy.ParseName(text)
 	if err != nil {
@@ -275,10 +281,10 @@ func zoneNamed(s *policy.State, text string) *policy.Zone {
 	return z
 }
 
-// Audit goes through the entries of the audit, the newest first, with what the
-// objects of each were after it, by AuditEdit.ID.
+// Audit calls yield for each audit entry, newest first, until yield returns false. after holds the values of the
+// entry's objects after the change, keyed by AuditEdit.ID.
 func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool) error {
-	later := map[string]json.RawMessage{} // what an object was before the entries that were seen
+	later := map[string]json.RawMessage{} // each object's value before the entries visited so far
 	return backward(s, func(r policy.AuditRecord, e policy.AuditEntry) (bool, error) {
 		after := make(map[string]json.RawMessage, len(e.Edits))
 		for _, edit := range e.Edits {
@@ -287,7 +293,7 @@ func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry
 			if !seen {
 				v = Current(s, edit)
 			}
-			if v != nil && policy.AuditSum(v) == edit.After { // else it was changed by what is not audited, or goes by a newer form
+			if v != nil && policy.AuditSum(v) == edit.After { // otherwise an unaudited change modified it, or its encoding has changed
 				after[id] = v
 			}
 			later[id] = edit.Before
@@ -296,7 +302,7 @@ func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry
 	})
 }
 
-// backward goes through the entries, the newest first, for as long as it is told to.
+// walkAuditBackward calls visit for each audit entry, newest first, until visit returns false or an error.
 func backward(s *policy.State, see func(r policy.AuditRecord, e policy.AuditEntry) (on bool, err error)) error {
 	if s.AuditHead == nil {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
-// NoteBackup puts the download of a backup into the audit log, and changes nothing else.
+// NoteBackup records the download of a backup in the audit log, and changes nothing else.
 type NoteBackup struct {
 	Node string `json:"node"` // the label of the node that wrote it
 }
@@ -16,7 +16,8 @@ func (NoteBackup) level() int              { return policy.FeatureGrants }
 func (b NoteBackup) subject() string       { return "backup/" + b.Node }
 func (b NoteBackup) apply(d *making) error { return Admit(d.State, b) }
 
-// Describe says what a backup exposes, after the caller's reason if there is one.
+// Describe returns the audit text for a backup download: the caller's reason, if any, and how the backup protects its
+// credentials.
 func (b Backup) Describe(reason string) string {
 	text := "credentials under the cluster's key"
 	if b.Passphrase != "" {
@@ -31,7 +32,7 @@ func (b Backup) Describe(reason string) string {
 	return reason + " (" + text + ")"
 }
 
-// oidcObject is the OIDC settings as the audit log shows them. They only name the client secret.
+// oidcTable presents the OIDC settings to the audit log. They contain only the name of the client secret.
 var oidcObject = objects{
 	prefix: impact.OIDCObject,
 	touched: func(was, is *policy.State) []string {
@@ -48,7 +49,7 @@ var oidcObject = objects{
 	},
 }
 
-// auditedSecret is a secret as the audit log shows it, with a checksum in place of the sealed value.
+// auditedSecret returns a secret as the audit log shows it, with a checksum in place of the sealed value.
 func auditedSecret(v policy.Secret) any {
 	shown := map[string]any{"name": v.Name, "sealed": policy.AuditSum(v.Sealed)}
 	if v.Binding != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// told is all entries of the audit, the oldest first.
+// auditEntries returns all audit entries and their records, oldest first.
 func told(t fataler, s *policy.State) (list []policy.AuditEntry, records []policy.AuditRecord) {
 	t.Helper()
 	err := Audit(s, func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
@@ -34,7 +34,7 @@ func told(t fataler, s *policy.State) (list []policy.AuditEntry, records []polic
 	return list, records
 }
 
-// verify checks a chain from its beginning.
+// verifyAuditChain checks the hash chain of audit records from its beginning.
 func verify(records []policy.AuditRecord) error {
 	before := ""
 	for _, r := range records {
@@ -46,7 +46,7 @@ func verify(records []policy.AuditRecord) error {
 	return nil
 }
 
-// configured is all that a rollback is about, as text.
+// configText returns the configuration and zones, which a rollback restores, as text for comparison.
 func configured(t fataler, s *policy.State) string {
 	t.Helper()
 	var b strings.Builder
@@ -61,7 +61,7 @@ func configured(t fataler, s *policy.State) string {
 	return b.String()
 }
 
-// Whatever is done, every change of a revision is told, and every revision can be reached again, to the octet.
+// After any sequence of changes, every revision has an audit entry and can be restored byte for byte.
 func TestEveryRevisionCanBeReached(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := started(t).level(policy.FeatureReview)
@@ -150,7 +150,7 @@ func TestAuditTells(t *testing.T) {
 	if got := roundTrip(t, m.s); got.Hash() != m.s.Hash() || got.AuditHead.Hash != m.s.AuditHead.Hash {
 		t.Fatal("the audit does not survive being written and read")
 	}
-	// One octet flipped, or an entry taken out, is found and named (S-20).
+	// A flipped byte or a removed entry is detected and located (S-20).
 	for i := range records {
 		bad := slices.Clone(records)
 		bad[i].Entry = bytes.Replace(bad[i].Entry, []byte(`"seq"`), []byte(`"sEq"`), 1)
@@ -178,7 +178,7 @@ func TestRollbackIsRefused(t *testing.T) {
 	if m.s.Revision != rev || len(o.Warnings) == 0 {
 		t.Fatalf("a rollback to what is made revision %d: %+v", m.s.Revision, o)
 	}
-	// What it would delete is guarded.
+	// The limit on deletions applies to a rollback.
 	var many policy.Config
 	for i := range 30 {
 		many.Regions = append(many.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
@@ -186,7 +186,7 @@ func TestRollbackIsRefused(t *testing.T) {
 	m.ok(PutConfig{Config: many, Merge: true})
 	m.refuse(policy.Unsafe, "at once requires force", Rollback{Revision: rev})
 	m.ok(Rollback{Revision: rev, Force: true})
-	// A zone goes together with what steers in it, and comes back so; alone it cannot go.
+	// A rollback deletes and restores a zone together with its services, although the zone cannot be deleted alone.
 	m.refuse(policy.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
 	m.ok(Rollback{Revision: start})
 	if m.s.Services.Has("www.example.net") || m.s.Zones.Has(name("example.net").Key()) {
@@ -200,7 +200,7 @@ func TestRollbackIsRefused(t *testing.T) {
 	m.refused(policy.Stale, "based on 3", Change{Actor: "a", IfMatch: of(uint64(3)), Body: Rollback{Revision: start}})
 }
 
-// What is too large to keep says so, and nothing before it can be reached.
+// A change too large for the audit log gives a warning, and no rollback can go past it.
 func TestAuditOmits(t *testing.T) {
 	m := started(t).level(policy.FeatureReview)
 	m.ok(PutZone{zone(t, "example.com")})
@@ -214,7 +214,7 @@ func TestAuditOmits(t *testing.T) {
 		}
 		return z
 	}
-	m.ok(PutZone{big(1)}) // what is new needs no more than its names
+	m.ok(PutZone{big(1)}) // a new zone takes only its names
 	if s, err := At(m.s, rev); err != nil || s.Zones.Len() != 1 {
 		t.Fatalf("%v", err)
 	}
@@ -224,7 +224,7 @@ func TestAuditOmits(t *testing.T) {
 	cut := m.s.Revision
 	m.refuse(policy.NotFound, "the oldest available is", Rollback{Revision: rev})
 	m.ok(Rollback{Revision: m.s.Revision})
-	// When what is older is forgotten, too, that stays so.
+	// The limit stays when older entries expire.
 	for range policy.MaxAudit {
 		m.s = m.s.Clone()
 		m.s.Record(policy.AuditEntry{Kind: "told"})
@@ -235,9 +235,9 @@ func TestAuditOmits(t *testing.T) {
 	mustEqual(t, "the oldest revision", m.s.AuditHead.Since, cut)
 }
 
-// Each table of State is audited, or is known not to be.
+// Each table of the state is audited, or is listed here as exempt.
 func TestEveryTableIsAudited(t *testing.T) {
-	leave := strings.Fields("IDs Zones Takeovers Lingering Arrivals Released Verdicts Removed Staged Requests RequestLog Updates Certificates Latencies Loads Primaries Handovers Notified Incidents Audit Paces Schedules Reports Resolutions Editions Flats Fetched") // zones have their own way
+	leave := strings.Fields("IDs Zones Takeovers Lingering Arrivals Released Verdicts Removed Staged Requests RequestLog Updates Certificates Latencies Loads Primaries Handovers Notified Incidents Audit Paces Schedules Reports Resolutions Editions Flats Fetched") // zones are audited separately
 	s, shown := reflect.TypeFor[policy.State](), len(leave)
 	for i := range s.NumField() {
 		if strings.HasPrefix(s.Field(i).Type.String(), "*policy.Tree[") {

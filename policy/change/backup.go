@@ -13,19 +13,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Backup is what somebody wants of a backup.
+// Backup holds the options for writing a backup.
 type Backup struct {
 	Node, Version string
 	TakenAt       time.Time
-	History       bool // the audit too, and reports
-	// Passphrase seals the credentials, so that another cluster can open them; "" leaves them under the cluster's key.
+	History       bool // include the audit log, reports and finished drills
+	// Passphrase seals the credentials so that another cluster can unseal them. If it is empty, they stay sealed with
+	// the cluster's key.
 	Passphrase string
-	Salt       []byte                                           // random; with a passphrase
-	Open       func(name string, sealed []byte) ([]byte, error) // by the cluster's key; likewise
+	Salt       []byte                                           // random; required with a passphrase
+	Open       func(name string, sealed []byte) ([]byte, error) // unseals with the cluster's key; required with a passphrase
 }
 
-// saved is what a backup has of a state: what people have declared, what they force, who may, and how endpoints were found to be.
-// The rest is the cluster's own, or told anew soon.
+// backupState returns the part of s that a backup contains: configuration, zones, controls, credentials and verdicts.
+// The rest belongs to this particular cluster, or is soon reported again.
 func saved(s *policy.State, history bool) *policy.State {
 	b := policy.NewState()
 	b.Header = policy.Header{Index: s.Index, Clock: s.Clock, Feature: s.Feature, Revision: s.Revision, ConfigRevision: s.ConfigRevision}
@@ -48,13 +49,13 @@ func saved(s *policy.State, history bool) *policy.State {
 	return b
 }
 
-// What the credentials of a backup are sealed as, beside secrets, which are under their own names.
+// Prefixes of the names under which passwords and join keys are sealed. Secrets are sealed under their own names.
 const (
 	userSeal = "user/"
 	joinSeal = "join/"
 )
 
-// Credentials are the values of a state that are sealed and go into backups, by what they are sealed as.
+// Credentials returns the sealed secrets, passwords and join keys of a state, keyed by the names they are sealed under.
 func Credentials(s *policy.State) map[string][]byte {
 	all := map[string][]byte{}
 	for name, v := range s.Secrets.All {
@@ -69,7 +70,8 @@ func Credentials(s *policy.State) map[string][]byte {
 	return all
 }
 
-// Reseal puts others in the place of a state's Credentials. A secret or join key that is not among them goes.
+// Reseal replaces the state's [Credentials] with the given values. It deletes secrets and join keys that are not among
+// them.
 func Reseal(s *policy.State, sealed map[string][]byte) {
 	was := s.Secrets.Copy()
 	for name, secret := range was.All {
@@ -112,7 +114,7 @@ func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
 	return h, err
 }
 
-// lock seals the credentials of a backup with the passphrase.
+// sealWithPassphrase reseals the credentials and keys of a backup with a key derived from the passphrase.
 func (b Backup) lock(kept *policy.State, h *backup.Header) error {
 	h.Lock = backup.NewLock(b.Salt)
 	key, err := h.Lock.Key(b.Passphrase)
@@ -137,7 +139,7 @@ func (b Backup) lock(kept *policy.State, h *backup.Header) error {
 	return err
 }
 
-// write writes the file, and says how many octets are packed in it.
+// writeBackupFile writes a backup file, and returns the uncompressed size of its content in bytes.
 func write(out io.Writer, kept *policy.State, h backup.Header) (size int, err error) {
 	w, err := backup.NewWriter(out, h)
 	if err != nil {
@@ -150,7 +152,7 @@ func write(out io.Writer, kept *policy.State, h backup.Header) (size int, err er
 	return c.n, w.Close()
 }
 
-// counter counts what is written.
+// countingWriter counts the bytes written to w.
 type counter struct {
 	w io.Writer
 	n int
@@ -162,13 +164,13 @@ func (c *counter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// ReadBackup reads a backup, unless it is damaged, or of a feature level above the one given.
+// ReadBackup reads a backup. It fails if the backup is damaged or needs a feature level above level.
 func ReadBackup(in io.Reader, level int) (*policy.State, backup.Header, error) {
 	return ReadBackupWithin(in, level, nil)
 }
 
-// ReadBackupWithin is like ReadBackup, but first gives charge, if set, an estimate of the memory that each part will take.
-// It stops at the first error from charge, and returns it.
+// ReadBackupWithin is like ReadBackup, but first passes charge, if set, an estimate of the memory that each part will
+// take. It stops at the first error from charge, and returns it.
 func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (*policy.State, backup.Header, error) {
 	r, err := backup.NewReader(in)
 	if err != nil {
@@ -184,7 +186,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 		content, frames = charged, newMeteredState(charged, charged.take)
 	}
 	s, err := ReadState(frames)
-	if _, end := io.Copy(io.Discard, content); end != nil { // a damaged file, which explains whatever was wrong before
+	if _, end := io.Copy(io.Discard, content); end != nil { // a damaged file explains any earlier error
 		return nil, r.Header, end
 	}
 	if err == nil {
@@ -196,8 +198,8 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 	return s, r.Header, nil
 }
 
-// sound says what is wrong with the state of a backup that no cluster has written. What the rules for the document and for
-// zones say is looked at when they are brought in.
+// validateBackupState rejects a backup's state that no cluster could have written. The rules for the configuration and
+// the zones are checked later, by the restore.
 func sound(s *policy.State, level int) error {
 	if s.Feature != level {
 		return fmt.Errorf("it is at feature level %d, and the backup says %d", s.Feature, level)
@@ -252,7 +254,8 @@ func sound(s *policy.State, level int) error {
 	return errors.Join(errs...)
 }
 
-// NewRestore makes the change that restores a backup, whose credentials are sealed with this cluster's key by now.
+// NewRestore returns the change that restores a backup. The caller must have resealed the credentials with this
+// cluster's key.
 func NewRestore(from *policy.State, h backup.Header) (Restore, error) {
 	h.Lock = nil
 	var b bytes.Buffer

@@ -12,12 +12,12 @@ import (
 
 // Estimates of what a node allocates, at its peak, to restore a backup.
 const (
-	frameCopies = 2   // of each unpacked byte
-	objectCost  = 200 // of a JSON object
-	elementCost = 16  // of any other JSON value
+	frameCopies = 2   // per uncompressed byte
+	objectCost  = 200 // per JSON object
+	elementCost = 16  // per other JSON value
 )
 
-// meteredState passes on what WriteState wrote, and charges for each frame before ReadState can decode it.
+// meteredState is a reader of WriteState's output that charges for each frame's memory before ReadState can decode it.
 type meteredState struct {
 	in     *bufio.Reader
 	charge func(bytes int64) error
@@ -49,6 +49,7 @@ func (m *meteredState) Read(p []byte) (int, error) {
 	return m.out.Read(p)
 }
 
+// costOf estimates the memory that decoding a frame takes, in bytes.
 func (m *meteredState) costOf(tag byte, key string, value []byte) int64 {
 	if name := policy.Name(key); tag == 'R' && name.Valid() {
 		return m.cost.Of(name, len(value))
@@ -63,13 +64,15 @@ func (m *meteredState) costOf(tag byte, key string, value []byte) int64 {
 	return int64(objectCost*(1+bytes.Count(value, []byte("{"))+bytes.Count(value, []byte("null"))) + elementCost*bytes.Count(value, []byte(",")))
 }
 
-// chargedReader charges for the bytes that are read. It keeps the first refusal, its own or that of a frame.
+// chargedReader charges for the bytes that are read. It keeps the first error from charge, whether for bytes or for a
+// frame.
 type chargedReader struct {
 	in     io.Reader
 	charge func(bytes int64) error
 	err    error
 }
 
+// take charges n bytes, unless an earlier charge failed, and returns the first error.
 func (r *chargedReader) take(n int64) error {
 	if r.err == nil {
 		r.err = r.charge(n)

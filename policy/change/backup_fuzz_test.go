@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/backup"
 )
 
-// FuzzRestore replaces the value of one frame of a state, and restores a backup of the result. The backup is written
-// anew, so that its checksums are right and the damage reaches the rules.
+// FuzzRestore replaces the value of one frame of a state, and restores a backup of the result. It rewrites the backup,
+// so that its checksums are right and the damage reaches validation.
 func FuzzRestore(f *testing.F) {
 	full := saved(fullState(f), false)
 	var frames []stateFrame

@@ -12,12 +12,12 @@ import (
 // MaxParts is how many changes one Batch may hold.
 const MaxParts = 10_000
 
-// Batch is several changes as one: one entry of the log, one revision, one
-// outcome, all or nothing. Each part is made on what those before it left; what
-// a part is based on (IfMatch) is the state before all of them. Safety looks at what all leave together.
+// Batch applies several changes atomically, with one log entry, one revision and one outcome. Each part sees the
+// effects of the parts before it, but its IfMatch refers to the state before the batch. Safety rules are checked on the
+// combined result.
 //
-// A refusal is that of the first part that is refused, with "/changes/N" before
-// each of its pointers. Outcome.Made has the ids of what the parts made, with spaces between.
+// If a part is rejected, the batch fails with that part's error, with "/changes/N" prefixed to each pointer.
+// Outcome.Made lists the IDs that the parts created, separated by spaces.
 type Batch struct {
 	Parts []Part
 }
@@ -25,11 +25,11 @@ type Batch struct {
 // Part is one of the changes of a Batch.
 type Part struct {
 	IfMatch *uint64 // the revision of the object that this part was based on
-	Reason  string  // "": that of the whole
+	Reason  string  // if empty, the batch's reason applies
 	Body    Body
 }
 
-// batchable says which kinds may be parts: those that operators make and that hold no credential.
+// batchable lists the kinds of change that a batch can hold: operators' changes that carry no credential.
 var batchable = map[string]bool{
 	"zone.put": true, "zone.delete": true, "zone.edit": true, "config.put": true, "control.put": true, "control.delete": true,
 	"object.put": true, "object.delete": true,
@@ -45,7 +45,7 @@ func (b Batch) apply(d *making) error {
 	if err := d.match("the state", d.base.Revision); err != nil {
 		return err
 	}
-	d.whole = true // they are judged by what all together leave
+	d.whole = true // safety is checked on the combined result
 	before, drained := d.Clone(), len(b.Parts)-1
 	var made []string
 	for i, p := range b.Parts {
@@ -79,7 +79,7 @@ func (b Batch) apply(d *making) error {
 	return nil
 }
 
-// within says which part of n an error is about.
+// partError attributes err to part i of a batch of n parts.
 func within(i, n int, b Body, err error) error {
 	var e *policy.Error
 	if !errors.As(err, &e) {
@@ -101,7 +101,7 @@ func within(i, n int, b Body, err error) error {
 	return out
 }
 
-// MarshalBinary is the number of parts, then each as an encoded change with its length before it.
+// MarshalBinary encodes the number of parts, then each part as a length-prefixed encoded change.
 func (b Batch) MarshalBinary() ([]byte, error) {
 	out := binary.AppendUvarint(nil, uint64(len(b.Parts)))
 	for i, p := range b.Parts {
@@ -115,7 +115,7 @@ func (b Batch) MarshalBinary() ([]byte, error) {
 	return out, nil
 }
 
-// UnmarshalBinary reads MarshalBinary.
+// UnmarshalBinary decodes the output of MarshalBinary.
 func (b *Batch) UnmarshalBinary(in []byte) error {
 	count, used := binary.Uvarint(in)
 	if used <= 0 || count > uint64(len(in)) {
@@ -127,7 +127,7 @@ func (b *Batch) UnmarshalBinary(in []byte) error {
 		if used <= 0 || n > uint64(len(in)-used) {
 			return fmt.Errorf("a part that is cut off")
 		}
-		c, err := decode(in[used:used+int(n)], batchable) // no batch in a batch above all
+		c, err := decode(in[used:used+int(n)], batchable) // in particular, batches cannot nest
 		if err != nil {
 			return err
 		}

@@ -31,7 +31,7 @@ func TestBatchIsOneChange(t *testing.T) {
 		c, _ := m.s.Controls.Get(id)
 		mustEqual(t, "the reason of "+id, c.Reason, want)
 	}
-	// The same again changes nothing but the controls, and is refused for what it was based on.
+	// IfMatch is checked for each part and for the batch as a whole.
 	m.refuse(policy.Stale, "change 1 of 1 (zone.delete) was refused, so nothing was changed: zone example.net is now at revision", Batch{[]Part{{of(before), "", DeleteZone{name("example.net")}}}})
 	m.refused(policy.Stale, "the state is now at revision", Change{IfMatch: of(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
 }

@@ -11,20 +11,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// StartCanary puts a draft in use at some nodes before all others.
+// StartCanary serves a draft on some nodes before it is published on all.
 type StartCanary struct {
 	ID        string          `json:"id"`
-	Nodes     []string        `json:"nodes"` // labels
+	Nodes     []string        `json:"nodes"` // node labels
 	For       policy.Duration `json:"for"`
 	Hold      bool            `json:"hold,omitempty"`
 	AbortWhen []string        `json:"abortWhen,omitempty"`
 }
 
-// EndCanary takes a draft back from the nodes, for a problem or because an operator wants it ("").
+// EndCanary stops serving a draft on its canary nodes. An empty Problem means that an operator ended it.
 type EndCanary struct {
 	ID      string `json:"id"`
 	Problem string `json:"problem,omitempty"`
-	Passed  bool   `json:"passed,omitempty"` // its time is over, and the draft waits
+	Passed  bool   `json:"passed,omitempty"` // the canary ran its full time, and the draft is held
 }
 
 func (b StartCanary) apply(d *making) error {
@@ -73,6 +73,8 @@ func (b StartCanary) apply(d *making) error {
 	return nil
 }
 
+// checkCanaryNodes validates the nodes of draft id's canary. They must serve DNS, run no other canary, and not be all
+// the nodes.
 func (d *making) checkCanaryNodes(p *policy.Problems, id string, nodes []string) {
 	serving := map[string]bool{}
 	for _, m := range d.Members.All {
@@ -127,10 +129,10 @@ func (b EndCanary) apply(d *making) error {
 	return nil
 }
 
-// CanaryGrace is how long after its end a node goes on with a canary whose end it does not hear of.
+// CanaryGrace is how long past its end time a node keeps serving a canary if it does not learn that the canary ended.
 const CanaryGrace = policy.Duration(30 * time.Second)
 
-// CanaryEnds is when a node stops by itself answering by a draft, at the latest; 0 when it does not.
+// CanaryEnds returns the time at which a node stops serving its canary on its own, or 0 if it runs none.
 func CanaryEnds(s *policy.State, node string) int64 {
 	if v, ok := tried(s, node); ok {
 		return v.Canary.EndsAt + int64(CanaryGrace)
@@ -138,7 +140,7 @@ func CanaryEnds(s *policy.State, node string) int64 {
 	return 0
 }
 
-// tried is the draft that is in use at a node.
+// canaryDraft returns the draft that the node is serving as a canary.
 func tried(s *policy.State, node string) (policy.Draft, bool) {
 	for _, v := range s.Drafts.All {
 		if v.Running(node) {
@@ -166,7 +168,8 @@ func canaryProblem(s *policy.State, v policy.Draft, now int64) message.Text {
 	return message.Text{}
 }
 
-// Canary is what is to be done about a canary now, at a time of State's clock; nil: nothing.
+// Canary returns the change that the leader should propose for a draft's canary at the time now on the state's clock,
+// or nil if none is due.
 func (t *Trial) Canary(s *policy.State, v policy.Draft, now int64) Body {
 	if v.Closed != "" || v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return nil

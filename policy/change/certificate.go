@@ -10,16 +10,16 @@ import (
 const (
 	// CertificateLease is how long a claim lasts unless it is repeated.
 	CertificateLease = 30 * time.Second
-	// After a failure all nodes wait for firstRetry, which doubles up to maxDoublings times.
+	// After a failed order, all nodes wait for firstRetry, which doubles up to maxDoublings times.
 	firstRetry   = 15 * time.Second
 	maxDoublings = 7
-	// keepUnused is how long a certificate stays after it has expired and nobody has tried to renew it.
+	// keepUnused is how long an expired certificate is kept when no node tries to renew it.
 	keepUnused = 30 * 24 * time.Hour
 	proofTTL   = 1
 )
 
-// ClaimCertificate takes or extends the right to order a certificate, and publishes the order's proofs.
-// The outcome's Made is the certificate's ID if the holder has that right. Otherwise nothing has changed.
+// ClaimCertificate takes or extends the lease to order an ACME certificate, and publishes the order's DNS challenge
+// records. The outcome's Made is the certificate's ID if the holder has the lease. Otherwise nothing has changed.
 type ClaimCertificate struct {
 	ID        string               `json:"id"`
 	Directory string               `json:"directory"`
@@ -55,7 +55,7 @@ func (b ClaimCertificate) apply(d *making) error {
 	return d.putCertificate(c, b.Proofs)
 }
 
-// FinishCertificate ends an order and removes its proofs. Without a chain, the order has failed.
+// FinishCertificate ends an ACME order and removes its challenge records. An empty Chain means that the order failed.
 type FinishCertificate struct {
 	ID      string   `json:"id"`
 	Holder  string   `json:"holder"`
@@ -84,7 +84,7 @@ func (b FinishCertificate) apply(d *making) error {
 	return d.putCertificate(c, nil)
 }
 
-// putCertificate stores a certificate with new proofs in place of its old ones.
+// putCertificate stores a certificate, and replaces its challenge TXT records in the zones with proofs.
 func (d *making) putCertificate(c policy.Certificate, proofs []policy.DomainProof) error {
 	d.unreviewed = true // node.yaml asks for this, and nobody is there to approve a renewal
 	for _, p := range slices.Concat(c.Proofs, proofs) {

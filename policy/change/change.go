@@ -8,35 +8,36 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Change is a value that changes State: an envelope and a body.
+// Change is one write to the state: an envelope of metadata, and a body.
 type Change struct {
-	Request string  // chosen by the client or the node; the same one is applied once
-	Actor   string  // who: a token's id, or a node's label for the leader's duties
-	From    string  // address that the call came from, for the audit
-	Clock   int64   // stamped by the leader; nanoseconds
-	IfMatch *uint64 // the revision this was based on; refused with policy.Stale when it is another now
-	Reason  string  // why, for the audit
-	// Override names the safety rules that the change may break. The actor has to be an admin still where it is applied.
+	Request string  // idempotency key, chosen by the client or the node
+	Actor   string  // a token's ID, or a node's label for the leader's duties
+	From    string  // the caller's address, for the audit log
+	Clock   int64   // set by the leader, in nanoseconds
+	IfMatch *uint64 // the revision the change is based on; a mismatch is policy.Stale
+	Reason  string  // for the audit log
+	// Override names the safety rules that the change may break. The actor must still be an admin when the change is
+	// applied.
 	Override []string      // from policy.FeatureDrill
-	Scopes   policy.Scopes // what the actor may change; none: everything. Held against the body where it is applied
+	Scopes   policy.Scopes // what the actor may change, checked on apply; empty means everything
 	Syntax   Syntax        // set by the proposing node
 	Body     Body
 }
 
-// Body is the part of a change that is particular to its kind.
+// Body is the kind-specific part of a change, such as [PutZone].
 type Body interface {
 	apply(d *making) error
 }
 
-// kind is an entry of the table of kinds: what stands for a body in the log.
+// kind maps a Body type to its name and version in the log.
 type kind struct {
 	name    string
 	version int // of the body's encoding
 	empty   func() Body
 }
 
-// kinds is every change there is. A body is encoded as JSON unless it has a
-// binary form of its own. Entries are never renamed; a new encoding raises the version.
+// kinds lists every kind of change. A body is encoded as JSON unless it implements binaryBody. Entries are never
+// renamed, and a new encoding raises the version.
 var kinds = []kind{
 	{"cluster.init", 1, func() Body { return new(InitCluster) }},
 	{"feature.raise", 1, func() Body { return new(RaiseFeature) }},
@@ -114,10 +115,11 @@ var kinds = []kind{
 	{"resolutions.record", 1, func() Body { return new(RecordResolutions) }}, // from policy.FeatureRoles
 	{"primaries.step", 1, func() Body { return new(StepPrimaries) }},         // likewise
 	{"switchover.failed", 1, func() Body { return new(FailSwitchover) }},     // likewise
-	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // in no log
+	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},
 }
 
+// kindOf returns the entry in kinds for a body, which may be a value or a pointer.
 func kindOf(b Body) (kind, error) {
 	t := reflect.TypeOf(b)
 	for _, k := range kinds {
@@ -129,7 +131,7 @@ func kindOf(b Body) (kind, error) {
 	return kind{}, fmt.Errorf("change: %T is in no table of kinds", b)
 }
 
-// KindOf is the name of a body's kind, as in "zone.put".
+// KindOf returns the name of a body's kind, such as "zone.put".
 func KindOf(b Body) string {
 	k, err := kindOf(b)
 	if err != nil {
@@ -138,10 +140,10 @@ func KindOf(b Body) string {
 	return k.name
 }
 
-// Admit refuses a body of a kind that some member may not be able to apply yet.
-// Whoever proposes for an operator asks Proposable first: an older node that finds such a change in its log has to stop.
-// The node that the write comes in at asks, and the leader does not again: the level only rises, so a state that
-// is behind the leader's may refuse too much and never too little.
+// Admit returns an error if the body needs a feature level that the cluster has not enabled. An older node that finds
+// such a change in its log must stop, so code that proposes for an operator calls [Proposable] first. Only the node
+// that receives the write checks, and not the leader: the level only rises, so a node that lags may reject too much but
+// never too little.
 func Admit(s *policy.State, b Body) error {
 	level := needs(b)
 	if s.Feature >= level {
@@ -155,7 +157,8 @@ func Admit(s *policy.State, b Body) error {
 	return policy.Errorf(policy.Conflict, "%s needs feature level %d, and the cluster is at %d; the leader raises it within seconds: try again", KindOf(b), level, s.Feature)
 }
 
-// Proposable is Admit for whoever proposes, and says what to do. What Admit says is in the states of running clusters, and stays.
+// Proposable is like [Admit] for the proposing node, but checks more cases and tells the operator how to upgrade.
+// Admit's results and wording cannot change, because they are in the states of running clusters.
 func Proposable(s *policy.State, b Body) error {
 	what, level := KindOf(b), needs(b)
 	if outside := resolves(s, b); outside != "" {
@@ -182,6 +185,7 @@ func Proposable(s *policy.State, b Body) error {
 	return policy.Errorf(policy.Conflict, "%s needs feature level %d, but the cluster is at %d; every node supports a higher level, so run meridian cluster upgrade", what, level, s.Feature)
 }
 
+// memberLevel returns the feature level that a member's settings need.
 func memberLevel(m policy.Member) int {
 	if m.Absent {
 		return policy.FeatureRestore
@@ -192,7 +196,7 @@ func memberLevel(m policy.Member) int {
 	return 0
 }
 
-// needs is the feature level that a body belongs to.
+// requiredLevel returns the feature level that a body needs.
 func needs(b Body) (level int) {
 	switch b := b.(type) {
 	case interface{ level() int }:

@@ -6,12 +6,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// InitCluster is the first change of a cluster: its identity, its first member and its first token.
+// InitCluster is a cluster's first change. It sets the cluster's identity, first member and first token.
 type InitCluster struct {
 	Cluster policy.Cluster `json:"cluster"`
 	Member  policy.Member  `json:"member"`
 	Token   policy.Token   `json:"token"`
-	Feature int            `json:"feature,omitempty"` // level in force from the start; 0 is 1
+	Feature int            `json:"feature,omitempty"` // the initial feature level; 0 means 1
 }
 
 func (b InitCluster) apply(d *making) error {
@@ -30,7 +30,7 @@ func (b InitCluster) apply(d *making) error {
 	return nil
 }
 
-// RaiseFeature puts a feature level in force once every member can apply it (R-14).
+// RaiseFeature enables a feature level, provided that every member supports it (R-14).
 type RaiseFeature struct {
 	Level int `json:"level"`
 }
@@ -53,7 +53,8 @@ func (b RaiseFeature) apply(d *making) error {
 	return nil
 }
 
-// Upgrade raises the feature level as far as this version goes. It names the members that cannot apply that.
+// Upgrade returns the change that raises the feature level to this version's highest, or an error naming the members
+// that do not support it.
 func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
 	if len(f.Behind) > 0 {
 		return nil, policy.Errorf(policy.Conflict, "every member must support feature level %d, but these run an older version or have only just restarted: %s", policy.FeatureLevel, strings.Join(f.Behind, ", "))
@@ -61,7 +62,7 @@ func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
 	return &RaiseFeature{Level: policy.FeatureLevel}, nil
 }
 
-// PutMember records a node, when it joins and when what it says of itself changes.
+// PutMember records a member when it joins, and when its own settings change.
 type PutMember struct {
 	policy.Member
 }
@@ -91,7 +92,7 @@ func (b PutMember) apply(d *making) error {
 	return nil
 }
 
-// DeleteMember takes a node out of the cluster for good: its id is not let in again.
+// DeleteMember removes a member permanently. Its ID cannot join again.
 type DeleteMember struct {
 	ID string `json:"id"`
 }
@@ -104,7 +105,7 @@ func (b DeleteMember) apply(d *making) error {
 	return nil
 }
 
-// PutSecret keeps a credential, sealed by the node that took it.
+// PutSecret stores a secret, sealed by the node that received it.
 type PutSecret struct {
 	policy.Secret
 }
@@ -128,7 +129,7 @@ func (b PutSecret) apply(d *making) error {
 	return nil
 }
 
-// DeleteSecret forgets a credential that nothing uses.
+// DeleteSecret deletes a secret. It is rejected if anything uses the secret.
 type DeleteSecret struct {
 	Name string `json:"name"`
 }

@@ -16,10 +16,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A whole state is written as a magic string, then frames of a tag octet, a
-// key and a value, each with its length as a varint. Zones come as one frame
-// for the zone and one for each RRset, so that nothing ever holds a large zone
-// twice. The last frame carries the state's hash, which ReadState checks.
+// stateMagic starts an encoded state. Frames follow, each with a tag byte, a key and a value, the latter two prefixed
+// with varint lengths. A zone has one frame for itself and one per RRset, so that a large zone is never in memory
+// twice. The last frame holds the state hash, which ReadState checks.
 const stateMagic = "MERIDIAN STATE 1\n"
 
 // checksumTag is the tag of the frame before the last, from policy.FeatureCodes. It holds a CRC-32 of the earlier
@@ -38,10 +37,10 @@ const (
 	arrivalTag = '2'
 )
 
-// maxFrame bounds what a frame may claim to hold.
+// maxFrame is the largest length that a frame's key or value may claim.
 const maxFrame = MaxStaged * 2
 
-// tables are in the order in which a state has them: that of format 1, then those that came later.
+// tables lists the state's tables in encoding order: those of format 1 first, then the later ones.
 var tables = func() []policy.Table {
 	const first = "irmpTsfPVcvnxtkgqlyoSueAwNadhbDGLO"
 	place := func(t policy.Table) int {
@@ -55,7 +54,7 @@ var tables = func() []policy.Table {
 	return list
 }()
 
-// readRow reads one row of a table.
+// readRow decodes one row of a table into s.
 func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	if t.Tag() == arrivalTag && string(bytes.TrimSpace(value)) == "null" {
 		return errors.New("a transfer has no zone")
@@ -66,7 +65,7 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	switch t.Tag() {
 	case stagedTag:
 		return checkStaged(s, key)
-	case auditTag: // its bytes are hashed, so writing them must not change them
+	case auditTag: // its bytes are hashed, so encoding must not change them
 		r, _ := s.Audit.Get(key)
 		if written, err := json.Marshal(r.Entry); err != nil || !bytes.Equal(written, r.Entry) {
 			return errors.New("an audit entry is missing or reformatted")
@@ -75,7 +74,8 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	return nil
 }
 
-// checkStaged holds the chunks of a staged write against their running hash, which is all that the state's hash knows of them.
+// checkStaged verifies the chunks of a staged write against their running hash, which is the only part of them that the
+// state hash covers.
 func checkStaged(s *policy.State, key string) error {
 	got, _ := s.Staged.Get(key)
 	want := policy.Staged{ID: key}
@@ -88,13 +88,14 @@ func checkStaged(s *policy.State, key string) error {
 	return nil
 }
 
+// zoneHeader is the value of the frame that precedes a zone's RRsets.
 type zoneHead struct {
 	Name policy.Name `json:"name"`
 	ID   uint32      `json:"id"`
 	Rev  uint64      `json:"rev"`
 }
 
-// WriteState writes a whole state.
+// WriteState writes the binary encoding of a whole state, as used in Raft snapshots, the journal and backups.
 func WriteState(out io.Writer, s *policy.State) error {
 	w := &frameWriter{w: bufio.NewWriterSize(out, 1<<16)}
 	w.bytes([]byte(stateMagic))
@@ -119,6 +120,7 @@ func WriteState(out io.Writer, s *policy.State) error {
 	return w.w.Flush()
 }
 
+// frameWriter writes the frames of an encoded state. It keeps a running checksum and the first error.
 type frameWriter struct {
 	w   *bufio.Writer
 	err error
@@ -148,10 +150,10 @@ func (w *frameWriter) json(tag byte, key string, v any) {
 	w.frame(tag, key, b)
 }
 
-// ReadState reads what WriteState wrote, to its last frame and no further, and checks the hash.
+// ReadState decodes the output of WriteState, up to its last frame, and verifies the state hash.
 func ReadState(in io.Reader) (*policy.State, error) { return readState(in, true) }
 
-// readState is ReadState. Only a fuzzer, which cannot forge them, has reason not to verify the hash and the checksum.
+// readState implements ReadState. Only a fuzzer, which cannot forge the hash and the checksum, should turn off verify.
 func readState(in io.Reader, verify bool) (*policy.State, error) {
 	r := bufio.NewReaderSize(in, 1<<16)
 	magic := make([]byte, len(stateMagic))
@@ -226,6 +228,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 	}
 }
 
+// readFrame reads one frame of an encoded state.
 func readFrame(r *bufio.Reader) (tag byte, key string, value []byte, err error) {
 	if tag, err = r.ReadByte(); err != nil {
 		return
@@ -242,7 +245,7 @@ func readFrame(r *bufio.Reader) (tag byte, key string, value []byte, err error) 
 		if n <= 1<<20 {
 			parts[i] = make([]byte, n)
 			_, err = io.ReadFull(r, parts[i])
-		} else { // grow with what is really there
+		} else { // allocate only for the data that really arrives
 			parts[i], err = io.ReadAll(io.LimitReader(r, int64(n)))
 			if err == nil && uint64(len(parts[i])) < n {
 				err = io.ErrUnexpectedEOF

@@ -88,6 +88,7 @@ func TestWordingDecidesNothing(t *testing.T) {
 	}
 }
 
+// monitorMatching returns a change that adds an HTTP monitor with a regular expression.
 func monitorMatching(pattern string) PutConfig {
 	var c policy.Config
 	if err := json.Unmarshal([]byte(`{"monitors":[{"name":"re","http":{"body":{"matches":"`+pattern+`"}}}]}`), &c); err != nil {

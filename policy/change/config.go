@@ -10,8 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// PutConfig replaces the configuration document, or merges one into it by
-// name. It goes in whole or not at all.
+// PutConfig atomically replaces the configuration document, or merges objects into it by name.
 type PutConfig struct {
 	Config policy.Config `json:"config"`
 	Merge  bool          `json:"merge,omitempty"` // keep the objects that Config does not name
@@ -19,11 +18,10 @@ type PutConfig struct {
 	Force bool `json:"force,omitempty"`
 }
 
-// GuardedDeletes is how many of n objects of a kind one change may delete
-// without force: the larger of 10 and 20 %.
+// GuardedDeletes returns how many of n objects of a kind one change may delete without force: the larger of 10 and 20%.
 func GuardedDeletes(n int) int { return max(10, n/5) }
 
-// guard refuses to delete more than GuardedDeletes of n objects without force.
+// checkDeleteLimit rejects deleting more than GuardedDeletes of n objects, unless force is set.
 func guard(gone, n int, what string, force bool) error {
 	if limit := GuardedDeletes(n); gone > limit && !force {
 		return policy.Errorf(policy.Unsafe, "this would delete %d of %d %ss; deleting more than %d at once requires force (--force, or ?force=true)", gone, n, what, limit).WithCode(message.NeedsForce)
@@ -46,8 +44,8 @@ func (b PutConfig) apply(d *making) error {
 	return d.configured(before, changed, b.Force)
 }
 
-// configured judges the configuration that a change has made, and finishes what hangs on it. This is the one place
-// where a configuration is let in. changed is how many of its objects are others than before.
+// finishConfig bumps the revision and validates the configuration after a change to it. changed is the number of
+// objects that differ from before. If it is zero, there is no new revision.
 func (d *making) configured(before *policy.State, changed int, force bool) error {
 	if changed == 0 {
 		d.outcome.Revision = d.ConfigRevision
@@ -57,8 +55,8 @@ func (d *making) configured(before *policy.State, changed int, force bool) error
 	return d.fits(before, true, force)
 }
 
-// put sets the objects of a kind to those of a configuration and counts what changed. An object
-// that is the same as before keeps its revision.
+// putObjects sets the objects of one kind to those in c, and returns how many changed. An unchanged object keeps its
+// revision.
 func (d *making) put(kind policy.ObjectKind, c *policy.Config, merge, force bool) (int, error) {
 	changed, before := 0, kind.Len(d.State)
 	keep := map[string]bool{}
@@ -68,7 +66,7 @@ func (d *making) put(kind policy.ObjectKind, c *policy.Config, merge, force bool
 			changed++
 			continue
 		}
-		if _, err := json.Marshal(v); err != nil { // a number that is none, which no log or hash can hold
+		if _, err := json.Marshal(v); err != nil { // NaN or infinity, which no log or hash can hold
 			return 0, policy.Errorf(policy.Invalid, "%s %q cannot be encoded: %v", kind.Name, n, err)
 		}
 		if keep[n] {
@@ -103,18 +101,19 @@ func (d *making) put(kind policy.ObjectKind, c *policy.Config, merge, force bool
 	return changed + len(gone), nil
 }
 
+// sameJSON reports whether two values have the same JSON encoding.
 func same(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// credentialed is an object that may refer to secrets, each by its pointer.
+// secretUser is a configuration object that can refer to secrets. Secrets yields each reference with its JSON pointer.
 type credentialed interface {
 	Secrets() iter.Seq2[string, *policy.SecretRef]
 }
 
-// checkSecrets refuses objects that refer to a secret which is not there.
+// checkSecrets rejects objects that refer to a secret that does not exist.
 func (d *making) checkSecrets(c *policy.Config) error {
 	var p policy.Problems
 	for _, k := range policy.ObjectKinds {
@@ -133,11 +132,11 @@ func (d *making) checkSecrets(c *policy.Config) error {
 	return p.Err("the configuration is not valid")
 }
 
-// bulk is how many new objects make it worthwhile to compact the tables.
+// compactThreshold is how many new objects make it worthwhile to compact the tables.
 const bulk = 10_000
 
-// number gives ids to what is new and takes those of endpoints that are gone,
-// unless those are more than one change may delete.
+// updateIDs assigns numeric IDs to new objects and frees those of deleted endpoints. It fails if the change deletes too
+// many endpoints without force.
 func (d *making) number(c *policy.Config, force bool) error {
 	endpoints := map[string]bool{}
 	for _, p := range c.Pools {
@@ -164,7 +163,7 @@ func (d *making) number(c *policy.Config, force bool) error {
 	return nil
 }
 
-// renumber gives ids to the objects of c that have none, and takes those that are gone.
+// assignIDs assigns numeric IDs to the objects of c that have none, and frees the IDs of the deleted objects.
 func (d *making) renumber(c *policy.Config, gone []string) {
 	for _, r := range c.Regions {
 		d.id("region/" + r.Name)
@@ -191,7 +190,7 @@ func (d *making) renumber(c *policy.Config, gone []string) {
 	}
 }
 
-// dropOrphanVerdicts forgets verdicts on checks that no longer exist.
+// dropOrphanVerdicts deletes the verdicts of checks that no longer exist.
 func (d *making) dropOrphanVerdicts() {
 	if d.Verdicts.Len() == 0 {
 		return
@@ -208,6 +207,7 @@ func (d *making) dropOrphanVerdicts() {
 	}
 }
 
+// liveChecks returns the set of IDs of all configured checks.
 func (d *making) liveChecks() map[string]bool {
 	live := map[string]bool{}
 	for _, o := range d.Pools.All {
@@ -216,6 +216,7 @@ func (d *making) liveChecks() map[string]bool {
 	return live
 }
 
+// addChecks adds the IDs of the pool's checks to the set.
 func addChecks(live map[string]bool, pool *policy.Pool) {
 	for i := range pool.Endpoints {
 		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()

@@ -32,10 +32,10 @@ func TestPutConfigRefusesWhole(t *testing.T) {
 	c = config("us", "eu", "ap")
 	c.Pools = append(c.Pools, c.Pools[0])
 	m.refuse(policy.Invalid, `/pools/3: pool "us" is there twice`, PutConfig{Config: c})
-	// A merge is judged with what it is merged into.
+	// A merge is validated together with the existing configuration.
 	m.refuse(policy.Invalid, "www.example.com is steered twice", PutConfig{Merge: true, Config: policy.Config{
 		Services: []policy.Service{{Name: name("a.example.com"), Names: []policy.Name{name("www.example.com")}, Steer: policy.Steering{Pool: "us"}}}}})
-	// What is referenced is not deleted (I-04).
+	// Referenced objects cannot be deleted (I-04).
 	c = config("us", "eu", "ap")
 	c.Pools = c.Pools[:2]
 	m.refuse(policy.Invalid, `/services/0/steer/nearest/2/pool: there is no pool "ap"`, PutConfig{Config: c})
@@ -44,7 +44,7 @@ func TestPutConfigRefusesWhole(t *testing.T) {
 	m.refuse(policy.Invalid, `there is no monitor "web"`, PutConfig{Config: c})
 }
 
-// many has n pools of one endpoint each beside what config has.
+// configWithPools returns the usual configuration plus pools numbered from to to-1, with one endpoint each.
 func many(from, to int) policy.Config {
 	c := config("us", "eu", "ap")
 	for i := from; i < to; i++ {
@@ -60,7 +60,7 @@ func TestGuardedDeletes(t *testing.T) {
 	m := started(t)
 	m.ok(PutConfig{Config: many(0, 97)}) // 100 pools, 103 endpoints
 	m.refuse(policy.Unsafe, "this would delete 21 of 100 pools; deleting more than 20 at once requires force", PutConfig{Config: many(0, 76)})
-	// What comes in the same change does not make up for what goes.
+	// Additions in the same change do not offset deletions.
 	m.refuse(policy.Unsafe, "this would delete 30 of 100 pools", PutConfig{Config: many(30, 200)})
 	m.ok(PutConfig{Config: many(0, 77)})
 	m.ok(PutConfig{Config: many(0, 0), Force: true})
@@ -70,7 +70,7 @@ func TestGuardedDeletes(t *testing.T) {
 	mustEqual(t, "the number of pools", m.s.Pools.Len(), 100)
 	m.ok(PutConfig{Force: true})
 
-	// Endpoints are objects too, wherever they go.
+	// The limit also applies to endpoints, however they are deleted.
 	m = started(t)
 	c := config("us", "eu", "ap")
 	for i := range 60 {
@@ -98,7 +98,7 @@ func TestIDs(t *testing.T) {
 	if !maps.Equal(ids(m.s), before) {
 		t.Fatalf("an edit changed the ids from %v to %v", before, ids(m.s))
 	}
-	// What goes loses its id, and what comes back is something else.
+	// A deleted object loses its ID, and gets a new one if it is created again.
 	m.ok(PutConfig{Config: config("us", "eu")})
 	if now := ids(m.s); now["endpoint/ap/a"] != 0 || now["pool/ap"] != 0 || now["region/ap"] != 0 {
 		t.Fatalf("ids of what is gone: %v", now)
@@ -130,10 +130,10 @@ func TestSafetyRulesHoldForConfigurations(t *testing.T) {
 	m.refuse(policy.Unsafe, `safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
 	m.ok(PutConfig{Config: with("eu", "ap")})
 	m.ok(PutConfig{Config: with("us", "eu", "ap")})
-	// Who takes the rule out, or the service, may.
+	// Deleting the rule or the service is allowed.
 	m.ok(PutConfig{Config: config("us", "eu")})
 	m.ok(PutConfig{Config: policy.Config{}})
-	// A rule that asks for more than there ever was refuses only what makes it worse.
+	// A rule that was never met rejects only changes that make things worse.
 	m.ok(PutConfig{Config: with("eu")})
 	c := with("eu")
 	c.Services[0].TTL = &policy.TTL{Min: 5, Max: 5}

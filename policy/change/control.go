@@ -11,27 +11,27 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxExpiresIn bounds the life of a control that has an end: ten years, well within the State's clock.
+// maxExpiresIn is the longest lifetime of an expiring control: ten years, well within the range of the state's clock.
 const maxExpiresIn = policy.Duration(10 * 365 * 24 * time.Hour)
 
-// maxStartsIn bounds how far ahead a control is planned.
+// maxStartsIn is how far ahead a control can be planned.
 const maxStartsIn = policy.Duration(90 * 24 * time.Hour)
 
-// holdOver is how much longer a control is in force whose end would hurt, until that is looked at again.
+// expiryRetry is how long an expired control stays in force when lifting it would be unsafe, before the next attempt.
 const holdOver = policy.Duration(time.Minute)
 
-// PutControl puts a control in force, now or later, at once or in steps.
+// PutControl creates a control, which takes effect now or later, at once or gradually.
 type PutControl struct {
 	Target    string           `json:"target"`
 	Action    policy.Action    `json:"action"`
-	ExpiresIn policy.Duration  `json:"expiresIn,omitempty"` // from its start; 0: until lifted
-	StartsIn  policy.Duration  `json:"startsIn,omitempty"`  // 0: at once; from policy.FeatureHealth
-	Share     *int             `json:"share,omitempty"`     // of the action share; from policy.FeatureDrill, as all that follows
+	ExpiresIn policy.Duration  `json:"expiresIn,omitempty"` // counted from its start; 0 means until lifted
+	StartsIn  policy.Duration  `json:"startsIn,omitempty"`  // 0 means now; from policy.FeatureHealth
+	Share     *int             `json:"share,omitempty"`     // percent, for the share action; this and Ramp need policy.FeatureDrill
 	Ramp      *policy.RampPlan `json:"ramp,omitempty"`
-	GiveWay   bool             `json:"giveWay,omitempty"` // of a drain; from policy.FeatureFailover
+	GiveWay   bool             `json:"giveWay,omitempty"` // drains only; from policy.FeatureFailover
 }
 
-// feature is the level that the control needs.
+// requiredLevel returns the feature level that the control needs.
 func (b *PutControl) feature() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
@@ -47,7 +47,7 @@ func (b *PutControl) feature() int {
 	return 0
 }
 
-// actions are all that a control may do.
+// controlActions lists the valid actions of a control.
 var actions = []policy.Action{policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share}
 
 func (b PutControl) apply(d *making) error {
@@ -85,7 +85,7 @@ func (b PutControl) apply(d *making) error {
 	if b.StartsIn > 0 {
 		c.StartsAt = d.Clock + int64(b.StartsIn)
 	}
-	if err := d.begin(c); err != nil { // a planned one too: what would hurt now is told now
+	if err := d.begin(c); err != nil { // also for a planned control, to report now what would be unsafe now
 		return err
 	}
 	if b.StartsIn > 0 {
@@ -101,7 +101,7 @@ func (b PutControl) apply(d *making) error {
 	return nil
 }
 
-// check refuses what no state makes right.
+// validate checks the fields of the request that do not depend on the state.
 func (b *PutControl) check(reason string) error {
 	known := slices.Contains(actions, b.Action)
 	t, _ := policy.ParseTarget(b.Target)
@@ -134,19 +134,19 @@ func (b *PutControl) check(reason string) error {
 	return nil
 }
 
-// controlID is an id that no control has.
+// newControlID returns an unused control ID, derived from the log index.
 func (d *making) controlID() string {
 	id := fmt.Sprintf("c%d", d.Index)
-	for n := 2; d.Controls.Has(id); n++ { // made by the same batch
+	for n := 2; d.Controls.Has(id); n++ { // created earlier in the same batch
 		id = fmt.Sprintf("c%d-%d", d.Index, n)
 	}
 	return id
 }
 
-// checkConditions refuses conditions of a ramp that cannot be told, or that would end it at once.
+// checkRampConditions rejects ramp conditions that cannot be evaluated, or that would reverse the ramp at once.
 func (d *making) checkConditions(r *policy.Ramp) error {
 	var p policy.Problems
-	for i, text := range r.PauseWhen { // one that holds already only lets it wait
+	for i, text := range r.PauseWhen { // one that already holds only pauses the ramp
 		if _, err := d.Condition(text, d.Clock); err != nil {
 			p.Add(fmt.Sprintf("/ramp/pauseWhen/%d", i), "%v", err)
 		}
@@ -161,14 +161,14 @@ func (d *making) checkConditions(r *policy.Ramp) error {
 	return p.Err("the ramp is not valid")
 }
 
-// control puts a control in force as it is, unless that would hurt: the one way in which an operator's, a
-// planned one, a step of a ramp and a step of a drill come into force.
+// enforceControl stores a control unless that would be unsafe. Operators' controls, planned controls, ramp steps and
+// drill steps all take effect through it.
 func (d *making) control(c policy.Control) error {
-	if d.whole && c.StartsAt == 0 && c.Ramp == nil { // held against the rules when all of the batch is there
+	if d.whole && c.StartsAt == 0 && c.Ramp == nil { // checked when the whole batch has been applied
 		d.Controls.Set(c.ID, c)
 		return nil
 	}
-	if c.Action == policy.Drain && c.Phase == policy.Returning { // lifting it is not refused either
+	if c.Action == policy.Drain && c.Phase == policy.Returning { // allowed, like lifting the drain
 		d.Controls.Set(c.ID, c)
 		return nil
 	}
@@ -185,7 +185,8 @@ func (d *making) control(c policy.Control) error {
 	return err
 }
 
-// begin puts a control in force: all of it, or the first step of a ramp that would not hurt where it ends.
+// startControl puts a control in force. For a ramp, it checks that the final step would be safe, and then takes the
+// first step.
 func (d *making) begin(c policy.Control) error {
 	if c.Ramp == nil {
 		return d.control(c)
@@ -202,18 +203,18 @@ func (d *making) begin(c policy.Control) error {
 	c.Ramp, c.Phase = &r, policy.Ramping
 	d.lowersTTL(&c)
 	next, _ := d.Step(c, d.Clock)
-	d.Controls.Set(next.ID, next) // less than what was just admitted
+	d.Controls.Set(next.ID, next) // takes out less than the final step, which just passed
 	return nil
 }
 
-// lowersTTL records that a control's target is served with minimum TTLs from now on, unless it already is.
+// markTTLLowered records that a control's target is served with minimum TTLs from now on, unless it already is.
 func (d *making) lowersTTL(c *policy.Control) {
 	if d.Feature >= policy.FeatureFailover && c.LoweredAt == 0 {
 		c.LoweredAt = d.Clock
 	}
 }
 
-// exists refuses a target that no endpoint is in, naming what there is.
+// checkTargetExists rejects a target that covers no endpoint. The error lists some targets that do exist.
 func (d *making) exists(target string) error {
 	t, err := policy.ParseTarget(target)
 	if err != nil {
@@ -251,7 +252,7 @@ func (d *making) exists(target string) error {
 	return policy.Errorf(policy.NotFound, "there is no %s; there are %s", target, strings.Join(known, ", "))
 }
 
-// labels are the labels that endpoints have, as targets.
+// labelTargets returns the sorted "label/KEY=VALUE" targets for all endpoint labels.
 func (d *making) labels() (list []string) {
 	for _, o := range d.Pools.All {
 		for i := range o.Spec.Endpoints {
@@ -264,7 +265,7 @@ func (d *making) labels() (list []string) {
 	return slices.Compact(list)
 }
 
-// warnRivals says which controls of another action a new one overrides, and which override it.
+// warnOverlappingControls warns of controls with another action that the new control overrides, or that override it.
 func (d *making) warnRivals(c policy.Control) {
 	if d.Controls.Len() == 1 {
 		return
@@ -282,10 +283,10 @@ func (d *making) warnRivals(c policy.Control) {
 	}
 }
 
-// DeleteControl lifts a control, at once or by and by.
+// DeleteControl lifts a control, at once or gradually.
 type DeleteControl struct {
 	ID   string          `json:"id"`
-	Over policy.Duration `json:"over,omitempty"` // from policy.FeatureDrill; 0: at once
+	Over policy.Duration `json:"over,omitempty"` // from policy.FeatureDrill; 0 means at once
 }
 
 func (b DeleteControl) apply(d *making) error {
@@ -309,8 +310,8 @@ func (b DeleteControl) apply(d *making) error {
 	return nil
 }
 
-// lift takes a control out of force. Where nobody judges all of the change, one whose end would hurt, for what it
-// overrides, stays.
+// liftControl deletes a control. If safety is checked per control, it keeps a force-up or share whose removal would be
+// unsafe because of the controls that it overrides.
 func (d *making) lift(c policy.Control) error {
 	before := d.Clone()
 	d.Controls.Delete(c.ID)

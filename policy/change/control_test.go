@@ -49,7 +49,7 @@ func TestDrain(t *testing.T) {
 	mustEqual(t, "the number of controls", m.s.Controls.Len(), 0)
 }
 
-// TestDrainRules: a drain that would leave a service only drained endpoints of an address family is refused.
+// A drain that would leave a service only drained endpoints of an address family is rejected.
 func TestDrainRules(t *testing.T) {
 	m := started(t)
 	m.ok(drain("region/us"))
@@ -71,7 +71,7 @@ func TestDrainRules(t *testing.T) {
 	m.ok(RecordVerdicts{edges})
 	m.ok(drain("region/us"))
 
-	// A service of one family does not ask for the other.
+	// A service with one address family does not need the other.
 	m = started(t)
 	c := config("us", "eu", "ap")
 	for i := range c.Pools {
@@ -117,8 +117,8 @@ func TestExpiry(t *testing.T) {
 	mustList(t, "the controls", keys(m.s.Controls), forever)
 }
 
-// A planned drain does nothing, then shortens answers, then drains, and is over; what
-// would hurt when its time comes is refused and says why.
+// A planned drain has no effect, then lowers TTLs, then drains, then ends. If it is unsafe at its start time, it is
+// rejected with a reason.
 func TestPlannedDrain(t *testing.T) {
 	m := started(t)
 	m.s.Feature = policy.FeatureHealth

@@ -2,13 +2,12 @@ package change
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// RollCookies takes one step in the rollover of the key of DNS cookies. All
-// that is random in it was drawn by the leader that proposed it.
+// RollCookies takes one step in the rollover of the DNS cookie key. The proposing leader supplies all random values.
 type RollCookies struct {
 	Step policy.CookieStep `json:"step"`
-	Key  policy.CookieKey  `json:"key,omitzero"`   // to learn
-	From string            `json:"from,omitempty"` // id of the key that signs before; "" when there is none yet
-	Due  int64             `json:"due"`            // clock from which the step after this one is due
+	Key  policy.CookieKey  `json:"key,omitzero"`   // the new key, in the learn step
+	From string            `json:"from,omitempty"` // ID of the signing key before this step; "" if there is none yet
+	Due  int64             `json:"due"`            // when the next step is due, on the state's clock
 }
 
 func (b RollCookies) apply(d *making) error {

@@ -10,8 +10,8 @@ func cookieKeyOf(id string) policy.CookieKey {
 	return policy.CookieKey{ID: id, Sealed: []byte("sealed " + id)}
 }
 
-// A rollover is learn, sign, forget, and at no time does a node sign with a key
-// that the state one step before, or after, does not verify.
+// A rollover goes through learn, sign and forget. A node never signs with a key that the states one step before and
+// after cannot verify.
 func TestRollCookies(t *testing.T) {
 	m := started(t)
 	revision, config := m.s.Revision, m.s.ConfigRevision

@@ -1,7 +1,9 @@
-// Package change holds every legal change to a policy.State as a type, the
-// one function that applies them, and the versioned bytes they travel and rest in.
+// Package change defines every write to a policy.State as a type, applies those writes, and encodes changes and states
+// for the Raft log, the journal and backups.
 //
-// Apply is pure: the same state, index and change give the same result on
-// every node and at every replay. It reads no clock (changes carry the
-// leader's), no random source, no file and no geographic data.
+// Start with [Change] in change.go and [Apply] in apply.go. Most other files hold one family of changes, each with an
+// apply method. DESIGN.md explains the audit log, rollbacks and drafts.
+//
+// Apply is pure: the same state, index and change give the same result on every node and in every replay. It must not
+// use a clock (changes carry the leader's time), randomness, files, geographic data or Raft.
 package change

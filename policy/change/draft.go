@@ -11,34 +11,35 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// draftable are the kinds of change that a draft may hold.
+// draftable lists the kinds of change that a draft can hold.
 var draftable = map[string]bool{"batch": true, "revision.rollback": true, "dnssec.roll": true, "dnssec.unsign": true}
 
-// undraftableKeys are the changes of DNSSEC keys that no draft can hold, so a review rule would forbid them for good.
+// undraftableKeyChanges lists the DNSSEC key changes that no draft can hold. Key-rollover review rules skip them, or
+// they would be forbidden for good.
 var undraftableKeys = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true}
 
-// holdsSigning says whether a draft's body is a rollover or an unsigning.
+// isDNSSECDraft reports whether a draft's body is a key rollover or an unsigning.
 func holdsSigning(body []byte) bool {
 	e, err := open(body)
 	return err == nil && strings.HasPrefix(e.head.Kind, "dnssec.")
 }
 
-// PutDraft makes a draft, or puts another change into one: what was said of that before is
-// forgotten then, and it is based on the state of now.
+// PutDraft creates a draft, or replaces the change in one. Replacing it discards its reviews and rebases it on the
+// current state.
 type PutDraft struct {
-	ID    string `json:"id,omitempty"` // "": a new one
+	ID    string `json:"id,omitempty"` // empty for a new draft
 	Title string `json:"title,omitempty"`
-	Body  []byte `json:"body"` // a change of a kind that is draftable, as EncodeBody gives it
+	Body  []byte `json:"body"` // a change of a draftable kind, from EncodeBody
 }
 
-// ReviewDraft approves a draft, or rejects it.
+// ReviewDraft approves or rejects a draft.
 type ReviewDraft struct {
 	ID      string `json:"id"`
 	Approve bool   `json:"approve"`
 	Comment string `json:"comment,omitempty"`
 }
 
-// PublishDraft makes the change that a draft holds, unless somebody has changed the same objects since it was made.
+// PublishDraft applies the change in a draft, unless any of its objects has changed since the draft was created.
 type PublishDraft struct {
 	ID string `json:"id"`
 }
@@ -48,7 +49,7 @@ type CloseDraft struct {
 	ID string `json:"id"`
 }
 
-// decodeDraft reads what a draft holds.
+// decodeDraft decodes the change in a draft's body.
 func decodeDraft(body []byte) (Body, error) {
 	c, err := decode(body, draftable)
 	if err != nil {
@@ -57,7 +58,7 @@ func decodeDraft(body []byte) (Body, error) {
 	return c.Body, nil
 }
 
-// openDraft is a draft that is not closed.
+// openDraft returns the draft with the given ID, or an error if it does not exist or is closed.
 func (d *making) openDraft(id string) (policy.Draft, error) {
 	v, ok := d.Drafts.Get(id)
 	switch {
@@ -119,7 +120,7 @@ func (b PutDraft) apply(d *making) error {
 	if err != nil {
 		return err
 	}
-	for _, rule := range d.change.Override { // for the trial; who publishes it names them anew
+	for _, rule := range d.change.Override { // only for the dry run; the publisher must name them again
 		d.spent[rule] = true
 	}
 	v.Title, v.Author, v.CreatedAt, v.Base, v.Version, v.Body = title, d.change.Actor, d.Clock, d.base.Revision, d.Index, b.Body
@@ -128,7 +129,7 @@ func (b PutDraft) apply(d *making) error {
 	return nil
 }
 
-// trial is the state that a draft's change would make of this one.
+// dryRun applies a draft's change to a copy of the working state, and returns the copy.
 func (d *making) trial(body Body) (*policy.State, error) {
 	c := *d.change
 	c.IfMatch = nil
@@ -137,7 +138,7 @@ func (d *making) trial(body Body) (*policy.State, error) {
 	return t.State, err
 }
 
-// matchDraft is match for what is in a draft.
+// checkDraftIfMatch is like checkIfMatch for the version of a draft's content.
 func (d *making) matchDraft(v policy.Draft) error {
 	return d.match("what is in the draft "+v.ID, v.Version)
 }
@@ -197,7 +198,8 @@ func (b PublishDraft) apply(d *making) error {
 	return nil
 }
 
-// publishable is an open draft with its change and the state that this would make, unless something is against it.
+// publishableDraft returns an open draft, its change and the state that publishing it would produce, or an error if it
+// cannot be published.
 func (d *making) publishable(id string) (v policy.Draft, body Body, after *policy.State, err error) {
 	if v, err = d.openDraft(id); err != nil {
 		return
@@ -220,7 +222,7 @@ func (d *making) publishable(id string) (v policy.Draft, body Body, after *polic
 	return
 }
 
-// ofDraft says of a refusal which draft's change it is about.
+// draftError rewords a rejection to name the draft whose change no longer applies.
 func ofDraft(v policy.Draft, err error) error {
 	var e *policy.Error
 	if !errors.As(err, &e) {
@@ -229,7 +231,7 @@ func ofDraft(v policy.Draft, err error) error {
 	return e.WithSummary(message.Sprintf("draft %s no longer applies: %s", v.ID, e.Summary()))
 }
 
-// untouched refuses a draft when somebody has changed what it changes since it was made.
+// checkDraftConflicts rejects a draft if a later revision changed any object that the draft changes.
 func (d *making) untouched(v policy.Draft, after *policy.State) error {
 	if v.Base == d.base.Revision {
 		return nil
@@ -272,7 +274,7 @@ func (b CloseDraft) apply(d *making) error {
 	return nil
 }
 
-// closeDraft keeps what became of a draft, and forgets the oldest of such.
+// closeDraft stores a closed draft, ends its canary, and deletes the oldest closed drafts beyond policy.MaxClosed.
 func (d *making) closeDraft(v policy.Draft) {
 	if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
 		c := *v.Canary
@@ -298,6 +300,7 @@ func (d *making) closeDraft(v policy.Draft) {
 	}
 }
 
+// otherPeople returns "1 other person" or "n other people".
 func others(n int) message.Text {
 	if n == 1 {
 		return message.Sprintf("1 other person")
@@ -305,8 +308,8 @@ func others(n int) message.Text {
 	return message.Sprintf("%d other people", n)
 }
 
-// reviewed refuses a change of objects that a rule wants others to approve, unless it comes from a draft that they have.
-// The rules are those of before the change; a rule that changes, or goes, covers itself.
+// checkReviewed rejects a change that a review rule covers, unless it comes from a draft with enough approvals. The
+// rules from before the change apply, and every rule covers changes to itself.
 func (d *making) reviewed() error {
 	if d.base.Revision == d.Revision {
 		return nil
@@ -314,13 +317,13 @@ func (d *making) reviewed() error {
 	return d.mayBecome(d.State, d.approved)
 }
 
-// mayBecome is reviewed for a state that a draft, or nil, would make.
+// checkApprovals is like checkReviewed for a given resulting state and draft. The draft may be nil.
 func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 	if d.base.ReviewRules.Len() == 0 {
 		return nil
 	}
 	list, omitted := edits(d.base, after)
-	kinds := map[string]string{} // with an object of each
+	kinds := map[string]string{} // one changed object of each kind
 	rules := map[string]bool{}
 	for _, e := range list {
 		kind, name, _ := strings.Cut(e.Object, "/")
@@ -353,7 +356,7 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 			continue
 		}
 		if covered == "" {
-			covered = fmt.Sprintf("%d objects", omitted) // more than is looked at: some may be of its kinds
+			covered = fmt.Sprintf("%d objects", omitted) // too many to list, so some may be of the rule's kinds
 		}
 		var have []string
 		if approved != nil {
@@ -378,7 +381,7 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 	return nil
 }
 
-// checkReviewRules refuses a rule, new or another than before, that wants more approvals than there are others to give them.
+// checkReviewRules rejects a new or changed review rule that requires more approvals than there are other editors.
 func (d *making) checkReviewRules() error {
 	n, known := d.Editors()
 	for name, o := range d.ReviewRules.All {

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// drafted makes a draft of changes.
+// createDraft creates a draft of a batch of changes, and returns its ID.
 func (m *machine) drafted(actor string, bodies ...Body) string {
 	m.t.Helper()
 	var b Batch
@@ -18,6 +18,7 @@ func (m *machine) drafted(actor string, bodies ...Body) string {
 	return m.accepted(Change{Actor: actor, Body: PutDraft{Title: "a change", Body: encoded(m.t, b)}}).Made
 }
 
+// mustEncodeBody is like EncodeBody, but fails the test on an error.
 func encoded(t fataler, b Body) []byte {
 	t.Helper()
 	data, err := EncodeBody(b)
@@ -27,6 +28,7 @@ func encoded(t fataler, b Body) []byte {
 	return data
 }
 
+// putRegion returns a change that puts a region at a latitude.
 func region(name string, lat float64) PutObject {
 	return PutObject{Config: policy.Config{Regions: []policy.Region{{Name: name, Place: &policy.Place{Lat: of(lat), Lon: of(1.0)}}}}}
 }
@@ -45,7 +47,7 @@ func TestDraftIsPublishedWhole(t *testing.T) {
 	}
 	m.refuse(policy.Conflict, "was published", PublishDraft{id})
 	m.refuse(policy.NotFound, "no draft", CloseDraft{"d999"})
-	// What can never be is told when the draft is made.
+	// A change that cannot apply is rejected when the draft is created.
 	m.refuse(policy.NotFound, "no zone other.example", PutDraft{Title: "x", Body: encoded(t, Batch{[]Part{{Body: DeleteZone{name("other.example")}}}})})
 	m.refuse(policy.Invalid, "draft's content", PutDraft{Title: "x", Body: []byte("x")})
 	m.refuse(policy.Invalid, "draft's content", PutDraft{Title: "x", Body: encoded(t, DeleteToken{"t"})})
@@ -58,7 +60,7 @@ func TestDraftIsPublishedWhole(t *testing.T) {
 	}
 }
 
-// Nobody's change is overwritten by a draft that did not know it; changes of other objects do not matter.
+// A draft cannot overwrite a later change to the same object. Changes to other objects do not matter.
 func TestDraftIsStale(t *testing.T) {
 	m := started(t).level(policy.FeatureReview).people()
 	m.ok(region("sa", 1))
@@ -72,7 +74,7 @@ func TestDraftIsStale(t *testing.T) {
 	m.ok(PublishDraft{other})
 }
 
-// people are those who make and review drafts here.
+// withEditors adds the editor tokens that create and review drafts in these tests.
 func (m *machine) people() *machine {
 	m.s = m.s.Clone()
 	for _, id := range []string{"test", "anna", "bert", "cleo"} {
@@ -81,7 +83,7 @@ func (m *machine) people() *machine {
 	return m
 }
 
-// on makes sure that there is a node which is not part of the canary.
+// withSpareNode adds a node that is not part of the canary to m, and returns b.
 func (b StartCanary) on(m *machine) StartCanary {
 	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
 	return b
@@ -96,7 +98,7 @@ func TestFourEyes(t *testing.T) {
 		PutConfig{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four-eyes", Kinds: []string{"place"}}}}, Merge: true}} {
 		m.refuse(policy.Unsafe, `review rule "four-eyes" requires 1 other person to approve`, b)
 	}
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain}) // an emergency waits for nobody
+	m.ok(PutControl{Target: "region/us", Action: policy.Drain}) // controls never need review
 	m.ok(PutObject{Config: policy.Config{Providers: []policy.Provider{{Name: "aws", DownWhen: 70}}}})
 
 	id := m.drafted("anna", region("sa", 1))
@@ -108,13 +110,13 @@ func TestFourEyes(t *testing.T) {
 	m.accepted(Change{Actor: "cleo", Body: ReviewDraft{ID: id, Approve: true}})
 	m.refused(policy.Conflict, "bert rejected draft", Change{Actor: "anna", Body: PublishDraft{id}})
 	m.accepted(Change{Actor: "anna", Body: PutDraft{ID: id, Title: "mended", Body: encoded(t, Batch{[]Part{{Body: region("sa", 2)}}})}})
-	m.refused(policy.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: PublishDraft{id}}) // what was said was said of something else
+	m.refused(policy.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: PublishDraft{id}}) // the reviews were of the old content
 	v, _ := m.s.Drafts.Get(id)
 	m.refused(policy.Stale, "what is in the draft", Change{Actor: "bert", IfMatch: of(v.Version - 1), Body: ReviewDraft{ID: id, Approve: true}})
 	m.accepted(Change{Actor: "bert", IfMatch: of(v.Version), Body: ReviewDraft{ID: id, Approve: true}})
 	gone := m.s
 	m.s = m.s.Clone()
-	m.s.Tokens.Delete("bert") // who was thrown out counts no more
+	m.s.Tokens.Delete("bert") // a revoked reviewer's approval no longer counts
 	m.refused(policy.Unsafe, "valid approvals so far: 0", Change{Actor: "anna", Body: PublishDraft{id}})
 	m.s = gone
 	m.accepted(Change{Actor: "anna", Body: PublishDraft{id}})
@@ -154,7 +156,7 @@ func TestCanary(t *testing.T) {
 	if b, ok := new(Trial).Canary(m.s, v(), m.s.Clock+int64(minute)).(PublishDraft); !ok {
 		t.Fatalf("%+v when its time is over", b)
 	}
-	// Each condition ends it, and takes the draft back from the node.
+	// Each abort condition ends the canary, and the node stops serving the draft.
 	m.ok(PutSignal{Name: "slo", Status: policy.Down, MaxAge: policy.Duration(time.Hour)})
 	end, ok := new(Trial).Canary(m.s, v(), m.s.Clock).(EndCanary)
 	if !ok || !strings.Contains(end.Problem, "the signal slo is down") {

@@ -13,20 +13,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// StartDrill makes a run of a plan: for an operator now, or because its schedule says so (Due).
+// StartDrill starts a run of a drill plan, for an operator or on the plan's schedule.
 type StartDrill struct {
 	Plan     string `json:"plan"`
 	Practice bool   `json:"practice,omitempty"`
-	Due      int64  `json:"due,omitempty"` // State's clock, jitter and all; each instant makes one run
+	Due      int64  `json:"due,omitempty"` // the scheduled time with jitter, on the state's clock; each starts one run
 }
 
-// StepDrill takes a run on, if it is still where whoever proposes this saw it. What becomes of it is worked out here.
+// StepDrill advances a drill run if its sequence number is still Seq. Apply computes the transition itself.
 type StepDrill struct {
 	ID  string `json:"id"`
 	Seq uint64 `json:"seq"`
 }
 
-// SettleDrill brings in what a step waited for from outside.
+// SettleDrill records the result that a drill step was waiting for: preflight checks, the TTL window or a webhook's
+// response.
 type SettleDrill struct {
 	ID      string              `json:"id"`
 	Step    int                 `json:"step"`
@@ -37,27 +38,27 @@ type SettleDrill struct {
 	Problem string              `json:"problem,omitempty"`
 }
 
-// ApproveDrill lets the steps that wait for it go on.
+// ApproveDrill approves the steps of a drill run that wait for approval.
 type ApproveDrill struct {
 	ID string `json:"id"`
 }
 
-// AbortDrill ends a run, whatever it is at.
+// AbortDrill ends a drill run in any phase.
 type AbortDrill struct {
 	ID string `json:"id"`
 }
 
-// NoteSchedules sets from when on the schedules of plans count, and forgets those of plans that are gone.
+// NoteSchedules starts the schedules of drill plans at the current time, and drops the schedules of deleted plans.
 type NoteSchedules struct {
-	Plans []string `json:"plans,omitempty"` // that have none yet
+	Plans []string `json:"plans,omitempty"` // plans whose schedule has not started yet
 }
 
-// PutReport keeps a report.
+// PutReport stores the report of a drill or a failover.
 type PutReport struct {
 	Report policy.EvacuationReport `json:"report"`
 }
 
-// drillShown is what the audit keeps of a run: not each step, which its report has.
+// auditedDrill is a drill run as the audit log shows it. It omits the steps, which are in the run's report.
 type drillShown struct {
 	ID       string         `json:"id"`
 	Plan     string         `json:"plan"`
@@ -70,7 +71,7 @@ type drillShown struct {
 	Why      *policy.Reason `json:"why,omitempty"`
 }
 
-// missedAfter is how late a scheduled run may begin.
+// missedAfter is how late a scheduled run may start before it counts as missed.
 const missedAfter = int64(10 * time.Minute)
 
 func (b StartDrill) apply(d *making) error {
@@ -126,6 +127,7 @@ func (b StartDrill) apply(d *making) error {
 	return nil
 }
 
+// unfinishedDrills returns the number of drill runs that have not ended.
 func (d *making) waiting() (n int) {
 	for _, r := range d.Drills.All {
 		if !r.Over() {
@@ -153,7 +155,7 @@ func (b StepDrill) apply(d *making) error {
 	return d.move(r, move)
 }
 
-// drillRun is a run that is not over.
+// activeDrill returns the run with the given ID, or an error if it does not exist or has ended.
 func (d *making) drillRun(id string) (policy.Drill, error) {
 	r, ok := d.Drills.Get(id)
 	switch {
@@ -165,7 +167,8 @@ func (d *making) drillRun(id string) (policy.Drill, error) {
 	return r, nil
 }
 
-// move brings in what became of a run, with its controls.
+// applyDrillTransition stores a run's transition, and creates and lifts its controls. If a control is rejected, it
+// fails that step instead.
 func (d *making) move(was policy.Drill, m drill.Move) error {
 	before := d.Clone()
 	if label, ok := strings.CutPrefix(d.change.Actor, "node/"); ok {
@@ -194,7 +197,7 @@ func (d *making) move(was policy.Drill, m drill.Move) error {
 	}
 	for _, back := range m.Back {
 		if c, ok := d.Controls.Get(back.Control); ok {
-			if err := d.goBack(c, back.Over); err != nil { // at once, then: nothing of a drill stays for want of a way back
+			if err := d.goBack(c, back.Over); err != nil { // lift it at once: a drill's control must never stay behind
 				d.Controls.Delete(c.ID)
 			}
 		}
@@ -210,7 +213,7 @@ func (d *making) move(was policy.Drill, m drill.Move) error {
 	return nil
 }
 
-// pruneDrills forgets the oldest runs that are over.
+// pruneDrills deletes the oldest finished runs beyond policy.MaxDrillRuns.
 func (d *making) pruneDrills() {
 	var over []policy.Drill
 	for _, r := range d.Drills.All {
@@ -326,7 +329,8 @@ func (b PutReport) apply(d *making) error {
 	return nil
 }
 
-// Undrilled is the state without what drills do whose hard end is past: what a node answers by when it does not hear of their end.
+// Undrilled returns s without the drill controls that have outlived their time limit and policy.DrillGrace. A node
+// serves this state if it does not learn that the drill ended.
 func Undrilled(s *policy.State, now int64) *policy.State {
 	var late []string
 	for id, c := range s.Controls.All {
@@ -344,7 +348,8 @@ func Undrilled(s *policy.State, now int64) *policy.State {
 	return next
 }
 
-// DrillEnds is when a node stops by itself doing what a drill has it do, the earliest after a time; 0 when there is none.
+// DrillEnds returns the earliest time after now at which a node abandons a running drill on its own, or 0 if there is
+// none.
 func DrillEnds(s *policy.State, now int64) (at int64) {
 	for _, r := range s.Drills.All {
 		if end := r.ExpiresAt + int64(policy.DrillGrace); !r.Over() && end > now && (at == 0 || end < at) {

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/drill"
 )
 
-// TestDrillReportNames: a run that is over still knows the controls it had, so that its report says what the nodes told of them.
+// A finished run keeps the IDs of its controls, so that its report can include the nodes' records of their departures.
 func TestDrillReportNames(t *testing.T) {
 	for name, end := range map[string]func(y *drillYard, id string){
 		"done":    func(y *drillYard, _ string) { y.forward(5 * time.Minute) },

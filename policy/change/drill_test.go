@@ -13,14 +13,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy/drill"
 )
 
-// drillYard is a cluster with drill plans whose leader is this: it holds nothing between two looks, so each may be another's.
+// drillCluster is a test cluster that also plays the leader's part in drills. It keeps no memory between rounds, so
+// each round could be another leader's.
 type drillYard struct {
 	*machine
 	now   int64
-	world func(r policy.Drill, a drill.Ask) (SettleDrill, bool) // nil: all goes well at once
-	calls map[string]int                                        // webhooks by key
+	world func(r policy.Drill, a drill.Ask) (SettleDrill, bool) // supplies step results; if nil, all succeed at once
+	calls map[string]int                                        // number of webhook calls by key
 }
 
+// newDrillCluster returns a drillCluster with the plans, in which all endpoints are up.
 func yard(t fataler, plans ...policy.DrillPlan) *drillYard {
 	t.Helper()
 	y := &drillYard{machine: started(t).level(policy.FeatureDrill), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano(), calls: map[string]int{}}
@@ -31,12 +33,13 @@ func yard(t fataler, plans ...policy.DrillPlan) *drillYard {
 	return y
 }
 
-// at makes a change at the yard's time.
+// applyNow applies a change at the cluster's current time, and requires it to be accepted.
 func (y *drillYard) at(b Body) policy.Outcome {
 	y.t.Helper()
 	return y.accepted(Change{Actor: "op", Reason: "because", Clock: y.now, Body: b})
 }
 
+// setVerdicts sets the status of all endpoints of the pools.
 func (y *drillYard) verdicts(status policy.Status, pools ...string) {
 	y.t.Helper()
 	var edges []policy.Edge
@@ -51,7 +54,7 @@ func (y *drillYard) verdicts(status policy.Status, pools ...string) {
 func (y *drillYard) up(pools ...string)   { y.verdicts(policy.Up, pools...) }
 func (y *drillYard) down(pools ...string) { y.verdicts(policy.Down, pools...) }
 
-// lead does what a leader does in one look.
+// leaderRound does one round of the leader's drill duties.
 func (y *drillYard) lead() {
 	y.t.Helper()
 	var fresh []string
@@ -90,6 +93,7 @@ func (y *drillYard) lead() {
 	y.sound()
 }
 
+// answerStep commits the result of a waiting step, and reports whether there was one.
 func (y *drillYard) settle(r policy.Drill, a drill.Ask) bool {
 	y.t.Helper()
 	out := SettleDrill{ID: r.ID, Step: a.Step, Until: y.now + int64(31*time.Second), Code: 200}
@@ -106,7 +110,7 @@ func (y *drillYard) settle(r policy.Drill, a drill.Ask) bool {
 	return true
 }
 
-// sound wants no control of a drill that is over, and not two drills at once.
+// checkInvariants fails the test if a finished drill has left any effect, or two drills act at once.
 func (y *drillYard) sound() {
 	y.t.Helper()
 	for id, c := range y.s.Controls.All {
@@ -128,7 +132,7 @@ func (y *drillYard) sound() {
 	}
 }
 
-// forward leads through a time, in steps of a second.
+// advance advances the clock by d, with one leader round per second.
 func (y *drillYard) forward(d time.Duration) {
 	y.t.Helper()
 	for end := y.now + int64(d); y.now < end; y.now += int64(time.Second) {
@@ -141,6 +145,7 @@ func (y *drillYard) start(plan string) string {
 	return y.at(StartDrill{Plan: plan}).Made
 }
 
+// run returns the drill run with the given ID.
 func (y *drillYard) run(id string) policy.Drill {
 	y.t.Helper()
 	r, ok := y.s.Drills.Get(id)
@@ -150,6 +155,7 @@ func (y *drillYard) run(id string) policy.Drill {
 	return r
 }
 
+// wantEnded returns a run after checking that it ended with the given phase and code.
 func (y *drillYard) ended(id, phase, code string) policy.Drill {
 	y.t.Helper()
 	r := y.run(id)
@@ -218,7 +224,7 @@ func TestDrillIsStoppedBeforeItHurts(t *testing.T) {
 	}
 }
 
-// What ends a run takes back all that it does, by the same change.
+// The change that ends a run also undoes all its effects.
 func TestDrillYields(t *testing.T) {
 	withAbort := evacuateUS
 	withAbort.AbortWhen = []string{"down:pool/us"}
@@ -261,7 +267,7 @@ var slowly = policy.DrillPlan{
 	Ramp: &policy.RampPlan{Steps: []int{60, 20, 0}, Every: policy.Duration(10 * time.Second), PauseWhen: []string{"signal:slo"}},
 }
 
-// expire is what the leader does beside drills: it takes ramps on.
+// advanceRamps advances the ramps that are due, as the leader does alongside drills.
 func (y *drillYard) expire() {
 	y.t.Helper()
 	for _, c := range y.s.Controls.All {
@@ -272,7 +278,7 @@ func (y *drillYard) expire() {
 	}
 }
 
-// A drill that goes in steps is drained when its last is made, and over when it is all back.
+// A gradual drill has drained after its last ramp step, and ends when all traffic is back.
 func TestDrillInSteps(t *testing.T) {
 	y := yard(t, slowly)
 	y.at(PutSignal{Name: "slo", Status: policy.Up, MaxAge: policy.Duration(time.Hour)})
@@ -322,7 +328,7 @@ func TestDrillInSteps(t *testing.T) {
 	}
 }
 
-// What yields while it comes or goes in steps is back at once.
+// A drill that is aborted during a ramp restores traffic at once.
 func TestDrillInStepsYields(t *testing.T) {
 	for name, tc := range map[string]struct {
 		after int // seconds
@@ -349,7 +355,7 @@ func TestDrillInStepsYields(t *testing.T) {
 	}
 }
 
-// What two leaders propose of the same step is done once.
+// A step that two leaders propose is applied once.
 func TestDrillStepOnce(t *testing.T) {
 	y := yard(t, evacuateUS)
 	id := y.start("away")
@@ -400,7 +406,7 @@ func TestDrillPractice(t *testing.T) {
 	}
 }
 
-// Clients may keep an answer for 30 s, or for the least of a range once the plan has lowered it.
+// Clients can cache an answer for 30 s, or for the minimum of a TTL range once the plan has lowered it.
 func TestPreflightOfRecoveryTimes(t *testing.T) {
 	never := false
 	for rto, warns := range map[time.Duration][2]bool{ // with a fixed TTL, and with one that is not lowered
@@ -424,7 +430,7 @@ func TestPreflightOfRecoveryTimes(t *testing.T) {
 	}
 }
 
-// What preflight finds is kept in State: while there are nodes of the earlier version it is what they find.
+// Preflight results are stored in the state, so at an older feature level they must match those of the older version.
 func TestPreflightBesideEarlierVersions(t *testing.T) {
 	p := evacuateUS
 	p.RTO = policy.Duration(10 * time.Second)
@@ -436,7 +442,7 @@ func TestPreflightBesideEarlierVersions(t *testing.T) {
 	}
 }
 
-// A runbook goes through its steps, in order and in parallel; a webhook is settled once, and what a step does is restored by name.
+// A runbook runs its steps in order and in parallel, calls each webhook once, and restores a step by name.
 func TestDrillRunbook(t *testing.T) {
 	p := policy.DrillPlan{Name: "failover", Steps: []policy.DrillStep{
 		{Name: "ask", Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/ready"}},
@@ -474,7 +480,7 @@ func TestDrillRunbook(t *testing.T) {
 	}
 }
 
-// A step that a safety rule refuses fails the run, and nothing of it stays.
+// A step that a safety rule rejects fails the run, and leaves no effect.
 func TestDrillRefusedStep(t *testing.T) {
 	p := policy.DrillPlan{Name: "two", Steps: []policy.DrillStep{{Name: "one", Drain: []string{"region/us"}}, {Name: "hold", Wait: policy.Duration(time.Minute)}, {Name: "more", Drain: []string{"region/eu"}}}}
 	y := yard(t, p)
@@ -491,8 +497,8 @@ func TestDrillRefusedStep(t *testing.T) {
 	}
 }
 
-// A weekly drill for a year: each week it runs, is skipped with a reason, or is aborted, and is never run twice; through
-// leaders that change at each look, blocked windows, failures before and in the middle, and hours without a leader.
+// A weekly drill runs for a year, with a new leader in each round, blocked windows, failures before and during runs,
+// and hours without a leader. Each week it completes, is skipped with a reason or is aborted, and it never runs twice.
 func TestDrillYear(t *testing.T) {
 	p := policy.DrillPlan{
 		Name: "weekly", Evacuate: []string{"region/us"}, Hold: policy.Duration(15 * time.Minute),
@@ -501,7 +507,7 @@ func TestDrillYear(t *testing.T) {
 	}
 	y := yard(t, p)
 	end := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
-	want := map[string]string{} // by the day that it is due
+	want := map[string]string{} // by due date
 	failed := false
 	for y.now < end {
 		at := time.Unix(0, y.now).UTC()
@@ -512,7 +518,7 @@ func TestDrillYear(t *testing.T) {
 		if at.Weekday() == time.Tuesday {
 			blocked, _ := drill.Windows(&p, time.Date(at.Year(), at.Month(), at.Day(), 9, 15, 0, 0, time.UTC).UnixNano())
 			switch {
-			case week%13 == 6: // nobody leads all morning
+			case week%13 == 6: // no leader all morning
 				want[day] = policy.DrillSkipped + " " + drill.CodeMissed
 				leaderless = at.Hour() >= 8 && at.Hour() < 12
 			case blocked != "":
@@ -523,7 +529,7 @@ func TestDrillYear(t *testing.T) {
 					y.down("eu")
 					failed = true
 				}
-			case week%7 == 3: // ap fails while it holds
+			case week%7 == 3: // ap fails during the hold
 				want[day] = policy.DrillAborted + " " + drill.CodeFailure
 				for _, r := range y.s.Drills.All {
 					if r.Phase == policy.DrillHolding && !failed {
@@ -571,7 +577,7 @@ func TestDrillYear(t *testing.T) {
 	}
 }
 
-// Whatever happens, in whatever order: a drill ends, at the latest at its hard end, and nothing that it does is left.
+// After any sequence of events, a drill ends by its time limit and leaves no effect.
 func TestDrillAlwaysEnds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		steps := policy.DrillPlan{Name: "steps", Expires: policy.Duration(10 * time.Minute), Steps: []policy.DrillStep{
@@ -626,7 +632,7 @@ func TestDrillAlwaysEnds(t *testing.T) {
 		for range rapid.IntRange(1, 40).Draw(t, "acts") {
 			act[rapid.SampledFrom(names).Draw(t, "act")]()
 			y.sound()
-			for id, c := range y.s.Controls.All { // a node alone stops by then
+			for id, c := range y.s.Controls.All { // an isolated node stops at that time
 				if r, ok := y.s.Drills.Get(c.Drill); ok && c.Source == policy.ByDrill && c.ExpiresAt != r.ExpiresAt {
 					t.Fatalf("the control %s ends at another time than its drill", id)
 				}
@@ -652,7 +658,7 @@ func TestDrillAlwaysEnds(t *testing.T) {
 	})
 }
 
-// What is kept is bounded.
+// The number of stored runs is bounded.
 func TestDrillsAreForgotten(t *testing.T) {
 	y := yard(t, evacuateUS)
 	first := ""

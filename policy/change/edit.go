@@ -10,24 +10,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// EditZone edits RRsets of a zone, all or nothing: first every prerequisite is
-// held against the zone as it is, then the updates are made in their order, then
-// each name that they touched is held against the rules of a whole zone.
+// EditZone edits RRsets of a zone atomically. It checks all prerequisites against the current zone, applies the updates
+// in order, and then validates each touched name by the rules for a whole zone.
 //
-// A pointer in a refusal says which one it is about: "/prerequisites/0",
-// "/updates/2". Failed prerequisites and breaches of rules are of kind Conflict,
-// what can never be right is Invalid. The stored serial changes only when an update
-// replaces the SOA. A zone with an Edition is served with that serial instead.
+// A pointer in a rejection identifies the item: "/prerequisites/0", "/updates/2". Failed prerequisites and broken zone
+// rules have the kind Conflict, and malformed edits Invalid. The stored serial changes only when an update replaces the
+// SOA. A zone with a managed serial (policy.Edition) is served with that serial instead.
 //
-// The time it takes grows with the edit and with the number of services and endpoints, not with the zone.
+// Its cost grows with the edit and with the number of services and endpoints, but not with the zone.
 type EditZone struct {
 	Zone          policy.Name    `json:"zone"`
 	Prerequisites []Prerequisite `json:"prerequisites,omitempty"`
 	Updates       []Update       `json:"updates,omitempty"`
 }
 
-// Require is what a Prerequisite asks for: the five forms of RFC 2136 section
-// 2.4. They are about the zone's records; steered names are not records.
+// Require is the kind of a Prerequisite: one of the five forms of RFC 2136 section 2.4. They test the zone's records,
+// and steered names do not count as records.
 type Require string
 
 // The prerequisites, with their sections and with the RCODE that a DNS UPDATE gets when they fail.
@@ -39,38 +37,39 @@ const (
 	NameNotInUse Require = "nameNotInUse" // 2.4.5, YXDOMAIN
 )
 
-// Prerequisite is what must be so for an edit to be made.
+// Prerequisite is a condition that a zone must meet for an edit to be applied.
 type Prerequisite struct {
 	Require Require     `json:"require"`
 	Name    policy.Name `json:"name"`
-	Type    uint16      `json:"type,omitempty"` // of RRsetExists, RRsetEquals and RRsetAbsent
-	Data    [][]byte    `json:"data,omitempty"` // of RRsetEquals
+	Type    uint16      `json:"type,omitempty"` // for RRsetExists, RRsetEquals and RRsetAbsent
+	Data    [][]byte    `json:"data,omitempty"` // for RRsetEquals
 }
 
-// Op is what an Update does: those of RFC 2136 section 2.5, and Replace.
+// Op is the operation of an Update: one of RFC 2136 section 2.5, or Replace.
 type Op string
 
-// The updates. What is not there is deleted without complaint.
+// The update operations. Deleting something that does not exist is not an error.
 const (
-	// Add puts records into an RRset, whose TTL becomes that of the update (2.5.1). Of SOA,
-	// CNAME and DNAME a name has one, which it replaces.
+	// Add adds records to an RRset and sets its TTL (2.5.1). A name has only one SOA, CNAME or DNAME, so Add replaces
+	// those.
 	Add           Op = "add"
-	Replace       Op = "replace"       // an RRset, there already or not
+	Replace       Op = "replace"       // sets an RRset, whether or not it exists
 	DeleteRRset   Op = "deleteRRset"   // 2.5.2
 	DeleteName    Op = "deleteName"    // 2.5.3: every RRset of the name, at the apex all but SOA and NS
 	DeleteRecords Op = "deleteRecords" // 2.5.4, by their data; the TTL does not matter
 )
 
-// Update is one edit.
+// Update is one operation of an [EditZone].
 type Update struct {
 	Op   Op          `json:"op"`
 	Name policy.Name `json:"name"`
-	Type uint16      `json:"type,omitempty"` // not of DeleteName
-	TTL  uint32      `json:"ttl,omitempty"`  // seconds; of Add and Replace
-	Data [][]byte    `json:"data,omitempty"` // uncompressed RDATA; of Add, Replace and DeleteRecords
+	Type uint16      `json:"type,omitempty"` // not for DeleteName
+	TTL  uint32      `json:"ttl,omitempty"`  // seconds; for Add and Replace
+	Data [][]byte    `json:"data,omitempty"` // uncompressed RDATA; for Add, Replace and DeleteRecords
 }
 
-// Check finds what is wrong with an edit whatever the zone holds. RDATA is taken to be right for its type.
+// Check returns the problems of an edit that do not depend on the zone's content. It assumes that RDATA is valid for
+// its type.
 func (b EditZone) Check() policy.Problems {
 	var p policy.Problems
 	for i, q := range b.Prerequisites {
@@ -107,7 +106,8 @@ func (b EditZone) Check() policy.Problems {
 	return p
 }
 
-// shape checks what prerequisites and updates have in common. typ is nil where no type is wanted.
+// checkFields validates the fields that prerequisites and updates share. typ is nil if no type is expected, and
+// wantData says whether records are.
 func (b EditZone) shape(p *policy.Problems, at string, name policy.Name, typ *uint16, data [][]byte, wanted bool) {
 	if !name.Valid() || !name.Under(b.Zone) {
 		p.Add(at+"/name", "%s is not in the zone %s", name, b.Zone)
@@ -130,7 +130,8 @@ func (b EditZone) shape(p *policy.Problems, at string, name policy.Name, typ *ui
 	}
 }
 
-// noType refuses a type where the whole name is meant: whoever gave one meant less.
+// checkNoType rejects a type on an operation that covers the whole name, because the caller evidently meant something
+// narrower.
 func noType(p *policy.Problems, at string, typ uint16) {
 	if typ != 0 {
 		p.Add(at+"/type", "a type is not allowed here: this applies to every type at the name")
@@ -158,7 +159,7 @@ func (b EditZone) apply(d *making) error {
 		return policy.NewError(policy.Conflict, message.Sprintf("zone %s does not meet the prerequisites; nothing was changed", b.Zone), failed...)
 	}
 	z := old.Copy()
-	last := map[policy.Name]int{} // the last update of each name
+	last := map[policy.Name]int{} // index of the last update of each name
 	for i, u := range b.Updates {
 		last[u.Name] = i
 		if err := u.make(z); err != nil {
@@ -176,7 +177,8 @@ func (b EditZone) apply(d *making) error {
 	return d.putEdited(z)
 }
 
-// edited refuses an edited zone that could not have been put as a whole.
+// validateEditedZone rejects an edited zone that PutZone would reject. It checks only the names in last, which maps
+// each to the update to blame.
 func (d *making) edited(old, z *policy.Zone, last map[policy.Name]int) error {
 	refusal := policy.Errorf(policy.Conflict, "this would make zone %s invalid; nothing was changed", z.Name)
 	add := func(name policy.Name, t message.Text) {

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// rdata is the records of a type, in the text of a master file.
+// rdata parses records of one type from master-file text.
 func rdata(t *testing.T, typ uint16, texts ...string) (data [][]byte) {
 	t.Helper()
 	for _, text := range texts {
@@ -22,7 +22,7 @@ func rdata(t *testing.T, typ uint16, texts ...string) (data [][]byte) {
 	return data
 }
 
-// edited has example.com with some records, and www.example.com steered.
+// withRecords returns a cluster with some records in example.com, and www.example.com steered.
 func edited(t *testing.T) *machine {
 	m := started(t)
 	text := `$TTL 300
@@ -46,12 +46,13 @@ d DNAME example.net.
 	return m
 }
 
+// zone returns the current zone example.com.
 func (m *machine) zone() *policy.Zone {
 	z, _ := m.s.Zones.Get(name("example.com").Key())
 	return z
 }
 
-// records is an RRset as text: "300 10 mx1.example.net. | 20 mx2.example.net."
+// records returns an RRset as text: "300 10 mx1.example.net. | 20 mx2.example.net."
 func (m *machine) records(owner string, typ uint16) string {
 	o := m.zone().Owner(name(owner))
 	if o == nil {
@@ -122,7 +123,7 @@ func TestPrerequisites(t *testing.T) {
 	mx := func(texts ...string) [][]byte { return rdata(t, policy.TypeMX, texts...) }
 	for _, c := range []struct {
 		q    Prerequisite
-		want string // "": it holds
+		want string // "" if the prerequisite holds
 	}{
 		{Prerequisite{RRsetExists, name("mail.example.com"), policy.TypeMX, nil}, ""},
 		{Prerequisite{RRsetExists, name("mail.example.com"), policy.TypeA, nil}, "mail.example.com has no A records"},
@@ -149,7 +150,7 @@ func TestPrerequisites(t *testing.T) {
 			t.Errorf("%+v: %+v, want %s", c.q, o.Refused.Problems, c.want)
 		}
 	}
-	// Every one that fails is told.
+	// Every failed prerequisite is reported.
 	m := edited(t)
 	o := m.refuse(policy.Conflict, "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{NameInUse, name("x.example.com"), 0, nil}, {NameInUse, name("example.com"), 0, nil}, {NameInUse, name("y.example.com"), 0, nil}}})
 	if p := o.Refused.Problems; len(p) != 2 || p[0].Pointer != "/prerequisites/0" || p[1].Pointer != "/prerequisites/2" {
@@ -157,7 +158,7 @@ func TestPrerequisites(t *testing.T) {
 	}
 }
 
-// TestEditIsHeldToTheRulesOfAWholeZone: what no zone may have, no edit may make.
+// An edit cannot produce a zone that PutZone would reject.
 func TestEditIsHeldToTheRulesOfAWholeZone(t *testing.T) {
 	a := rdata(t, policy.TypeA, "192.0.2.9")
 	cname := rdata(t, policy.TypeCNAME, "x.")
@@ -204,7 +205,7 @@ func TestEditIsHeldToTheRulesOfAWholeZone(t *testing.T) {
 	m.ok(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), policy.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
 }
 
-// TestEditKeepsFlattenedAddresses: an endpoint that has its addresses from a zone's records keeps them.
+// An edit cannot remove the addresses that an endpoint flattens.
 func TestEditKeepsFlattenedAddresses(t *testing.T) {
 	m := edited(t)
 	c := *m.s.Config()
@@ -227,7 +228,7 @@ func TestEditRevisions(t *testing.T) {
 	mustEqual(t, "the state's", m.s.Revision, all+1)
 }
 
-// TestEditDoesNotGrowWithTheZone counts what an edit allocates: in a tree it is the path to one leaf.
+// An edit allocates only the path to one leaf of the zone's tree.
 func TestEditDoesNotGrowWithTheZone(t *testing.T) {
 	cost := func(n int) float64 {
 		m := newMachine(t)
@@ -248,6 +249,7 @@ func TestEditDoesNotGrowWithTheZone(t *testing.T) {
 	}
 }
 
+// largeZone returns example.com with n A records.
 func large(t fataler, n int) *policy.Zone {
 	z := zone(t, "example.com")
 	for i := range n {
@@ -258,6 +260,7 @@ func large(t fataler, n int) *policy.Zone {
 	return z
 }
 
+// hostEdit returns an edit that gives host7.example.com an address derived from i.
 func edit(i int) EditZone {
 	return EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{RRsetExists, name("host7.example.com"), policy.TypeA, nil}},
 		Updates: []Update{{Replace, name("host7.example.com"), policy.TypeA, 60, [][]byte{{192, 0, byte(i >> 8), byte(i)}}}}}

@@ -7,10 +7,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
-// RaiseSerials brings what secondaries get up to date with health and time, in all zones concerned at once.
+// RaiseSerials updates the zones that secondaries transfer after health changes or when signatures are due. It raises
+// the serials of all affected zones at once.
 type RaiseSerials struct {
-	Services []string `json:"services,omitempty"` // whose available endpoints have changed
-	All      bool     `json:"all,omitempty"`      // there are too many to list
+	Services []string `json:"services,omitempty"` // services whose available endpoints changed
+	All      bool     `json:"all,omitempty"`      // too many services changed to list them
 	SignAt   int64    `json:"signAt,omitempty"`   // Unix time, if signatures are due
 }
 
@@ -27,19 +28,21 @@ func (b RaiseSerials) apply(d *making) error {
 	return nil
 }
 
-// settleEditions raises serials. It runs after everything else that can change a zone or its keys.
+// updateSerials validates the transfer settings and raises the serials of changed zones. It runs after everything else
+// that can change a zone or its keys.
 func (d *making) settleEditions(was *policy.State) error {
 	if err := d.checkTransfers(was); err != nil {
 		return err
 	}
-	if d.Epoch != was.Epoch { // the nodes that were lost may have handed out later serials
+	if d.Epoch != was.Epoch { // the lost nodes may have served later serials
 		d.takeEditions(was, true)
 	}
 	edition.Settle(was, d.State)
 	return nil
 }
 
-// takeEditions makes each serial at least that of another state. If that state's cluster was lost, it leaps ahead.
+// mergeSerials makes each zone's serial at least that in another state. If that state's cluster was lost, the serials
+// also jump ahead of any that it may have served.
 func (d *making) takeEditions(from *policy.State, lost bool) {
 	for key, other := range from.Editions.All {
 		if lost {
@@ -53,7 +56,7 @@ func (d *making) takeEditions(from *policy.State, lost bool) {
 	}
 }
 
-// checkTransfers refuses missing keys, and catalogs that would hide a zone or its records.
+// checkTransfers rejects transfer settings with a missing TSIG key, and catalogs that would hide a zone or its records.
 func (d *making) checkTransfers(was *policy.State) error {
 	if d.ZoneTransfers.Len() == 0 {
 		return nil
@@ -73,6 +76,7 @@ func (d *making) checkTransfers(was *policy.State) error {
 	return nil
 }
 
+// checkTransfer is checkTransfers for one zone-transfer object. It also warns of a listed zone that does not exist.
 func (d *making) checkTransfer(t *policy.ZoneTransfer) error {
 	if t.Key != "" && !d.TSIGKeys.Has(t.Key.Key()) && !d.restores {
 		return policy.Errorf(policy.Invalid, "zone-transfer/%s needs the TSIG key %s; create it first: meridian tsig create %[2]s", t.Name, t.Key)

@@ -16,25 +16,27 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
+// transferOfAll returns a change that lets a secondary transfer all zones, with the other settings of t.
 func transferOfAll(t policy.ZoneTransfer) PutObject {
 	t.Name, t.Zones, t.Secondaries = "all", []policy.Name{name("*")}, append(t.Secondaries, "192.0.2.53")
 	return PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{t}}}
 }
 
-// transfer gives all zones a secondary.
+// withSecondary gives all zones a secondary.
 func (m *machine) transfer(t policy.ZoneTransfer) *machine {
 	m.ok(transferOfAll(t))
 	return m
 }
 
-// tick does what the leader does.
+// raiseSerials raises the serials of zones whose services changed since the state checked, as the leader does.
 func (m *machine) tick(checked *policy.State) {
 	m.ok(RaiseSerials{Services: edition.Stale(checked, m.s)})
 }
 
+// managedSerial returns the serial that a zone is served with.
 func (m *machine) editionSerial(zone string) uint32 { return m.s.Editions.Ref(name(zone).Key()).Serial }
 
-// transferred is what secondaries get at www.example.com.
+// transferredAnswer returns the records that secondaries get at www.example.com, as text.
 func (m *machine) transferred() string {
 	v, _ := edition.VersionOf(m.s, name("example.com"))
 	var words []string
@@ -53,6 +55,7 @@ func (m *machine) transferred() string {
 	return strings.Join(words, " ")
 }
 
+// steeredAs returns a change that adds test pools and the service www.example.com with the given YAML settings.
 func steeredAs(t fataler, service string) PutConfig {
 	c, err := document.Decode([]byte(`
 regions: [{name: us, place: {iata: IAD}}, {name: eu, place: {iata: FRA}}]
@@ -76,6 +79,7 @@ func verdictsOf(status policy.Status, checks ...string) (b RecordVerdicts) {
 	return b
 }
 
+// transferCases lists steering settings with the records that secondaries get, when healthy and when pool us is down.
 var flatServices = []struct{ service, healthy, withoutUS string }{
 	{"steer: {failover: [{pool: us}, {pool: eu}]}", "1/90", "2/90 3/90"},
 	{"steer: {weighted: [{pool: us, weight: 1000000}, {pool: eu}]}", "1/90 2/90 3/90", "2/90 3/90"},

@@ -7,16 +7,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// format is the first octet of every encoded change.
+// entryFormat is the first byte of every encoded change.
 const format = 1
 
-// Entry is a change on its way to the log. Its body is encoded by the node that the change came in at, and
-// stays as it is from there to the journal of each node; the leader only writes the clock on the envelope.
+// Entry is an encoded change on its way to the log. The node that receives the change encodes the body once, and those
+// bytes reach every node's journal unchanged. The leader only sets the clock in the header.
 type Entry struct {
 	head header
 	body []byte
 }
 
+// entryHeader is the encoded envelope of a change: the kind and version of its body, and the other fields of [Change].
 type header struct {
 	Kind     string        `json:"kind"`
 	Version  int           `json:"v"`
@@ -31,7 +32,7 @@ type header struct {
 	Syntax   Syntax        `json:"syntax,omitempty"`
 }
 
-// NewEntry encodes a change's body. It refuses what Decode could not read.
+// NewEntry encodes a change. It fails if Decode could not read the result.
 func NewEntry(c Change) (Entry, error) {
 	k, err := kindOf(c.Body)
 	if err != nil {
@@ -41,7 +42,7 @@ func NewEntry(c Change) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
-	if _, ok := k.empty().(binaryBody); !ok { // what cannot be read again would stop every node that finds it in its log
+	if _, ok := k.empty().(binaryBody); !ok { // an unreadable entry would stop every node that finds it in its log
 		if err := unmarshal(body, k.empty()); err != nil {
 			return Entry{}, policy.Errorf(policy.Invalid, "%s cannot be encoded: %v", k.name, err)
 		}
@@ -49,7 +50,7 @@ func NewEntry(c Change) (Entry, error) {
 	return Entry{header{k.name, k.version, c.Request, c.Actor, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax}, body}, nil
 }
 
-// ParseEntry reads what another node wrote with Bytes. It refuses what Decode could not read.
+// ParseEntry parses the output of [Entry.Bytes] from another node. It fails if Decode could not read it.
 func ParseEntry(b []byte) (Entry, error) {
 	e, err := open(b)
 	if err == nil {
@@ -58,16 +59,16 @@ func ParseEntry(b []byte) (Entry, error) {
 	return e, err
 }
 
-// Request is the request id of the change.
+// Request returns the change's request ID.
 func (e Entry) Request() string { return e.head.Request }
 
-// Size is how many octets the body has.
+// Size returns the length of the encoded body in bytes.
 func (e Entry) Size() int { return len(e.body) }
 
-// Bytes are what Encode gives: the format octet, the length of the header as
-// a varint, the header as JSON, then the body.
+// Bytes returns the same bytes as Encode: the format byte, the header's length as a varint, the header as JSON, then
+// the body.
 func (e Entry) Bytes() []byte {
-	head, _ := json.Marshal(e.head) // numbers and texts always encode
+	head, _ := json.Marshal(e.head) // numbers and strings always encode
 	b := make([]byte, 0, 1+binary.MaxVarintLen64+len(head)+len(e.body))
 	b = append(b, format)
 	b = binary.AppendUvarint(b, uint64(len(head)))
@@ -75,19 +76,19 @@ func (e Entry) Bytes() []byte {
 	return append(b, e.body...)
 }
 
-// Stamped is Bytes with the leader's clock.
+// Stamped is like Bytes, but sets the leader's clock in the header.
 func (e Entry) Stamped(clock int64) []byte {
 	e.head.Clock = clock
 	return e.Bytes()
 }
 
-// Bare is Bytes with an empty envelope, as EncodeBody gives them.
+// Bare is like Bytes, but with an empty envelope, as from EncodeBody.
 func (e Entry) Bare() []byte {
 	e.head = header{Kind: e.head.Kind, Version: e.head.Version}
 	return e.Bytes()
 }
 
-// Encode gives a change's bytes. It refuses what Decode could not read.
+// Encode returns the log encoding of a change. It fails if Decode could not read the result.
 func Encode(c Change) ([]byte, error) {
 	e, err := NewEntry(c)
 	if err != nil {
@@ -96,14 +97,16 @@ func Encode(c Change) ([]byte, error) {
 	return e.Bytes(), nil
 }
 
-// EncodeBody gives the bytes that a big change is staged as: an encoded change with an empty envelope.
+// EncodeBody encodes a body as a change with an empty envelope, the form used for staged writes and drafts.
 func EncodeBody(b Body) ([]byte, error) { return Encode(Change{Body: b}) }
 
+// binaryBody is a Body with its own binary encoding instead of JSON.
 type binaryBody interface {
 	MarshalBinary() ([]byte, error)
 	UnmarshalBinary([]byte) error
 }
 
+// marshalBody encodes a body without a header, in binary if it has such a form and otherwise as JSON.
 func encodeBody(b Body) ([]byte, error) {
 	if m, ok := b.(interface{ MarshalBinary() ([]byte, error) }); ok {
 		return m.MarshalBinary()
@@ -111,11 +114,12 @@ func encodeBody(b Body) ([]byte, error) {
 	return json.Marshal(b)
 }
 
-// Decode reads what Encode wrote. A format, kind or version that is not known
-// is policy.Unsupported; broken bytes are too, since they mean the same to a log: stop here.
+// Decode decodes the output of Encode. An unknown format, kind or version is a policy.Unsupported error. So are corrupt
+// bytes, since a node must stop applying its log in either case.
 func Decode(b []byte) (Change, error) { return decode(b, nil) }
 
-// decode is Decode of the kinds that only holds, or with nil of all. A body of another kind is not looked into.
+// decodeKinds is like Decode, but accepts only the kinds in the set, or all if it is nil. It does not parse a body of
+// another kind.
 func decode(b []byte, only map[string]bool) (Change, error) {
 	e, err := open(b)
 	if err != nil {
@@ -124,7 +128,7 @@ func decode(b []byte, only map[string]bool) (Change, error) {
 	return e.decode(only)
 }
 
-// open reads the envelope of an encoded change.
+// parseEnvelope splits an encoded change into its header and its undecoded body.
 func open(b []byte) (e Entry, err error) {
 	if len(b) == 0 || b[0] != format {
 		return e, policy.Errorf(policy.Unsupported, "a change in a format this version does not know; upgrade this node")
@@ -140,6 +144,7 @@ func open(b []byte) (e Entry, err error) {
 	return e, nil
 }
 
+// decode decodes the entry's body, if its kind is in only or only is nil.
 func (e Entry) decode(only map[string]bool) (Change, error) {
 	h := e.head
 	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax}

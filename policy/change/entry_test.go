@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// counting is a body that counts how often it is encoded and decoded.
+// countingBody is a body that counts how often it is encoded and decoded.
 type counting struct{ DeleteMember }
 
 var timesEncoded, timesDecoded int
@@ -22,7 +22,7 @@ func (*counting) UnmarshalJSON([]byte) error {
 	return nil
 }
 
-// TestEntryIsEncodedOnce: whoever handles a change on its way to the log, and however often it is tried.
+// A body is encoded once on its way to the log, however many nodes handle it.
 func TestEntryIsEncodedOnce(t *testing.T) {
 	defer func(was []kind) { kinds = was }(kinds)
 	kinds = append(kinds[:len(kinds):len(kinds)], kind{"counting", 1, func() Body { return new(counting) }})
@@ -31,7 +31,7 @@ func TestEntryIsEncodedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if timesEncoded != 1 || timesDecoded != 1 { // it is held to what Decode takes
+	if timesEncoded != 1 || timesDecoded != 1 { // decoded once, to check that Decode accepts it
 		t.Errorf("a new entry encodes its body %d times and decodes it %d times", timesEncoded, timesDecoded)
 	}
 	e.Bytes()
@@ -49,7 +49,7 @@ func TestEntryIsEncodedOnce(t *testing.T) {
 	}
 }
 
-// TestEntriesAreEncodedChanges: an entry's bytes are those of Encode, whichever way they come about.
+// An entry has the same bytes as Encode produces, however it was built.
 func TestEntriesAreEncodedChanges(t *testing.T) {
 	for _, c := range samples(t) {
 		want, err := Encode(c)

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// goBack takes a control back in even steps, after which it is lifted.
+// liftGradually ramps a drain or share back in even steps over the given time, after which it is lifted.
 func (d *making) goBack(c policy.Control, over policy.Duration) error {
 	switch {
 	case c.Action != policy.Drain && c.Action != policy.Share:
@@ -15,7 +15,7 @@ func (d *making) goBack(c policy.Control, over policy.Duration) error {
 	case over < 0 || over > policy.MaxRampOver:
 		return policy.Errorf(policy.Invalid, "over must be between 0 and %v, not %v", policy.MaxRampOver, over)
 	}
-	if !c.Acts() || c.Kept() >= 100 { // there is nothing to take back
+	if !c.Acts() || c.Kept() >= 100 { // the control has no effect yet
 		d.revise()
 		return d.lift(c)
 	}
@@ -34,8 +34,8 @@ func (d *making) goBack(c policy.Control, over policy.Duration) error {
 	return d.control(next)
 }
 
-// ExpireControls lifts the controls whose time is over, and takes planned ones and those on their way
-// on to where they should be, by the clock of the change.
+// ExpireControls brings all controls up to the change's clock: it lifts expired ones, starts planned ones and advances
+// ramps.
 type ExpireControls struct{}
 
 func (ExpireControls) apply(d *making) error {
@@ -48,7 +48,7 @@ func (ExpireControls) apply(d *making) error {
 		all = append(all, c)
 	}
 	ahead := d.Ahead()
-	for _, c := range all { // what ends makes room for what begins
+	for _, c := range all { // lift first, so that ending controls make starting ones safe
 		if _, over := c.Next(d.Clock, ahead); over {
 			d.revise()
 			if err := d.lift(c); err != nil {
@@ -83,7 +83,7 @@ func (ExpireControls) apply(d *making) error {
 	return nil
 }
 
-// step takes a control that is on its way as far as it should be. A step that would hurt is not made: it waits, and says why.
+// advanceRamp takes the ramp step that is due. If the step would be unsafe, the ramp waits and records why.
 func (d *making) step(c policy.Control) {
 	next, gone := d.Step(c, d.Clock)
 	if next.At(c) && !gone {
@@ -103,23 +103,24 @@ func (d *making) step(c policy.Control) {
 		r := *c.Ramp
 		c.Ramp = &r
 		c.Problem, c.Why = d.Explain(message.Coded("step-refused", "%s", err))
-		if r.At = d.Clock; c.Phase != policy.Returning { // which waits where it is, and still goes back
+		if r.At = d.Clock; c.Phase != policy.Returning { // a returning control waits but keeps its phase
 			r.Unsafe, c.Phase = true, policy.Paused
 		}
 		d.Controls.Set(c.ID, c)
 	}
 }
 
-// moves notes which change took a control on. Nodes of the version before would not.
+// markMoved records the log index at which a control last advanced. Below policy.FeatureDrill it does not, because
+// older nodes would not.
 func (d *making) moves(c *policy.Control) {
 	if d.Feature >= policy.FeatureDrill {
 		c.Moved = d.Index
 	}
 }
 
-// Overdue says whether ExpireControls would begin or end anything at a time of State's clock.
+// Overdue reports whether ExpireControls would start or end a control at the time now on the state's clock.
 func Overdue(s *policy.State, now int64) bool {
-	longest := sync.OnceValue(s.Ahead) // which looks at every service
+	longest := sync.OnceValue(s.Ahead) // Ahead visits every service
 	for _, c := range s.Controls.All {
 		var ahead policy.Duration
 		if c.Phase == policy.Planned || c.Phase == policy.Near {
@@ -132,8 +133,8 @@ func Overdue(s *policy.State, now int64) bool {
 	return false
 }
 
-// Unsteady says whether ExpireControls would take a control a step on or back, or pause it, at a time of State's
-// clock. It looks at conditions, which takes longer than Overdue; once a second is enough.
+// Unsteady reports whether ExpireControls would advance, reverse or pause a ramp at the time now on the state's clock.
+// It evaluates conditions, so it is slower than [Overdue]. Calling it once a second is enough.
 func Unsteady(s *policy.State, now int64) bool {
 	for _, c := range s.Controls.All {
 		if next, gone := s.Step(c, now); gone || !next.At(c) {

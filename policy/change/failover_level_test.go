@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// What secondaries get is part of the state, so it changes only with the feature level.
+// The records that secondaries get are part of the state, so they change only with the feature level.
 func TestSecondariesGetWaitingEndpointsFromLevel12(t *testing.T) {
 	for level, want := range map[int]string{policy.FeatureGuards: "1/90", policy.FeatureFailover: "2/90"} {
 		m := started(t).level(level).transfer(policy.ZoneTransfer{FollowHealth: true})

@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// RecordFetches brings in what the leader learned from primaries. It makes no revision and is not audited: a busy
-// primary would push the operators' changes out of the history.
+// RecordFetches records the leader's refreshes of secondary zones. It creates no revision and is not audited, because a
+// busy primary would push the operators' changes out of the history.
 type RecordFetches struct {
 	Fetches []Fetch
 }
@@ -22,15 +22,15 @@ type Fetch struct {
 	Zone    policy.Name            `json:"zone"`
 	Asked   uint64                 `json:"asked"`             // Fetched.Asked when the refresh began
 	Done    bool                   `json:"done,omitempty"`    // the refresh has ended
-	Problem string                 `json:"problem,omitempty"` // it failed
+	Problem string                 `json:"problem,omitempty"` // why the refresh failed
 	Blocked bool                   `json:"blocked,omitempty"` // it ended because of StillBlocked; from policy.FeatureGuards
-	Version *policy.FetchedVersion `json:"version,omitempty"` // it transferred the zone
+	Version *policy.FetchedVersion `json:"version,omitempty"` // set if the zone was transferred
 
 	// Records come in one or more steps. They are served once the last one arrives.
 	Sets      []byte `json:"-"`                   // for Zone.Extend if Whole, else for Zone.Patch
 	Whole     bool   `json:"whole,omitempty"`     // they replace the zone
-	Continues bool   `json:"continues,omitempty"` // earlier steps brought some
-	Sum       uint64 `json:"sum,omitempty"`       // of the finished zone
+	Continues bool   `json:"continues,omitempty"` // earlier steps brought some records
+	Sum       uint64 `json:"sum,omitempty"`       // checksum of the finished zone
 
 	// A catalog brings these instead.
 	Listed  []CatalogMember `json:"listed,omitempty"` // new or changed members
@@ -39,7 +39,7 @@ type Fetch struct {
 
 func (RecordFetches) level() int { return policy.FeatureZones }
 
-// MarshalBinary writes each step as JSON, then its record sets, both prefixed with their length.
+// MarshalBinary encodes each step as JSON followed by its RRsets, both prefixed with their length.
 func (b RecordFetches) MarshalBinary() (out []byte, _ error) {
 	for _, f := range b.Fetches {
 		head, err := json.Marshal(f)
@@ -53,7 +53,7 @@ func (b RecordFetches) MarshalBinary() (out []byte, _ error) {
 	return out, nil
 }
 
-// UnmarshalBinary reads MarshalBinary.
+// UnmarshalBinary decodes the output of MarshalBinary.
 func (b *RecordFetches) UnmarshalBinary(in []byte) error {
 	for len(in) > 0 {
 		var parts [2][]byte
@@ -86,7 +86,7 @@ func (b RecordFetches) apply(d *making) error {
 			d.finishFetch(&f, step, steered)
 			d.Arrivals.Delete(key)
 		} else if len(step.Sets) > 0 {
-			if z := d.assemble(step); z != nil { // otherwise the last step finds the wrong sum
+			if z := d.assemble(step); z != nil { // otherwise the last step finds a wrong checksum
 				d.Arrivals.Set(key, policy.Arrival{Zone: z})
 			}
 		}
@@ -96,7 +96,7 @@ func (b RecordFetches) apply(d *making) error {
 	return nil
 }
 
-// assemble returns the zone with a step's records, or nil if they do not fit.
+// assembleZone returns the zone in transfer with a step's records added, or nil if they cannot be applied.
 func (d *making) assemble(step Fetch) *policy.Zone {
 	z, _ := d.Zones.Get(step.Zone.Key())
 	if step.Continues {
@@ -119,6 +119,7 @@ func (d *making) assemble(step Fetch) *policy.Zone {
 	return z
 }
 
+// finishFetch applies the last step of a refresh, and updates the zone's status in f.
 func (d *making) finishFetch(f *policy.Fetched, step Fetch, steered steeredIn) {
 	f.Pending, f.Blocked, f.Problem = false, step.Blocked, step.Problem
 	switch {
@@ -147,7 +148,7 @@ func (d *making) finishFetch(f *policy.Fetched, step Fetch, steered steeredIn) {
 	}
 }
 
-// takeTransfer serves a finished zone, or notes in f why it cannot.
+// finishTransfer starts serving a completely transferred zone, or records in f why it cannot.
 func (d *making) takeTransfer(f *policy.Fetched, step Fetch, steered steeredIn) {
 	z := d.assemble(step)
 	if z == nil || z.Owners.Sum() != step.Sum || z.SOA() == nil {
@@ -171,7 +172,8 @@ func (d *making) takeTransfer(f *policy.Fetched, step Fetch, steered steeredIn) 
 	d.Zones.Set(f.Zone.Key(), z)
 }
 
-// StillBlocked says whether a transfer of this serial would be blocked as the last one was, and so can be skipped.
+// StillBlocked reports whether a transfer of this serial would be blocked for the same reason as the last one, and so
+// can be skipped.
 func StillBlocked(s *policy.State, f *policy.Fetched, serial uint32) bool {
 	if s.Feature < policy.FeatureGuards || !f.Blocked || f.Pending || s.Signings.Has(f.Zone.Key()) {
 		return false
@@ -186,15 +188,17 @@ func StillBlocked(s *policy.State, f *policy.Fetched, serial uint32) bool {
 	return reflect.DeepEqual(f.Why, blockedText(serial, name).Reason())
 }
 
+// blockedText explains that a signed version of a zone is not served because the zone has a steered name.
 func blockedText(serial uint32, steered policy.Name) message.Text {
 	return message.Coded("signed-and-steered", "serial %d is signed, and its signatures cannot cover the steered name %s, so it is not served; "+
 		"delete the service, or take over signing with meridian zone sign, before you publish a DS record", serial, steered)
 }
 
-// steeredIn returns a steered name that is in a zone, or would be once the zone arrives. It is "" if there is none.
+// steeredNameFunc returns a steered name that is in a zone, or would be once the zone is transferred. It returns "" if
+// there is none.
 type steeredIn func(zone policy.Name) policy.Name
 
-// steeredZones reads the services once at most, however many zones are asked about.
+// steeredNameLookup returns a steeredNameFunc that scans the services at most once, however often it is called.
 func (d *making) steeredZones() steeredIn {
 	var found map[policy.Name]policy.Name
 	return func(zone policy.Name) policy.Name {

@@ -9,8 +9,8 @@ import (
 // maxAwaiting is how many members Fetched.Awaiting lists. The others wait too, and move up as those are approved.
 const maxAwaiting = 1000
 
-// shadowed returns the zone from which a new member of a catalog would take names, or "" if it needs no approval.
-// Secondary zones from other sources are protected only where they have services.
+// shadowedZone returns the zone from which a new catalog member would take names, or "" if the member needs no
+// approval. Secondary zones from other sources are protected only where they have services.
 func (d *making) shadowed(catalog, member policy.Name, steered steeredIn) policy.Name {
 	parent := d.ZoneFor(member)
 	if d.Feature < policy.FeatureGrants || parent == nil || parent.Name == member || d.Fetched.Has(member.Key()) {
@@ -25,7 +25,7 @@ func (d *making) shadowed(catalog, member policy.Name, steered steeredIn) policy
 	return parent.Name
 }
 
-// holdMember notes a member that needs approval in its catalog, and reports whether it does.
+// holdMember reports whether a catalog member needs approval, and if so records it as waiting in the catalog.
 func (d *making) holdMember(catalog *policy.Fetched, m CatalogMember, steered steeredIn) bool {
 	parent := d.shadowed(catalog.Zone, m.Zone, steered)
 	switch {
@@ -39,7 +39,8 @@ func (d *making) holdMember(catalog *policy.Fetched, m CatalogMember, steered st
 	return true
 }
 
-// rereadAwaiting refreshes the catalogs with a member that no longer needs approval, for example after a delegation.
+// refreshAwaitingCatalogs refreshes the catalogs with a member that no longer needs approval, for example after a
+// delegation.
 func (d *making) rereadAwaiting(before *policy.State) {
 	if d.Feature < policy.FeatureGrants || d.fetches || before.Zones.Sum() == d.Zones.Sum() && before.SecondaryZones.Sum() == d.SecondaryZones.Sum() {
 		return

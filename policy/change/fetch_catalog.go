@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	maxDroppedPercent = 20 // of a catalog's zones, without approval
+	maxDroppedPercent = 20 // share of a catalog's zones that it can drop without approval
 	maxSkipped        = 20 // names kept in Fetched.Skipped
 )
 
@@ -18,7 +18,7 @@ type CatalogMember struct {
 	MovesTo policy.Name `json:"movesTo,omitempty"`
 }
 
-// members lists the zones of a catalog.
+// catalogMembers returns the fetched zones that belong to a catalog.
 func (d *making) members(catalog policy.Name) (list []policy.Fetched) {
 	for _, f := range d.Fetched.Refs {
 		if f.Catalog == catalog {
@@ -28,7 +28,8 @@ func (d *making) members(catalog policy.Name) (list []policy.Fetched) {
 	return list
 }
 
-// takeCatalog adds new members, unless they need approval. Dropped members are all deleted, or all held for an operator.
+// applyCatalog adds a catalog's new members, unless they need approval. Dropped members are either all deleted or all
+// held for an operator.
 func (d *making) takeCatalog(catalog *policy.Fetched, step Fetch, steered steeredIn) {
 	before := len(d.members(catalog.Zone))
 	catalog.Skipped, catalog.Awaiting, catalog.MoreAwaiting = nil, nil, 0
@@ -68,7 +69,8 @@ func (d *making) takeCatalog(catalog *policy.Fetched, step Fetch, steered steere
 	}
 }
 
-// rereadSkipping refreshes the catalogs that skipped members, because one may list a zone that was just deleted.
+// refreshSkippingCatalogs refreshes the catalogs that skipped members, because one may list a zone that was just
+// deleted.
 func (d *making) rereadSkipping() {
 	for _, o := range d.SecondaryZones.Refs {
 		if f, _ := d.Fetched.Get(o.Spec.Name.Key()); len(f.Skipped) > 0 {
@@ -77,7 +79,8 @@ func (d *making) rereadSkipping() {
 	}
 }
 
-// enrol makes a zone a member, unless it exists for another reason (RFC 9432 section 5.2).
+// addCatalogMember makes a zone a member of a catalog and reports true, unless the zone exists for another reason (RFC
+// 9432 section 5.2).
 func (d *making) enrol(catalog policy.Name, m CatalogMember) bool {
 	key := m.Zone.Key()
 	f, fetched := d.Fetched.Get(key)
@@ -91,7 +94,7 @@ func (d *making) enrol(catalog policy.Name, m CatalogMember) bool {
 	return true
 }
 
-// inUse says why one of the zones cannot be deleted, or returns "".
+// whyInUse returns why one of the zones cannot be deleted, or "" if all can.
 func (d *making) inUse(zones []policy.Fetched, steered steeredIn) string {
 	flattens := map[policy.Name]string{}
 	flattened(d.State, func(e *policy.Endpoint, id string, _ func() string) {
@@ -121,7 +124,7 @@ func (d *making) dropFetched(zone policy.Name) {
 	d.IDs.Delete("zone/" + zone.String())
 }
 
-// dropUnused deletes fetched zones, unless one of them is in use.
+// dropUnused deletes fetched zones, unless one of them is in use. The error then suggests the option instead.
 func (d *making) dropUnused(zones []policy.Fetched, instead string) error {
 	if use := d.inUse(zones, d.steeredZones()); use != "" {
 		return policy.Errorf(policy.Conflict, "nothing was deleted, because %s; remove that first, or keep the records with %s", use, instead)
@@ -133,7 +136,7 @@ func (d *making) dropUnused(zones []policy.Fetched, instead string) error {
 	return nil
 }
 
-// ApproveCatalog lets go of the zones that a catalog dropped and that wait for an operator.
+// ApproveCatalog approves the removal of zones that a catalog dropped and that are held for an operator.
 type ApproveCatalog struct {
 	Catalog policy.Name `json:"catalog"`
 	Serial  uint32      `json:"serial"`         // the version that the operator reviewed

@@ -7,28 +7,30 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// fitted remembers the last configurations that were found to fit together: several, because dry runs add theirs.
-// It is only a shortcut. With or without it, a change is accepted or refused alike, in the same words.
 var fitted fittings
 
+// ValidationCache remembers the most recent configurations that passed full validation.
 type fittings struct {
 	mu     sync.Mutex
-	recent [][6]uint64 // the one that was used last is at the end
+	recent [][6]uint64 // least recently used first
 }
 
+// validationCacheSize is more than one because dry runs add their configurations too.
 const maxFittings = 16
 
-// fitting stands for all that decides whether a configuration fits together.
+// validationKey returns the checksums of everything that decides whether a state's configuration is valid.
 func fitting(s *policy.State) [6]uint64 {
 	return [6]uint64{s.ConfigSum(), s.Zones.Sum(), s.Fetched.Sum(), s.IDs.Sum(), s.Secrets.Sum(), uint64(s.Feature)}
 }
 
+// add records that the configuration of s is valid.
 func (f *fittings) add(s *policy.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.recent = append(f.recent[max(0, len(f.recent)+1-maxFittings):], fitting(s))
 }
 
+// has reports whether the configuration of s is known to be valid, and marks it as recently used.
 func (f *fittings) has(s *policy.State) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -40,8 +42,9 @@ func (f *fittings) has(s *policy.State) bool {
 	return i >= 0
 }
 
-// fittingPart returns the pools and services that are new or changed, if they are all that differs from a state that
-// fitted together, but for deleted services, and if everything still fits. Not ok: the whole needs a look.
+// validateIncrementally validates only the pools and services that are new or changed since before, and returns them.
+// That suffices if before is known to be valid and nothing else differs, apart from deleted services. If ok is false,
+// the caller must validate the whole configuration.
 func (d *making) fittingPart(before *policy.State) (part *policy.Config, ok bool) {
 	if !fitted.has(before) || d.restores || before.Zones.Sum() != d.Zones.Sum() {
 		return nil, false
@@ -51,7 +54,7 @@ func (d *making) fittingPart(before *policy.State) (part *policy.Config, ok bool
 		d.checkFlattened() == nil && d.checkReviewRules() == nil && d.checkSecrets(part) == nil
 }
 
-// lostEndpoints lists the ids of the endpoints that the pools of part no longer have.
+// removedEndpoints returns the IDs of the endpoints that the pools in part had before and no longer have.
 func lostEndpoints(before *policy.State, part *policy.Config) (ids []string) {
 	for _, pool := range part.Pools {
 		was, _ := before.Pools.Get(pool.Name)
@@ -64,7 +67,8 @@ func lostEndpoints(before *policy.State, part *policy.Config) (ids []string) {
 	return ids
 }
 
-// settlePart does what number and dropOrphanVerdicts do, for what fittingPart returned.
+// finishIncremental does the work of updateIDs and dropOrphanVerdicts for the objects that validateIncrementally
+// returned.
 func (d *making) settlePart(before *policy.State, part *policy.Config) {
 	d.renumber(part, lostEndpoints(before, part))
 	had, has := map[string]bool{}, map[string]bool{}
@@ -81,8 +85,8 @@ func (d *making) settlePart(before *policy.State, part *policy.Config) {
 	}
 }
 
-// putEdited is putZone for a zone whose edited names clash with no service. Only flattened host names can stop
-// the configuration from fitting then.
+// putEditedZone is like putZone for a zone whose edited names conflict with no service. Only flattened hostnames can
+// then make the configuration invalid, so it checks those and keeps the validation cache warm.
 func (d *making) putEdited(z *policy.Zone) error {
 	fit := fitted.has(d.State)
 	if err := d.putZone(z); err != nil {

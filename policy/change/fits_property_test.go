@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Random changes of pools and services have the same outcome and state hash with the shortcut as without.
+// Random changes to pools and services have the same outcome and state hash with the validation cache as without.
 func TestPartsFitAsTheWholeDoes(t *testing.T) {
 	short, refused := 0, 0
 	for seed := range uint64(24) {
@@ -48,7 +48,8 @@ func TestPartsFitAsTheWholeDoes(t *testing.T) {
 	}
 }
 
-// entangled is a state in which much depends on the pools and services. 198.51.100.1 is probed as often as it may be.
+// interdependentState returns a state in which many objects depend on the pools and services. 198.51.100.1 is probed at
+// the highest allowed rate.
 func entangled(t *testing.T, variant uint64) *policy.State {
 	m := started(t).level(policy.FeatureZones)
 	var c policy.Config
@@ -79,6 +80,7 @@ func entangled(t *testing.T, variant uint64) *policy.State {
 	return m.s
 }
 
+// randomPoolOrServiceChange returns a random change to pools or services, which may be invalid.
 func somePart(r *rand.Rand, s *policy.State) Body {
 	of := func(list ...string) string { return list[r.IntN(len(list))] }
 	poolName := func() string { return of("p0", "p1", "p2", "p3", "us", "eu") }

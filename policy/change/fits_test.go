@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A changed service is let in and refused as if the whole configuration were looked at, to the letter.
+// Incremental validation of a changed service gives exactly the outcome of full validation.
 func TestOneServiceFitsAsTheWholeDoes(t *testing.T) {
 	base := started(t).s
 	o, _ := base.Services.Get("www.example.com")

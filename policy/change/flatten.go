@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// flattened goes through the endpoints that are answered by the addresses of their host name. at works out
-// the endpoint's place in the configuration document.
+// forEachFlattened calls do for each endpoint that is answered with the addresses of its hostname. at computes the JSON
+// pointer to that hostname in the configuration document.
 func flattened(s *policy.State, do func(e *policy.Endpoint, id string, at func() string)) {
 	for name, o := range s.Flattening {
 		for j := range o.Spec.Endpoints {
@@ -19,8 +19,8 @@ func flattened(s *policy.State, do func(e *policy.Endpoint, id string, at func()
 	}
 }
 
-// checkFlattened refuses host names to flatten that have no addresses in the zones here though these hold them, those that
-// are steered, whose addresses are not the same for everybody, and too many for the vantages to resolve.
+// checkFlattened validates the hostnames to flatten. It rejects a name in a hosted zone that has no addresses, a
+// steered name (whose addresses differ between clients), and more external names than the vantages can resolve.
 func (d *making) checkFlattened() error {
 	var p policy.Problems
 	var hosts []policy.Name
@@ -43,7 +43,8 @@ func (d *making) checkFlattened() error {
 	return p.Err("the configuration conflicts with the zones")
 }
 
-// flattens says when a hostname can be flattened.
+// flattenCaveat returns the condition to append to advice about flattening, or "" if the cluster can flatten any
+// hostname.
 func (d *making) flattens() string {
 	if d.Feature >= policy.FeatureRoles {
 		return ""
@@ -51,14 +52,14 @@ func (d *making) flattens() string {
 	return " if a zone here holds the hostname"
 }
 
-// keepFlattened refuses a change of zones that takes away all addresses of a
-// host name that is flattened: no answer may go with a record that looks unused.
+// checkKeepsFlattened rejects a change to zones that removes all addresses of a flattened hostname. Deleting a record
+// that looks unused must not break a service's answers.
 func (d *making) keepFlattened(change func(after *policy.State)) error {
 	var p policy.Problems
 	var after *policy.State
 	flattened(d.State, func(e *policy.Endpoint, id string, _ func() string) {
 		if _, err := d.Flatten(e.Hostname); err != nil {
-			return // it had none before
+			return // it had no addresses before
 		}
 		if after == nil {
 			after = d.Clone()

@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/*.golden anew: only before a release, or beside a raised version")
 
-// drillPlan has in it what a plan can hold, steps aside from what simulates.
+// fullDrillPlan returns a plan that sets every field, except those that are alternatives to Steps.
 func drillPlan() policy.DrillPlan {
 	return policy.DrillPlan{
 		Name: "failover", Title: "us is away", Expires: policy.Duration(time.Hour), AbortWhen: []string{"signal:slo", "down:pool/eu"}, Approvals: 1, RTO: policy.Duration(90 * time.Second),
@@ -33,7 +33,7 @@ func drillPlan() policy.DrillPlan {
 	}
 }
 
-// samples has one change of every kind, with everything in it that the kind can hold.
+// sampleChanges returns one change of every kind, with as many fields set as possible.
 func samples(t fataler) []Change {
 	conf := config("us", "eu")
 	conf.Regions[0].Place = &policy.Place{Lat: of(38.5), Lon: of(-77.25)}
@@ -159,7 +159,7 @@ func samples(t fataler) []Change {
 	}
 }
 
-// golden compares bytes, as lines of hex, with a file.
+// checkGolden compares bytes with a golden file of hex lines, or rewrites the file with -update.
 func golden(t *testing.T, file string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", file+".golden")
@@ -247,7 +247,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// fullState has something in every table.
+// fullState returns a state with a row in every table older than policy.FeatureZones.
 func fullState(t fataler) *policy.State {
 	m := started(t)
 	for _, c := range samples(t) {
@@ -309,7 +309,7 @@ func fullState(t fataler) *policy.State {
 	return m.s
 }
 
-// zonesState has something in every table of policy.FeatureZones.
+// zonesState returns a state with a row in every table of policy.FeatureZones.
 func zonesState(t *testing.T) *policy.State {
 	m := keyed(t)
 	m.ok(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []policy.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})
@@ -326,8 +326,8 @@ func zonesState(t *testing.T) *policy.State {
 	return s
 }
 
-// TestStateGolden pins the bytes of a whole state and its hash: nodes compare
-// hashes with nodes of the version before (I-15), and start from its journals.
+// TestStateGolden pins the bytes and the hash of a whole state. Nodes compare hashes with nodes of the previous version
+// (I-15), and start from its journals.
 func TestStateGolden(t *testing.T) {
 	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t)}
 	seen := map[byte]bool{}

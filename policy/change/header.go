@@ -8,10 +8,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PeekHeader is the header of the state that ReadState would read next, which
-// stays unread. Not ok is one that does not begin as a state does.
+// PeekHeader returns the header of the encoded state in r without consuming any input. ok is false if the input does
+// not begin like a state.
 func PeekHeader(r *bufio.Reader) (h policy.Header, ok bool) {
-	begin, _ := r.Peek(4096) // or the whole of a small state
+	begin, _ := r.Peek(4096) // or all of a smaller state
 	frame, ok := bytes.CutPrefix(begin, []byte(stateMagic))
 	if !ok {
 		return h, false

@@ -6,11 +6,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PutIncidents notes which troubles have an incident of their own at a receiver, so that another leader ends them. It is no
-// configuration and raises no revision. A receiver that is gone by now is left out.
+// PutIncidents records which problems have an open incident at a notification receiver, so that a later leader can
+// resolve them. It is not configuration and creates no revision. It ignores a receiver that has been deleted.
 type PutIncidents struct {
 	Receiver string   `json:"receiver"`
-	Keys     []string `json:"keys,omitempty"` // as notices have them
+	Keys     []string `json:"keys,omitempty"` // the notices' keys
 }
 
 func (b PutIncidents) apply(d *making) error {

@@ -54,7 +54,7 @@ func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
 	return Batch{}, first
 }
 
-// dependedOn explains an undo that would leave the configuration or a zone invalid.
+// dependencyError explains an undo that would leave the configuration or a zone invalid.
 func dependedOn(revision uint64, target *policy.State, refusal *policy.Error) error {
 	e := policy.Errorf(policy.Conflict, "cannot undo revision %d on its own: the result would be invalid; undo the later changes that depend on it first", revision)
 	config := target.Config()
@@ -69,7 +69,7 @@ func dependedOn(revision uint64, target *policy.State, refusal *policy.Error) er
 	return e
 }
 
-// undone returns the state with the edits of one revision reversed.
+// stateWithoutRevision returns s with the edits of one revision reversed.
 func undone(s *policy.State, revision uint64) (*policy.State, error) {
 	after, err := At(s, revision)
 	if err != nil {
@@ -155,7 +155,7 @@ func onlySerial(edit policy.AuditEdit, after []byte) bool {
 	return errors.Join(errA, errB) == nil && sameSet(a, b)
 }
 
-// editedObject names the object of an edit in messages.
+// editedObject returns the name of an edit's object for use in messages.
 func editedObject(edit policy.AuditEdit) string {
 	if name, typ, ok := ParseRRsetID(edit.Object); ok {
 		return "the " + zonefile.TypeString(typ) + " records of " + name.String()
@@ -198,12 +198,13 @@ func configParts(s, target *policy.State, force bool) []Part {
 	}
 }
 
-// zoneParts turn the zones of one state into those of another.
+// zoneParts holds the batch parts that turn the zones of one state into those of another.
 type zoneParts struct {
 	created, edited, deleted []Part
 	cleared                  []Part // only the deletions in edited
 }
 
+// zonePartsOf returns the batch parts that turn the zones of s into those of target.
 func zonePartsOf(s, target *policy.State) (parts zoneParts) {
 	for _, key := range target.Zones.Touched(s.Zones) {
 		now, _ := s.Zones.Get(key)
@@ -220,6 +221,7 @@ func zonePartsOf(s, target *policy.State) (parts zoneParts) {
 	return parts
 }
 
+// addEdits adds the parts that turn the records of one zone into those wanted.
 func (p *zoneParts) edit(now, wanted *policy.Zone) {
 	var deletes, puts []Update
 	ZoneDiff(now, wanted, func(name policy.Name, old, set *policy.RRset) {

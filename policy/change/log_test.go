@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawChange makes a change that a state like those of these tests may accept or refuse.
+// drawChange draws a random change, which the state may accept or reject.
 func drawChange(t *rapid.T, s *policy.State) Change {
 	c := Change{Actor: "a", Reason: rapid.SampledFrom([]string{"why", "why", "why", ""}).Draw(t, "reason"), Clock: rapid.Int64Range(0, 100).Draw(t, "clock") * 1e9}
 	if rapid.IntRange(0, 3).Draw(t, "with request") == 0 {
@@ -132,7 +132,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		sum := sha256.Sum256(bytes.Join(staged.Chunks, nil))
 		n := len(staged.Chunks)
 		if n > 1 {
-			n = 1 // two whole bodies in a row are no change
+			n = 1 // two concatenated bodies do not decode
 		}
 		return CommitStaged{id, sum[:], n}
 	}
@@ -202,7 +202,7 @@ func drawConfig(t *rapid.T) policy.Config {
 	return c
 }
 
-// invariants are true of every state that changes make.
+// checkInvariants checks the properties that every state must have after a change.
 func invariants(t *rapid.T, before, s *policy.State, c Change, o policy.Outcome) {
 	if err := s.Config().Validate(); err != nil {
 		t.Fatalf("the state's own configuration is not valid: %v", err)
@@ -226,7 +226,7 @@ func invariants(t *rapid.T, before, s *policy.State, c Change, o policy.Outcome)
 		if seen[n] != "" || n == 0 || n > s.NextID {
 			t.Fatalf("%s and %s share the id %d", id, seen[n], n)
 		}
-		_, batch := c.Body.(Batch) // which may delete an object and make it anew
+		_, batch := c.Body.(Batch) // a batch may delete an object and create it again
 		if old, ok := was[id]; ok && old != n && !batch {
 			t.Fatalf("%s had the id %d and has %d", id, old, n)
 		}
@@ -286,9 +286,8 @@ func invariants(t *rapid.T, before, s *policy.State, c Change, o policy.Outcome)
 	}
 }
 
-// TestLogs: the same log gives the same state on every node, whatever its
-// number of processors, and whether it was replayed from the start or from a
-// snapshot in the middle (I-15, R-13). No state is ever touched again.
+// The same log gives the same state with any number of processors, whether it is replayed from the start or from a
+// snapshot in the middle (I-15, R-13). No earlier state is ever modified.
 func TestLogs(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rapid.Check(t, func(t *rapid.T) {
@@ -361,8 +360,8 @@ func TestLogs(t *testing.T) {
 	})
 }
 
-// FuzzApply: whatever bytes a log holds, Apply does not panic (I-12), leaves
-// the state it was given alone, and makes a state that comes back from its own bytes.
+// FuzzApply checks that for any bytes in a log, Apply does not panic (I-12), does not modify its input state, and
+// produces a state that survives encoding.
 func FuzzApply(f *testing.F) {
 	full := fullState(f)
 	staged := full.Clone()
@@ -419,7 +418,7 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// TestReadStateDamage flips bytes and cuts the file at many lengths: none of it passes for a state.
+// ReadState rejects truncated input and flipped bits, unless the flip leaves the state the same.
 func TestReadStateDamage(t *testing.T) {
 	var b bytes.Buffer
 	s := fullState(t)
@@ -442,7 +441,7 @@ func TestReadStateDamage(t *testing.T) {
 			}
 		}
 	}
-	// What follows the state is not read as part of it.
+	// Trailing data is not read as part of the state.
 	if got, err := ReadState(bytes.NewReader(append(bytes.Clone(whole), "more"...))); err != nil || got.Hash() != s.Hash() {
 		t.Fatalf("%v", err)
 	}

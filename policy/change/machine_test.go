@@ -12,15 +12,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// ptr returns a pointer to a copy of v.
 func of[T any](v T) *T { return &v }
 
-// fataler is what testing.T, testing.F and rapid.T have in common here.
+// testingT is the part of testing.T, testing.F and rapid.T that the helpers use.
 type fataler interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// machine applies changes as a node does: through their bytes, one index after the other.
+// testCluster applies changes as a node does: encoded and decoded, at consecutive indexes.
 type machine struct {
 	t     fataler
 	s     *policy.State
@@ -29,7 +30,7 @@ type machine struct {
 
 func newMachine(t fataler) *machine { return &machine{t: t, s: policy.NewState()} }
 
-// do applies a change and gives its outcome, after checking what holds for all changes.
+// apply applies a change and returns its outcome, after checking the invariants of all changes.
 func (m *machine) do(c Change) policy.Outcome {
 	m.t.Helper()
 	b, err := Encode(c)
@@ -59,12 +60,13 @@ func (m *machine) do(c Change) policy.Outcome {
 	return o
 }
 
-// ok wants the change accepted.
+// accept applies a body in a default envelope, and fails the test if it is rejected.
 func (m *machine) ok(b Body) policy.Outcome {
 	m.t.Helper()
 	return m.accepted(Change{Actor: "test", Reason: "because", Body: b})
 }
 
+// acceptChange applies a change, and fails the test if it is rejected.
 func (m *machine) accepted(c Change) policy.Outcome {
 	m.t.Helper()
 	o := m.do(c)
@@ -74,12 +76,14 @@ func (m *machine) accepted(c Change) policy.Outcome {
 	return o
 }
 
-// refuse wants the change refused, for a reason, and without any other effect.
+// reject applies a body in a default envelope. It fails the test unless the change is rejected with the given kind and
+// text, and has no other effect.
 func (m *machine) refuse(kind policy.Kind, fragment string, b Body) policy.Outcome {
 	m.t.Helper()
 	return m.refused(kind, fragment, Change{Actor: "test", Reason: "because", Body: b})
 }
 
+// rejectChange is like reject for a whole change.
 func (m *machine) refused(kind policy.Kind, fragment string, c Change) policy.Outcome {
 	m.t.Helper()
 	before := m.s
@@ -91,7 +95,8 @@ func (m *machine) refused(kind policy.Kind, fragment string, c Change) policy.Ou
 	return o
 }
 
-// unchanged wants only index, clock, requests, audit and, for a commit, staging to differ.
+// checkUnchanged fails the test if the state differs from before in more than the index, clock, requests, audit log
+// and, for a commit, staged writes.
 func (m *machine) unchanged(before *policy.State, b Body) {
 	m.t.Helper()
 	a, z := before.Clone(), m.s.Clone()
@@ -107,7 +112,7 @@ func (m *machine) unchanged(before *policy.State, b Body) {
 	}
 }
 
-// roundTrip wants the state to come back the same from its bytes. Every hash is computed anew there.
+// roundTrip encodes and decodes a state, which recomputes every hash, and checks that it stays the same.
 func roundTrip(t fataler, s *policy.State) *policy.State {
 	t.Helper()
 	var b bytes.Buffer
@@ -126,7 +131,7 @@ func roundTrip(t fataler, s *policy.State) *policy.State {
 
 func name(s string) policy.Name { return policy.MustName(s) }
 
-// record is "OWNER TYPE": the RDATA is of no matter, but real for A, AAAA and SOA.
+// zone returns a zone with an SOA, an NS and the given records. Each record is "OWNER TYPE" and gets fixed RDATA.
 func zone(t fataler, apex string, records ...string) *policy.Zone {
 	t.Helper()
 	z := policy.NewZone(name(apex))
@@ -162,6 +167,7 @@ func zone(t fataler, apex string, records ...string) *policy.Zone {
 	return z
 }
 
+// pool returns a pool with the monitor web. Its default endpoints are a and b.
 func pool(p, region string, endpoints ...policy.Endpoint) policy.Pool {
 	if len(endpoints) == 0 {
 		endpoints = []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}, {Name: "b", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("2001:db8::2")}}}
@@ -171,7 +177,7 @@ func pool(p, region string, endpoints ...policy.Endpoint) policy.Pool {
 
 func branch(pool string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: pool}} }
 
-// config steers www.example.com over pools of the same names as their regions.
+// config returns a configuration that steers www.example.com over the pools, each in a region of the same name.
 func config(pools ...string) policy.Config {
 	c := policy.Config{Monitors: []policy.Monitor{{Name: "web", HTTP: &policy.HTTPCheck{Port: 8080}, Interval: policy.Duration(time.Second)}}}
 	s := policy.Service{Name: name("www.example.com"), TTL: &policy.TTL{Min: 30, Max: 30}}
@@ -186,7 +192,7 @@ func config(pools ...string) policy.Config {
 	return c
 }
 
-// started has a cluster, the zone example.com, and www.example.com steered over us, eu and ap.
+// startCluster returns a cluster with the zone example.com, and www.example.com steered over us, eu and ap.
 func started(t fataler) *machine {
 	t.Helper()
 	m := newMachine(t)
@@ -199,9 +205,10 @@ func started(t fataler) *machine {
 	return m
 }
 
-// steering raises the feature level to where things may be measured.
+// withSteeringLevel raises the feature level to the first that accepts latencies and loads.
 func (m *machine) steering() *machine { return m.level(policy.FeatureSteering) }
 
+// withLevel raises the feature level of all members and of the cluster.
 func (m *machine) level(feature int) *machine {
 	m.t.Helper()
 	for _, v := range m.s.Members.All {
@@ -212,6 +219,7 @@ func (m *machine) level(feature int) *machine {
 	return m
 }
 
+// objectIDs returns the numeric IDs of the state's objects.
 func ids(s *policy.State) map[string]uint32 {
 	m := map[string]uint32{}
 	for k, v := range s.IDs.All {

@@ -10,25 +10,24 @@ import (
 )
 
 const (
-	// MaxMeasured is how many measurements, or loads, one change may bring.
+	// MaxMeasured is the most measurements or loads that one change can carry.
 	MaxMeasured = 10_000
-	// maxExpired is how much one ExpireMeasured takes out, so that it never holds up the log for long.
+	// maxExpired limits the subjects that one ExpireMeasured removes, so that it never delays the log for long.
 	maxExpired = 10_000
 	// MaxSamples is the largest count of samples that is kept.
 	MaxSamples = 1_000_000
 )
 
-// PutLatency brings in measured round trips: each replaces that of its subject
-// and region, and the others stay. All or nothing; a pointer in a refusal says
-// which one it is about ("/measurements/2/region").
+// PutLatency atomically records measured round-trip times. Each replaces the value for its subject and region, and
+// other values stay. A pointer in a rejection identifies the item ("/measurements/2/region").
 type PutLatency struct {
 	Measurements []Measurement   `json:"measurements"`
-	MaxAge       policy.Duration `json:"maxAge,omitempty"` // of all of them; default policy.DefaultLatencyAge
+	MaxAge       policy.Duration `json:"maxAge,omitempty"` // for all the measurements; default policy.DefaultLatencyAge
 }
 
-// Measurement is a round trip. One without a region and a time takes its subject out.
+// Measurement is the round-trip time from a group of clients to a region. One with only a subject deletes that subject.
 type Measurement struct {
-	Subject string  `json:"subject"` // as policy.ParseSubject reads it
+	Subject string  `json:"subject"` // the clients, in the form of policy.ParseSubject
 	Region  string  `json:"region,omitempty"`
 	Ms      float64 `json:"ms,omitempty"`
 	Samples int     `json:"samples,omitempty"` // default 1
@@ -100,7 +99,7 @@ func (d *making) checkMeasurement(p *policy.Problems, at string, m Measurement) 
 	}
 }
 
-// NoRegion says that there is no such region, and what there is.
+// NoRegion returns the error text for an unknown region, with a list of some that exist.
 func NoRegion(s *policy.State, name string) string {
 	var known []string
 	for n := range s.Regions.All {
@@ -115,13 +114,13 @@ func NoRegion(s *policy.State, name string) string {
 	return fmt.Sprintf("there is no region %q; there are %s", name, strings.Join(known, ", "))
 }
 
-// PutLoad brings in how busy things are, all or nothing: what is refused leaves
-// the loads as they were. Pointers are as in "/loads/2/value".
+// PutLoad atomically records the load of regions, pools, endpoints or services. A pointer in a rejection identifies the
+// item ("/loads/2/value").
 type PutLoad struct {
 	Loads []TargetLoad `json:"loads"`
 }
 
-// TargetLoad is the load of one thing.
+// TargetLoad is the reported load of one target.
 type TargetLoad struct {
 	Target string          `json:"target"`
 	Value  *float64        `json:"value"`
@@ -166,8 +165,8 @@ func (b PutLoad) apply(d *making) error {
 	return p.Err("the loads are not valid; nothing was changed")
 }
 
-// loadable gives a target as State keys it. Each object of the configuration has
-// its number, so that what has none is not there.
+// loadTarget returns the canonical ID of a load's target, or an error if the target does not exist. Every configuration
+// object has a numeric ID, so it looks there.
 func (d *making) loadable(id string) (string, error) {
 	if err := policy.Loadable(id); err != nil {
 		return "", err
@@ -184,6 +183,7 @@ func (d *making) loadable(id string) (string, error) {
 	return id, nil
 }
 
+// checkCount validates that a list has between 1 and MaxMeasured items.
 func checkCount(p *policy.Problems, at string, n int) {
 	switch {
 	case n == 0:
@@ -193,14 +193,15 @@ func checkCount(p *policy.Problems, at string, n int) {
 	}
 }
 
+// checkAge validates that a maximum age is between policy.MinMeasuredAge and limit.
 func checkAge(p *policy.Problems, at string, age, most policy.Duration) {
 	if age < policy.MinMeasuredAge || age > most {
 		p.Add(at, "a maximum age must be between %v and %v, not %v", policy.MinMeasuredAge, most, age)
 	}
 }
 
-// ExpireMeasured takes out what is older than its maximum age, by the clock of
-// the change, and marks signals that are. What a single one leaves over, the next takes.
+// ExpireMeasured deletes the latencies and loads that are past their maximum age at the change's clock, and marks such
+// signals as stale. It deletes a bounded number, and leaves the rest to the next one.
 type ExpireMeasured struct{}
 
 func (b ExpireMeasured) apply(d *making) error {
@@ -221,7 +222,7 @@ func (b ExpireMeasured) apply(d *making) error {
 	return nil
 }
 
-// Outdated says whether ExpireMeasured would change something at a time of State's clock.
+// Outdated reports whether ExpireMeasured would change anything at the time now on the state's clock.
 func Outdated(s *policy.State, now int64) bool {
 	for _, v := range s.Signals.All {
 		if v.Due() <= now && !v.Stale {
@@ -243,7 +244,8 @@ func Outdated(s *policy.State, now int64) bool {
 	return false
 }
 
-// keepRTTs takes out the round trips that are not to be kept, of at most so many subjects, and subjects without any.
+// filterRTTs deletes the round-trip times that keep rejects, from at most limit subjects. It deletes subjects that are
+// left without any.
 func (d *making) keepRTTs(most int, keep func(policy.RTT) bool) {
 	var touched []policy.Latency
 	for _, l := range d.Latencies.All {
@@ -264,8 +266,8 @@ func (d *making) keepRTTs(most int, keep func(policy.RTT) bool) {
 	}
 }
 
-// dropOrphanMeasured forgets the latencies of regions, and the loads of
-// targets, that the configuration no longer has. Only when a region has gone does it look at every subject.
+// dropOrphanMeasured deletes the latencies of regions, and the loads of targets, that are no longer configured. It
+// scans all subjects only if a region was deleted.
 func (d *making) dropOrphanMeasured(before *policy.State) {
 	var gone []string
 	for target := range d.Loads.All {

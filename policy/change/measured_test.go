@@ -12,13 +12,14 @@ import (
 	"pgregory.net/rapid"
 )
 
+// steeringCluster returns a cluster that accepts latencies and loads.
 func measured(t fataler) *machine { return started(t).steering() }
 
 func latency(m ...Measurement) PutLatency { return PutLatency{Measurements: m} }
 
 func load(target string, value float64) TargetLoad { return TargetLoad{Target: target, Value: &value} }
 
-// pointers wants a refusal to name exactly these mistakes.
+// checkPointers fails the test unless a rejection's problems have exactly these pointers.
 func pointers(t *testing.T, o policy.Outcome, want ...string) {
 	t.Helper()
 	var got []string
@@ -51,7 +52,7 @@ func TestPutLatency(t *testing.T) {
 	mustEqual(t, "the configuration's revision", m.s.ConfigRevision, config)
 }
 
-// All mistakes come at once, each at its place, and not even what was right in the same change is made.
+// All problems are reported at once, each with its pointer, and the valid items of the change are not applied.
 func TestPutLatencyRefused(t *testing.T) {
 	m := measured(t)
 	m.ok(latency(Measurement{"asn/9", "us", 5, 0}))
@@ -83,7 +84,7 @@ func TestPutLoad(t *testing.T) {
 	mustEqual(t, "the configuration's revision", m.s.ConfigRevision, config)
 	m.s = roundTrip(t, m.s)
 
-	// What is refused leaves the old value, of the targets that were right too.
+	// A rejection keeps the old values, also of the valid targets.
 	o := m.refuse(policy.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
 		load("pool/us", 900), load("pool/mars", -1), load("endpoint/us/z", 1), load("provider/aws", 1), load("service/static.example.com", 1),
 		{"pool/eu", nil, 1}, {"pool/eu", of(2e15), policy.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
@@ -102,7 +103,7 @@ func TestPutLoad(t *testing.T) {
 	m.refuse(policy.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
 }
 
-// The tables are bounded, and what is over the bound does not push out what is there.
+// The tables are bounded, and new entries beyond the limit do not evict existing ones.
 func TestMeasuredBounds(t *testing.T) {
 	m := measured(t)
 	s := m.s.Clone()
@@ -166,7 +167,7 @@ func TestExpireMeasured(t *testing.T) {
 	mustEqual(t, "what is outdated in the end", Outdated(m.s, math.MaxInt64), false)
 }
 
-// One change takes out a bounded number; the next goes on.
+// One change deletes a bounded number of subjects, and the next continues.
 func TestExpireMeasuredInParts(t *testing.T) {
 	m := measured(t)
 	s := m.s.Clone()
@@ -182,7 +183,7 @@ func TestExpireMeasuredInParts(t *testing.T) {
 	mustEqual(t, "what is left", m.s.Latencies.Len(), 0)
 }
 
-// A region, pool or endpoint that the configuration no longer has takes what was measured of it along.
+// Deleting a region, pool or endpoint also deletes its measurements.
 func TestMeasuredGoesWithItsTarget(t *testing.T) {
 	m := measured(t)
 	m.ok(latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/1", "ap", 1, 0}, Measurement{"asn/2", "ap", 1, 0}))
@@ -199,7 +200,7 @@ func TestMeasuredGoesWithItsTarget(t *testing.T) {
 	}
 }
 
-// Nothing is measured before every node can hold it.
+// Measurements are rejected until every node supports them.
 func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 	for _, b := range []Body{latency(Measurement{"asn/1", "us", 1, 0}), PutLoad{[]TargetLoad{load("pool/us", 1)}}, ExpireMeasured{}} {
 		m := started(t)
@@ -216,7 +217,7 @@ func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 	}
 }
 
-// Measurements of different places can come in any order and in any number of changes.
+// Measurements for different keys give the same state in any order and in any number of changes.
 func TestMeasuredOrder(t *testing.T) {
 	start := measured(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -243,7 +244,7 @@ func TestMeasuredOrder(t *testing.T) {
 		if a, b := hash(all, loads, 6), hash(other, others, cut); a != b {
 			t.Fatalf("the hashes are %x and %x", a, b)
 		}
-		// And the order matters where it should: the last of one place counts.
+		// A different value still gives a different hash.
 		again := slices.Clone(other)
 		again[0].Ms++
 		if hash(other, others, cut) == hash(again, others, cut) {

@@ -6,8 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Monitors of the later kinds wait for their feature level, and the secrets that
-// they name must be there and stay.
+// Newer kinds of monitor need their feature level. Their secrets must exist and cannot be deleted.
 func TestLaterMonitors(t *testing.T) {
 	m := started(t)
 	c := policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "m", Password: &policy.SecretRef{Secret: "db"}}}}}

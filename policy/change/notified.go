@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PutNotified notes up to which index receivers were told of what happened, so that another leader goes on from there.
-// It is no configuration and raises no revision. A receiver that is gone by now is left out.
+// PutNotified records the log index up to which each notification receiver has been notified, so that a later leader
+// continues from there. It is not configuration and creates no revision. It ignores receivers that have been deleted.
 type PutNotified struct {
 	Upto map[string]uint64 `json:"upto"`
 }
@@ -29,7 +29,7 @@ func (b PutNotified) apply(d *making) error {
 	return nil
 }
 
-// dropOrphanNotified forgets what receivers were told that no longer are.
+// dropOrphanNotified deletes the notification progress and the incidents of deleted receivers.
 func (d *making) dropOrphanNotified() {
 	gone := map[string]bool{}
 	for name := range d.Notified.All {

@@ -11,21 +11,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// PutObject creates one object of the configuration document, or replaces it. What it is based on (IfMatch) is the
-// revision of that object; one that is not there is at revision 0. The pointers of a refusal are into the object.
+// PutObject creates or replaces one object of the configuration document. IfMatch refers to that object's revision,
+// which is 0 if it does not exist. The pointers in a rejection are relative to the object.
 type PutObject struct {
-	Config policy.Config `json:"config"` // with exactly one object in it
+	Config policy.Config `json:"config"` // must hold exactly one object
 	// Force lets a pool lose more endpoints than GuardedDeletes allows.
 	Force bool `json:"force,omitempty"`
 }
 
-// DeleteObject takes one object out of the configuration document. One that others refer to stays (I-04).
+// DeleteObject deletes one object from the configuration document. It is rejected if other objects refer to it (I-04).
 type DeleteObject struct {
 	Object string `json:"object"`          // "pool/web-eu"
-	Force  bool   `json:"force,omitempty"` // likewise
+	Force  bool   `json:"force,omitempty"` // as in PutObject
 }
 
-// only is the one object of a document.
+// soleObject returns the kind and name of the only object in c, or an error if c does not hold exactly one.
 func only(c *policy.Config) (kind policy.ObjectKind, name string, err error) {
 	n := 0
 	for _, k := range policy.ObjectKinds {
@@ -40,7 +40,8 @@ func only(c *policy.Config) (kind policy.ObjectKind, name string, err error) {
 	return kind, name, nil
 }
 
-// level is FeatureReview for all keys older than FeatureFailover, as it is in the logs of running clusters.
+// level returns FeatureReview unless the object needs FeatureFailover or later, to agree with the logs of running
+// clusters.
 func (b PutObject) level() int {
 	if level := b.Config.Feature(); level >= policy.FeatureFailover {
 		return level
@@ -71,8 +72,8 @@ func (b PutObject) apply(d *making) error {
 	return nil
 }
 
-// about turns the pointers of a refusal, which are into the whole configuration, into pointers into the one object. A
-// mistake that it makes elsewhere has that object's name instead.
+// relativizeProblems rewrites a rejection's pointers, which are relative to the whole configuration, to be relative to
+// one object. A problem in another object gets that object's name in its text instead.
 func (d *making) about(kind policy.ObjectKind, name string, err error) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {
@@ -117,8 +118,8 @@ func (b DeleteObject) apply(d *making) error {
 	return nil
 }
 
-// referred says who refers to an object that is being deleted. The configuration was valid with it, so whatever is
-// wrong without it is a reference.
+// inUseError turns the validation error after deleting an object into a list of the objects that refer to it. The
+// configuration was valid before, so every problem is such a reference.
 func (d *making) referred(object string, err error) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) || refusal.Kind != policy.Invalid || len(refusal.Problems) == 0 {
@@ -145,7 +146,8 @@ func (d *making) referred(object string, err error) error {
 	return policy.Errorf(policy.Conflict, "%s is in use by %s; remove those references first", object, text)
 }
 
-// describe names the object that a pointer into a configuration leads into: "/pools/3/region" is "pool/web-eu".
+// objectAt returns the ID of the object that a JSON pointer into c lies in, such as "pool/web-eu" for
+// "/pools/3/region". If there is none, it returns the pointer.
 func describe(c *policy.Config, pointer string) string {
 	parts := strings.SplitN(pointer, "/", 4)
 	for _, k := range policy.ObjectKinds {

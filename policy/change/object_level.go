@@ -2,8 +2,8 @@ package change
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// objectLevel returns the feature level that the objects in a change need, also within a batch or a draft.
-// Admit looks only at whole documents, and what it refuses is part of the state.
+// objectLevel returns the feature level that the objects in a change need, also within a batch or a draft. Admit checks
+// only whole documents, and cannot be extended because its rejections are part of the state.
 func objectLevel(s *policy.State, b Body) (level int) {
 	var draft policy.Draft
 	switch b := plain(b).(type) {

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// reviewed is a cluster of which every node knows objects.
+// reviewLevelCluster returns a cluster at policy.FeatureReview, which accepts changes to single objects.
 func reviewed(t fataler) *machine { return started(t).level(policy.FeatureReview) }
 
 func onePool(p policy.Pool) PutObject {
@@ -29,12 +29,13 @@ func TestPutObjectTouchesNothingElse(t *testing.T) {
 	other, _ := m.s.Pools.Get("eu")
 	mustEqual(t, "another's", other.Rev, eu.Rev)
 	mustEqual(t, "the configuration's", m.s.ConfigRevision, o.Revision)
-	// Its revision is what counts, not the configuration's: a delayed request is refused, and one about another object is not (I-03).
+	// IfMatch refers to the object's revision, not the configuration's. A delayed request is rejected, and one for
+	// another object is not (I-03).
 	m.refused(policy.Stale, `pool "us" is now at revision`, Change{IfMatch: of(us.Rev), Body: onePool(p)})
 	e := eu.Spec
 	e.MinAvailable.Count = 1
 	m.accepted(Change{IfMatch: of(eu.Rev), Body: onePool(e)})
-	// The same again makes no revision.
+	// An unchanged object creates no revision.
 	rev := m.s.Revision
 	mustEqual(t, "the revision of what changed nothing", m.ok(onePool(p)).Revision, got.Rev)
 	mustEqual(t, "the state's", m.s.Revision, rev)
@@ -84,7 +85,7 @@ func TestDeleteObjectThatIsInUse(t *testing.T) {
 	}
 }
 
-// A pool is many endpoints, which one change may not delete without force (I-04).
+// Deleting a pool counts towards the limit on deleted endpoints (I-04).
 func TestDeleteObjectIsGuarded(t *testing.T) {
 	m := reviewed(t)
 	var list []policy.Endpoint
@@ -125,7 +126,7 @@ func TestNotified(t *testing.T) {
 	m.refuse(policy.Conflict, `notification "ops" uses the secret "hook"`, DeleteSecret{"hook"})
 	rev := m.s.Revision
 	m.ok(PutNotified{map[string]uint64{"ops": 20, "nobody": 7}})
-	m.ok(PutNotified{map[string]uint64{"ops": 19}}) // a leader of before cannot take it back
+	m.ok(PutNotified{map[string]uint64{"ops": 19}}) // a former leader cannot move it back
 	mustList(t, "who was told", keys(m.s.Notified), "ops")
 	upto, _ := m.s.Notified.Get("ops")
 	mustEqual(t, "up to", upto, 20)

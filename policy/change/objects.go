@@ -9,23 +9,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// objects is a kind of object as the audit and rollbacks see it: a table of State.
+// auditTable gives the audit log and rollbacks uniform access to one table of the state.
 type objects struct {
-	prefix string // of its objects' ids
+	prefix string // of its objects' IDs
 	// touched lists the keys that may differ between two states.
 	touched func(was, is *policy.State) []string
-	// value is an object's JSON, without any credential; nil when there is none.
+	// value returns an object's JSON without any credential, or nil if the object does not exist.
 	value func(s *policy.State, key string) json.RawMessage
 	count func(s *policy.State) int
-	// set puts an object in, or with nil takes it out. Nil: a rollback leaves these objects alone.
+	// set stores an object, or deletes it if value is nil. If set is nil, rollbacks leave the table alone.
 	set func(s *policy.State, key string, value json.RawMessage, rev uint64) error
 }
 
-// tables of objects, in the order that entries tell of them. A test demands that each table of State is
-// here or among those that nobody audits.
+// auditTables lists all audited tables, in the order in which their edits appear in an entry. TestEveryTableIsAudited
+// requires each table of the state to be here or explicitly exempt.
 var objectTables = slices.Concat(documentTables, otherTables)
 
-// documentTables are those of the configuration document.
+// configTables are the audited tables of the configuration document.
 var documentTables = func() (list []objects) {
 	for _, k := range policy.ObjectKinds {
 		list = append(list, ofDocument(k))
@@ -33,7 +33,7 @@ var documentTables = func() (list []objects) {
 	return list
 }()
 
-// otherTables are those that are not part of the configuration document.
+// nonConfigTables are the audited tables outside the configuration document.
 var otherTables = []objects{
 	rows("control/", func(s *policy.State) *policy.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c.Decision() }),
 	rows("member/", func(s *policy.State) *policy.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
@@ -43,7 +43,7 @@ var otherTables = []objects{
 	rows("token/", func(s *policy.State) *policy.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any { t.Hash = nil; return t }),
 	tsigObjects,
 	rows("draft/", func(s *policy.State) *policy.Tree[policy.Draft] { return s.Drafts }, func(v policy.Draft) any {
-		return struct { // which change it holds, not the change: publishing it tells that
+		return struct { // only a checksum of the draft's change, which is audited when published
 			policy.Draft
 			Body string `json:"body,omitempty"`
 		}{v.Decision(), policy.AuditSum(v.Body)}
@@ -57,7 +57,7 @@ var otherTables = []objects{
 	oidcObject,
 }
 
-// ofDocument are the objects of a kind of the configuration document.
+// configTable returns the auditTable for one kind of configuration object.
 func ofDocument(k policy.ObjectKind) objects {
 	return objects{
 		prefix:  k.ID + "/",
@@ -79,7 +79,8 @@ func ofDocument(k policy.ObjectKind) objects {
 	}
 }
 
-// rows are the objects of a table; shown is one without what nobody may see.
+// treeTable returns a read-only auditTable for a tree of the state. redact returns the form of a row that the audit log
+// may show.
 func rows[T any](prefix string, tree func(*policy.State) *policy.Tree[T], shown func(T) any) objects {
 	return objects{
 		prefix:  prefix,
@@ -95,7 +96,7 @@ func rows[T any](prefix string, tree func(*policy.State) *policy.Tree[T], shown 
 	}
 }
 
-// raw is a value's JSON: every noun has one, or it could not be in State.
+// mustJSON returns the JSON encoding of v. It panics on failure, which is impossible for a value in the state.
 func raw(v any) json.RawMessage {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -104,12 +105,13 @@ func raw(v any) json.RawMessage {
 	return b
 }
 
-// rrset is a record set as the audit has it.
+// auditedRRset is an RRset as the audit log stores it.
 type rrset struct {
 	TTL  uint32   `json:"ttl"`
 	Data [][]byte `json:"data"`
 }
 
+// rrsetValue returns the audit log's JSON for an RRset, or nil if set is nil.
 func rrsetValue(set *policy.RRset) json.RawMessage {
 	if set == nil {
 		return nil
@@ -117,12 +119,12 @@ func rrsetValue(set *policy.RRset) json.RawMessage {
 	return raw(rrset{set.TTL, set.Data})
 }
 
-// rrsetID is the id of a record set: "rrset/www.example.com/1".
+// rrsetID returns the audit log's ID for an RRset, such as "rrset/www.example.com/1".
 func rrsetID(name policy.Name, typ uint16) string {
 	return "rrset/" + name.String() + "/" + strconv.Itoa(int(typ))
 }
 
-// ParseRRsetID reads the id of a record set in an entry of the audit.
+// ParseRRsetID parses the ID of an RRset in an audit entry.
 func ParseRRsetID(id string) (name policy.Name, typ uint16, ok bool) {
 	rest, ok := strings.CutPrefix(id, "rrset/")
 	at := strings.LastIndexByte(rest, '/')
@@ -137,7 +139,7 @@ func ParseRRsetID(id string) (name policy.Name, typ uint16, ok bool) {
 	return name, uint16(n), err == nil
 }
 
-// ParseRRsetValue reads a record set in an entry of the audit; without a value it has no data.
+// ParseRRsetValue parses an RRset in an audit entry. A nil value gives an RRset without records.
 func ParseRRsetValue(typ uint16, value json.RawMessage) (policy.RRset, error) {
 	set := policy.RRset{Type: typ}
 	if value == nil {
@@ -149,7 +151,8 @@ func ParseRRsetValue(typ uint16, value json.RawMessage) (policy.RRset, error) {
 	return set, err
 }
 
-// zoneValue is what an entry says of a zone as a whole: that it is there. Its content is in its record sets.
+// zoneValue returns the audit log's JSON for a zone, which only records that the zone exists. Its RRsets are separate
+// edits.
 func zoneValue(z *policy.Zone) json.RawMessage {
 	if z == nil {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
-// checkOverrides refuses records that change the answers of a service outside the caller's scopes, and warns everybody
-// else. Dynamic updates have no scopes and get no warnings, so they can never change what hides a service.
+// checkRecordOverrides rejects records that change the answers of a service outside the caller's scopes, and otherwise
+// warns of them. Dynamic updates have no scopes and get no warnings, so they may never change the records that hide a
+// service.
 func (d *making) checkOverrides(before *policy.State) error {
 	if d.Feature < policy.FeatureGrants || d.fetches {
 		return nil
@@ -28,11 +29,12 @@ func (d *making) checkOverrides(before *policy.State) error {
 	return nil
 }
 
-// OverrideWarnings describes how records override services in a state, as far as that is new since an earlier one.
+// OverrideWarnings returns warnings about records that override or hide services in after and did not in before.
 func OverrideWarnings(before, after *policy.State) []string {
 	return overrideWarnings(before, after, impact.Overrides(before, after))
 }
 
+// overrideWarnings implements OverrideWarnings, given the result of impact.Overrides.
 func overrideWarnings(before, after *policy.State, list []impact.Override) []string {
 	listed := map[policy.Name]bool{}
 	for _, o := range list {

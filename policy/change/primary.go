@@ -7,10 +7,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// StepPrimaries takes the primaries of pools, and what becomes of those that are drained, to where they should be by the clock of the change.
+// StepPrimaries brings the database primaries of the given pools, and the handovers of drained primaries, up to the
+// change's clock.
 type StepPrimaries struct {
 	Pools []string `json:"pools"`
-	// Call stands for whoever proposes this: a switchover that begins by it is theirs to make, once, whoever leads then.
+	// Call identifies the proposer. If this change starts a switchover, that proposer makes the call, once, even if the
+	// leader changes.
 	Call string `json:"call"`
 }
 
@@ -23,6 +25,7 @@ func (b StepPrimaries) apply(d *making) error {
 	return nil
 }
 
+// advanceHandovers starts, advances or ends the handovers of the given pools.
 func (d *making) handPoolsOver(pools []string, call string) {
 	handover := d.NextHandovers(d.Clock, call)
 	for _, name := range pools {
@@ -40,8 +43,8 @@ func (d *making) handPoolsOver(pools []string, call string) {
 	}
 }
 
-// handOver begins and ends handovers with the drains that cause them, so that whoever drains a primary is told at once what
-// becomes of it. The leader takes them on.
+// syncHandovers starts and ends handovers in the same change as the drains that cause them, so that the operator who
+// drains a primary learns at once what will happen. The leader advances them later.
 func (d *making) handOver(before *policy.State) {
 	if d.Feature < policy.FeatureRoles || before.Controls.Sum() == d.Controls.Sum() {
 		return
@@ -53,7 +56,8 @@ func (d *making) handOver(before *policy.State) {
 	d.handPoolsOver(pools, "")
 }
 
-// FailSwitchover notes why the call for a switchover did not go well. Nothing else comes of it: the roles that are seen decide.
+// FailSwitchover records why a switchover call failed. It has no other effect, because the observed roles decide which
+// server is the primary.
 type FailSwitchover struct {
 	Pool    string `json:"pool"`
 	Call    string `json:"call"`
@@ -71,7 +75,7 @@ func (b FailSwitchover) apply(d *making) error {
 	return nil
 }
 
-// leavesPrimaries refuses to drain a primary whose pool does not let that be, or where nobody can take over.
+// checkPrimaryDrains rejects draining a primary if its pool forbids that, or if no replica can take over.
 func (d *making) leavesPrimaries(before *policy.State) error {
 	if d.Feature < policy.FeatureRoles || before.Controls.Sum() == d.Controls.Sum() {
 		return nil

@@ -7,7 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The pool of a drained primary may be edited at any moment of the switchover, which then is none of Meridian's any more.
+// A drained primary's pool can drop its switchover settings in any phase. Meridian then abandons the switchover and
+// waits.
 func TestPoolEditedInSwitchover(t *testing.T) {
 	for phase, after := range map[string]time.Duration{policy.HandoverLowering: 0, policy.HandoverSwitching: 31 * time.Second} {
 		m := cluster(t, policy.DrainSwitchover)
@@ -22,7 +23,8 @@ func TestPoolEditedInSwitchover(t *testing.T) {
 	}
 }
 
-// Roles that are looked at again before anybody judged by the monitor in between: verdicts are as they were, and that is news.
+// Turning role checks off and on clears the old roles, even without a verdict in between, so that an identical verdict
+// counts as a change.
 func TestPrimaryAfterRolesAreBack(t *testing.T) {
 	m := cluster(t, "")
 	m.ok(DeleteObject{Object: "service/db.example.com"})
@@ -37,7 +39,7 @@ func TestPrimaryAfterRolesAreBack(t *testing.T) {
 	}
 }
 
-// A monitor with another name has yet to look at the primary when it has seen a rival.
+// After the monitor is replaced, the primary stays although the new monitor sees a rival first.
 func TestPrimaryUnderAnotherMonitor(t *testing.T) {
 	m := cluster(t, "")
 	m.ok(RecordVerdicts{[]policy.Edge{seen("b", policy.RolePrimary, 1)}})

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/drill"
 )
 
-// cluster puts a pool of three database servers in, in three regions, of which the first is the primary.
+// databaseCluster returns a cluster with a pool of three database servers in three regions. The first is the primary.
 func cluster(t *testing.T, onDrain string) *machine {
 	m := started(t).level(policy.FeatureRoles)
 	pool := policy.Pool{Name: "db", Monitor: "db", OnDrain: onDrain, Endpoints: []policy.Endpoint{
@@ -25,7 +25,8 @@ func cluster(t *testing.T, onDrain string) *machine {
 	return m
 }
 
-// goesOn lets the leader look, so long after the last change, until nothing is left to do. It gives the handover.
+// stepPrimaries does the leader's due work on primaries, at the given time after the last change, and returns the
+// handover of pool db.
 func (m *machine) goesOn(t *testing.T, after time.Duration, call string) (h policy.Handover) {
 	t.Helper()
 	now := m.s.Clock + int64(after)
@@ -59,7 +60,7 @@ func TestSwitchover(t *testing.T) {
 	m.refuse(policy.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
 }
 
-// Whoever gives a server, or its pool, another name sends no writer to a replica by it.
+// Renaming a server or its pool does not send writers to a replica.
 func TestRenamedPrimary(t *testing.T) {
 	m := cluster(t, "")
 	o, _ := m.s.Pools.Get("db")
@@ -116,7 +117,7 @@ func TestDrainOfAPrimary(t *testing.T) {
 	mustEqual(t, "what is said of another control", len(m.s.WritersStay("c0")), 0)
 }
 
-// Two primaries: at once when nothing tells which is right, and else when it lasts.
+// Two primaries raise an alarm at once if nothing shows which is right, and otherwise only if the conflict lasts.
 func TestAlarmOfTwoPrimaries(t *testing.T) {
 	for term, want := range map[uint64]string{1: "at once", 2: "after 30 s"} {
 		m := cluster(t, "")
@@ -139,13 +140,13 @@ func TestAlarmOfTwoPrimaries(t *testing.T) {
 	}
 }
 
-// A drill whose switchover comes to nothing fails, and takes back what it drained.
+// A drill whose switchover never happens fails, and lifts its drains.
 func TestDrillWithoutSwitchover(t *testing.T) {
 	y := &drillYard{machine: cluster(t, policy.DrainSwitchover), calls: map[string]int{}}
 	y.now = y.s.Clock
 	y.up("us", "eu", "ap")
 	y.at(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{evacuateUS}}})
-	y.world = func(r policy.Drill, a drill.Ask) (SettleDrill, bool) { // writers are with the old primary, so no window closes
+	y.world = func(r policy.Drill, a drill.Ask) (SettleDrill, bool) { // writers stay on the old primary, so no window closes
 		return SettleDrill{ID: r.ID, Step: a.Step}, a.Kind == policy.StepPreflight
 	}
 	id := y.start("away")

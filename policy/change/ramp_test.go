@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ramped is a machine at the level of ramps, whose clock the test sets.
+// rampCluster returns a cluster at the feature level that supports ramps.
 func ramped(t fataler) *machine {
 	m := started(t)
 	m.level(policy.FeatureDrill)
@@ -17,12 +17,13 @@ func ramped(t fataler) *machine {
 
 func seconds(n int64) int64 { return n * int64(time.Second) }
 
+// acceptAt is like accept, at the given second of the state's clock.
 func (m *machine) at(second int64, b Body) policy.Outcome {
 	m.t.Helper()
 	return m.accepted(Change{Actor: "test", Reason: "because", Clock: seconds(second), Body: b})
 }
 
-// stands is a control as text.
+// controlStatus returns a control's phase and the percentage that it keeps, or "gone".
 func (m *machine) stands(id string) string {
 	c, ok := m.s.Controls.Get(id)
 	if !ok {
@@ -31,7 +32,7 @@ func (m *machine) stands(id string) string {
 	return fmt.Sprintf("%s %d", c.Phase, c.Kept())
 }
 
-// A ramp makes one step at a time, each once however often it is asked for, and is in force after the last.
+// A ramp takes each step once, however often it is proposed, and is in force after the last.
 func TestRampSteps(t *testing.T) {
 	m := ramped(t)
 	id := m.at(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 20, 0}, Every: policy.Duration(time.Minute)}}).Made
@@ -60,7 +61,7 @@ func TestRampSteps(t *testing.T) {
 	mustEqual(t, "back", m.stands(id), "gone")
 }
 
-// A step that would hurt is not made: the ramp waits and says why, and goes on when it may.
+// A ramp pauses with a reason before an unsafe step, and continues once the step is safe.
 func TestRampWaitsForSafety(t *testing.T) {
 	m := ramped(t)
 	c := config("us", "eu")
@@ -76,13 +77,13 @@ func TestRampWaitsForSafety(t *testing.T) {
 	m.at(1100, DeleteControl{ID: other})
 	m.at(1120, ExpireControls{})
 	mustEqual(t, "allowed", m.stands(id), " 0")
-	// Where it would end in harm it does not begin.
+	// A ramp whose final step would be unsafe does not start.
 	m.refuse(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Hour)}})
 	m.refuse(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: of(0)})
 	m.refuse(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
 }
 
-// A control that hides a drain is not lifted where the drain would hurt by now, by nobody and no expiry.
+// A force-up that overrides a drain is neither lifted nor expired while that drain would be unsafe.
 func TestLiftingMayHurt(t *testing.T) {
 	m := ramped(t)
 	m.ok(PutConfig{Config: config("us", "eu")})
@@ -128,7 +129,7 @@ func TestControlsRefused(t *testing.T) {
 	m.refuse(policy.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
 }
 
-// What is new needs the level of drills, and what is old does not.
+// The newer control features need policy.FeatureDrill, and plain drains do not.
 func TestControlLevels(t *testing.T) {
 	for level, list := range map[int][]Body{
 		0: {PutControl{Target: "region/us", Action: policy.Drain}, DeleteControl{ID: "c1"}},
@@ -141,7 +142,8 @@ func TestControlLevels(t *testing.T) {
 	}
 }
 
-// A scoped caller controls a label only where every endpoint with it is theirs, and a service that is.
+// A scoped caller can control a label only if all its endpoints are in scope, and a service only with that service's
+// scope.
 func TestControlScopes(t *testing.T) {
 	m := ramped(t)
 	c := config("us", "eu")

@@ -6,20 +6,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// RecoverCluster makes a cluster of one node, and of the agents, out of what that node has when the others are lost.
-// It is in no log: `meridian recover` applies it to a node's own files.
+// RecoverCluster rebuilds a cluster from one surviving node's state, with that node and the agents as members. It never
+// appears in a log: `meridian recover` applies it to the node's own files.
 type RecoverCluster struct {
-	Member policy.Member `json:"member"` // the node, under an id that has never voted
+	Member policy.Member `json:"member"` // the surviving node, with an ID that has never voted
 }
 
-// The nodes that are lost may have made changes that this one never heard of. Numbers that they gave stand for those, and
-// are passed over: somebody may have kept one.
+// The lost nodes may have committed changes that the survivor never saw. Recovery skips the indexes and revisions that
+// those may have used, because clients may have kept them.
 const (
-	lostIndices   = 1_000_000 // of Raft's log, in an hour
+	lostIndices   = 1_000_000 // Raft log entries per hour
 	lostRevisions = 1000
 )
 
-// RecoveredIndex is where a cluster goes on that is recovered out of a state. now is nanoseconds of Unix time.
+// RecoveredIndex returns the log index at which a cluster recovered from s continues. now is Unix time in nanoseconds.
 func RecoveredIndex(s *policy.State, now int64) uint64 {
 	hours := max(0, time.Duration(now-s.Clock).Hours())
 	return (s.Index/lostIndices + 2 + uint64(hours)) * lostIndices

@@ -7,7 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A recovered cluster has what the node had, one node and the agents. Its numbers are beyond all that the lost nodes may have given.
+// A recovered cluster has the survivor's data, one node and the agents. Its index and revision are beyond any that the
+// lost nodes may have used.
 func TestRecoverCluster(t *testing.T) {
 	m := started(t).level(policy.FeatureLevel)
 	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})

@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// renamePrimaries has writers stay with the server that they are sent to when its endpoint, or its pool, gets another name:
-// until the first probe by that name nothing else tells a primary from its replicas.
+// renamePrimaries keeps writers on the same server when its endpoint or pool is renamed. Until the first probe under
+// the new name, nothing else distinguishes the primary from its replicas.
 func (d *making) renamePrimaries() {
 	if d.Feature < policy.FeatureRoles {
 		return
@@ -40,7 +40,8 @@ func (d *making) renamePrimaries() {
 	}
 }
 
-// renamed is the endpoint of a pool at the address that the primary of a pool had before the change. "": there is none.
+// renamedPrimary returns the name of the endpoint in pool that has the address of oldPool's primary before the change,
+// or "" if there is none.
 func (d *making) renamed(was string, pool *policy.Pool) string {
 	is, _ := d.base.Primaries.Get(was)
 	before, ok := d.base.Pools.Get(was)

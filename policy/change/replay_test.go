@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// recorded is a line of a file in testdata/logs: either a state to start from, or a log entry with its results.
-// See the README there.
+// recordedLine is a line of a file in testdata/logs: either a state to start from, or a log entry with its results. See
+// the README there.
 type recorded struct {
 	Test   string `json:"test"`   // that produced it
 	State  latin1 `json:"state"`  // from WriteState
@@ -36,6 +36,7 @@ func (b *latin1) UnmarshalText(text []byte) error {
 	return nil
 }
 
+// readRecorded reads the log that a release recorded.
 func readRecorded(t testing.TB, release string) (lines []recorded) {
 	t.Helper()
 	f, err := os.Open(filepath.Join("testdata", "logs", release+".jsonl.gz"))
@@ -57,6 +58,7 @@ func readRecorded(t testing.TB, release string) (lines []recorded) {
 	return lines
 }
 
+// apply returns the line's own state, or applies its change to s.
 func (r recorded) apply(s *policy.State) (*policy.State, policy.Outcome, error) {
 	if r.State != nil {
 		s, err := ReadState(bytes.NewReader(r.State))
@@ -69,6 +71,7 @@ func (r recorded) apply(s *policy.State) (*policy.State, policy.Outcome, error) 
 	return Apply(s, r.Index, c)
 }
 
+// outcomeText returns an outcome's rejection or its warnings.
 func said(o policy.Outcome) string {
 	if o.Refused != nil {
 		return o.Refused.Error()

@@ -9,15 +9,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// RecordResolutions brings in what the vantages agree that host names outside the zones here stand for, and
-// forgets names that no endpoint has had for a while.
+// RecordResolutions records the addresses that the vantages agree on for external hostnames, and deletes names that no
+// endpoint has used for a while.
 type RecordResolutions struct {
 	Resolutions []policy.Resolution `json:"resolutions"`
 }
 
 const (
-	maxResolutions = 2 * policy.MaxResolutions // in State, with those that no document has yet or any more
-	keepResolution = 10 * time.Minute          // that no document has: it was resolved for one that is on its way
+	maxResolutions = 2 * policy.MaxResolutions // in the state, including names that are not configured yet or any more
+	keepResolution = 10 * time.Minute          // how long an unused name stays, since a pending change may need it
 )
 
 func (b RecordResolutions) apply(d *making) error {
@@ -36,7 +36,7 @@ func (b RecordResolutions) apply(d *making) error {
 	return nil
 }
 
-// UnusedResolutions are the keys of names that RecordResolutions forgets.
+// UnusedResolutions returns the keys of the names that RecordResolutions would delete.
 func UnusedResolutions(s *policy.State) (keys []string) {
 	if s.Resolutions.Len() == 0 {
 		return nil
@@ -50,8 +50,8 @@ func UnusedResolutions(s *policy.State) (keys []string) {
 	return keys
 }
 
-// Resolvable lists the names that the vantages resolve, each once and in order: those of the configuration, and
-// those of drafts that some nodes have in use.
+// Resolvable returns the sorted, distinct external hostnames that the vantages resolve: those in the configuration and
+// those in running canaries.
 func Resolvable(s *policy.State) []policy.Name {
 	names := s.OutsideNames()
 	for id, v := range s.Drafts.All {
@@ -63,9 +63,10 @@ func Resolvable(s *policy.State) []policy.Name {
 	return slices.Compact(names)
 }
 
-// Unresolved lists the names that a change brings for the vantages to resolve and that are not resolved yet. Whoever
-// proposes it has them resolved first, so that no service is without an answer for a moment, which resolvers would keep.
-// must says whether the change waits for that; a rollback and a restore do not, since nobody chose their names just now.
+// Unresolved returns the external hostnames that a change introduces and that are not resolved yet. The proposer has
+// them resolved first, so that no service briefly gives an empty answer, which resolvers would cache. must reports
+// whether the change has to wait for that. A rollback or restore does not, since the operator did not just choose its
+// names.
 func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
 	if s.Feature < policy.FeatureRoles || c.Request != "" && s.Requests.Has(c.Request) {
 		return nil, false
@@ -74,7 +75,7 @@ func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
 	switch b := plain(c.Body).(type) {
 	case Rollback, Restore:
 		d := &making{State: stamp(s, s.Index, s.Clock), base: s, change: &c, outcome: &policy.Outcome{}, staged: &c.Body, spent: map[string]bool{}}
-		_ = d.judged(b) // whoever applies it says what is wrong with it
+		_ = d.judged(b) // Apply reports the error
 		for _, o := range d.Pools.All {
 			brought.pools = append(brought.pools, o.Spec)
 		}
@@ -91,7 +92,8 @@ func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
 	return names, must
 }
 
-// resolves says of a change what the vantages would have to resolve that a cluster of an earlier level cannot; "" when there is nothing.
+// needsResolution describes a hostname in the change that the vantages would have to resolve, if the cluster's feature
+// level is too low for that. Otherwise it returns "".
 func resolves(s *policy.State, b Body) string {
 	if s.Feature >= policy.FeatureRoles {
 		return ""
@@ -102,13 +104,13 @@ func resolves(s *policy.State, b Body) string {
 	return ""
 }
 
-// brought is what a change puts, as far as it matters to host names.
+// hostnameInputs holds the pools and zones that a change puts, which decide the hostnames that need resolving.
 type brought struct {
 	pools []policy.Pool
 	zones []policy.Name
 }
 
-// bringing reads that of a change's body, or of the draft that it is about.
+// hostnameInputsOf returns the hostnameInputs of a body, or of the draft that the body refers to.
 func bringing(s *policy.State, b Body) (all brought) {
 	draft := ""
 	switch b := plain(b).(type) {
@@ -131,14 +133,14 @@ func bringing(s *policy.State, b Body) (all brought) {
 		draft = b.ID
 	}
 	if v, ok := s.Drafts.Get(draft); ok && draft != "" {
-		if b, err := decodeDraft(v.Body); err == nil { // else whoever applies it says so
+		if b, err := decodeDraft(v.Body); err == nil { // Apply reports the error
 			return bringing(s, b)
 		}
 	}
 	return all
 }
 
-// plain is a body as a value; out of a draft it comes as a pointer.
+// bodyValue returns b as a value. Decoded bodies, such as those of drafts, are pointers.
 func plain(b Body) Body {
 	if v := reflect.ValueOf(b); v.Kind() == reflect.Pointer {
 		return v.Elem().Interface().(Body)
@@ -146,7 +148,8 @@ func plain(b Body) Body {
 	return b
 }
 
-// outside are the names that the vantages have to resolve for it, in order. What its own zones hold is none of them.
+// externalNames returns the sorted hostnames that the vantages must resolve for the pools. Names in the change's own
+// zones are not external.
 func (b brought) outside(s *policy.State) (names []policy.Name) {
 	for i := range b.pools {
 		for j := range b.pools[i].Endpoints {

@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestFlattenOutside: from the level on that knows them host names outside the zones are let in, and a zone
-// that comes to hold one does not take its addresses away.
+// External hostnames can be flattened from policy.FeatureRoles. A zone that comes to hold one cannot take its addresses
+// away.
 func TestFlattenOutside(t *testing.T) {
 	m := started(t)
 	doc := serviceConfig(flattenPool("db.example.org"), "example.com")
@@ -45,7 +45,7 @@ func TestFlattenOutside(t *testing.T) {
 	m.refuse(policy.Conflict, "but after this change db.example.org is not in any hosted zone, and the vantages have not resolved it yet", DeleteZone{name("example.org")})
 }
 
-// TestUnresolved: what a batch's own zones hold is not looked up, and what other changes bring is.
+// Unresolved lists the hostnames that a change introduces, except those in a batch's own zones.
 func TestUnresolved(t *testing.T) {
 	m := started(t).level(policy.FeatureRoles)
 	pool := flattenPool("lb.example.org")
@@ -65,7 +65,7 @@ func TestUnresolved(t *testing.T) {
 	count(1, Rollback{rev, true})
 }
 
-// TestTooManyOutside: the vantages are not given more names than they can resolve.
+// A configuration cannot have more external hostnames than the vantages can resolve.
 func TestTooManyOutside(t *testing.T) {
 	m := started(t).level(policy.FeatureRoles)
 	var doc policy.Config
@@ -79,7 +79,7 @@ func TestTooManyOutside(t *testing.T) {
 	m.ok(PutConfig{Config: doc, Merge: true})
 }
 
-// TestRecordResolutions: what no endpoint has any more is forgotten, but not what came in for a document that is on its way, nor what a draft has that some nodes try.
+// Unused hostnames are deleted, but not recent ones, which a pending change may need, nor those of a running canary.
 func TestRecordResolutions(t *testing.T) {
 	m := started(t).level(policy.FeatureRoles).people()
 	m.ok(PutObject{Config: policy.Config{Pools: []policy.Pool{flattenPool("used.example.org")}}})

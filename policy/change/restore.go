@@ -11,18 +11,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// Restore makes of the state what a backup has, as one change. Members, the audit, and what is forced now, stay. So do
-// tokens and users, unless Access brings back those of the backup. Into a cluster that never had a configuration all of it comes.
+// Restore replaces the configuration and zones with those of a backup, in one change. Members, the audit log and
+// current controls stay. So do tokens and users, and Access also brings back those of the backup. A cluster that was
+// never configured gets everything in the backup.
 type Restore struct {
-	Of       string `json:"of"`                 // which backup: its cluster's id and its revision
-	Access   bool   `json:"access,omitempty"`   // tokens, users and the log-in by OIDC too
-	Controls bool   `json:"controls,omitempty"` // what was forced too
-	Force    bool   `json:"force,omitempty"`    // lets it delete more than GuardedDeletes allows
-	Size     int    `json:"size"`               // octets of Data when it is unpacked
+	Of       string `json:"of"`                 // identifies the backup by cluster ID and revision
+	Access   bool   `json:"access,omitempty"`   // also restore tokens, users and the OIDC settings
+	Controls bool   `json:"controls,omitempty"` // also restore controls
+	Force    bool   `json:"force,omitempty"`    // allow deleting more than GuardedDeletes
+	Size     int    `json:"size"`               // uncompressed size of Data in bytes
 	Data     []byte `json:"-"`                  // the backup, its credentials sealed with this cluster's key
 }
 
-// MarshalBinary is the length of what is JSON, that, and the backup.
+// MarshalBinary encodes the other fields as length-prefixed JSON, followed by Data.
 func (b Restore) MarshalBinary() ([]byte, error) {
 	head, err := json.Marshal(b)
 	if err != nil {
@@ -31,7 +32,7 @@ func (b Restore) MarshalBinary() ([]byte, error) {
 	return append(append(binary.AppendUvarint(nil, uint64(len(head))), head...), b.Data...), nil
 }
 
-// UnmarshalBinary reads MarshalBinary.
+// UnmarshalBinary decodes the output of MarshalBinary.
 func (b *Restore) UnmarshalBinary(in []byte) error {
 	n, used := binary.Uvarint(in)
 	if used <= 0 || n > uint64(len(in)-used) {
@@ -42,10 +43,10 @@ func (b *Restore) UnmarshalBinary(in []byte) error {
 	return json.Unmarshal(head, b)
 }
 
-// Heft is how many octets are to be gone through, by which whoever waits knows how long it may take.
+// Heft returns the backup's uncompressed size in bytes. The store uses it to extend the write timeout.
 func (b Restore) Heft() int { return b.Size }
 
-// Fresh says whether a state never had a zone or an object of the configuration.
+// Fresh reports whether a state has never had a zone or a configuration object.
 func Fresh(s *policy.State) bool { return s.NextID == 0 }
 
 func (b Restore) apply(d *making) error {
@@ -56,7 +57,7 @@ func (b Restore) apply(d *making) error {
 		return err
 	}
 	from, _, err := ReadBackup(bytes.NewReader(b.Data), d.Feature)
-	if err != nil { // the node that it came in at has read it, so this says no more than that: every version has to say the same
+	if err != nil { // no details: all versions must agree on the text, and the proposer has already read it
 		return policy.Errorf(policy.Invalid, "the backup cannot be read")
 	}
 	Relate(from, d.State)
@@ -68,7 +69,7 @@ func (b Restore) apply(d *making) error {
 	for _, rule := range d.change.Override {
 		d.spent[rule] = d.spent[rule] || d.base.ReviewRules.Has(rule)
 	}
-	if from.Revision > d.base.Revision { // whoever knows a revision of the backup never meets it again for something else
+	if from.Revision > d.base.Revision { // never reuse one of the backup's revision numbers for other content
 		base := d.base.Clone()
 		base.Revision = from.Revision
 		d.base = base
@@ -113,8 +114,9 @@ func (b Restore) apply(d *making) error {
 	return nil
 }
 
-// Relate makes the zones of a backup out of those that are there, so that whatever is done with them costs what differs.
-// What is in them stays the same: nodes whose trees came about in other ways come to the same state.
+// Relate rebuilds each zone of a backup from the live zone of the same name, so that they share structure and later
+// work is proportional to their difference. The content stays the same, so nodes whose trees were built differently
+// reach the same state.
 func Relate(from, there *policy.State) {
 	for key, is := range from.Zones.Copy().All {
 		was, ok := there.Zones.Get(key)
@@ -136,20 +138,21 @@ func Relate(from, there *policy.State) {
 	}
 }
 
-// holds stands for what a restore may change and takeDeclared does not.
+// restoreSums returns the revision and the checksums of the tables that a restore can change outside
+// restoreConfigAndZones.
 func holds(s *policy.State) [5]uint64 {
 	return [5]uint64{s.Revision, s.Secrets.Sum(), s.Tokens.Sum(), s.Users.Sum(), s.Controls.Sum()}
 }
 
-// takeDeclared makes the document and the zones those of a backup.
+// restoreConfigAndZones replaces the configuration and the zones with those of a backup.
 func (d *making) takeDeclared(from *policy.State, force bool) error {
 	before, rev := d.Clone(), d.next()
-	for check, v := range from.Verdicts.All { // what comes back down stays down until somebody has looked
+	for check, v := range from.Verdicts.All { // an endpoint that was down stays down until it is probed
 		if !d.Verdicts.Has(check) {
 			d.Verdicts.Set(check, v)
 		}
 	}
-	for pool, v := range from.Primaries.All { // likewise, writers go where they went
+	for pool, v := range from.Primaries.All { // likewise, writers keep their primary
 		if d.Feature >= policy.FeatureRoles && !d.Primaries.Has(pool) {
 			d.Primaries.Set(pool, v)
 		}
@@ -162,7 +165,7 @@ func (d *making) takeDeclared(from *policy.State, force bool) error {
 	if err != nil {
 		return err
 	}
-	if !objects { // else fits sees to it
+	if !objects { // otherwise validateConfig does this
 		d.dropOrphanVerdicts()
 		d.dropOrphanPrimaries()
 	}
@@ -173,7 +176,8 @@ func (d *making) takeDeclared(from *policy.State, force bool) error {
 	return d.fits(before, objects, force)
 }
 
-// takeHistory goes on from the audit of a backup. What came before in this cluster was its founding.
+// restoreHistory continues from the backup's audit log. It replaces this cluster's own entries, which cover only its
+// bootstrap.
 func (d *making) takeHistory(from *policy.State) {
 	d.AuditHead, d.Audit, d.Reports, d.Drills = from.AuditHead, from.Audit.Copy(), from.Reports.Copy(), from.Drills.Copy()
 	past := from.Clone()
@@ -181,7 +185,8 @@ func (d *making) takeHistory(from *policy.State) {
 	d.past = past
 }
 
-// takeAccess brings back tokens, users and the log-in by OIDC. What was made since stays, and so does whoever does this.
+// restoreAccess restores tokens, users and the OIDC settings. It keeps those created since, and does not touch the
+// acting user.
 func (d *making) takeAccess(from *policy.State) error {
 	for id, t := range from.Tokens.All {
 		if !d.Tokens.Has(id) && !t.Forgotten(d.Clock) {
@@ -208,7 +213,8 @@ func (d *making) takeAccess(from *policy.State) error {
 	return nil
 }
 
-// takeControls brings back what operators forced, unless its time is over or it would hurt now. What is forced now stays.
+// restoreControls restores operators' controls, except those that have expired or would be unsafe now. Current controls
+// stay.
 func (d *making) takeControls(from *policy.State, fresh bool) {
 	for _, was := range from.Controls.All {
 		c, ok := still(was, d.Clock)
@@ -228,6 +234,7 @@ func (d *making) takeControls(from *policy.State, fresh bool) {
 	}
 }
 
+// stringSet returns the strings as a set.
 func named(rules []string) map[string]bool {
 	all := map[string]bool{}
 	for _, r := range rules {
@@ -236,7 +243,8 @@ func named(rules []string) map[string]bool {
 	return all
 }
 
-// still is a control as it comes back at a time of State's clock. One that was on its way stays where it was, and those of drills do not come back.
+// restoredControl returns a backup's control as it is restored at the time now, or false if it has expired, was
+// rejected or is not an operator's. A ramp in progress is frozen at its current step.
 func still(c policy.Control, now int64) (_ policy.Control, ok bool) {
 	if _, over := c.Next(now, 0); over || c.Source != policy.ByOperator || c.Phase == policy.Refused {
 		return c, false
@@ -249,7 +257,7 @@ func still(c policy.Control, now int64) (_ policy.Control, ok bool) {
 	return c, c.Ramp == nil || c.Phase != policy.InForce || c.Ramp.Done > 0
 }
 
-// forces says whether a control is there already, under whatever id.
+// hasEquivalentControl reports whether the control already exists, under any ID.
 func (d *making) forces(c policy.Control) bool {
 	for _, o := range d.Controls.All {
 		if o.Target == c.Target && o.Action == c.Action && o.Actor == c.Actor && o.CreatedAt == c.CreatedAt {

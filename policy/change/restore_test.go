@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/backup"
 )
 
-// saves makes a backup of a state, and the change that restores it.
+// restoreOf writes a backup of a state, and returns the change that restores it.
 func saves(t *testing.T, s *policy.State, b Backup) Restore {
 	t.Helper()
 	var file bytes.Buffer
@@ -31,7 +31,7 @@ func saves(t *testing.T, s *policy.State, b Backup) Restore {
 	return r
 }
 
-// founded is another cluster, in which nothing was ever configured.
+// freshCluster returns a cluster with another ID that has never been configured.
 func founded(t *testing.T) *machine {
 	m := newMachine(t)
 	m.ok(InitCluster{
@@ -75,7 +75,7 @@ func TestRestoreIntoARunningCluster(t *testing.T) {
 			t.Errorf("the zone %s is at revision %d", z.Name, z.Rev)
 		}
 	}
-	// It is undone as anything else is.
+	// A restore can be rolled back like any other change.
 	m.ok(Rollback{Revision: before.Revision})
 	if configured(t, m.s) != configured(t, before) {
 		t.Error("the rollback did not bring back what was before")
@@ -92,8 +92,8 @@ func TestRestoreIntoARunningCluster(t *testing.T) {
 	}
 }
 
-// Of a zone that is there only what differs is made anew, and a node that has read its state from a file, where no tree
-// is related to another, comes to the same.
+// A restore rebuilds only the names that differ in an existing zone. A node that read its state from a file, so that
+// its trees share no structure, reaches the same state.
 func TestRestoreMakesWhatDiffers(t *testing.T) {
 	m := started(t).level(policy.FeatureLevel)
 	many := []string{"static.example.com A", "a.b.c.example.com TXT", "gone.d.example.com A", "both.example.com A", "both.example.com AAAA"}
@@ -175,7 +175,7 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 			}
 		}
 	}
-	// One that had something once is not new, though there is nothing in it any more.
+	// A cluster that was once configured is not fresh, even if it is empty now.
 	n := founded(t)
 	n.ok(region("sa", 1))
 	n.ok(DeleteObject{Object: "region/sa"})
@@ -186,7 +186,7 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 	}
 }
 
-// What is forced now stays forced, and what was forced comes back without going on by itself.
+// Current controls stay. The backup's controls come back, and its ramps do not advance.
 func TestRestoreControls(t *testing.T) {
 	m := started(t).level(policy.FeatureLevel)
 	m.ok(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Hour)})
@@ -219,7 +219,7 @@ func TestRestoreControls(t *testing.T) {
 	m.ok(r)
 	mustEqual(t, "the controls' sum after the same restore", m.s.Controls.Sum(), before)
 
-	// One that would leave nothing stays away, and so does one whose time is over.
+	// A control that would empty a service is not restored, nor is an expired one.
 	for _, id := range keys(m.s.Controls) {
 		m.ok(DeleteControl{ID: id})
 	}
@@ -268,7 +268,7 @@ func TestRestoreRefuses(t *testing.T) {
 
 	m = started(t)
 	m.refuse(policy.Conflict, "needs feature level 8", r)
-	// What no cluster has written is not let in, even with a good checksum.
+	// A state that no cluster could have written is rejected, even with a valid checksum.
 	bad := started(t).level(policy.FeatureLevel).s.Clone()
 	bad.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Ramping})
 	var file bytes.Buffer
@@ -280,7 +280,7 @@ func TestRestoreRefuses(t *testing.T) {
 	}
 }
 
-// A passphrase opens what another cluster has sealed; another one opens nothing.
+// Only the right passphrase unseals a backup's credentials.
 func TestBackupUnderAPassphrase(t *testing.T) {
 	m := started(t).level(policy.FeatureLevel)
 	m.ok(PutSecret{policy.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
@@ -309,11 +309,11 @@ func TestBackupUnderAPassphrase(t *testing.T) {
 	}
 }
 
-// Each table of State is in backups, or is known not to be.
+// Each table of the state is in backups, or is listed here as exempt.
 func TestEveryTableIsBackedUp(t *testing.T) {
 	full := fullState(t).Clone()
 	for id, r := range full.Drills.Copy().All {
-		r.Phase = policy.DrillAborted // one that runs does not go on elsewhere
+		r.Phase = policy.DrillAborted // running drills are not backed up
 		full.Drills.Set(id, r)
 	}
 	zones := zonesState(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// Resealer seals a value under another key. It gives nil for a value that is lost.
+// Resealer seals a value under another key. It returns nil for a value that cannot be unsealed.
 type Resealer func(name string, sealed []byte) ([]byte, error)
 
 // ResealKeys passes the DNSSEC and TSIG keys of a backup through reseal. It drops those that are lost, with warnings.
@@ -69,7 +69,7 @@ func DropOldKeys(from, live *policy.State, access bool) {
 	}
 }
 
-// takeKeys brings in the DNSSEC and TSIG keys that this cluster lacks.
+// restoreKeys restores the DNSSEC and TSIG keys that this cluster lacks.
 func (d *making) takeKeys(from *policy.State, access bool) {
 	DropOldKeys(from, d.State, access)
 	for _, signing := range from.AllSignings {
@@ -89,8 +89,9 @@ func (d *making) takeKeys(from *policy.State, access bool) {
 	}
 }
 
-// takeFetched prepares a backup's secondary zones. Where a source is followed both now and in the backup, its primary
-// knows better than the backup, so its zones stay as they are. The others are served from the backup until they refresh.
+// restoreSecondaryZones prepares a backup's secondary zones. If a source is followed both now and in the backup, its
+// primary is more current than the backup, so its zones stay as they are. The others are served from the backup until
+// they refresh.
 func (d *making) takeFetched(from *policy.State) {
 	followed := func(f policy.Fetched) bool {
 		source := cmp.Or(f.Catalog, f.Zone).String()

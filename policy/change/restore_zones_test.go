@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// keyed is a cluster with a signed zone and a TSIG key.
+// clusterWithKeys returns a cluster with a signed zone and a TSIG key.
 func keyed(t *testing.T) *machine {
 	m := started(t).level(policy.FeatureZones)
 	m.ok(signingOf("example.com"))

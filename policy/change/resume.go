@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ResumeEndpoint lets an endpoint come up again by its monitors whose resume is
-// manual. Whether it is up stays for the vantages to say.
+// ResumeEndpoint allows an endpoint to recover in its monitors that have resume: manual. The vantages still decide
+// whether it is up.
 type ResumeEndpoint struct {
 	Endpoint string `json:"endpoint"` // "endpoint/POOL/NAME"
 }
@@ -51,7 +51,7 @@ func (b ResumeEndpoint) apply(d *making) error {
 	return nil
 }
 
-// endpoint finds an endpoint by its id; when there is none it names those there are.
+// findEndpoint returns the endpoint with the given ID, and its pool. If there is none, the error lists some that exist.
 func (d *making) endpoint(id string) (*policy.Pool, *policy.Endpoint, error) {
 	t, err := policy.ParseTarget(id)
 	if err != nil || t.Kind != "endpoint" {

@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// held is a machine whose pool us is checked by two monitors, of which disk waits for an operator.
+// manualResumeCluster returns a cluster whose pool us has two monitors, of which disk has resume: manual.
 func held(t *testing.T) *machine {
 	m := started(t)
 	m.level(policy.FeatureHealth)
@@ -57,9 +57,9 @@ func TestResume(t *testing.T) {
 	for check, want := range map[string]bool{"us/a@disk": true, "us/a@web": false, "us/b@disk": false} {
 		mustEqual(t, check+" is resumed", m.resumed(check), want)
 	}
-	m.ok(resume) // again does no harm
+	m.ok(resume) // repeating it is harmless
 
-	// What the leader judged before it knew of the resume does not undo it.
+	// A verdict that the leader decided before the resume does not undo it.
 	m.verdict("us/a@disk", policy.Down)
 	mustEqual(t, "resumed after an edge that is down", m.resumed("us/a@disk"), true)
 	m.verdict("us/a@disk", policy.Up)
@@ -67,7 +67,7 @@ func TestResume(t *testing.T) {
 	mustEqual(t, "resumed after it was up and failed again", m.resumed("us/a@disk"), false)
 }
 
-// A node of the version before would have to stop at it.
+// A node of the previous version could not apply a resume.
 func TestResumeNeedsItsFeature(t *testing.T) {
 	started(t).refuse(policy.Conflict, "verdict.resume needs feature level 4 on every node, and node ns1 is at 1", ResumeEndpoint{"endpoint/us/a"})
 }

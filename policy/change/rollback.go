@@ -7,16 +7,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Rollback makes the configuration document and the zones what they were at a
-// revision, as a new revision. Controls, tokens, secrets and members stay as they are.
+// Rollback restores the configuration document and the zones of an earlier revision, as a new revision. Controls,
+// tokens, secrets and members stay as they are.
 type Rollback struct {
 	Revision uint64 `json:"revision"`
 	// Force lets it delete more than GuardedDeletes allows (I-04).
 	Force bool `json:"force,omitempty"`
 }
 
-// At is a state with the configuration document and the zones as they were at a revision. All
-// else is as it is now.
+// At returns s with the configuration document and the zones as they were at a revision. Everything else stays current.
 func At(s *policy.State, revision uint64) (*policy.State, error) {
 	switch {
 	case revision > s.Revision:
@@ -46,7 +45,7 @@ func At(s *policy.State, revision uint64) (*policy.State, error) {
 	return at, err
 }
 
-// undo makes an object what it was before an edit.
+// undoEdit sets an object back to its value before an audit edit.
 func undo(s *policy.State, edit policy.AuditEdit, rev uint64) error {
 	if text, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		name, err := policy.ParseName(text)
@@ -116,7 +115,7 @@ func (b Rollback) apply(d *making) error {
 	return d.fits(before, configured, b.Force)
 }
 
-// takeObjects makes the objects of the document those of another state, and says whether any differed.
+// copyObjects replaces the configuration objects with those of another state, and reports whether any differed.
 func (d *making) takeObjects(at *policy.State, force bool, rev uint64) (bool, error) {
 	differ := false
 	for _, t := range objectTables {
@@ -149,7 +148,7 @@ func (d *making) takeObjects(at *policy.State, force bool, rev uint64) (bool, er
 	return differ, nil
 }
 
-// takeZones does likewise with zones.
+// copyZones replaces the zones with those of another state, and reports whether any differed.
 func (d *making) takeZones(at *policy.State, force bool, rev uint64) (bool, error) {
 	differ, gone := false, 0
 	for _, key := range at.Zones.Touched(d.base.Zones) {
@@ -172,8 +171,8 @@ func (d *making) takeZones(at *policy.State, force bool, rev uint64) (bool, erro
 	return differ, guard(gone, d.base.Zones.Len(), "zone", force)
 }
 
-// fits brings a draft in order whose objects, or zones, were changed as a whole: it
-// refuses what does not fit together or would hurt, and numbers what is new.
+// validateConfig validates the configuration against itself and the zones. If objects is set, configuration objects
+// have changed, so it also assigns IDs to new ones and drops the data of deleted ones.
 func (d *making) fits(before *policy.State, objects, force bool) error {
 	if part, ok := d.fittingPart(before); ok && objects {
 		d.settlePart(before, part)
@@ -196,7 +195,7 @@ func (d *making) fits(before *policy.State, objects, force bool) error {
 	}
 	if err := d.checkReviewRules(); err != nil && !d.restores {
 		return err
-	} else if err != nil { // at a bad time, when those who could approve may come back later
+	} else if err != nil { // only a warning in a restore: the approvers may come back later
 		d.warnf("%v", err)
 	}
 	if !objects {

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// failure says why a prerequisite does not hold, or "".
+// failure returns why the prerequisite does not hold in z, or "" if it holds.
 func (q Prerequisite) failure(z *policy.Zone) string {
 	o := z.Owner(q.Name)
 	if o == nil {
@@ -53,7 +53,7 @@ func (q Prerequisite) failure(z *policy.Zone) string {
 	return ""
 }
 
-// make does an update to a zone that may be changed.
+// applyTo applies the update to z, which must be the caller's own copy.
 func (u Update) make(z *policy.Zone) error {
 	o := z.Owner(u.Name)
 	if o == nil {
@@ -86,7 +86,7 @@ func (u Update) make(z *policy.Zone) error {
 	return z.Set(u.Name, set)
 }
 
-// distinct leaves of records that are equal, names compared without case, the first.
+// distinctRecords returns data without duplicates, keeping the first of each. Names are compared without case.
 func distinct(typ uint16, data [][]byte) [][]byte {
 	seen := map[string]bool{}
 	var out [][]byte
@@ -99,7 +99,7 @@ func distinct(typ uint16, data [][]byte) [][]byte {
 	return out
 }
 
-// without is the records of a list that are not in another.
+// subtractRecords returns the records of list that are not in other.
 func without(typ uint16, list, other [][]byte) [][]byte {
 	there := map[string]bool{}
 	for _, d := range other {
@@ -114,10 +114,10 @@ func without(typ uint16, list, other [][]byte) [][]byte {
 	return out
 }
 
-// shown is how many records or types a message names.
+// maxListed is how many records, types or objects a message lists.
 const shown = 3
 
-// texts names records, the first few of them.
+// formatRecords lists the first few records, for a message.
 func texts(typ uint16, data [][]byte) string {
 	var list []string
 	for _, d := range data[:min(len(data), shown)] {
@@ -133,6 +133,7 @@ func texts(typ uint16, data [][]byte) string {
 	return strings.Join(list, ", ")
 }
 
+// formatTypes lists the first few types that an owner has, for a message.
 func typesOf(o *policy.Owner) string {
 	var list []string
 	for _, s := range o.RRsets[:min(len(o.RRsets), shown)] {

@@ -9,7 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// judged applies a body as the whole of a change, unless what it leaves would hurt.
+// applyChecked applies b as the whole change, updates the state that depends on it, and runs the checks that cover
+// every kind of change, including the safety rules.
 func (d *making) judged(b Body) error {
 	if err := d.mayOverride(d.change.Override); err != nil {
 		return err
@@ -36,8 +37,8 @@ func (d *making) judged(b Body) error {
 	return err
 }
 
-// safe holds what a change has made against the safety rules, and overrides against the rules that are broken. Whatever
-// makes something else of what serves comes by here, once all of it is made.
+// checkSafety checks the result of a change against the safety rules, and its overrides against the rules that it
+// breaks. Every change to what is served must pass through here once it is complete.
 func (d *making) safe(before *policy.State) error {
 	if d.whole || d.each {
 		return nil
@@ -51,7 +52,7 @@ func (d *making) safe(before *policy.State) error {
 	}
 	by := safety.For{Actor: d.change.Actor, Override: slices.Clone(over), Spent: d.spent, Served: d.served == served(before, d.State)}
 	for _, rule := range slices.Sorted(maps.Keys(d.spent)) {
-		if !slices.Contains(over, rule) { // of a control that was planned with it
+		if !slices.Contains(over, rule) { // an override that a planned control carried
 			by.Override = append(by.Override, rule)
 		}
 	}
@@ -62,12 +63,13 @@ func (d *making) safe(before *policy.State) error {
 	return nil
 }
 
-// standing stands for all that safety looks at in a state, but for the clock.
+// safetyKey returns the checksums of everything that the safety check reads from a state, except the clock.
 func standing(s *policy.State) [7]uint64 {
 	return [7]uint64{s.Controls.Sum(), s.Pools.Sum(), s.Services.Sum(), s.Templates.Sum(), s.Regions.Sum(), s.SafetyRules.Sum(), uint64(s.Controls.Len())}
 }
 
-// served stands for all that decides whether a step from one state to another takes the last undrained endpoint of a service.
+// emptyCheckKey returns the checksums of everything that decides whether the transition between two states removes a
+// service's last undrained endpoint.
 func served(before, after *policy.State) [2][9]uint64 {
 	sum := func(s *policy.State) [9]uint64 {
 		all := standing(s)
@@ -76,6 +78,7 @@ func served(before, after *policy.State) [2][9]uint64 {
 	return [2][9]uint64{sum(before), sum(after)}
 }
 
+// checkMayOverride rejects overrides of safety rules unless the cluster supports them and the actor is an admin.
 func (d *making) mayOverride(rules []string) error {
 	switch {
 	case len(rules) == 0:
@@ -88,7 +91,7 @@ func (d *making) mayOverride(rules []string) error {
 	return nil
 }
 
-// AdmitOverride is Admit for an override.
+// AdmitOverride is like [Admit] for a change that overrides safety rules.
 func AdmitOverride(s *policy.State) error {
 	if s.Feature >= policy.FeatureDrill {
 		return nil
@@ -96,8 +99,8 @@ func AdmitOverride(s *policy.State) error {
 	return policy.Errorf(policy.Conflict, "overrides need feature level %d on every node, and the cluster is at %d: upgrade every node", policy.FeatureDrill, s.Feature)
 }
 
-// hurts is safe for one control among what a change makes. What it overrides need not be broken now: a change is
-// held to that as a whole, and a control that was planned is not.
+// checkControlSafety is like checkSafety for one control of a change. The rules that the control overrides need not be
+// broken now: that is required of a change as a whole, and not of a planned control.
 func (d *making) hurts(before *policy.State, c policy.Control, startsIn policy.Duration) error {
 	by := safety.For{Actor: d.change.Actor}
 	if startsIn > 0 {
@@ -120,7 +123,8 @@ func (d *making) hurts(before *policy.State, c policy.Control, startsIn policy.D
 	return nil
 }
 
-// pace notes for rules with a time between changes that there was one.
+// recordPacedRules records the time of this change for the minBetween rules that it touches, and drops the times of
+// rules that no longer need them.
 func (d *making) pace(before *policy.State) {
 	for _, rule := range safety.Paced(before, d.State) {
 		d.Paces.Set(rule, d.Clock)

@@ -18,7 +18,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// The world of the property test: four pools in three regions of two providers. The service all is over all of them, www over some.
+// worldPools are the property test's four pools, in three regions of two providers. The service all uses all of them,
+// and www some.
 var worldPools = []struct{ name, region, provider string }{
 	{"us1", "us", "p1"}, {"us2", "us", "p1"}, {"eu", "eu", "p1"}, {"ap", "ap", "p2"},
 }
@@ -27,7 +28,7 @@ func worldAddress(pool, endpoint int) netip.Addr {
 	return netip.AddrFrom4([4]byte{192, 0, byte(pool), byte(endpoint)})
 }
 
-// worldIn are the addresses in a target, as the world was made.
+// addressesInTarget returns the addresses in seen that a target covers, computed from worldPools.
 func worldIn(target string, seen map[netip.Addr]bool) map[netip.Addr]bool {
 	in := map[netip.Addr]bool{}
 	kind, rest, _ := strings.Cut(target, "/")
@@ -43,6 +44,7 @@ func worldIn(target string, seen map[netip.Addr]bool) map[netip.Addr]bool {
 	return in
 }
 
+// drawWorld draws a random configuration over worldPools, with drill plans and safety rules.
 func drawWorld(t *rapid.T) policy.Config {
 	c := policy.Config{Monitors: []policy.Monitor{{Name: "web", HTTP: &policy.HTTPCheck{Port: 80}, Interval: policy.Duration(time.Second)}}}
 	for _, r := range []struct{ name, provider string }{{"us", "p1"}, {"eu", "p1"}, {"ap", "p2"}} {
@@ -108,16 +110,17 @@ func drawRule(t *rapid.T, label string) policy.SafetyRule {
 	return r
 }
 
-// servedWorld is what the services give for A when all is well, read from nothing but answers: what of each service is served, and how much.
+// servedWhenHealthy returns each service's IPv4 answers with all endpoints up. It reads only answers.
 func servedWorld(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
 	well := s.Clone()
 	well.Verdicts = policy.NewState().Verdicts
-	for _, check := range s.Checks() { // else what is forced up would be preferred to what is not known
+	for _, check := range s.Checks() { // otherwise forced-up endpoints would be preferred to unknown ones
 		well.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Up, Ramp: 100, Revision: check.Revision})
 	}
 	return answersOf(t, well)
 }
 
+// servedAddresses returns the IPv4 addresses that each service answers with.
 func answersOf(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
 	snap, err := snapshot.Compile(nil, s, snapshot.Local{})
 	if err != nil {
@@ -140,7 +143,7 @@ func answersOf(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
 	return all
 }
 
-// declaredWorld are the addresses that services have at all, with their part in the capacity.
+// declaredCapacity returns all addresses of a service, each with its part of the capacity.
 func declaredWorld(s *policy.State, service string) map[netip.Addr]float64 {
 	parts := map[netip.Addr]float64{}
 	o, _ := s.Services.Get(service)
@@ -160,7 +163,8 @@ func declaredWorld(s *policy.State, service string) map[netip.Addr]float64 {
 	return parts
 }
 
-// takenOut are the addresses that controls have take no clients: of those that cover one an operator's counts first, and then the newest.
+// drainedAddresses returns the addresses that controls leave without clients. Among the controls on an address,
+// operators' come first, and then the newest.
 func takenOut(s *policy.State, everything map[netip.Addr]bool) map[netip.Addr]bool {
 	list := slices.Collect(maps.Values(inForce(s)))
 	slices.SortFunc(list, func(a, b policy.Control) int {
@@ -193,7 +197,7 @@ func takenOut(s *policy.State, everything map[netip.Addr]bool) map[netip.Addr]bo
 	return out
 }
 
-// shortfalls is by how much a state is short of what a rule wants to stay, by what is counted.
+// shortfalls returns by how much a state falls short of a rule, for each quantity that the rule counts.
 func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]float64 {
 	served, short := servedWorld(t, s), map[string]float64{}
 	everything := map[netip.Addr]bool{}
@@ -201,7 +205,7 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 		everything[a] = true
 	}
 	drained := takenOut(s, everything)
-	for id, in := range served { // a service of which all is drained gives that, and has nothing left
+	for id, in := range served { // a fully drained service still answers, but counts as empty
 		whole := true
 		for a := range in {
 			whole = whole && drained[a]
@@ -268,8 +272,9 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 	return short
 }
 
-// TestNoRuleIsEverBroken makes random changes of every kind, and holds each that was accepted against an oracle of its own, which reads
-// answers and State and nothing of policy/safety: no rule is broken, or broken further, but by its name.
+// TestNoRuleIsEverBroken applies random changes of every kind, and checks each accepted one against an independent
+// oracle. The oracle reads answers and the state, and does not use policy/safety. No rule may be broken, or broken
+// further, unless it is overridden by name.
 func TestNoRuleIsEverBroken(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMachine(t)
@@ -308,6 +313,7 @@ func TestNoRuleIsEverBroken(t *testing.T) {
 	})
 }
 
+// drawSafetyChange draws a random change that safety rules may apply to.
 func drawMove(t *rapid.T, s *policy.State) Body {
 	control := func() Body {
 		return PutControl{Target: rapid.SampledFrom(worldTargets).Draw(t, "target"), Action: policy.Drain,
@@ -361,7 +367,7 @@ func drawMove(t *rapid.T, s *policy.State) Body {
 	return b
 }
 
-// drawDrill begins a drill, or takes the one on that goes on.
+// drawDrill draws a change that starts a drill, or advances or aborts the running one.
 func drawDrill(t *rapid.T, s *policy.State) Body {
 	for id, r := range s.Drills.All {
 		if r.Over() {
@@ -378,6 +384,7 @@ func drawDrill(t *rapid.T, s *policy.State) Body {
 	return StartDrill{Plan: rapid.SampledFrom([]string{"away", "feigned", "steps"}).Draw(t, "plan")}
 }
 
+// controlsInForce returns the controls that are in force, by ID.
 func inForce(s *policy.State) map[string]policy.Control {
 	m := map[string]policy.Control{}
 	for id, c := range s.Controls.All {
@@ -388,7 +395,8 @@ func inForce(s *policy.State) map[string]policy.Control {
 	return m
 }
 
-// mustKeep is the oracle.
+// checkRulesKept is the oracle: it fails the test if an accepted change broke a rule that it did not override, or
+// overrode one that it did not break.
 func mustKeep(t *rapid.T, before, after *policy.State, c Change, paced map[string]int64) {
 	t.Helper()
 	if len(c.Override) > 0 && c.Actor != "root" {
@@ -459,7 +467,7 @@ func mustKeep(t *rapid.T, before, after *policy.State, c Change, paced map[strin
 			if !touches(v) {
 				continue
 			}
-			if v.Source == policy.ByDrill || v.ExpiresAt != 0 && v.ExpiresAt <= after.Clock { // it was said to end, or a drill gives it back, and waits for nothing
+			if v.Source == policy.ByDrill || v.ExpiresAt != 0 && v.ExpiresAt <= after.Clock { // an expiry or the end of a drill waits for no rule
 				over++
 				continue
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ruled is a world of us, eu and ap with rules, an admin root, and editors ann and bob.
+// clusterWithRules returns a cluster with the safety rules, the admin root, and the editors ann and bob.
 func ruled(t *testing.T, rules ...policy.SafetyRule) *machine {
 	t.Helper()
 	m := started(t).level(policy.FeatureLevel)
@@ -26,6 +26,7 @@ func ruled(t *testing.T, rules ...policy.SafetyRule) *machine {
 	return m
 }
 
+// changeBy returns a change by an actor at a time, with overrides.
 func by(actor string, at time.Time, b Body, override ...string) Change {
 	return Change{Actor: actor, Reason: "because", Clock: at.UnixNano(), Body: b, Override: override}
 }
@@ -50,9 +51,9 @@ func TestOverrideNamesWhatItBreaks(t *testing.T) {
 	if e, err := r.Decode(); err != nil || len(e.Override) != 2 {
 		t.Fatalf("the audit has %+v (%v)", e, err)
 	}
-	// Nothing overrides the last region.
+	// No override allows draining the last region.
 	m.refused(policy.Unsafe, "no undrained IPv4 endpoint left", by("root", noon, drain("region/ap"), "keep-two", "one-out"))
-	// An admin who is one no more overrides nothing, whoever let the call in.
+	// A revoked admin cannot override, even if the API accepted the call.
 	m.ok(DeleteToken{"root"})
 	m.refused(policy.Forbidden, "this requires the admin", by("root", noon, drain("endpoint/ap/a"), "keep-two"))
 }
@@ -62,7 +63,7 @@ func TestBatchIsJudgedAsAWhole(t *testing.T) {
 	first := m.ok(drain("region/us")).Made
 	m.refuse(policy.Unsafe, "/changes/0: safety rule", Batch{[]Part{{Body: drain("region/eu")}}})
 	m.ok(Batch{[]Part{{Body: drain("region/eu")}, {Body: DeleteControl{ID: first}}}})
-	// A document among the parts makes no difference: what all leave counts.
+	// With a configuration among the parts, the combined result still decides.
 	without := config("us", "eu", "ap")
 	without.Services[0].Steer.Nearest = without.Services[0].Steer.Nearest[1:]
 	without.SafetyRules = []policy.SafetyRule{{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}}
@@ -76,7 +77,7 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 	c := config("us", "eu", "ap")
 	c.Services[0].Steer.Nearest = c.Services[0].Steer.Nearest[:1]
 	m.refuse(policy.Unsafe, "no undrained IPv4 endpoint left", PutConfig{Config: c})
-	// The service stays as it is, and what it consists of moves to where all is drained; one pool may, the last may not.
+	// The service stays the same while its pools move to a drained region. One pool may move, but not the last.
 	pools := config("us", "eu", "ap").Pools
 	moved := func(i int) PutObject {
 		p := pools[i]
@@ -90,7 +91,7 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 func TestGate(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "gated", Gate: "window", TwoPeople: true, Targets: []string{"region/us"}})
 	m.refused(policy.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change; turn it on first`, by("ann", noon, drain("pool/us")))
-	m.accepted(by("ann", noon, drain("region/eu"))) // which the rule is not about
+	m.accepted(by("ann", noon, drain("region/eu"))) // outside the rule's targets
 	m.accepted(by("ann", noon, PutSwitch{"window", true}))
 	m.refused(policy.Unsafe, "requires two people, but ann also turned on switch window; someone else must change controls on pool/us, or turn on the switch", by("ann", noon, drain("pool/us")))
 	made := m.accepted(by("bob", noon, drain("pool/us"))).Made
@@ -99,7 +100,7 @@ func TestGate(t *testing.T) {
 	m.refused(policy.Conflict, "safety-rule/gated", by("bob", noon, DeleteSwitch{"window"}))
 	m.refused(policy.Invalid, "needs a reason", Change{Actor: "bob", Body: PutSwitch{"window", true}})
 	m.accepted(by("root", noon, DeleteControl{ID: made}, "gated"))
-	// What was said to end ends, whatever the switch says.
+	// A control expires whatever the switch's position.
 	m.accepted(by("ann", noon, PutSwitch{"window", true}))
 	m.accepted(by("bob", noon, PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute), StartsIn: 0}))
 	m.accepted(by("ann", noon, PutSwitch{"window", false}))
@@ -148,7 +149,7 @@ func TestNeverTogetherAndProviders(t *testing.T) {
 	m.refuse(policy.Unsafe, "40% would be left, measured by the capacity of its pools and regions", drain("endpoint/ap/a"))
 }
 
-// A service that is renamed is the same one, to rules and to what may never be empty.
+// Safety rules and the never-empty check follow a service through a rename.
 func TestARenamedServiceIsGuarded(t *testing.T) {
 	rule := policy.SafetyRule{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}
 	m := ruled(t, rule)
@@ -161,7 +162,7 @@ func TestARenamedServiceIsGuarded(t *testing.T) {
 	m.ok(Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}}})
 }
 
-// What is lifted by and by is lifted: it waits for the switch as it does at once.
+// Lifting a control gradually needs the gate's switch, like lifting it at once.
 func TestLiftingByAndByWaitsForTheGate(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "gated", Gate: "g", Targets: []string{"region/us"}})
 	m.accepted(by("root", noon, PutSwitch{"g", true}))
@@ -173,7 +174,7 @@ func TestLiftingByAndByWaitsForTheGate(t *testing.T) {
 	m.accepted(by("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
 }
 
-// While it is frozen a ramp takes nothing out either: it is held, and goes on after.
+// A ramp pauses during a freeze, and continues afterwards.
 func TestAFreezeHoldsRamps(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "frozen", Freeze: []policy.Freeze{{From: "12:00", To: "13:00"}}})
 	before := noon.Add(-30 * time.Second)
@@ -188,7 +189,7 @@ func TestAFreezeHoldsRamps(t *testing.T) {
 	}
 }
 
-// Of two people the second may take over a switch that the first has thrown.
+// Under a twoPeople rule, a second person can take over a switch that the first turned on.
 func TestAnotherTakesTheSwitchOver(t *testing.T) {
 	m := ruled(t, policy.SafetyRule{Name: "gated", Gate: "g", TwoPeople: true})
 	m.accepted(by("ann", noon, PutSwitch{"g", true}))
@@ -197,7 +198,7 @@ func TestAnotherTakesTheSwitchOver(t *testing.T) {
 	m.accepted(by("ann", noon, drain("region/us")))
 }
 
-// A rule about one service about what is drained binds, before the service is renamed and with it.
+// Limits on the drained targets of one service apply before and during its rename.
 func TestDrainedOfOneServiceIsBounded(t *testing.T) {
 	rules := []policy.SafetyRule{
 		{Name: "one-out", Service: policy.MustName("www.example.com"), AtMost: &policy.AtMost{Drained: 1}},

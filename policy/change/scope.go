@@ -7,20 +7,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// changed says which objects a change of one kind changes, from the states before and after it.
+// scopeRule returns the IDs of the objects that a change of one kind modifies, given the states before and after it.
 type changed func(before, after *policy.State, b Body) []string
 
-// nobody is the rule of what no caller with scopes may do: it is about everything, or the cluster's own.
+// unscopedOnly is the rule for changes that no caller with scopes may make, because they affect everything or belong to
+// the cluster itself.
 func nobody(_, _ *policy.State, b Body) []string { return []string{KindOf(b)} }
 
-// inner is the rule of what is only a wrapping: what is in it is held against the scopes by itself.
+// checkedInside is the rule for changes that only wrap others, which are checked individually.
 func inner(_, _ *policy.State, _ Body) []string { return nil }
 
-// reach is the one place that says what a change is about when its caller has scopes (Change.Scopes).
-// A kind that is not here is nobody's.
+// scopeRules maps each kind of change to the objects that a caller with scopes (Change.Scopes) must be allowed to
+// change. A kind that is not listed is unscopedOnly.
 var reach = map[string]changed{
 	"zone.put": about(func(_ *policy.State, b *PutZone) []string {
-		if b.Zone == nil { // refused anyhow
+		if b.Zone == nil { // rejected anyway
 			return nil
 		}
 		return []string{"zone/" + b.Zone.Name.String()}
@@ -40,7 +41,7 @@ var reach = map[string]changed{
 	"control.put": about(func(s *policy.State, b *PutControl) []string { return s.Touched(b.Target) }),
 	"control.delete": about(func(s *policy.State, b *DeleteControl) []string {
 		c, ok := s.Controls.Get(b.ID)
-		if !ok { // refused anyhow
+		if !ok { // rejected anyway
 			return nil
 		}
 		return s.Touched(c.Target)
@@ -48,7 +49,7 @@ var reach = map[string]changed{
 	"verdict.resume": about(func(_ *policy.State, b *ResumeEndpoint) []string { return []string{b.Endpoint} }),
 	"latency.put": about(func(_ *policy.State, b *PutLatency) (list []string) {
 		for _, m := range b.Measurements {
-			if m.Region == "" { // it takes its subject out of every region
+			if m.Region == "" { // this deletes the subject in every region
 				list = append(list, "latency/"+m.Subject)
 			} else {
 				list = append(list, "region/"+m.Region)
@@ -80,12 +81,12 @@ var reach = map[string]changed{
 	"state.restore": nobody, "incidents.put": nobody, "resolutions.record": nobody, "primaries.step": nobody, "switchover.failed": nobody,
 }
 
-// byDifference are the kinds whose rule looks at what they have changed.
+// scopedByDiff lists the kinds whose scope rule compares the states before and after the change.
 var byDifference = map[string]bool{"config.put": true, "revision.rollback": true}
 
-// objectAndMore is the object that a change names, and what else it comes to change.
+// objectScopeRule returns the object that a change names, and any other configuration objects that it changed.
 func objectAndMore(before, after *policy.State, b Body) []string {
-	switch v := b.(type) { // subject knows them as they come out of the log
+	switch v := b.(type) { // subject expects pointers, as decoded from the log
 	case PutObject:
 		b = &v
 	case DeleteObject:
@@ -98,6 +99,7 @@ func objectAndMore(before, after *policy.State, b Body) []string {
 	return append(differing(before, after), named)
 }
 
+// changedZones returns the IDs of the zones whose records differ between two states.
 func differingZones(before, after *policy.State) (list []string) {
 	for _, key := range after.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
@@ -109,7 +111,8 @@ func differingZones(before, after *policy.State) (list []string) {
 	return list
 }
 
-// about makes a rule of one that needs the body, as a value or a pointer, and the state before.
+// typedScopeRule adapts a function of the earlier state and a typed body to a scopeRule. The body may be a value or a
+// pointer.
 func about[T any](rule func(*policy.State, *T) []string) changed {
 	return func(before, _ *policy.State, b Body) []string {
 		if p, ok := any(b).(*T); ok {
@@ -122,7 +125,7 @@ func about[T any](rule func(*policy.State, *T) []string) changed {
 	}
 }
 
-// make applies a body, unless it changes what its caller's scopes do not reach.
+// applyScoped applies a body, and rejects it if it changes objects outside the caller's scopes.
 func (d *making) make(b Body) error {
 	scopes := d.change.Scopes
 	if len(scopes) == 0 {
@@ -134,7 +137,7 @@ func (d *making) make(b Body) error {
 	switch {
 	case !ok:
 		rule = nobody
-	case err != nil && byDifference[KindOf(b)]: // what differs is not known
+	case err != nil && byDifference[KindOf(b)]: // a failed change has no difference to check
 		return err
 	}
 	var beyond []string
@@ -144,7 +147,7 @@ func (d *making) make(b Body) error {
 		}
 	}
 	if len(beyond) == 0 {
-		return err // of what one may not do nothing else is told
+		return err // other errors are revealed only to a caller who may make the change
 	}
 	if n := len(beyond); n > 8 {
 		beyond = append(beyond[:8], "…")
@@ -153,8 +156,8 @@ func (d *making) make(b Body) error {
 		strings.Join(beyond, ", "), d.change.Actor, strings.Join(scopes, ", "))
 }
 
-// differing are the objects of the configuration that differ between two states. A service is each of
-// the names that it steers, before or after, so that nobody takes a name that is not theirs.
+// changedObjects returns the IDs of the configuration objects that differ between two states. A service counts as each
+// name that it steers, before or after, so that callers cannot take names outside their scopes.
 func differing(before, after *policy.State) (list []string) {
 	for _, t := range documentTables {
 		for _, key := range t.touched(before, after) {
@@ -177,7 +180,8 @@ func differing(before, after *policy.State) (list []string) {
 	return list
 }
 
-// goingBy are the pools with a monitor that goes by a signal, or without any the signal itself.
+// signalScopes returns the IDs of the pools with a monitor that uses the signal, or the signal's own ID if there are
+// none.
 func goingBy(s *policy.State, signal string) (list []string) {
 	for name, o := range s.Pools.All {
 		if usesSignal(s, &o.Spec, signal) {
@@ -190,6 +194,7 @@ func goingBy(s *policy.State, signal string) (list []string) {
 	return list
 }
 
+// usesSignal reports whether any monitor of the pool's endpoints uses the signal.
 func usesSignal(s *policy.State, pool *policy.Pool, signal string) bool {
 	for i := range pool.Endpoints {
 		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()

@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Every kind of change has a rule for callers with scopes, and each rule is held against a change that
-// is within and one that is beyond: a new kind fails here until somebody has thought of it.
+// Every kind of change has a scope rule, and each rule is tested with a change inside and one outside the scopes. A new
+// kind fails here until it has both.
 func TestScopesReachEveryKind(t *testing.T) {
 	m := started(t).level(policy.FeatureLevel)
 	first := m.s.Revision
@@ -27,7 +27,7 @@ func TestScopesReachEveryKind(t *testing.T) {
 	m.ok(PutObject{Config: policy.Config{Services: []policy.Service{other}}})
 	us, _ := m.s.Pools.Get("us")
 	us.Spec.MinAvailable.Count = 1
-	m.ok(PutObject{Config: policy.Config{Pools: []policy.Pool{us.Spec}}}) // what a caller with the scopes may take back
+	m.ok(PutObject{Config: policy.Config{Pools: []policy.Pool{us.Spec}}}) // the scoped caller may roll this back
 	scopes := policy.Scopes{"zone/example.com", "service/www.example.com", "region/us", "pool/us"}
 	with := func(change func(*policy.Config)) policy.Config {
 		c := *m.s.Config()
@@ -54,7 +54,7 @@ func TestScopesReachEveryKind(t *testing.T) {
 			PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "us", Provider: "gcp", AZs: []string{"a"}}}}, Merge: true}},
 			[]Body{
 				PutConfig{Config: with(func(c *policy.Config) { poolAt(c, "eu").MinAvailable.Count = 1 })},
-				PutConfig{Config: with(func(c *policy.Config) { c.Services[1].Names = []policy.Name{name("victim.example.com")} })}, // a name that is not theirs
+				PutConfig{Config: with(func(c *policy.Config) { c.Services[1].Names = []policy.Name{name("victim.example.com")} })}, // a name outside the scopes
 				PutConfig{Config: with(func(c *policy.Config) { c.Services = nil; c.Regions[0].Provider = "gcp" })},
 				PutConfig{Config: with(func(c *policy.Config) { c.Providers = append(c.Providers, policy.Provider{Name: "aws", DownWhen: 70}) })},
 				PutConfig{Config: with(func(c *policy.Config) {
@@ -88,7 +88,7 @@ func TestScopesReachEveryKind(t *testing.T) {
 			continue
 		}
 		c, tested := cases[k.name]
-		if !tested && k.name[:6] != "stage." { // which has a test of its own
+		if !tested && k.name[:6] != "stage." { // staging has its own test
 			if objects := rule(m.s, m.s, k.empty()); len(objects) != 1 || objects[0] != k.name {
 				t.Errorf("%s has a rule and no test of it", k.name)
 			}
@@ -111,7 +111,7 @@ func TestScopesReachEveryKind(t *testing.T) {
 	}
 }
 
-// A big change goes in in pieces, and its scopes hold for what the pieces make.
+// Scopes apply to the body of a staged write.
 func TestScopesHoldForStagedChanges(t *testing.T) {
 	m := started(t).level(policy.FeatureLevel)
 	for _, c := range []struct {
@@ -133,7 +133,7 @@ func TestScopesHoldForStagedChanges(t *testing.T) {
 	}
 }
 
-// What a caller may change is held against the state that the change is made on, not the one that it was sent by.
+// Scopes are checked against the state that the change is applied to, not the one that the caller saw.
 func TestScopesAreHeldWhereTheChangeIsMade(t *testing.T) {
 	m := started(t).level(policy.FeatureLevel)
 	drain := Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/us"}, Body: PutControl{Target: "endpoint/us/a", Action: policy.Drain}}

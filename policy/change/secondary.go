@@ -10,7 +10,7 @@ import (
 
 const secondaryPrefix = "secondary-zone/"
 
-// NoSecondary is the error for a name that is not a secondary zone.
+// NoSecondary returns the error for a name that is not a secondary zone.
 func NoSecondary(zone policy.Name) error {
 	return policy.Errorf(policy.NotFound, "%s is not a secondary zone; list them with meridian zone secondary status", zone)
 }
@@ -37,6 +37,7 @@ func (b RefreshZone) apply(d *making) error {
 	return nil
 }
 
+// requestRefresh stores f, marked so that the leader refreshes the zone.
 func (d *making) askRefresh(f policy.Fetched) {
 	f.Asked, f.Pending, f.Expired = d.Index, true, d.Lapsed(&f, d.Clock)
 	d.Fetched.Set(f.Zone.Key(), f)
@@ -65,7 +66,8 @@ func (b RemoveSecondary) apply(d *making) error {
 	return DeleteObject{Object: b.subject()}.apply(d)
 }
 
-// settleSecondaries follows every change. It makes State.Fetched agree with the configuration, and protects fetched zones.
+// syncSecondaries runs after every change. It makes State.Fetched agree with the configuration, and rejects edits to
+// fetched zones.
 func (d *making) settleSecondaries(before *policy.State) error {
 	if d.fetches || d.SecondaryZones.Len()+before.SecondaryZones.Len()+d.Released.Len() == 0 {
 		return nil
@@ -101,12 +103,12 @@ func (d *making) settleSecondaries(before *policy.State) error {
 	return nil
 }
 
-// lost reports whether an entry was deleted.
+// anyDeleted reports whether a key of before is missing from after.
 func lost[V any](before, after *policy.Tree[V]) bool {
 	return slices.ContainsFunc(after.Touched(before), func(key string) bool { return !after.Has(key) })
 }
 
-// checkUnsigned refuses a service in a zone that is served with its primary's signatures.
+// checkUnsigned rejects a service in a zone that is served with its primary's signatures.
 func (d *making) checkUnsigned(service string) error {
 	o, _ := d.Services.Get(service)
 	for _, name := range o.Spec.Owners() {
@@ -143,6 +145,7 @@ func (d *making) followSecondaries(before *policy.State, ids []string) error {
 	return d.release(ended)
 }
 
+// startSecondary validates a secondary zone's settings, and requests a refresh of it and of any catalog members.
 func (d *making) startSecondary(before *policy.State, spec *policy.SecondaryZone) error {
 	if spec.Key != "" && !d.TSIGKeys.Has(spec.Key.Key()) && !d.restores {
 		return policy.Errorf(policy.Invalid, "secondary zone %s uses TSIG key %s, which does not exist; add it with meridian tsig import", spec.Name, spec.Key)
@@ -164,7 +167,8 @@ func (d *making) startSecondary(before *policy.State, spec *policy.SecondaryZone
 	return nil
 }
 
-// release turns fetched zones into ordinary ones with the same answers, so it deletes their hidden records.
+// promoteZones turns fetched zones into ordinary ones. It deletes the records that services were hiding, so that the
+// answers stay the same.
 func (d *making) release(zones []policy.Fetched) error {
 	if len(zones) == 0 {
 		return nil
@@ -209,13 +213,13 @@ func (d *making) release(zones []policy.Fetched) error {
 	return nil
 }
 
-// secondary reports whether a zone is fetched, or will be when this change is complete.
+// isSecondary reports whether a zone is fetched, or will be when this change is complete.
 func (d *making) secondary(zone policy.Name) bool {
 	return d.Fetched.Len()+d.SecondaryZones.Len() > 0 && (d.Fetched.Has(zone.Key()) || d.SecondaryZones.Has(zone.String()))
 }
 
-// zoneOrExpected is ZoneFor, with an empty zone in place of a secondary zone that has not arrived yet. One document can
-// therefore declare both the zone and its services.
+// zoneOrExpected is like ZoneFor, but returns an empty zone for a secondary zone that has not been transferred yet. One
+// document can therefore declare both the zone and its services.
 func (d *making) zoneOrExpected(name policy.Name) *policy.Zone {
 	z := d.ZoneFor(name)
 	for ; z == nil && name != ""; name = name.Parent() {
@@ -226,7 +230,8 @@ func (d *making) zoneOrExpected(name policy.Name) *policy.Zone {
 	return z
 }
 
-// transferred is the zones whose history ends, going backwards, because transfers changed them without a record.
+// transferredZones is the set of zones that a rollback can undo no further, because transfers changed them without
+// audit entries.
 type transferred map[string]bool
 
 // covers reports whether a rollback must skip an edit. It must see the edits newest first.

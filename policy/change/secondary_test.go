@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// secondaryOf returns a change that adds a secondary zone or a catalog.
 func secondaryOf(zone string, catalog bool) PutObject {
 	return PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{{Name: name(zone), Primaries: []string{"192.0.2.1"}, Catalog: catalog}}}}
 }
@@ -17,12 +18,12 @@ func (m *machine) fetchedZone(zone string) policy.Fetched {
 	return f
 }
 
-// lastStep is the end of a successful refresh.
+// lastStep returns the final step of a successful refresh.
 func (m *machine) lastStep(zone string) Fetch {
 	return Fetch{Zone: name(zone), Asked: m.fetchedZone(zone).Asked, Done: true, Version: &policy.FetchedVersion{SOATimers: policy.SOATimers{Expire: 60}}}
 }
 
-// arrive transfers a zone one name at a time, with a restart after each.
+// transferIn transfers a zone one name at a time, with a restart after each.
 func (m *machine) arrive(z *policy.Zone) {
 	last := m.lastStep(z.Name.String())
 	for key, o := range z.Owners.All {
@@ -37,6 +38,7 @@ func (m *machine) arrive(z *policy.Zone) {
 	m.ok(RecordFetches{[]Fetch{last}})
 }
 
+// checkServes fails the test unless the cluster's zone has exactly the records of want.
 func (m *machine) serves(want *policy.Zone) {
 	m.t.Helper()
 	got := m.s.ZoneFor(want.Name)
@@ -47,6 +49,7 @@ func (m *machine) serves(want *policy.Zone) {
 	}
 }
 
+// catalogChange records a refresh of catalog.example that lists and drops the given zones.
 func (m *machine) catalogChange(listed []string, dropped ...string) {
 	step := m.lastStep("catalog.example")
 	for _, zone := range listed {
@@ -58,6 +61,7 @@ func (m *machine) catalogChange(listed []string, dropped ...string) {
 	m.ok(RecordFetches{[]Fetch{step}})
 }
 
+// serviceAt returns a change that adds a service with the given name over pool us.
 func serviceAt(owner string) PutObject {
 	return PutObject{Config: policy.Config{Services: []policy.Service{{Name: name(owner), Steer: policy.Steering{Pool: "us"}}}}}
 }

@@ -39,7 +39,7 @@ func (b BindSecret) apply(d *making) error {
 	return nil
 }
 
-// checkBinding refuses a binding that is malformed, or that excludes a current use of the secret.
+// checkBinding rejects a binding that is malformed, or that excludes a current use of the secret.
 func (d *making) checkBinding(secret string, b *policy.SecretBinding) error {
 	if b == nil {
 		return nil
@@ -70,7 +70,7 @@ func (d *making) bindingFor(secret policy.Secret) (*policy.SecretBinding, error)
 	return secret.Binding, d.checkBinding(secret.Name, secret.Binding)
 }
 
-// checkUnused refuses to delete a secret that anything refers to.
+// checkSecretUnused rejects deleting a secret that anything refers to.
 func (d *making) checkUnused(secret string) error {
 	if d.Feature < policy.FeatureGrants {
 		return nil
@@ -83,8 +83,8 @@ func (d *making) checkUnused(secret string) error {
 	return nil
 }
 
-// checkSecretUses refuses new uses of secrets that the caller or the secret does not permit. It compares states, so it
-// covers every kind of change. Uses that exist already are left alone.
+// checkSecretUses rejects new uses of secrets that the caller's scopes or the secret's binding do not permit. It
+// compares states, so it covers every kind of change. Existing uses are left alone.
 func (d *making) checkSecretUses(before *policy.State) error {
 	if d.Feature < policy.FeatureGrants || !d.mayMisuseSecrets(before) {
 		return nil
@@ -99,12 +99,13 @@ func (d *making) checkSecretUses(before *policy.State) error {
 	return nil
 }
 
-// mayMisuseSecrets saves most changes the search for uses.
+// mayMisuseSecrets reports whether the change could have added a forbidden use of a secret. It spares most changes the
+// search for uses.
 func (d *making) mayMisuseSecrets(before *policy.State) bool {
 	oidc := impact.OIDCSecret(d.State)
 	configured := before.ConfigSum() != d.ConfigSum() || oidc != impact.OIDCSecret(before)
 	switch {
-	case d.fetches || d.Secrets.Len() == 0: // transfers cannot be refused
+	case d.fetches || d.Secrets.Len() == 0: // transfers cannot be rejected
 		return false
 	case !configured && before.Zones.Sum() == d.Zones.Sum() && before.Fetched.Len() == d.Fetched.Len():
 		return false
@@ -119,6 +120,8 @@ func (d *making) mayMisuseSecrets(before *policy.State) bool {
 	return false
 }
 
+// checkSecretUse rejects one new use of a secret if the caller's scopes, the binding or its role as OIDC client secret
+// forbid it.
 func (d *making) checkSecretUse(u impact.Use) error {
 	secret, _ := d.Secrets.Get(u.Secret)
 	switch {
@@ -174,7 +177,7 @@ func grantUsedSecrets(s *policy.State) (changed bool) {
 			s.Users.Set(name, u)
 		}
 	}
-	for id, session := range s.Sessions.Copy().All { // only those of OIDC have a role
+	for id, session := range s.Sessions.Copy().All { // only OIDC sessions have a role
 		if extend(session.Role, &session.Scopes) {
 			s.Sessions.Set(id, session)
 		}
@@ -191,8 +194,8 @@ func grantUsedSecrets(s *policy.State) (changed bool) {
 	return changed
 }
 
-// needsGrants names what in a body needs policy.FeatureGrants, or returns "". Older nodes can propose most of these
-// too, and Apply must refuse them as those nodes do, so this is not part of needs.
+// needsGrants describes the part of a body that needs policy.FeatureGrants, or returns "". Older nodes can propose most
+// of these too, and Apply must reject them as those nodes do, so this is not part of requiredLevel.
 func needsGrants(b Body) string {
 	var scopes policy.Scopes
 	switch b := b.(type) {

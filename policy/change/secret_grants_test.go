@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
-// merged is the change that merges a YAML document.
+// mergeYAML returns the change that merges a YAML document.
 func merged(t *testing.T, text string) PutConfig {
 	t.Helper()
 	var c policy.Config
@@ -22,7 +22,7 @@ func merged(t *testing.T, text string) PutConfig {
 	return PutConfig{Config: c, Merge: true}
 }
 
-// withSecrets has pools web-a and web-named, whose monitors send the secret db.
+// withSecrets returns a cluster with the pools web-a and web-named, whose monitors send the secret db.
 func withSecrets(t *testing.T, level int) *machine {
 	m := started(t).level(level)
 	for _, secret := range []string{"db", "hook", "ca", "key", "oidc"} {
@@ -40,12 +40,15 @@ pools:
 	return m
 }
 
+// fork returns an independent copy of the cluster.
 func (m *machine) fork() *machine { return &machine{t: m.t, s: m.s, index: m.index} }
 
+// scopedChange returns a change by a caller with the given scopes.
 func withinScopes(b Body, scopes ...string) Change {
 	return Change{Actor: "ci", Scopes: scopes, Body: b}
 }
 
+// replaceRRset returns an edit that replaces an RRset in example.com with one record.
 func replaceSet(owner string, typ uint16, data []byte) EditZone {
 	return EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name(owner), typ, 60, [][]byte{data}}}}
 }
@@ -171,7 +174,7 @@ func TestOIDCSecretServesOnlyOIDC(t *testing.T) {
 	old := withSecrets(t, policy.FeatureGuards)
 	old.ok(oidcWith("oidc"))
 	old.ok(receiver("https://a.example"))
-	old.level(policy.FeatureGrants).ok(region("new", 1)) // what is configured stays valid
+	old.level(policy.FeatureGrants).ok(region("new", 1)) // the existing configuration stays valid
 	old.ok(oidcWith("oidc", policy.OIDCRole{Group: "all", Role: policy.RoleViewer}))
 	old.refuse(policy.Forbidden, "is the OIDC client secret", receiver("https://b.example"))
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PutSignal gives a signal, or gives it again: it is fresh for its maximum age
-// from now. Why it is given is the change's reason.
+// PutSignal sets or refreshes a signal, which then stays fresh for its maximum age. The signal's reason is that of the
+// change.
 type PutSignal struct {
 	Name   string          `json:"name"`
 	Status policy.Status   `json:"status"`           // policy.Up or policy.Down
@@ -40,7 +40,7 @@ func (b PutSignal) apply(d *making) error {
 	return nil
 }
 
-// names says whether a monitor goes by a signal.
+// signalIsUsed reports whether any monitor uses the signal.
 func (d *making) names(signal string) bool {
 	for _, o := range d.Monitors.All {
 		if c := o.Spec.Signal; c != nil && c.Name == signal {
@@ -50,7 +50,7 @@ func (d *making) names(signal string) bool {
 	return false
 }
 
-// DeleteSignal forgets a signal. For monitors that name it, it was never given.
+// DeleteSignal deletes a signal. Monitors that use it behave as if it had never been set.
 type DeleteSignal struct {
 	Name string `json:"name"`
 }
@@ -67,7 +67,7 @@ func (b DeleteSignal) apply(d *making) error {
 	return nil
 }
 
-// markStale marks the signals that have grown too old.
+// markStaleSignals marks the signals that are past their maximum age.
 func (d *making) markStale() {
 	var old []policy.Signal
 	for _, v := range d.Signals.All {

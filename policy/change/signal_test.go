@@ -35,7 +35,7 @@ func TestPutSignal(t *testing.T) {
 	m.s = roundTrip(t, m.s)
 	m.ok(DeleteSignal{"biling-ok"})
 	m.refuse(policy.NotFound, `there is no signal "biling-ok"`, DeleteSignal{"biling-ok"})
-	m.ok(DeleteSignal{"billing-ok"}) // though a monitor names it
+	m.ok(DeleteSignal{"billing-ok"}) // although a monitor uses it
 	mustEqual(t, "the signals", m.s.Signals.Len(), 0)
 	mustEqual(t, "the operators' revision", m.s.Revision, revision)
 	mustEqual(t, "the configuration's revision", m.s.ConfigRevision, config)
@@ -60,10 +60,10 @@ func TestPutSignalRefused(t *testing.T) {
 	}
 	m.s = s
 	m.refuse(policy.Invalid, "the limit of 1000 signals is reached", PutSignal{"one-more", policy.Up, 0})
-	m.ok(PutSignal{"s7", policy.Down, 0}) // what is there may be given again
+	m.ok(PutSignal{"s7", policy.Down, 0}) // an existing signal can still be set
 }
 
-// A signal that has grown old is marked once, and stays until it is given again.
+// An expired signal is marked stale once, and stays until it is set again.
 func TestStaleSignals(t *testing.T) {
 	m := started(t).level(policy.FeatureHealth)
 	at := func(s int64, b Body) { m.accepted(Change{Clock: s * 1e9, Body: b}) }

@@ -8,14 +8,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// SignZone puts a zone's signing policy, and signs the zone if it is unsigned. It cancels UnsignZone.
+// SignZone sets a zone's signing policy, and signs the zone if it is unsigned. It cancels UnsignZone.
 type SignZone struct {
 	Policy   policy.SigningPolicy `json:"policy"`
 	Keys     []policy.ZoneKey     `json:"keys,omitempty"`
 	Imported bool                 `json:"imported,omitempty"` // the operator supplied the keys
 }
 
-// RollKeys begins a rollover.
+// RollKeys begins a DNSSEC key rollover.
 type RollKeys struct {
 	Zone    policy.Name      `json:"zone"`
 	Request rollover.Request `json:"request,omitzero"`
@@ -23,7 +23,7 @@ type RollKeys struct {
 	Damage  rollover.Damage  `json:"damage,omitempty"` // in an emergency; from policy.FeatureGuards
 }
 
-// NoteKeyExport puts an export of a zone's private keys into the audit log, and changes nothing else.
+// NoteKeyExport records an export of a zone's private keys in the audit log, and changes nothing else.
 type NoteKeyExport struct {
 	Zone policy.Name `json:"zone"`
 }
@@ -41,16 +41,17 @@ type UnsignZone struct {
 	Moved bool        `json:"moved,omitempty"` // to another provider, so the DS records stay
 }
 
-// StepSignings is the leader's duty. What is out of date by the time it is applied is skipped.
+// StepSignings advances the DNSSEC state of zones from the leader's findings. Findings that are out of date when it is
+// applied are skipped.
 type StepSignings struct {
 	Zones []ZoneFindings `json:"zones"`
 }
 
-// ZoneFindings is what the leader found out about one zone.
+// ZoneFindings holds the leader's DNSSEC observations of one zone.
 type ZoneFindings struct {
 	Zone policy.Name `json:"zone"`
 	rollover.Findings
-	Keys []policy.ZoneKey `json:"keys,omitempty"` // the zone's first, or those for a rollover that is due
+	Keys []policy.ZoneKey `json:"keys,omitempty"` // the zone's first keys, or those for a rollover that is due
 }
 
 func (SignZone) level() int        { return policy.FeatureZones }
@@ -66,7 +67,7 @@ func (b EditForeignKeys) subject() string { return "zone/" + b.Zone.String() }
 func (b NoteKeyExport) subject() string   { return "zone/" + b.Zone.String() }
 func (b UnsignZone) subject() string      { return "zone/" + b.Zone.String() }
 
-// signedZone is the scope rule of a change to one zone's signing.
+// signingScopeRule is the scope rule of a change to one zone's signing.
 func signedZone(_, _ *policy.State, b Body) []string { return []string{subject(b)} }
 
 func (b SignZone) apply(d *making) error {
@@ -111,12 +112,12 @@ func (b SignZone) apply(d *making) error {
 
 func (b NoteKeyExport) apply(d *making) error { return Admit(d.State, b) }
 
-// interrupts says whether the rollover is a rollover.Emergency.
+// isEmergency reports whether the rollover goes through rollover.Emergency.
 func (b RollKeys) interrupts(state *policy.State) bool {
 	return state.Feature >= policy.FeatureGuards && b.Request.Emergency && b.Request.Role != policy.KeyZSK
 }
 
-// Order says which keys the rollover needs, or why it will be refused.
+// Order returns the keys that the rollover needs, or the error with which it would be rejected.
 func (b RollKeys) Order(state *policy.State, s *policy.Signing) (rollover.Order, error) {
 	if b.interrupts(state) {
 		return rollover.EmergencyKeys(s, b.Request, b.Damage)
@@ -192,8 +193,9 @@ func (b UnsignZone) apply(d *making) error {
 	return d.dropKeyRecords(z)
 }
 
-// dropKeyRecords deletes the key records that a zone moved in with. Signing has hidden them. Afterwards they would be
-// served again, and the next signing would take them for another signer's and give out their DS records.
+// dropKeyRecords deletes the DNSKEY, CDS and CDNSKEY records that a zone was imported with, which signing has hidden.
+// After unsigning they would be served again, and the next signing would take them for another signer's and publish
+// their DS records.
 func (d *making) dropKeyRecords(old *policy.Zone) error {
 	z := old.Copy()
 	for _, typ := range []uint16{policy.TypeDNSKEY, policy.TypeCDS, policy.TypeCDNSKEY} {
@@ -222,7 +224,7 @@ func (b StepSignings) apply(d *making) error {
 	return nil
 }
 
-// Next is the Signing that the findings lead to, or nil for none.
+// Next returns the zone's Signing after these findings, or nil if the zone is then unsigned.
 func (f ZoneFindings) Next(state *policy.State, now rollover.Now) *policy.Signing {
 	key := f.Zone.Key()
 	s := state.SigningOf(key)
@@ -247,7 +249,7 @@ func (f ZoneFindings) Next(state *policy.State, now rollover.Now) *policy.Signin
 	return next
 }
 
-// Signed is a zone's Signing, or a refusal if it has none.
+// Signed returns a zone's Signing, or an error if Meridian does not sign the zone.
 func Signed(s *policy.State, zone policy.Name) (*policy.Signing, error) {
 	if signing := s.SigningOf(zone.Key()); signing != nil {
 		return signing, nil
@@ -255,6 +257,7 @@ func Signed(s *policy.State, zone policy.Name) (*policy.Signing, error) {
 	return nil, policy.Errorf(policy.Conflict, "zone %[1]s is not signed by Meridian; run meridian zone sign %[1]s first", zone)
 }
 
+// signingIfMatch checks IfMatch against the zone's signing policy, and returns the zone's Signing.
 func (d *making) matchSigned(zone policy.Name) (*policy.Signing, error) {
 	if err := d.matchSigningPolicy(zone); err != nil {
 		return nil, err
@@ -262,6 +265,7 @@ func (d *making) matchSigned(zone policy.Name) (*policy.Signing, error) {
 	return Signed(d.State, zone)
 }
 
+// checkSigningPolicyIfMatch is like checkIfMatch for a zone's signing policy.
 func (d *making) matchSigningPolicy(zone policy.Name) error {
 	p, _ := d.base.SigningPolicies.Get(zone.String())
 	return d.match("the signing policy of "+zone.String(), p.Rev)
@@ -269,6 +273,7 @@ func (d *making) matchSigningPolicy(zone policy.Name) error {
 
 func (d *making) signingNow() rollover.Now { return rollover.Now{Index: d.Index, Clock: d.Clock} }
 
+// largestTTL returns the largest TTL of the zone's records and steered names.
 func (d *making) largestTTL(z *policy.Zone) time.Duration {
 	return time.Duration(rollover.LargestTTL(z, rollover.SteeredTTLs(d.State))) * time.Second
 }
@@ -277,7 +282,7 @@ func (d *making) putSigningPolicy(p policy.SigningPolicy) error {
 	return PutObject{Config: policy.Config{SigningPolicies: []policy.SigningPolicy{p}}}.apply(d)
 }
 
-// reviseSigning stores what an operator has made of a Signing, as a new revision if it differs.
+// reviseSigning stores an operator's change to a Signing, with a new revision if it differs.
 func (d *making) reviseSigning(s *policy.Signing) {
 	d.outcome.Revision = d.Revision
 	if d.putSigning(s) {
@@ -285,7 +290,7 @@ func (d *making) reviseSigning(s *policy.Signing) {
 	}
 }
 
-// putSigning stores a Signing in the table where it belongs, and says whether it differs from the one before.
+// putSigning stores a Signing in Signings, or in Takeovers if it is on standby, and reports whether it changed.
 func (d *making) putSigning(s *policy.Signing) bool {
 	key, in, out := s.Zone.Key(), d.Signings, d.Takeovers
 	if same(d.SigningOf(key), s) {

@@ -15,7 +15,7 @@ const (
 	signalLabel = "\x07_signal"
 )
 
-// followBootstrap keeps the copies in signaling zones equal to the originals.
+// syncBootstrapRecords keeps the CDS and CDNSKEY copies in signaling zones (RFC 9615) equal to the originals.
 func (d *making) followBootstrap(before *policy.State) error {
 	keys := d.SigningsTouched(before)
 	for _, key := range d.Zones.Touched(before.Zones) {
@@ -42,7 +42,7 @@ func (d *making) followBootstrap(before *policy.State) error {
 	return nil
 }
 
-// apexHosts are the names of a zone's nameservers.
+// apexNameservers returns the names in the NS records at a zone's apex.
 func apexHosts(s *policy.State, key string) (hosts []policy.Name) {
 	if z, ok := s.Zones.Get(key); ok {
 		if set := z.Owner(z.Name).Find(policy.TypeNS); set != nil {
@@ -54,6 +54,8 @@ func apexHosts(s *policy.State, key string) (hosts []policy.Name) {
 	return hosts
 }
 
+// copyBootstrapRecords copies a zone's CDS and CDNSKEY records to the signaling zone of one nameserver, if that zone is
+// hosted here.
 func (d *making) copySignals(zone, host policy.Name, s *policy.Signing) error {
 	name := bootLabel + zone[:len(zone)-1] + signalLabel + host
 	if !name.Valid() || host.Under(zone) { // RFC 9615 section 4.4

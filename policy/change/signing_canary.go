@@ -8,7 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// checkCanarySigning refuses a draft whose keys or DS records would differ between nodes: steps see only the state's.
+// checkCanarySigning rejects a canary whose keys or DS records would differ between nodes, because rollover steps see
+// only those in the state.
 func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
 	if holdsSigning(v.Body) {
 		return policy.Errorf(policy.Unsafe, "a canary cannot roll keys or unsign a zone, because all nodes must agree on its keys; publish the draft without one")
@@ -16,7 +17,7 @@ func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
 	return checkCanaryDS(s, changedDS(s, after))
 }
 
-// checkCanaryDS refuses a canary that changes the DS records of these zones while one of them takes a step.
+// checkCanaryDS rejects a canary that changes the DS records of these zones while the keys of one of them are changing.
 func checkCanaryDS(s *policy.State, zones []policy.Name) error {
 	if s.Feature < policy.FeatureGuards {
 		return nil
@@ -29,7 +30,7 @@ func checkCanaryDS(s *policy.State, zones []policy.Name) error {
 	return nil
 }
 
-// changedDS lists, in order, the cluster's zones whose DS records a draft changes.
+// changedDS returns the sorted names of the hosted zones whose DS records differ in after.
 func changedDS(s, after *policy.State) (zones []policy.Name) {
 	for _, key := range after.Zones.Touched(s.Zones) {
 		for _, z := range rollover.Family(s, policy.NameOfKey(key)) {
@@ -42,7 +43,7 @@ func changedDS(s, after *policy.State) (zones []policy.Name) {
 	return slices.Compact(zones)
 }
 
-// ownDS is a zone's DS set in this cluster. It may be empty.
+// ownDS returns a zone's DS RRset in its parent in this cluster. It may be empty.
 func ownDS(s *policy.State, zone policy.Name) policy.RRset {
 	if parent := rollover.OwnParent(s, zone); parent != nil {
 		return rollover.DSIn(parent, zone)
@@ -50,7 +51,8 @@ func ownDS(s *policy.State, zone policy.Name) policy.RRset {
 	return policy.RRset{Type: policy.TypeDS}
 }
 
-// draftedTTLs is policy.Canary.TTLs. It includes unsigned zones, which may be signed next.
+// draftedTTLs computes policy.Canary.TTLs: the largest TTL that a draft introduces in each zone. It includes unsigned
+// zones, which may be signed next.
 func draftedTTLs(s, after *policy.State) map[string]uint32 {
 	ttls := map[string]uint32{}
 	note := func(name policy.Name, ttl uint32) {
@@ -75,7 +77,7 @@ func draftedTTLs(s, after *policy.State) map[string]uint32 {
 	return ttls
 }
 
-// runningTTLs is the TTLs of a draft's canary while it runs. The draft may be nil.
+// runningTTLs returns the TTLs of a draft's canary, or nil if it is not running. The draft may be nil.
 func runningTTLs(v *policy.Draft) map[string]uint32 {
 	if v == nil || v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return nil
@@ -83,7 +85,7 @@ func runningTTLs(v *policy.Draft) map[string]uint32 {
 	return v.Canary.TTLs
 }
 
-// canaryTTL is the largest TTL that running canaries add to a zone.
+// canaryTTL returns the largest TTL that running canaries add to a zone.
 func canaryTTL(s *policy.State, zone policy.Name) (ttl uint32) {
 	name := zone.String()
 	for _, v := range s.Drafts.Refs {
@@ -92,7 +94,8 @@ func canaryTTL(s *policy.State, zone policy.Name) (ttl uint32) {
 	return ttl
 }
 
-// lingerCanaries treats the TTLs of a canary that has ended like lowered ones.
+// noteCachedCanaryTTLs records how long resolvers may cache the answers of canaries that have just ended, as for
+// lowered TTLs.
 func (d *making) lingerCanaries(before *policy.State) {
 	for _, id := range d.Drafts.Touched(before.Drafts) {
 		if len(runningTTLs(d.Drafts.Ref(id))) > 0 {

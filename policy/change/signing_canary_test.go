@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
+// canaryOf creates a draft of b, and returns the change that starts its canary on ns1.
 func (m *machine) canaryOf(b Body) StartCanary {
 	return StartCanary{ID: m.drafted("anna", b), Nodes: []string{"ns1"}, For: policy.MaxCanary}.on(m)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// followSigning draws the consequences for DNSSEC from whatever a change did to zones, services and policies.
+// followSigning updates and checks the DNSSEC state after any change to zones, services or signing policies.
 func (d *making) followSigning(before *policy.State) error {
 	if d.Feature < policy.FeatureZones {
 		return nil
@@ -34,7 +34,8 @@ func (d *making) followSigning(before *policy.State) error {
 	return d.followBootstrap(before)
 }
 
-// checkDelegations warns of zones that their signed parent breaks, and refuses to break names that work.
+// checkDelegations warns of zones that their signed parent makes invalid, and rejects a change that would break working
+// names.
 func (d *making) checkDelegations(before *policy.State) error {
 	guards := d.Feature >= policy.FeatureGuards && !d.restores && !d.fetches
 	var zones []*policy.Zone
@@ -64,6 +65,7 @@ func (d *making) checkDelegations(before *policy.State) error {
 	return nil
 }
 
+// followSignedZone updates the DNSSEC state of one zone that was edited, transferred or deleted.
 func (d *making) followSignedZone(before *policy.State, key string) error {
 	was, _ := before.Zones.Get(key)
 	is, _ := d.Zones.Get(key)
@@ -89,7 +91,8 @@ func (d *making) followSignedZone(before *policy.State, key string) error {
 	return nil
 }
 
-// guardChildren keeps a zone's DS records from breaking the zones below it. A restore keeps the live records.
+// checkChildDS rejects DS records in a zone that would break hosted zones below it. A restore keeps the live records
+// instead.
 func (d *making) guardChildren(was, is *policy.Zone) error {
 	for _, child := range rollover.ChangedChildren(d.State, was, is, policy.TypeDS) {
 		err := rollover.CheckChild(d.State, child, rollover.DSIn(is, child.Name).Data)
@@ -106,6 +109,8 @@ func (d *making) guardChildren(was, is *policy.Zone) error {
 	return nil
 }
 
+// noteCachedServiceTTLs records how long resolvers may cache old answers of services that were deleted, renamed or
+// given a lower TTL.
 func (d *making) lingerServices(before *policy.State) {
 	for _, id := range d.Services.Touched(before.Services) {
 		was, is := before.Services.Ref(id), d.Services.Ref(id)
@@ -124,7 +129,8 @@ func (d *making) lingerServices(before *policy.State) {
 	}
 }
 
-// linger notes that answers with a TTL were given until now. Unsigned zones need that too: they may be signed next.
+// noteCachedTTL records in State.Lingering that resolvers may cache a zone's answers for ttl from now. Unsigned zones
+// need that too: they may be signed next.
 func (d *making) linger(key string, ttl time.Duration) {
 	until := d.Clock + int64(ttl)
 	if old, _ := d.Lingering.Get(key); ttl > 0 && until > old {
@@ -132,6 +138,8 @@ func (d *making) linger(key string, ttl time.Duration) {
 	}
 }
 
+// followSigningPolicy applies a zone's new, changed or deleted signing policy to its Signing, and warns of the
+// consequences.
 func (d *making) followSigningPolicy(zone policy.Name) error {
 	p, s := d.SigningPolicies.Ref(zone.String()), d.SigningOf(zone.Key())
 	z, exists := d.Zones.Get(zone.Key())
@@ -161,7 +169,8 @@ func (d *making) followSigningPolicy(zone policy.Name) error {
 	return nil
 }
 
-// signings is how the audit sees Signings and Takeovers: steps and public facts, without private keys or routine checks.
+// signingTable presents Signings and Takeovers to the audit log: steps and public data, without private keys or routine
+// checks.
 var signings = objects{
 	prefix: "dnssec/",
 	count:  func(s *policy.State) int { return s.Signings.Len() + s.Takeovers.Len() },

@@ -13,7 +13,7 @@ import (
 
 const childZone = "sub.example.org"
 
-// atChild replaces or deletes a set at the child's name in its parent.
+// editAtChild returns an edit that replaces or deletes an RRset at childZone's name in its parent.
 func atChild(typ uint16, data ...[]byte) Body {
 	update := Update{Replace, name(childZone), typ, 60, data}
 	if len(data) == 0 {
@@ -130,7 +130,7 @@ func TestSigningRefusesOnlyHarmfulMissingDelegations(t *testing.T) {
 	m.ok(child)
 	warns(m, signWith(apex, 1))
 	m.ok(delegate)
-	warns(m, atChild(policy.TypeNS)) // no DS record is given out yet
+	warns(m, atChild(policy.TypeNS)) // no DS record is published yet
 	m.ok(delegate)
 	m.reaches(rollover.WaitingForDS, apex)
 	m.refuse(policy.Unsafe, want, atChild(policy.TypeNS))
@@ -144,7 +144,7 @@ func TestSigningRefusesOnlyHarmfulMissingDelegations(t *testing.T) {
 	for _, hidden := range []string{childZone, "www." + childZone, "*." + apex} {
 		m = secured(t, apex)
 		m.ok(PutZone{zone(t, apex, hidden+" A")})
-		warns(m, child) // as logs of the level before have it
+		warns(m, child) // only a warning at the previous level, as in its logs
 		m.ok(DeleteZone{name(childZone)})
 		m.level(policy.FeatureGuards).refuse(policy.Unsafe, "would hide names", child)
 		m.ok(Batch{[]Part{{Body: child}, {Body: delegate}}})

@@ -11,9 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
-// keyRecord is the DNSKEY record of a numbered key.
+// keyRecord returns the DNSKEY RDATA of test key n.
 func keyRecord(n byte) []byte { return append([]byte{1, 1, 3, 13}, bytes.Repeat([]byte{n}, 64)...) }
 
+// zoneKeys returns test key n as a zone's only, combined key.
 func zoneKeys(n byte) []policy.ZoneKey {
 	return []policy.ZoneKey{{ID: string('a' + rune(n)), DNSKEY: keyRecord(n), Sealed: []byte("a sealed key"), Role: policy.KeyCombined}}
 }
@@ -31,11 +32,12 @@ func fullSigningPolicy() policy.SigningPolicy {
 	}
 }
 
+// signWith returns the change that signs a zone with a numbered test key.
 func signWith(zone string, key byte) SignZone {
 	return SignZone{Policy: policy.SigningPolicy{Name: name(zone)}, Keys: zoneKeys(key)}
 }
 
-// parentWith is a parent that has the DS records of some numbered keys.
+// parentWith returns a view of a parent that has the DS records of the numbered test keys.
 func parentWith(zone string, keys ...byte) *policy.ParentView {
 	answer := policy.ParentAnswer{Server: "a.example", TTL: 60}
 	for _, n := range keys {
@@ -46,7 +48,7 @@ func parentWith(zone string, keys ...byte) *policy.ParentView {
 
 func (m *machine) signing(zone string) *policy.Signing { return m.s.SigningOf(name(zone).Key()) }
 
-// lookAfter plays one look of the leader, at which all servers are up to date.
+// stepSigningAfter plays one round of the leader's DNSSEC duty after a wait, with all servers up to date.
 func (m *machine) lookAfter(wait time.Duration, zone string, parentKeys ...byte) {
 	z, _ := m.s.Zones.Get(name(zone).Key())
 	if s := m.signing(zone); s != nil {
@@ -58,7 +60,7 @@ func (m *machine) lookAfter(wait time.Duration, zone string, parentKeys ...byte)
 	}
 }
 
-// reaches lets a zone go as far as it can, and checks its state then.
+// advanceSigningTo advances a zone's signing as far as it can go, and checks that it is then in the given state.
 func (m *machine) reaches(state, zone string, parentKeys ...byte) {
 	m.t.Helper()
 	for range 12 {
@@ -69,7 +71,7 @@ func (m *machine) reaches(state, zone string, parentKeys ...byte) {
 	}
 }
 
-// secured has a zone that is secure with key 1.
+// securedCluster returns a cluster with a zone that is secure with key 1.
 func secured(t *testing.T, apex string) *machine {
 	m := started(t).level(policy.FeatureZones)
 	m.ok(PutZone{zone(t, apex)})
@@ -78,6 +80,7 @@ func secured(t *testing.T, apex string) *machine {
 	return m
 }
 
+// withRRset sets an RRset in z, and returns z.
 func withSet(t fataler, z *policy.Zone, owner string, typ uint16, ttl uint32, data ...[]byte) *policy.Zone {
 	if err := z.Set(name(owner), policy.RRset{Type: typ, TTL: ttl, Data: data}); err != nil {
 		t.Fatalf("%v", err)
@@ -85,12 +88,13 @@ func withSet(t fataler, z *policy.Zone, owner string, typ uint16, ttl uint32, da
 	return z
 }
 
+// signedElsewhere returns a zone with the given DNSKEY records and a signature, as from another signer.
 func signedElsewhere(t fataler, apex string, keys ...[]byte) *policy.Zone {
 	z := withSet(t, zone(t, apex), apex, policy.TypeDNSKEY, 300, keys...)
 	return withSet(t, z, apex, policy.TypeRRSIG, 300, make([]byte, 40))
 }
 
-// signings fills the tables of DNSSEC.
+// fillSigningTables puts a row in each DNSSEC table.
 func (m *machine) signings() {
 	m.ok(PutZone{withSet(m.t, zone(m.t, "signed.example"), "old.signed.example", policy.TypeA, 3600, []byte{192, 0, 2, 1})})
 	m.ok(EditZone{Zone: name("signed.example"), Updates: []Update{{Replace, name("old.signed.example"), policy.TypeA, 5, [][]byte{{192, 0, 2, 1}}}}})

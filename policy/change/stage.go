@@ -10,20 +10,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Bounds on staged writes. Staging that nobody commits is dropped after an hour.
+// Limits on staged writes. One that is not committed is dropped after an hour.
 const (
-	MaxStaged     = 512 << 20 // octets of one staged write, and of all together
+	MaxStaged     = 512 << 20 // bytes, for one staged write and for all together
 	stagedForgets = int64(time.Hour)
 )
 
-// StageChunk brings in one piece of a big write, in order.
+// StageChunk stores one piece of a write that is too large for one log entry. Chunks must arrive in order.
 type StageChunk struct {
 	ID   string
-	Seq  int // from 0; 0 starts anew
+	Seq  int // counts from 0, which restarts the write
 	Data []byte
 }
 
-// MarshalBinary is the chunk as bytes: sequence, id, data.
+// MarshalBinary encodes the sequence number, the ID and the data.
 func (b StageChunk) MarshalBinary() ([]byte, error) {
 	out := binary.AppendUvarint(nil, uint64(b.Seq))
 	out = binary.AppendUvarint(out, uint64(len(b.ID)))
@@ -31,7 +31,7 @@ func (b StageChunk) MarshalBinary() ([]byte, error) {
 	return append(out, b.Data...), nil
 }
 
-// UnmarshalBinary reads MarshalBinary.
+// UnmarshalBinary decodes the output of MarshalBinary.
 func (b *StageChunk) UnmarshalBinary(in []byte) error {
 	seq, n := binary.Uvarint(in)
 	if n <= 0 || seq > 1<<30 {
@@ -50,9 +50,9 @@ func (b StageChunk) apply(d *making) error {
 	total, stale := 0, ""
 	for id, s := range d.Staged.All {
 		switch {
-		case id == b.ID && b.Seq == 0: // starts anew
+		case id == b.ID && b.Seq == 0: // restarts the write
 		case id != b.ID && stale == "" && d.Clock-s.Clock > stagedForgets:
-			stale = id // one at a time; the next chunk takes the next
+			stale = id // one per chunk
 		default:
 			total += s.Size
 		}
@@ -74,10 +74,10 @@ func (b StageChunk) apply(d *making) error {
 	return nil
 }
 
-// CommitStaged applies the change whose body was staged, in one step. The envelope is the commit's.
+// CommitStaged atomically applies the body that was staged with StageChunk, using the commit's own envelope.
 type CommitStaged struct {
 	ID     string `json:"id"`
-	SHA256 []byte `json:"sha256"` // of the staged bytes, as EncodeBody gave them
+	SHA256 []byte `json:"sha256"` // of the staged bytes, which come from EncodeBody
 	Chunks int    `json:"chunks"`
 }
 

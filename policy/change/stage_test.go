@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// stage sends a body in chunks of n octets and gives the commit for it.
+// stage sends a body in chunks of n bytes, and returns the change that commits it.
 func stage(m *machine, id string, b Body, n int) CommitStaged {
 	m.t.Helper()
 	data, err := EncodeBody(b)
@@ -44,7 +44,7 @@ func TestStagedWrite(t *testing.T) {
 		t.Fatal("another zone arrived")
 	}
 	mustEqual(t, "what is staged after the commit", m.s.Staged.Len(), 0)
-	// The retry of the whole write is answered, and holds no space.
+	// A retry of the whole write gets the stored outcome, and frees its chunks.
 	commit = stage(m, "s2", PutZone{z}, 100)
 	if o := m.do(Change{Request: "r", Body: commit}); !o.Replayed {
 		t.Fatal("done twice")
@@ -60,7 +60,7 @@ func TestStagedEnvelope(t *testing.T) {
 	if o.Revision != 0 {
 		t.Fatal("a refusal made a revision")
 	}
-	// The commit's reason and actor are those of the change inside.
+	// The staged change uses the commit's reason and actor.
 	m.refused(policy.Invalid, "a drain needs a reason", Change{Body: stage(m, "s", drain("region/us"), 64)})
 	made := m.accepted(Change{Actor: "alice", Reason: "why", Body: stage(m, "s", drain("region/us"), 64)}).Made
 	if c, _ := m.s.Controls.Get(made); c.Actor != "alice" || c.Reason != "why" {
@@ -81,12 +81,12 @@ func TestStagingRefuses(t *testing.T) {
 	mustEqual(t, "what is staged after a refused commit", m.s.Staged.Len(), 0)
 	m.refuse(policy.Conflict, "is not whole: 0 of 0", CommitStaged{"gone", sum[:], 0})
 	m.ok(chunk(0, "a"))
-	m.ok(chunk(0, "x")) // starts anew
+	m.ok(chunk(0, "x")) // restarts the write
 	m.refuse(policy.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
-	// Neither a commit in a commit,
+	// A staged write cannot hold a commit.
 	inner := stage(m, "inner", drain("region/us"), 64)
 	m.refused(policy.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(m, "outer", inner, 64)})
-	// nor what this version does not know: that stops it, as it would outside of staging.
+	// A staged body that this version cannot decode stops the node, as it would unstaged.
 	m.ok(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))
 	if next, _, err := Apply(m.s, m.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); policy.KindOf(err) != policy.Unsupported || next != m.s {
@@ -101,7 +101,7 @@ func TestStagingRefuses(t *testing.T) {
 
 func TestStagingBound(t *testing.T) {
 	m := started(t)
-	// Pretend sizes: the bound counts them, and nothing reads the chunks.
+	// The sizes are fake: the limit counts them, and nothing reads the chunks.
 	put := func(id string, size int, clock int64) {
 		m.s = m.s.Clone()
 		m.s.Staged.Set(id, policy.Staged{ID: id, Chunks: [][]byte{{1}}, Size: size, Clock: clock})
@@ -112,11 +112,11 @@ func TestStagingBound(t *testing.T) {
 	m.ok(StageChunk{"c", 0, make([]byte, 5)})
 	m.refuse(policy.Invalid, "over the limit", StageChunk{"c", 1, make([]byte, 1)})
 	m.refuse(policy.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
-	m.ok(StageChunk{"a", 0, make([]byte, 100)}) // starts anew, in the place of what it had
+	m.ok(StageChunk{"a", 0, make([]byte, 100)}) // restarts the write, and frees its old chunks
 	s, _ := m.s.Staged.Get("a")
 	mustEqual(t, "the size of what started anew", s.Size, 100)
 
-	// One stale write goes at a time; what is left counts in full.
+	// Each chunk drops one stale write, and the others count in full.
 	m = started(t)
 	hour := int64(time.Hour)
 	put("a", 10, 0)

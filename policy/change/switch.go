@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PutSwitch throws a switch, which gates of safety rules go by. Why is the change's reason.
+// PutSwitch turns on or off a switch that safety rules use as a gate. The switch's reason is that of the change.
 type PutSwitch struct {
 	Name string `json:"name"`
 	On   bool   `json:"on,omitempty"`
@@ -29,7 +29,7 @@ func (b PutSwitch) apply(d *making) error {
 	if !ok && d.Switches.Len() >= policy.MaxSwitches {
 		return policy.Errorf(policy.Invalid, "the limit of %d switches is reached; delete some", policy.MaxSwitches)
 	}
-	if ok && old.On == b.On && old.Actor == d.change.Actor { // thrown by another it is theirs, where it takes two
+	if ok && old.On == b.On && old.Actor == d.change.Actor { // another actor takes it over, which matters to twoPeople rules
 		d.outcome.Revision = d.Revision
 		return nil
 	}
@@ -41,7 +41,7 @@ func (b PutSwitch) apply(d *making) error {
 	return nil
 }
 
-// DeleteSwitch forgets a switch, unless a safety rule goes by it.
+// DeleteSwitch deletes a switch, unless a safety rule uses it.
 type DeleteSwitch struct {
 	Name string `json:"name"`
 }

@@ -2,9 +2,9 @@ package change
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// Syntax is whether the proposing node's libraries accept the regular expressions, URLs and cron schedules in a change.
-// From policy.FeatureCodes, every node follows it, so that a stricter or laxer library cannot split the cluster or
-// alter a replay. Without it, as in a dry run, each node uses its own libraries.
+// Syntax records whether the proposing node's libraries accept the regular expressions, URLs and cron schedules in a
+// change. From policy.FeatureCodes, every node follows it, so that a stricter or laxer library cannot split the cluster
+// or alter a replay. Without it, as in a dry run, each node uses its own libraries.
 type Syntax string
 
 // The results of CheckSyntax.
@@ -13,7 +13,8 @@ const (
 	SyntaxInvalid Syntax = "invalid"
 )
 
-// CheckSyntax checks what a body adds to the configuration. What comes from the history or a backup was checked before.
+// CheckSyntax checks the regular expressions, URLs and cron schedules that a body adds to the configuration. Those from
+// the history or a backup were checked before.
 func CheckSyntax(b Body) Syntax {
 	if validSyntax(b) {
 		return SyntaxValid
@@ -47,7 +48,7 @@ func (b Batch) validSyntax() bool {
 	return true
 }
 
-// syntax returns the proposer's result, or "" if it does not count.
+// proposerSyntax returns the proposer's result, or "" if it does not count.
 func (d *making) syntax() Syntax {
 	if d.base.Feature < policy.FeatureCodes || d.change == nil {
 		return ""
@@ -55,7 +56,7 @@ func (d *making) syntax() Syntax {
 	return d.change.Syntax
 }
 
-// trusting drops the syntax problems from a validation error if the proposer found none.
+// dropSyntaxProblems removes the syntax problems from a validation error if the proposer found none.
 func (d *making) trusting(err error) error {
 	if d.syntax() == SyntaxValid {
 		return policy.WithoutSyntax(err)
@@ -63,7 +64,7 @@ func (d *making) trusting(err error) error {
 	return err
 }
 
-// heedSyntax makes a change invalid if the proposer found a syntax problem, whatever this node has found.
+// enforceProposerSyntax makes a change invalid if the proposer found a syntax problem, whatever this node has found.
 func (d *making) heedSyntax(err error) error {
 	if kind := policy.KindOf(err); d.syntax() != SyntaxInvalid || kind == policy.Invalid || kind == policy.Unsupported {
 		return err

@@ -6,11 +6,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PutToken makes an API token. Its life begins with the change.
+// PutToken creates an API token. Its lifetime starts at the change's clock.
 type PutToken struct {
 	policy.Token
-	ExpiresIn policy.Duration `json:"expiresIn,omitempty"` // 0: it does not expire
-	// JoinKey is the sealed verifier by which nodes prove that they know the token, for those that let nodes join.
+	ExpiresIn policy.Duration `json:"expiresIn,omitempty"` // 0 means never
+	// JoinKey is the sealed verifier with which a joining node proves that it knows the token. Only tokens that let
+	// nodes join have one.
 	JoinKey []byte `json:"joinKey,omitempty"`
 }
 
@@ -59,7 +60,7 @@ func (b PutToken) apply(d *making) error {
 	return nil
 }
 
-// forgetTokens takes out those that have been expired for long.
+// pruneTokens deletes the tokens that expired long ago.
 func (d *making) forgetTokens() {
 	var gone []string
 	for id, t := range d.Tokens.All {
@@ -73,7 +74,7 @@ func (d *making) forgetTokens() {
 	}
 }
 
-// setJoinKey replaces the map: states before this one have the old one still.
+// setJoinKey sets a token's join key, or deletes it if key is nil. It copies the map, which earlier states share.
 func (d *making) setJoinKey(id string, key []byte) {
 	if _, ok := d.Cluster.JoinKeys[id]; !ok && key == nil {
 		return
@@ -90,7 +91,7 @@ func (d *making) setJoinKey(id string, key []byte) {
 	d.Cluster.JoinKeys = keys
 }
 
-// DeleteToken revokes a token. The last admin's that does not expire stays.
+// DeleteToken revokes a token. It rejects revoking the last admin token that never expires.
 type DeleteToken struct {
 	ID string `json:"id"`
 }

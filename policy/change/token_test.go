@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestTokens: what a token must be, what it brings along for joining, and that somebody can always get in.
+// TestTokens covers the validation of tokens, their join keys, and that an admin can always log in.
 func TestTokens(t *testing.T) {
 	m := started(t).level(policy.FeatureAccess)
 	first := ""
@@ -41,7 +41,7 @@ func TestTokens(t *testing.T) {
 	m.ok(PutToken{Token: token("d1", "second", policy.RoleAdmin), JoinKey: []byte("key")})
 	m.ok(DeleteToken{first})
 
-	// What has expired gives its name free, and is forgotten a month later.
+	// An expired token frees its name, and is deleted a month later.
 	m.accepted(Change{Clock: m.s.Clock, Body: PutToken{Token: token("e1", "short", policy.RoleViewer), ExpiresIn: policy.Duration(time.Minute)}})
 	m.accepted(Change{Clock: m.s.Clock + int64(2*time.Minute), Body: PutToken{Token: token("f1", "short", policy.RoleViewer)}})
 	if !m.s.Tokens.Has("e1") {

@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Drafted is the state that an open draft would make of this one.
+// Drafted returns the state that publishing an open draft would produce.
 func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) {
 	body, err := decodeDraft(v.Body)
 	if err != nil {
@@ -18,18 +18,18 @@ func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) {
 	return d.State, err
 }
 
-// Trial is what a draft has made of a state. It stands for every later state that operators have changed nothing in:
-// verdicts, measurements and signals, which change all the time, have no part in whether a draft fits, nor in the
-// objects that it makes. To make a large draft anew takes seconds, which a verdict would wait for.
+// Trial caches the state that a canary's draft produces. The result stays valid until an operator changes something:
+// verdicts, measurements and signals, which change constantly, affect neither whether a draft applies nor the objects
+// that it creates. Applying a large draft takes seconds, and a verdict must not wait for that.
 type Trial struct {
 	of    trialOf
 	after *policy.State
 	err   error
-	ds    []policy.Name // what changedDS says
-	stale *error        // what untouched says; nil: it was not asked
+	ds    []policy.Name // the result of changedDS
+	stale *error        // the result of checkDraftConflicts; nil until it is needed
 }
 
-// trialOf is all that a trial depends on.
+// trialKey identifies everything that a Trial depends on.
 type trialOf struct {
 	draft                           string
 	version, epoch, revision, since uint64
@@ -37,11 +37,11 @@ type trialOf struct {
 	feature                         int
 }
 
-// make makes the draft, if what was made before does not stand any more.
+// refresh applies the draft again if the cached result is out of date.
 func (t *Trial) make(s *policy.State, v policy.Draft) {
 	of := trialOf{draft: v.ID, version: v.Version, epoch: s.Epoch, revision: s.Revision, zones: s.Zones.Sum(), feature: s.Feature}
 	if s.AuditHead != nil {
-		of.since = s.AuditHead.Since // a rollback reaches no further
+		of.since = s.AuditHead.Since // limits how far back a rollback can go
 	}
 	if t.of == of {
 		return
@@ -52,7 +52,7 @@ func (t *Trial) make(s *policy.State, v policy.Draft) {
 	}
 }
 
-// fits says why a draft cannot be published.
+// checkPublishable returns why the draft no longer applies, or nil if it does.
 func (t *Trial) fits(s *policy.State, v policy.Draft) error {
 	t.make(s, v)
 	if t.err == nil && t.stale == nil {
@@ -65,8 +65,8 @@ func (t *Trial) fits(s *policy.State, v policy.Draft) error {
 	return cmp.Or(*t.stale, checkCanaryDS(s, t.ds))
 }
 
-// Canaried is the state that a node answers by: with the draft made that is in use there. A draft that does not fit
-// leaves it as it is.
+// Canaried returns the state that a node serves: s with the node's canary draft applied, if it has one. If the draft no
+// longer applies, it returns s and the error.
 func (t *Trial) Canaried(s *policy.State, node string, now int64) (*policy.State, error) {
 	v, ok := tried(s, node)
 	if !ok || now >= v.Canary.EndsAt+int64(CanaryGrace) {
@@ -82,7 +82,7 @@ func (t *Trial) Canaried(s *policy.State, node string, now int64) (*policy.State
 	return t.onto(s), nil
 }
 
-// onto is a state with what operators change as the draft has made it, and all else as it is now.
+// overlay returns s with the configuration, zones and controls of the cached result. Everything else stays current.
 func (t *Trial) onto(s *policy.State) *policy.State {
 	d := &making{State: s.Clone(), base: s}
 	d.NextID, d.Revision, d.ConfigRevision = t.after.NextID, t.after.Revision, t.after.ConfigRevision

@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// What a draft made once is what it would make anew, whatever verdicts, signals and measurements there are since; and it is
-// made anew when anything else is another.
+// A Trial's cached result equals a fresh application of the draft after any verdicts, signals and measurements. Any
+// other change recomputes it.
 func TestTrialStands(t *testing.T) {
 	m := started(t).level(policy.FeatureReview).people()
 	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
@@ -16,7 +16,7 @@ func TestTrialStands(t *testing.T) {
 	without := m.s.Config()
 	for i, p := range without.Pools {
 		if p.Name == "us" {
-			without.Pools[i].Endpoints = p.Endpoints[:1] // the verdicts on us/b go
+			without.Pools[i].Endpoints = p.Endpoints[:1] // drops the verdicts of us/b
 		}
 	}
 	id := m.drafted("anna", PutConfig{Config: *without, Force: true}, region("sa", 1),
@@ -60,7 +60,7 @@ func TestTrialStands(t *testing.T) {
 	if v, ok := trial.after.Verdicts.Get("us/a@web"); !ok || v.Status != policy.Down {
 		t.Fatalf("the verdict is not there: %+v", v)
 	}
-	// Who changes what the draft changes is heard of though the trial was kept till then.
+	// A conflicting change is detected although the Trial was cached until then.
 	m.ok(region("sa", 2))
 	v, _ := m.s.Drafts.Get(id)
 	if _, ok := trial.Canary(m.s, v, m.s.Clock).(EndCanary); !ok {

@@ -101,6 +101,7 @@ func FindTSIGKey(s *policy.State, name policy.Name) (policy.TSIGKey, error) {
 	return k, nil
 }
 
+// putTSIGKey validates and stores a TSIG key, with a new revision if it differs.
 func (d *making) putTSIGKey(k policy.TSIGKey) error {
 	var p policy.Problems
 	if !k.Name.Valid() || k.Name == policy.Root {

@@ -10,7 +10,7 @@ import (
 // tsigPrefix starts the ID of a TSIG key in the audit log.
 const tsigPrefix = "tsig/"
 
-// tsigObjects are the TSIG keys as the audit log shows them: by name, and with checksums in place of sealed secrets.
+// tsigTable presents TSIG keys to the audit log: by name, and with checksums in place of sealed secrets.
 var tsigObjects = objects{
 	prefix: tsigPrefix,
 	touched: func(was, is *policy.State) (names []string) {

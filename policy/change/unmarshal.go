@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// unmarshal is json.Unmarshal for a body that json.Marshal wrote. Its errors are those of json.Unmarshal.
+// unmarshalBody is like json.Unmarshal, with a fast path for PutConfig. Its errors are those of json.Unmarshal.
 func unmarshal(data []byte, into Body) error {
 	if put, ok := into.(*PutConfig); ok && put.read(data) {
 		return nil
@@ -14,8 +14,8 @@ func unmarshal(data []byte, into Body) error {
 	return json.Unmarshal(data, into)
 }
 
-// read reads a steering tree that many services have only once, and does not copy the long lists as they grow.
-// It leaves b alone unless it succeeds.
+// unmarshalFast decodes a steering tree that many services share only once, and avoids copying the long lists as they
+// grow. It leaves b unchanged unless it succeeds.
 func (b *PutConfig) read(data []byte) (ok bool) {
 	var in struct {
 		PutConfig

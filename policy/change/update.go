@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// UpdateZone is a dynamic update (RFC 2136). Unlike EditZone, it skips some edits in silence, as the RFC requires.
-// Where the RFC leaves a choice, it does what BIND does.
+// UpdateZone is a dynamic update (RFC 2136). Unlike EditZone, it silently skips some edits, as the RFC requires. Where
+// the RFC leaves a choice, it does what BIND does.
 type UpdateZone struct {
 	ID            string         `json:"id"`       // from UpdateID
 	Received      int64          `json:"received"` // Unix time on the node that verified the signature
@@ -22,7 +22,7 @@ type UpdateZone struct {
 	Updates       []UpdateRecord `json:"updates,omitempty"`
 }
 
-// UpdateRecord is a record of an update message. Its class says what it means (RFC 2136 sections 2.4 and 2.5).
+// UpdateRecord is a record of an update message. Its class determines its meaning (RFC 2136 sections 2.4 and 2.5).
 type UpdateRecord struct {
 	Name  policy.Name `json:"name"`
 	Class uint16      `json:"class"`
@@ -37,7 +37,7 @@ const (
 	classAny  = 255
 )
 
-// rcode is the response code of a failed update. Its name is the code of the refusal, and starts its message.
+// rcode is the DNS response code of a failed update. Its name is the rejection's code, and starts its message.
 type rcode int
 
 const (
@@ -56,11 +56,12 @@ var rcodeNames = []string{
 	yxRRset: "YXRRSET", nxRRset: "NXRRSET", notAuth: "NOTAUTH", notZone: "NOTZONE",
 }
 
+// errorf returns a rejection with this response code.
 func (c rcode) errorf(format string, args ...any) error {
 	return policy.Errorf(policy.Conflict, "%s: %s", rcodeNames[c], message.Sprintf(format, args...)).WithCode(rcodeNames[c])
 }
 
-// AnswerTo is the answer to an update with this outcome.
+// AnswerTo returns the DNS response code and reason for a dynamic update with this outcome.
 func AnswerTo(o policy.Outcome) policy.UpdateAnswer {
 	if o.Refused == nil {
 		return policy.UpdateAnswer{Index: o.Index}
@@ -90,7 +91,8 @@ const (
 	maxUpdateAnswers = 200_000
 )
 
-// rememberUpdate keeps an update's answer for replays. State.Requests is too short for that on a busy cluster.
+// recordUpdateAnswer stores a dynamic update's answer for replays, and drops expired answers. State.Requests is too
+// short for that on a busy cluster.
 func rememberUpdate(s *policy.State, body Body, o policy.Outcome) {
 	b, ok := body.(UpdateZone)
 	if decoded, is := body.(*UpdateZone); is {
@@ -150,7 +152,7 @@ func (b UpdateZone) apply(d *making) error {
 	return nil
 }
 
-// Granted refuses an update whose key can change nothing in its zone.
+// Granted returns an error if the update's zone cannot be updated here, or its key has no grant in the zone.
 func (b UpdateZone) Granted(s *policy.State) error {
 	switch key := s.TSIGKeys.Ref(b.Key.Key()); {
 	case s.Fetched.Has(b.Zone.Key()):
@@ -170,7 +172,7 @@ func grantsIn(key *policy.TSIGKey, zone policy.Name) bool {
 	})
 }
 
-// wellFormed checks a record of the update section (RFC 2136 section 3.4.1).
+// wellFormed reports whether a record of the update section is valid (RFC 2136 section 3.4.1).
 func (r UpdateRecord) wellFormed() bool {
 	storable := zonefile.Storable(r.Type) == nil
 	switch r.Class {
@@ -186,7 +188,8 @@ func (r UpdateRecord) wellFormed() bool {
 
 func (r UpdateRecord) String() string { return r.Name.String() + " " + zonefile.TypeString(r.Type) }
 
-// permit checks an edit before any is made. Deleting a name takes permission for every type that it has.
+// authorize checks that an edit is well-formed and permitted, before any is applied. Deleting a name needs permission
+// for every type that it has.
 func (u *updating) permit(key *policy.TSIGKey, r UpdateRecord) error {
 	if !r.Name.Under(u.zone.Name) {
 		return notZone.errorf("%s is not in zone %s", r.Name, u.zone.Name)
@@ -212,7 +215,7 @@ func (u *updating) permit(key *policy.TSIGKey, r UpdateRecord) error {
 	return nil
 }
 
-// require checks the prerequisites in their order, and those with data last (RFC 2136 section 3.2).
+// checkPrerequisites checks the prerequisites in their order, and those with data last (RFC 2136 section 3.2).
 func (u *updating) require(prerequisites []UpdateRecord) error {
 	wanted := map[string][][]byte{}
 	var sets []UpdateRecord
@@ -242,6 +245,7 @@ func (u *updating) require(prerequisites []UpdateRecord) error {
 	return nil
 }
 
+// checkExistence checks a prerequisite that a name or an RRset exists or does not exist.
 func (u *updating) requireExistence(r UpdateRecord) error {
 	exists, missing, present := u.has(r.Name, r.Type), nxRRset, yxRRset
 	if r.Type == policy.TypeANY {

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
+// clusterWithGrant returns a cluster with a TSIG key that has one grant.
 func granted(t *testing.T, grant string) *machine {
 	t.Helper()
 	g, err := zonefile.ParseGrant(grant)
@@ -22,7 +23,7 @@ func granted(t *testing.T, grant string) *machine {
 	return m
 }
 
-// dynamic reads steps such as "add www TXT; delete www ANY; has www A; lacks www A".
+// dynamicUpdate builds an update from a script such as "add www TXT; delete www ANY; has www A; lacks www A".
 func (m *machine) dynamic(script string) UpdateZone {
 	b := UpdateZone{ID: UpdateID(name("key"), fmt.Append(nil, m.index), 1300), Received: 1000, Key: name("key"), Zone: name("example.com")}
 	for step := range strings.SplitSeq(script, ";") {

@@ -9,10 +9,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// maxDenial is the SOA minimum, in seconds, beyond which certificate challenges in a signed zone tend to time out.
+// maxNegativeTTL is the SOA minimum, in seconds, beyond which certificate challenges in a signed zone tend to time out.
 const maxDenial = 300
 
-// SlowDenial warns of a signed zone in which resolvers may deny new names for long (RFC 8198). Otherwise it is "".
+// SlowDenial returns a warning if a zone is signed and its SOA minimum lets resolvers deny new names for long (RFC
+// 8198). Otherwise it returns "".
 func SlowDenial(s *policy.State, zone policy.Name) string {
 	z, ok := s.Zones.Get(zone.Key())
 	if !ok || !s.Signings.Has(zone.Key()) || z.SOA() == nil {
@@ -26,7 +27,8 @@ func SlowDenial(s *policy.State, zone policy.Name) string {
 		"_acme-challenge for that long; lower it to %d or less", zone, minimum, maxDenial)
 }
 
-// warnOfDenial warns when a change signs such a zone, or raises the minimum of a signed one.
+// warnOfNegativeTTL adds the [SlowDenial] warning when a change signs such a zone, or changes the SOA minimum of a
+// signed one.
 func (d *making) warnOfDenial() {
 	if d.Signings.Len() == 0 {
 		return
@@ -41,7 +43,7 @@ func (d *making) warnOfDenial() {
 	}
 }
 
-// warnOfGrants tells what will get in the way of a key's updates.
+// warnOfGrants warns of anything that would block or delay a TSIG key's updates.
 func (d *making) warnOfGrants(k *policy.TSIGKey) {
 	for name, rule := range d.ReviewRules.All {
 		if len(k.Grants) > 0 && !k.SkipReview && slices.Contains(rule.Spec.Kinds, "zone") {
@@ -67,10 +69,10 @@ func (d *making) warnOfGrants(k *policy.TSIGKey) {
 	}
 }
 
-// warnf adds a warning.
+// warnf adds a warning to the outcome.
 func (d *making) warnf(format string, args ...any) { d.outcome.Warn(message.Sprintf(format, args...)) }
 
-// warnBriefly adds a warning, unless it is empty or there are many already.
+// warnLimited adds a warning to the outcome, unless the text is empty or there are maxProblems warnings already.
 func (d *making) warnBriefly(text string) {
 	if text != "" && len(d.outcome.Warnings) < maxProblems {
 		d.outcome.Warnings = append(d.outcome.Warnings, text)

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PutUser makes a user. The node that took the password has hashed and sealed it.
+// PutUser creates a user. The node that received the password has hashed and sealed it.
 type PutUser struct {
 	policy.User
 }
@@ -38,6 +38,7 @@ func (b PutUser) apply(d *making) error {
 	return nil
 }
 
+// checkUserRole validates a user's role and scopes at a feature level.
 func checkPerson(level int, role string, scopes policy.Scopes) error {
 	if err := policy.CheckRole(role); err != nil {
 		return err
@@ -48,6 +49,7 @@ func checkPerson(level int, role string, scopes policy.Scopes) error {
 	return policy.CheckScopesAt(level, role, scopes)
 }
 
+// checkSealedPassword validates the length of a sealed password.
 func checkSealed(password []byte) error {
 	if len(password) == 0 || len(password) > 1024 {
 		return policy.Errorf(policy.Invalid, "a sealed password has 1 to 1024 bytes, not %d", len(password))
@@ -55,14 +57,14 @@ func checkSealed(password []byte) error {
 	return nil
 }
 
-// UpdateUser changes what it names of a user. A role brings its scopes along; without them there are none.
+// UpdateUser changes the given fields of a user. Setting Role also replaces the scopes, even with none.
 type UpdateUser struct {
 	Name     string        `json:"name"`
 	Role     string        `json:"role,omitempty"`
 	Scopes   policy.Scopes `json:"scopes,omitempty"`
 	Disabled *bool         `json:"disabled,omitempty"`
-	Password []byte        `json:"password,omitempty"` // sealed; the user's sessions end with it
-	Keep     string        `json:"keep,omitempty"`     // but for this one, in which it was changed
+	Password []byte        `json:"password,omitempty"` // sealed; setting it ends the user's sessions
+	Keep     string        `json:"keep,omitempty"`     // the session that changed the password, which stays
 }
 
 func (b UpdateUser) apply(d *making) error {
@@ -98,7 +100,7 @@ func (b UpdateUser) apply(d *making) error {
 	return nil
 }
 
-// DeleteUser removes a user, whose sessions end.
+// DeleteUser deletes a user and ends the user's sessions.
 type DeleteUser struct {
 	Name string `json:"name"`
 }
@@ -115,7 +117,7 @@ func (b DeleteUser) apply(d *making) error {
 	return nil
 }
 
-// PutSession begins a session. Its life begins with the change; those that are over are forgotten.
+// PutSession starts a login session at the change's clock, and deletes expired sessions.
 type PutSession struct {
 	policy.Session
 }
@@ -151,7 +153,7 @@ func (b PutSession) apply(d *making) error {
 	return nil
 }
 
-// endSessions ends those that which says.
+// endSessions deletes the sessions that match.
 func (d *making) endSessions(which func(policy.Session) bool) {
 	var gone []string
 	for id, s := range d.Sessions.All {
@@ -164,7 +166,7 @@ func (d *making) endSessions(which func(policy.Session) bool) {
 	}
 }
 
-// TouchSessions notes that sessions are in use, once in a while for each.
+// TouchSessions records that sessions are in use. Nodes propose it only occasionally for each session.
 type TouchSessions struct {
 	IDs []string `json:"ids"`
 }
@@ -195,7 +197,7 @@ func (b DeleteSession) apply(d *making) error {
 	return nil
 }
 
-// PutOIDC sets how people log in with a provider, or with nil that they do not. Sessions that were begun so end.
+// PutOIDC sets the OIDC login settings, or turns OIDC off if they are nil. It ends all OIDC sessions.
 type PutOIDC struct {
 	OIDC *policy.OIDC `json:"oidc"`
 }

@@ -6,13 +6,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// RecordVerdicts brings in what the leader judged in one look.
+// RecordVerdicts records the health verdicts that the leader decided in one round.
 type RecordVerdicts struct {
 	Edges []policy.Edge `json:"edges"`
 }
 
 func (b RecordVerdicts) apply(d *making) error {
-	live, looked := map[string]bool{}, map[string]bool{} // only of the pools that are touched
+	live, looked := map[string]bool{}, map[string]bool{} // only for the affected pools
 	var pools []string
 	for _, e := range b.Edges {
 		if pool, _, _ := strings.Cut(e.Check, "/"); !looked[pool] {
@@ -22,11 +22,11 @@ func (b RecordVerdicts) apply(d *making) error {
 				addChecks(live, &o.Spec)
 			}
 		}
-		if !live[e.Check] { // the check may have gone while the judgement was on its way
+		if !live[e.Check] { // the check may have been deleted since the leader decided
 			continue
 		}
 		if is, _ := d.Verdicts.Get(e.Check); is.Resumed && is.Status == policy.Down && e.Status == policy.Down {
-			e.Resumed = true // an operator may have resumed it likewise; only coming up ends that
+			e.Resumed = true // an operator may have resumed it since; only coming up clears that
 		}
 		d.Verdicts.Set(e.Check, e.Verdict)
 	}
@@ -34,7 +34,7 @@ func (b RecordVerdicts) apply(d *making) error {
 	return nil
 }
 
-// settlePrimaries sees who the primaries of some pools are now.
+// updatePrimaries determines the current database primaries of the given pools from their verdicts.
 func (d *making) settlePrimaries(pools []string) {
 	if d.Feature < policy.FeatureRoles {
 		return
@@ -51,8 +51,8 @@ func (d *making) settlePrimaries(pools []string) {
 	}
 }
 
-// dropOrphanPrimaries forgets the primaries of pools that are gone, or whose monitors do not look at roles any more, and
-// settles those of the pools whose members have changed.
+// dropOrphanPrimaries deletes the primaries of pools that were deleted or whose monitors no longer check roles, and
+// updates those of the other pools.
 func (d *making) dropOrphanPrimaries() {
 	d.renamePrimaries()
 	var gone, there []string
@@ -73,8 +73,8 @@ func (d *making) dropOrphanPrimaries() {
 	d.settlePrimaries(there)
 }
 
-// forgetStandings has the roles in a pool judged anew if its monitors ever look at them again. Else a verdict that is the same
-// as before would be no news then, and nobody would hear who the primary is.
+// clearReplicationStatus clears the observed roles in a pool's verdicts. Otherwise, if its monitors checked roles
+// again, an identical verdict would not count as a change, and the primary would stay unknown.
 func (d *making) forgetStandings(pool *policy.Pool) {
 	checks := map[string]bool{}
 	addChecks(checks, pool)

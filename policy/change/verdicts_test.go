@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// databases puts a pool of database servers in, of which two claim to be the primary.
+// withDatabases adds a pool of two database servers that both claim to be the primary.
 func (m *machine) databases() *machine {
 	m.t.Helper()
 	m.ok(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}}}})
@@ -25,6 +25,7 @@ func (m *machine) databases() *machine {
 
 func address(n byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, 80 + n}) }
 
+// roleVerdict returns a verdict that an endpoint of pool db is up with a replication role and term.
 func seen(endpoint, role string, term uint64) policy.Edge {
 	return policy.Edge{Verdict: policy.Verdict{Check: "db/" + endpoint + "@db", Status: policy.Up, Ramp: 100, Standing: &policy.Standing{Role: role, Term: term, Cluster: 1}}}
 }

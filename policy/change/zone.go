@@ -9,12 +9,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
-// PutZone creates a zone, or replaces the whole of it.
+// PutZone creates a zone, or replaces all its records.
 type PutZone struct {
 	Zone *policy.Zone
 }
 
-// MarshalBinary is the zone's wire form.
+// MarshalBinary returns the zone's binary encoding.
 func (b PutZone) MarshalBinary() ([]byte, error) {
 	if b.Zone == nil {
 		return nil, policy.Errorf(policy.Invalid, "the change contains no zone")
@@ -22,7 +22,7 @@ func (b PutZone) MarshalBinary() ([]byte, error) {
 	return b.Zone.MarshalBinary()
 }
 
-// UnmarshalBinary reads MarshalBinary.
+// UnmarshalBinary decodes the output of MarshalBinary.
 func (b *PutZone) UnmarshalBinary(data []byte) (err error) {
 	b.Zone, err = policy.ParseZone(data)
 	return err
@@ -51,7 +51,8 @@ func (b PutZone) apply(d *making) error {
 	return d.putZone(z)
 }
 
-// putZone puts in a zone whose records were found good, unless endpoints have their addresses from others.
+// putZone stores a zone whose records have been validated, unless that would remove the addresses of a flattened
+// endpoint.
 func (d *making) putZone(z *policy.Zone) error {
 	if err := d.keepFlattened(func(after *policy.State) { after.Zones.Set(z.Name.Key(), z) }); err != nil {
 		return err
@@ -62,8 +63,8 @@ func (d *making) putZone(z *policy.Zone) error {
 	return nil
 }
 
-// clashes is the first steered name that cannot stand beside the records of a
-// zone, of those that only holds, or with nil of all.
+// findServiceConflict returns the first steered name that conflicts with the zone's records, and the conflict. If only
+// is not nil, it checks only the names in it.
 func (d *making) clashes(z *policy.Zone, only map[policy.Name]int) (policy.Name, error) {
 	services := d.Services.Refs
 	if only != nil {
@@ -89,7 +90,7 @@ func (d *making) clashes(z *policy.Zone, only map[policy.Name]int) (policy.Name,
 	return "", nil
 }
 
-// zoneOf is the zone that a name falls in once z is there.
+// enclosingZone returns the zone that a name under z belongs to once z is stored: z, or a deeper zone.
 func (d *making) zoneOf(n policy.Name, z *policy.Zone) *policy.Zone {
 	if cur := d.ZoneFor(n); cur != nil && cur.Name.Labels() > z.Name.Labels() {
 		return cur
@@ -97,11 +98,11 @@ func (d *making) zoneOf(n policy.Name, z *policy.Zone) *policy.Zone {
 	return z
 }
 
-// clash refuses a steered name that cannot stand beside the records of the zone at that name.
+// checkServiceConflict rejects a steered name that cannot coexist with the zone's records at that name.
 func (d *making) clash(s *policy.Service, n policy.Name, z *policy.Zone) error {
 	o := z.Owner(n)
 	if d.secondary(z.Name) {
-		o = new(policy.Owner) // records that clash are hidden
+		o = new(policy.Owner) // conflicting records are hidden
 	}
 	if o == nil {
 		return nil
@@ -124,7 +125,7 @@ func (d *making) clash(s *policy.Service, n policy.Name, z *policy.Zone) error {
 	return nil
 }
 
-// DeleteZone takes a zone out. One that still holds steered names is kept (I-04).
+// DeleteZone deletes a zone. It is rejected if steered names would be left without a zone (I-04).
 type DeleteZone struct {
 	Name policy.Name `json:"name"`
 }
@@ -159,7 +160,7 @@ func (b DeleteZone) apply(d *making) error {
 	return nil
 }
 
-// checkServices refuses services outside every zone, or that clash with records.
+// checkServices rejects services that are outside every zone, or that conflict with records.
 func (d *making) checkServices(services []policy.Service) error {
 	var p policy.Problems
 	for i := range services {

@@ -11,7 +11,7 @@ func hostnamePool(n, region string) policy.Pool {
 	return pool(n, region, policy.Endpoint{Name: "lb", Hostname: name("x.elb.example.net")})
 }
 
-// withService has one service of one pool over a zone, both as given.
+// withService returns a cluster with the zone and one service at owner over the pool.
 func withService(t fataler, z *policy.Zone, p policy.Pool, owner string) *machine {
 	m := newMachine(t)
 	m.ok(PutZone{z})
@@ -19,6 +19,7 @@ func withService(t fataler, z *policy.Zone, p policy.Pool, owner string) *machin
 	return m
 }
 
+// serviceConfig returns a configuration with the pool and one service at owner over it.
 func serviceConfig(p policy.Pool, owner string) policy.Config {
 	p.Monitor, p.Region = "", ""
 	return policy.Config{Pools: []policy.Pool{p}, Services: []policy.Service{{Name: name(owner), Steer: policy.Steering{Pool: p.Name}}}}
@@ -46,7 +47,7 @@ func TestZoneLifeCycle(t *testing.T) {
 	}
 }
 
-// TestClashes has each rule from the side of the zone and from the side of the service.
+// Each conflict between records and a service is detected both when the zone is put and when the service is put.
 func TestClashes(t *testing.T) {
 	v4 := pool("p", "", policy.Endpoint{Name: "a", Address: pool("x", "").Endpoints[0].Address})
 	both := pool("p", "")
@@ -88,7 +89,7 @@ func TestClashes(t *testing.T) {
 				m.refuse(policy.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
 			}
 			if c.owner == "example.com" && c.fragment != "" {
-				return // no records of a zone make its apex another name
+				return // the conflict at the apex does not depend on the records
 			}
 			m = withService(t, zone(t, "example.com"), c.p, c.owner)
 			if c.fragment == "" {
@@ -100,21 +101,21 @@ func TestClashes(t *testing.T) {
 	}
 }
 
-// records has the pool's endpoints carry a type.
+// withEndpointRecords returns the pool with a record of the given type on each endpoint.
 func records(p policy.Pool, typ string) policy.Pool {
 	p.Endpoints = slices.Clone(p.Endpoints)
 	for i := range p.Endpoints {
-		p.Endpoints[i].Records = map[string][]string{typ: {"some"}} // nobody here reads it
+		p.Endpoints[i].Records = map[string][]string{typ: {"some"}} // the content is not read
 	}
 	return p
 }
 
+// flattenPool returns a pool whose one endpoint flattens the hostname target.
 func flattenPool(target string) policy.Pool {
 	return pool("p", "", policy.Endpoint{Name: "lb", Hostname: name(target), Resolve: "flatten"})
 }
 
-// TestFlattenIsKept: the addresses of a flattened host name are there when the
-// configuration comes, and no zone takes them away.
+// A flattened hostname must have addresses when it is configured, and no zone change can remove them.
 func TestFlattenIsKept(t *testing.T) {
 	m := newMachine(t)
 	m.ok(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
@@ -146,13 +147,13 @@ func TestServiceOutsideEveryZone(t *testing.T) {
 	m.refuse(policy.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
 }
 
-// TestZonesWithinZones: a zone's coming and going moves steered names between zones, where they may clash.
+// Creating or deleting a nested zone moves steered names between zones, where they may conflict.
 func TestZonesWithinZones(t *testing.T) {
-	// A sub-zone whose records clash.
+	// A sub-zone whose records conflict.
 	m := withService(t, zone(t, "example.com"), pool("p", ""), "www.sub.example.com")
 	m.refuse(policy.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
 	m.ok(PutZone{zone(t, "sub.example.com")})
-	// The parent's own records at the name do not matter while the sub-zone is there, and block its going.
+	// The parent's records at the name do not matter while the sub-zone exists, but block its deletion.
 	m.ok(PutZone{zone(t, "example.com", "www.sub.example.com A")})
 	m.refuse(policy.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
 	m.ok(PutZone{zone(t, "example.com")})
