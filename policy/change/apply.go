@@ -14,28 +14,28 @@ import (
 const MaxRequests = 8192
 
 // txn is a change in progress: the working copy of the state that the change modifies, and the change's bookkeeping.
-type making struct {
+type txn struct {
 	*policy.State
-	base    *policy.State // the state before the change, which If-Match refers to
-	change  *Change
-	outcome *policy.Outcome
-	staged  *Body // the body in effect; CommitStaged replaces it with the staged one
+	base          *policy.State // the state before the change, which If-Match refers to
+	change        *Change
+	outcome       *policy.Outcome
+	effectiveBody *Body // the body in effect; CommitStaged replaces it with the staged one
 	// approvedDraft is the draft that PublishDraft is publishing, if any.
-	approved *policy.Draft
-	whole    bool // safety is checked once, after all parts of the batch
-	each     bool // safety is checked per control, so one control is held or rejected, not the change
-	restores bool // a restore cannot be a draft, so an admin may also override review rules
-	fetches  bool // the change records zone transfers, the only way to modify a fetched zone
+	approvedDraft   *policy.Draft
+	inBatch         bool // safety is checked once, after all parts of the batch
+	checkPerControl bool // safety is checked per control, so one control is held or rejected, not the change
+	isRestore       bool // a restore cannot be a draft, so an admin may also override review rules
+	isTransfer      bool // the change records zone transfers, the only way to modify a fetched zone
 	// auditBase is the state that the audit log continues from if the change brings its own history. If it is nil, the
 	// log continues from base.
-	past *policy.State
+	auditBase *policy.State
 	// usedOverrides holds the overridden safety rules that some part of the change needed.
-	spent map[string]bool
+	usedOverrides map[string]bool
 	// skipReview exempts the change from review rules.
-	unreviewed bool
+	skipReview bool
 	// emptyChecked identifies the last transition that is known to leave every service an undrained endpoint. See
 	// emptyCheckKey.
-	served [2][9]uint64
+	emptyChecked [2][9]uint64
 }
 
 // Apply returns the state after a change. The outcome says whether the change was accepted or rejected. A rejection
@@ -49,22 +49,22 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 		if old, ok := s.Requests.Get(c.Request); ok {
 			old.Replayed = true
 			next := stamp(s, index, c.Clock)
-			unstage(next, c.Body)
+			dropStaged(next, c.Body)
 			return next, old, nil
 		}
 	}
 	next := stamp(s, index, c.Clock)
 	outcome := policy.Outcome{Request: c.Request, Index: index}
 	body := c.Body
-	d := &making{State: next, base: s, change: &c, outcome: &outcome, staged: &body, spent: map[string]bool{}}
-	err := d.judged(c.Body)
-	if err == nil && !d.unreviewed {
-		err = d.reviewed()
+	tx := &txn{State: next, base: s, change: &c, outcome: &outcome, effectiveBody: &body, usedOverrides: map[string]bool{}}
+	err := tx.applyChecked(c.Body)
+	if err == nil && !tx.skipReview {
+		err = tx.checkReviewed()
 	}
 	if err == nil {
-		err = d.settleEditions(s)
+		err = tx.updateSerials(s)
 	}
-	if err = d.heedSyntax(err); err != nil {
+	if err = tx.enforceProposerSyntax(err); err != nil {
 		var refusal *policy.Error
 		if !errors.As(err, &refusal) {
 			refusal = policy.Errorf(policy.Invalid, "%v", err)
@@ -73,21 +73,21 @@ func Apply(s *policy.State, index uint64, c Change) (*policy.State, policy.Outco
 			return s, policy.Outcome{}, refusal
 		}
 		next = stamp(s, index, c.Clock)
-		unstage(next, c.Body)
+		dropStaged(next, c.Body)
 		outcome = policy.Outcome{Request: c.Request, Index: index, Refused: refusal}
 	}
 	if outcome.Refused == nil {
-		d.warnOfDenial()
+		tx.warnOfNegativeTTL()
 	}
-	rememberUpdate(next, body, outcome.Stored(s.Feature))
+	recordUpdateAnswer(next, body, outcome.Stored(s.Feature))
 	was := s
-	if outcome.Refused == nil && d.past != nil {
-		was = d.past
+	if outcome.Refused == nil && tx.auditBase != nil {
+		was = tx.auditBase
 	}
-	if omitted := audit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
+	if omitted := recordAudit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
 		outcome.Warn(message.Coded(message.NoRollback, "this changed %d objects, more than the history keeps (%d MiB): no rollback reaches beyond revision %d", omitted, policy.MaxAuditEdits>>20, next.Revision))
 	}
-	remember(next, outcome.Stored(s.Feature))
+	recordOutcome(next, outcome.Stored(s.Feature))
 	return next, outcome, nil
 }
 
@@ -100,7 +100,7 @@ func stamp(s *policy.State, index uint64, clock int64) *policy.State {
 }
 
 // dropStaged frees a staged write that its commit did not use, because the commit was rejected or was a retry.
-func unstage(s *policy.State, b Body) {
+func dropStaged(s *policy.State, b Body) {
 	switch b := b.(type) {
 	case *CommitStaged:
 		s.Staged.Delete(b.ID)
@@ -114,7 +114,7 @@ func unstage(s *policy.State, b Body) {
 const maxProblems = 20
 
 // recordOutcome stores the outcome for retries, and drops the oldest outcomes beyond MaxRequests.
-func remember(s *policy.State, o policy.Outcome) {
+func recordOutcome(s *policy.State, o policy.Outcome) {
 	if o.Request == "" {
 		return
 	}
@@ -136,40 +136,40 @@ func remember(s *policy.State, o policy.Outcome) {
 }
 
 // nextRevision returns the revision that the change will have if it changes anything.
-func (d *making) next() uint64 { return d.base.Revision + 1 }
+func (tx *txn) nextRevision() uint64 { return tx.base.Revision + 1 }
 
 // bumpRevision gives the state and the outcome the change's revision, and returns it. Repeated calls within one change
 // have no further effect.
-func (d *making) revise() uint64 {
-	d.Revision = d.next()
-	d.outcome.Revision = d.Revision
-	return d.Revision
+func (tx *txn) bumpRevision() uint64 {
+	tx.Revision = tx.nextRevision()
+	tx.outcome.Revision = tx.Revision
+	return tx.Revision
 }
 
 // checkIfMatch rejects a change whose IfMatch differs from the current revision of the named object (I-03).
-func (d *making) match(what string, current uint64) error {
-	if m := d.change.IfMatch; m != nil && *m != current {
+func (tx *txn) checkIfMatch(what string, current uint64) error {
+	if m := tx.change.IfMatch; m != nil && *m != current {
 		return policy.Errorf(policy.Stale, "%s is now at revision %d, but this change is based on %d; reload it and try again", what, current, *m)
 	}
 	return nil
 }
 
 // checkZoneIfMatch is like checkIfMatch for a zone. A zone that does not exist is at revision 0.
-func (d *making) matchZone(name policy.Name) error {
+func (tx *txn) checkZoneIfMatch(name policy.Name) error {
 	var rev uint64
-	if z, ok := d.base.Zones.Get(name.Key()); ok {
+	if z, ok := tx.base.Zones.Get(name.Key()); ok {
 		rev = z.Rev
 	}
-	return d.match("zone "+name.String(), rev)
+	return tx.checkIfMatch("zone "+name.String(), rev)
 }
 
 // assignID returns an object's numeric ID, and assigns one if it has none. The ID is stable for as long as the object
 // exists.
-func (d *making) id(object string) uint32 {
-	if id, ok := d.IDs.Get(object); ok {
+func (tx *txn) assignID(object string) uint32 {
+	if id, ok := tx.IDs.Get(object); ok {
 		return id
 	}
-	d.NextID++
-	d.IDs.Set(object, d.NextID)
-	return d.NextID
+	tx.NextID++
+	tx.IDs.Set(object, tx.NextID)
+	return tx.NextID
 }

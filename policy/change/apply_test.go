@@ -9,23 +9,23 @@ import (
 )
 
 func TestInitOnce(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	if m.s.Cluster.ID != "c" || m.s.Feature != 1 || m.s.Epoch != 1 || m.s.Members.Len() != 1 || m.s.Tokens.Len() != 1 {
 		t.Fatalf("%+v", m.s.Header)
 	}
-	m.refuse(policy.Conflict, "the cluster exists already, with id c", InitCluster{Cluster: policy.Cluster{ID: "other"}})
+	m.reject(policy.Conflict, "the cluster exists already, with id c", InitCluster{Cluster: policy.Cluster{ID: "other"}})
 	if m.s.Cluster.ID != "c" {
 		t.Fatal("the cluster has another id")
 	}
 }
 
 func TestFeatureLevel(t *testing.T) {
-	m := started(t)
-	m.ok(RaiseFeature{1})
-	m.ok(RaiseFeature{0}) // a lower level has no effect
+	m := startCluster(t)
+	m.accept(RaiseFeature{1})
+	m.accept(RaiseFeature{0}) // a lower level has no effect
 	mustEqual(t, "the feature level", m.s.Feature, 1)
-	m.ok(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
-	m.refuse(policy.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
+	m.accept(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
+	m.reject(policy.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
 	// A level above this version's must stop the node, which cannot know what it means.
 	before := m.s
 	if _, _, err := Apply(m.s, m.index+1, Change{Body: &RaiseFeature{policy.FeatureLevel + 1}}); policy.KindOf(err) != policy.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
@@ -37,12 +37,12 @@ func TestFeatureLevel(t *testing.T) {
 }
 
 func TestMembers(t *testing.T) {
-	m := started(t)
-	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2"}})
-	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
-	m.refuse(policy.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
-	m.ok(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
-	m.refuse(policy.Conflict, "ns4 already uses 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: policy.FeatureLevel}})
+	m := startCluster(t)
+	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2"}})
+	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
+	m.reject(policy.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
+	m.accept(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
+	m.reject(policy.Conflict, "ns4 already uses 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: policy.FeatureLevel}})
 	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: policy.FeatureLevel}
 	for want, spoil := range map[string]func(*policy.Member){
 		"label":            func(a *policy.Member) { a.Node = "a\nb" },
@@ -53,50 +53,50 @@ func TestMembers(t *testing.T) {
 	} {
 		bad := agent
 		spoil(&bad)
-		m.refuse(policy.Invalid, want, PutMember{bad})
+		m.reject(policy.Invalid, want, PutMember{bad})
 	}
 	agent.Absent = true
-	m.ok(PutMember{agent})
-	m.refuse(policy.Invalid, "only agents are left out", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
-	m.ok(DeleteMember{ID: "m4"})
-	m.refuse(policy.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
-	m.ok(DeleteMember{"m2"})
-	m.refuse(policy.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
-	m.refuse(policy.Conflict, "member m2 was removed from the cluster", PutMember{policy.Member{ID: "m2", Node: "ns2"}})
-	m.ok(PutMember{policy.Member{ID: "m3", Node: "ns2"}})
+	m.accept(PutMember{agent})
+	m.reject(policy.Invalid, "only agents are left out", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
+	m.accept(DeleteMember{ID: "m4"})
+	m.reject(policy.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
+	m.accept(DeleteMember{"m2"})
+	m.reject(policy.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
+	m.reject(policy.Conflict, "member m2 was removed from the cluster", PutMember{policy.Member{ID: "m2", Node: "ns2"}})
+	m.accept(PutMember{policy.Member{ID: "m3", Node: "ns2"}})
 }
 
-func TestRequestsOnce(t *testing.T) {
-	m := started(t)
+func TestRequestIsAppliedOnce(t *testing.T) {
+	m := startCluster(t)
 	drain := Change{Request: "r1", Reason: "x", Body: PutControl{Target: "region/us", Action: policy.Drain}}
-	first := m.accepted(drain)
-	again := m.do(drain)
+	first := m.acceptChange(drain)
+	again := m.apply(drain)
 	if !again.Replayed || again.Made != first.Made || again.Index != first.Index || m.s.Controls.Len() != 1 {
 		t.Fatalf("the retry gives %+v; there are %d controls", again, m.s.Controls.Len())
 	}
 	// A rejection is stored like any other outcome.
 	gone := Change{Request: "r2", Body: DeleteControl{ID: "c999"}}
-	m.refused(policy.NotFound, "no control", gone)
-	if o := m.do(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != policy.NotFound {
+	m.rejectChange(policy.NotFound, "no control", gone)
+	if o := m.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != policy.NotFound {
 		t.Fatalf("%+v", o)
 	}
 	// Without a request ID, each change is applied.
 	drain.Request = ""
-	m.accepted(drain)
-	m.accepted(drain)
+	m.acceptChange(drain)
+	m.acceptChange(drain)
 	mustEqual(t, "the number of controls", m.s.Controls.Len(), 3)
 	if m.s.Requests.Len() != 2 {
 		t.Fatalf("%d requests are kept", m.s.Requests.Len())
 	}
 	// A retry works on a restored state as well.
 	m.s = roundTrip(t, m.s)
-	if o := m.do(gone); !o.Replayed {
+	if o := m.apply(gone); !o.Replayed {
 		t.Fatal("a restored state does not know the request")
 	}
 }
 
 func TestRequestsBounded(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	for i := range MaxRequests + 10 {
 		m.index++
 		next, _, err := Apply(m.s, m.index, Change{Request: fmt.Sprintf("q%d", i), Body: &ExpireControls{}})
@@ -114,34 +114,34 @@ func TestRequestsBounded(t *testing.T) {
 }
 
 // The table of 8192 outcomes must not hold 8192 long lists of problems.
-func TestRefusalIsKeptShort(t *testing.T) {
-	m := started(t)
+func TestStoredRejectionIsTruncated(t *testing.T) {
+	m := startCluster(t)
 	c := config("us", "eu", "ap")
 	for i := range 100 {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Provider: "no good"})
 	}
 	bad := Change{Request: "r", Body: PutConfig{Config: c}}
-	o := m.refused(policy.Invalid, "no good", bad)
+	o := m.rejectChange(policy.Invalid, "no good", bad)
 	mustEqual(t, "the number of mistakes told at once", len(o.Refused.Problems), 100)
-	kept := m.do(bad).Refused
+	kept := m.apply(bad).Refused
 	mustEqual(t, "the number of mistakes kept", len(kept.Problems), maxProblems)
 	mustEqual(t, "the last of them", kept.Problems[maxProblems-1].Message, "and 81 more")
 }
 
 func TestClockNeverGoesBack(t *testing.T) {
-	m := started(t)
-	m.accepted(Change{Clock: 5000, Body: ExpireControls{}})
-	m.accepted(Change{Clock: 3000, Body: ExpireControls{}})
+	m := startCluster(t)
+	m.acceptChange(Change{Clock: 5000, Body: ExpireControls{}})
+	m.acceptChange(Change{Clock: 3000, Body: ExpireControls{}})
 	mustEqual(t, "the clock", m.s.Clock, 5000)
-	m.refused(policy.NotFound, "", Change{Clock: 7000, Body: DeleteControl{ID: "c"}})
+	m.rejectChange(policy.NotFound, "", Change{Clock: 7000, Body: DeleteControl{ID: "c"}})
 	mustEqual(t, "the clock after a refusal", m.s.Clock, 7000)
 }
 
 // Apply itself checks IfMatch, so that a delayed write loses against one that came in between (I-03).
 func TestIfMatch(t *testing.T) {
-	m := started(t)
-	m.ok(PutSecret{policy.Secret{Name: "s", Sealed: []byte{1}}})
-	control := m.ok(PutControl{Target: "region/us", Action: policy.Drain}).Made
+	m := startCluster(t)
+	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte{1}}})
+	control := m.accept(PutControl{Target: "region/us", Action: policy.Drain}).Made
 	z := func() uint64 { o, _ := m.s.Zones.Get(name("example.com").Key()); return o.Rev }
 	changed := zone(t, "example.com", "static.example.com A", "more.example.com A")
 	other := config("us", "eu", "ap")
@@ -162,43 +162,43 @@ func TestIfMatch(t *testing.T) {
 	} {
 		rev := c.current()
 		for _, wrong := range []uint64{rev + 1, rev - 1} {
-			o := m.refused(policy.Stale, fmt.Sprintf("is now at revision %d, but this change is based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
+			o := m.rejectChange(policy.Stale, fmt.Sprintf("is now at revision %d, but this change is based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
 			if o.Revision != 0 {
 				t.Fatal("a refusal made a revision")
 			}
 		}
-		o := m.accepted(Change{Reason: "x", IfMatch: &rev, Body: c.body})
+		o := m.acceptChange(Change{Reason: "x", IfMatch: &rev, Body: c.body})
 		if o.Revision != m.s.Revision {
 			t.Fatalf("%s says revision %d; the state is at %d", KindOf(c.body), o.Revision, m.s.Revision)
 		}
 	}
 	// An existing zone fails a create-only write.
-	m.refused(policy.Stale, "", Change{IfMatch: of(uint64(0)), Body: PutZone{changed}})
+	m.rejectChange(policy.Stale, "", Change{IfMatch: ptr(uint64(0)), Body: PutZone{changed}})
 }
 
 // The configuration has its own revision, which verdicts and zones do not raise. Unchanged objects keep their
 // revisions.
 func TestRevisions(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	rev, conf := m.s.Revision, m.s.ConfigRevision
-	m.ok(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Up, Ramp: 100}}}})
-	m.ok(ExpireControls{})
+	m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Up, Ramp: 100}}}})
+	m.accept(ExpireControls{})
 	if m.s.Revision != rev || m.s.ConfigRevision != conf {
 		t.Fatal("a verdict raised the revision")
 	}
-	m.ok(PutZone{zone(t, "example.com", "static.example.com A")})
+	m.accept(PutZone{zone(t, "example.com", "static.example.com A")})
 	if m.s.Revision != rev+1 || m.s.ConfigRevision != conf {
 		t.Fatalf("a zone took the revision to %d and the configuration's to %d", m.s.Revision, m.s.ConfigRevision)
 	}
-	if o := m.ok(PutZone{zone(t, "example.com", "static.example.com A")}); o.Revision != rev+1 || m.s.Revision != rev+1 {
+	if o := m.accept(PutZone{zone(t, "example.com", "static.example.com A")}); o.Revision != rev+1 || m.s.Revision != rev+1 {
 		t.Fatal("the same zone again is another revision")
 	}
-	if o := m.ok(PutConfig{Config: config("us", "eu", "ap")}); o.Revision != conf || m.s.Revision != rev+1 {
+	if o := m.accept(PutConfig{Config: config("us", "eu", "ap")}); o.Revision != conf || m.s.Revision != rev+1 {
 		t.Fatal("the same configuration again is another revision")
 	}
 	c := config("us", "eu", "ap")
 	c.Pools[1].MinAvailable.Count = 2
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	us, _ := m.s.Pools.Get("us")
 	eu, _ := m.s.Pools.Get("eu")
 	if m.s.ConfigRevision != rev+2 || eu.Rev != rev+2 || us.Rev != conf {
@@ -207,37 +207,37 @@ func TestRevisions(t *testing.T) {
 }
 
 func TestSecrets(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	c := config("us", "eu", "ap")
 	c.Monitors[0].HTTP.Authorization = &policy.SecretRef{Secret: "token"}
-	m.refuse(policy.Invalid, `/monitors/0/http/authorization/secret: there is no secret "token"`, PutConfig{Config: c})
-	m.refuse(policy.Invalid, "a name is missing", PutSecret{})
-	m.refuse(policy.Invalid, "has 0 bytes; the allowed range is 1 to 65536", PutSecret{policy.Secret{Name: "token"}})
-	m.refuse(policy.Invalid, "has 65537 bytes; the allowed range is", PutSecret{policy.Secret{Name: "token", Sealed: make([]byte, 65537)}})
-	m.ok(PutSecret{policy.Secret{Name: "token", Sealed: []byte{1}}})
-	m.ok(PutConfig{Config: c})
-	m.refuse(policy.Conflict, `monitor "web" uses the secret "token"`, DeleteSecret{"token"})
-	m.ok(PutConfig{Config: config("us", "eu", "ap")})
-	m.ok(DeleteSecret{"token"})
-	m.refuse(policy.NotFound, `no secret "token"`, DeleteSecret{"token"})
+	m.reject(policy.Invalid, `/monitors/0/http/authorization/secret: there is no secret "token"`, PutConfig{Config: c})
+	m.reject(policy.Invalid, "a name is missing", PutSecret{})
+	m.reject(policy.Invalid, "has 0 bytes; the allowed range is 1 to 65536", PutSecret{policy.Secret{Name: "token"}})
+	m.reject(policy.Invalid, "has 65537 bytes; the allowed range is", PutSecret{policy.Secret{Name: "token", Sealed: make([]byte, 65537)}})
+	m.accept(PutSecret{policy.Secret{Name: "token", Sealed: []byte{1}}})
+	m.accept(PutConfig{Config: c})
+	m.reject(policy.Conflict, `monitor "web" uses the secret "token"`, DeleteSecret{"token"})
+	m.accept(PutConfig{Config: config("us", "eu", "ap")})
+	m.accept(DeleteSecret{"token"})
+	m.reject(policy.NotFound, `no secret "token"`, DeleteSecret{"token"})
 }
 
 func TestVerdicts(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	up := func(check string) policy.Edge {
 		return policy.Edge{Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100}}
 	}
-	m.ok(RecordVerdicts{[]policy.Edge{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
+	m.accept(RecordVerdicts{[]policy.Edge{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
 	mustList(t, "the verdicts", keys(m.s.Verdicts), "eu/b@web", "us/a@web")
 	// An edited monitor keeps its last verdict, and a deleted check loses it.
 	c := config("us", "ap")
 	c.Monitors[0].HTTP.Path = "/other"
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	mustList(t, "the verdicts after an edit", keys(m.s.Verdicts), "us/a@web")
 	c.Pools[0].Monitor = ""
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	mustList(t, "the verdicts without a monitor", keys(m.s.Verdicts))
-	m.ok(RecordVerdicts{[]policy.Edge{up("us/a@")}})
+	m.accept(RecordVerdicts{[]policy.Edge{up("us/a@")}})
 	mustList(t, "the verdicts of what nothing checks", keys(m.s.Verdicts))
 }
 
@@ -247,12 +247,12 @@ func TestUnknownChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	body := func(h string, b string) []byte {
-		return append(append([]byte{format, byte(len(h))}, h...), b...)
+		return append(append([]byte{entryFormat, byte(len(h))}, h...), b...)
 	}
 	for what, b := range map[string][]byte{
 		"nothing": nil, "another format": append([]byte{2}, good[1:]...), "cut in the header": good[:5],
-		"a header that is no JSON": body("{{", ""), "a length beyond the end": {format, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1},
-		"a length without an end": {format, 0xff}, "another kind": body(`{"kind":"zone.rename","v":1}`, "{}"),
+		"a header that is no JSON": body("{{", ""), "a length beyond the end": {entryFormat, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1},
+		"a length without an end": {entryFormat, 0xff}, "another kind": body(`{"kind":"zone.rename","v":1}`, "{}"),
 		"another version": body(`{"kind":"zone.delete","v":2}`, "{}"), "no version": body(`{"kind":"zone.delete"}`, "{}"),
 		"a body that is no JSON": body(`{"kind":"zone.delete","v":1}`, "{"), "no body": body(`{"kind":"zone.delete","v":1}`, ""),
 		"a zone cut off":      body(`{"kind":"zone.put","v":1}`, "\x07exam"),
@@ -270,11 +270,11 @@ func TestUnknownChanges(t *testing.T) {
 }
 
 // A change that Decode cannot read must not reach the log, where it would stop every node.
-func TestEncodeRefuses(t *testing.T) {
+func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	for what, b := range map[string]Body{
 		"a zone without a name": DeleteZone{}, "no zone": PutZone{}, "no zone, by pointer": &PutZone{},
 		"a status that is none": RecordVerdicts{[]policy.Edge{{Was: 9}}},
-		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: of(nan()), Lon: of(0.0)}}}}},
+		"a number that is none": PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}},
 	} {
 		if _, err := Encode(Change{Body: b}); err == nil {
 			t.Errorf("%s is written down", what)
@@ -284,8 +284,8 @@ func TestEncodeRefuses(t *testing.T) {
 		t.Error("no body is written down")
 	}
 	// Applied without encoding, as in a dry run, such a change is only rejected.
-	m := started(t)
-	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: of(nan()), Lon: of(0.0)}}}}}} {
+	m := startCluster(t)
+	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
 		if _, o, err := Apply(m.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != policy.Invalid {
 			t.Errorf("%s: %+v, %v", KindOf(b), o, err)
 		}

@@ -19,7 +19,7 @@ var unaudited = map[string]bool{
 
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it
 // returns their number.
-func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (omitted int) {
+func recordAudit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (omitted int) {
 	kind := KindOf(body)
 	if was.Feature < policy.FeatureReview || unaudited[kind] {
 		return 0
@@ -28,14 +28,14 @@ func audit(was, is *policy.State, c *Change, body Body, refused *policy.Error) (
 		Index: is.Index, Clock: is.Clock, Actor: c.Actor, From: c.From, Request: c.Request, Kind: kind, Object: subject(body), Reason: c.Reason, Override: c.Override,
 	}
 	if kind == "oidc.put" && was.Feature >= policy.FeatureGrants {
-		e.Object = oidcObject.prefix
+		e.Object = oidcTable.prefix
 	}
 	if is.Revision != was.Revision {
 		e.Revision = is.Revision
 	}
 	switch {
 	case refused == nil:
-		e.Edits, e.Omitted = edits(was, is)
+		e.Edits, e.Omitted = auditEdits(was, is)
 	case was.Feature < policy.FeatureCodes:
 		e.Refused = refused.Error()
 	default:
@@ -109,7 +109,7 @@ func subject(b Body) string {
 	case *EndCanary:
 		return "draft/" + b.ID
 	case *PutObject:
-		if kind, name, err := only(&b.Config); err == nil {
+		if kind, name, err := soleObject(&b.Config); err == nil {
 			return kind.ID + "/" + name
 		}
 	case *DeleteObject:
@@ -137,7 +137,7 @@ func subject(b Body) string {
 // Beside returns the differences between two states outside the configuration document and the zones, such as controls,
 // tokens, users and secrets. It is used to preview a restore.
 func Beside(was, is *policy.State) (list []policy.AuditEdit) {
-	for _, t := range otherTables {
+	for _, t := range nonConfigTables {
 		for _, key := range t.touched(was, is) {
 			before, after := t.value(was, key), t.value(is, key)
 			if t.prefix != "session/" && !bytes.Equal(before, after) {
@@ -154,7 +154,7 @@ const maxNewOwners = 10_000
 
 // auditEdits returns the differences between two states. If they exceed policy.MaxAuditEdits bytes, it returns only
 // their number.
-func edits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
+func auditEdits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 	size, n := 0, 0
 	note := func(object, zone string, before, after json.RawMessage) {
 		if bytes.Equal(before, after) {
@@ -165,7 +165,7 @@ func edits(was, is *policy.State) (list []policy.AuditEdit, omitted int) {
 			list = append(list, policy.AuditEdit{Object: object, Zone: zone, Before: before, After: policy.AuditSum(after)})
 		}
 	}
-	for _, t := range objectTables {
+	for _, t := range auditTables {
 		keys := t.touched(was, is)
 		list = slices.Grow(list, len(keys))
 		for _, key := range keys {
@@ -222,13 +222,13 @@ func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *poli
 		if b == nil {
 			b = &policy.Owner{}
 		}
-		if slices.EqualFunc(a.RRsets, b.RRsets, sameSet) { // the common case when the trees share no structure
+		if slices.EqualFunc(a.RRsets, b.RRsets, sameRRset) { // the common case when the trees share no structure
 			continue
 		}
 		name := policy.NameOfKey(key)
-		for _, typ := range typesOfBoth(a, b) {
+		for _, typ := range unionOfTypes(a, b) {
 			old, now := a.Find(typ), b.Find(typ)
-			if old == nil || now == nil || !sameSet(*old, *now) {
+			if old == nil || now == nil || !sameRRset(*old, *now) {
 				differ(name, old, now)
 			}
 		}
@@ -236,12 +236,12 @@ func ZoneDiff(was, is *policy.Zone, differ func(name policy.Name, old, now *poli
 }
 
 // sameRRset reports whether two RRsets have the same type, TTL and records, in the same order.
-func sameSet(a, b policy.RRset) bool {
+func sameRRset(a, b policy.RRset) bool {
 	return a.Type == b.Type && a.TTL == b.TTL && slices.EqualFunc(a.Data, b.Data, bytes.Equal)
 }
 
 // unionOfTypes returns the sorted RR types that either owner has.
-func typesOfBoth(a, b *policy.Owner) (types []uint16) {
+func unionOfTypes(a, b *policy.Owner) (types []uint16) {
 	for _, o := range []*policy.Owner{a, b} {
 		for i := range o.RRsets {
 			types = append(types, o.RRsets[i].Type)
@@ -263,7 +263,7 @@ func Current(s *policy.State, edit policy.AuditEdit) json.RawMessage {
 		}
 		return rrsetValue(z.Owner(name).Find(typ))
 	}
-	for _, t := range objectTables {
+	for _, t := range auditTables {
 		if key, ok := strings.CutPrefix(edit.Object, t.prefix); ok {
 			return t.value(s, key)
 		}
@@ -285,7 +285,7 @@ func zoneNamed(s *policy.State, text string) *policy.Zone {
 // entry's objects after the change, keyed by AuditEdit.ID.
 func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool) error {
 	later := map[string]json.RawMessage{} // each object's value before the entries visited so far
-	return backward(s, func(r policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	return walkAuditBackward(s, func(r policy.AuditRecord, e policy.AuditEntry) (bool, error) {
 		after := make(map[string]json.RawMessage, len(e.Edits))
 		for _, edit := range e.Edits {
 			id := edit.ID()
@@ -303,7 +303,7 @@ func Audit(s *policy.State, yield func(r policy.AuditRecord, e policy.AuditEntry
 }
 
 // walkAuditBackward calls visit for each audit entry, newest first, until visit returns false or an error.
-func backward(s *policy.State, see func(r policy.AuditRecord, e policy.AuditEntry) (on bool, err error)) error {
+func walkAuditBackward(s *policy.State, visit func(r policy.AuditRecord, e policy.AuditEntry) (more bool, err error)) error {
 	if s.AuditHead == nil {
 		return nil
 	}
@@ -316,7 +316,7 @@ func backward(s *policy.State, see func(r policy.AuditRecord, e policy.AuditEntr
 		if err != nil {
 			return policy.Errorf(policy.Conflict, "entry %d of the audit cannot be read: %v", seq, err)
 		}
-		if on, err := see(r, e); err != nil || !on {
+		if more, err := visit(r, e); err != nil || !more {
 			return err
 		}
 	}

@@ -12,9 +12,9 @@ type NoteBackup struct {
 	Node string `json:"node"` // the label of the node that wrote it
 }
 
-func (NoteBackup) level() int              { return policy.FeatureGrants }
-func (b NoteBackup) subject() string       { return "backup/" + b.Node }
-func (b NoteBackup) apply(d *making) error { return Admit(d.State, b) }
+func (NoteBackup) level() int            { return policy.FeatureGrants }
+func (b NoteBackup) subject() string     { return "backup/" + b.Node }
+func (b NoteBackup) apply(tx *txn) error { return Admit(tx.State, b) }
 
 // Describe returns the audit text for a backup download: the caller's reason, if any, and how the backup protects its
 // credentials.
@@ -33,7 +33,7 @@ func (b Backup) Describe(reason string) string {
 }
 
 // oidcTable presents the OIDC settings to the audit log. They contain only the name of the client secret.
-var oidcObject = objects{
+var oidcTable = auditTable{
 	prefix: impact.OIDCObject,
 	touched: func(was, is *policy.State) []string {
 		if is.Feature < policy.FeatureGrants || was.Cluster.OIDC == is.Cluster.OIDC {
@@ -45,7 +45,7 @@ var oidcObject = objects{
 		if s.Cluster.OIDC == nil {
 			return nil
 		}
-		return raw(s.Cluster.OIDC)
+		return mustJSON(s.Cluster.OIDC)
 	},
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // auditEntries returns all audit entries and their records, oldest first.
-func told(t fataler, s *policy.State) (list []policy.AuditEntry, records []policy.AuditRecord) {
+func auditEntries(t testingT, s *policy.State) (list []policy.AuditEntry, records []policy.AuditRecord) {
 	t.Helper()
 	err := Audit(s, func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
 		for _, edit := range e.Edits {
@@ -35,7 +35,7 @@ func told(t fataler, s *policy.State) (list []policy.AuditEntry, records []polic
 }
 
 // verifyAuditChain checks the hash chain of audit records from its beginning.
-func verify(records []policy.AuditRecord) error {
+func verifyAuditChain(records []policy.AuditRecord) error {
 	before := ""
 	for _, r := range records {
 		if _, err := r.Check(before); err != nil {
@@ -47,10 +47,10 @@ func verify(records []policy.AuditRecord) error {
 }
 
 // configText returns the configuration and zones, which a rollback restores, as text for comparison.
-func configured(t fataler, s *policy.State) string {
+func configText(t testingT, s *policy.State) string {
 	t.Helper()
 	var b strings.Builder
-	b.Write(raw(s.Config()))
+	b.Write(mustJSON(s.Config()))
 	for _, z := range s.Zones.All {
 		fmt.Fprintf(&b, "\n%s %d %x", z.Name, z.Records, z.Owners.Sum())
 		z.Sets(func(name policy.Name, set policy.RRset) bool {
@@ -64,14 +64,14 @@ func configured(t fataler, s *policy.State) string {
 // After any sequence of changes, every revision has an audit entry and can be restored byte for byte.
 func TestEveryRevisionCanBeReached(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := started(t).level(policy.FeatureReview)
-		at := map[uint64]string{m.s.Revision: configured(t, m.s)}
+		m := startCluster(t).withLevel(policy.FeatureReview)
+		at := map[uint64]string{m.s.Revision: configText(t, m.s)}
 		since := m.s.Revision
 		for range rapid.IntRange(1, 30).Draw(t, "changes") {
 			before := m.s
 			c := drawChange(t, m.s)
-			o := m.do(c)
-			entries, _ := told(t, m.s)
+			o := m.apply(c)
+			entries, _ := auditEntries(t, m.s)
 			newest := policy.AuditEntry{}
 			if len(entries) > 0 {
 				newest = entries[len(entries)-1]
@@ -82,10 +82,10 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 			if o.Refused != nil && !o.Replayed && !unaudited[KindOf(c.Body)] && newest.Refused != o.Stored(m.s.Feature).Refused.Error() && KindOf(c.Body) != "stage.commit" {
 				t.Fatalf("%s is refused, %v, and the newest entry is %+v", KindOf(c.Body), o.Refused, newest)
 			}
-			at[m.s.Revision] = configured(t, m.s)
+			at[m.s.Revision] = configText(t, m.s)
 		}
-		_, records := told(t, m.s)
-		if err := verify(records); err != nil {
+		_, records := auditEntries(t, m.s)
+		if err := verifyAuditChain(records); err != nil {
 			t.Fatalf("%v", err)
 		}
 		for rev := since; rev <= m.s.Revision; rev++ {
@@ -93,38 +93,38 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 			if err != nil {
 				t.Fatalf("revision %d: %v", rev, err)
 			}
-			if got := configured(t, s); got != at[rev] {
+			if got := configText(t, s); got != at[rev] {
 				t.Fatalf("revision %d is\n%s\nwant\n%s", rev, got, at[rev])
 			}
 		}
 		back := rapid.Uint64Range(since, m.s.Revision).Draw(t, "back to")
 		before := m.s
-		if o := m.do(Change{Actor: "a", Body: Rollback{back, true}}); o.Refused == nil && configured(t, m.s) != at[back] {
-			t.Fatalf("the rollback to %d gives\n%s\nwant\n%s", back, configured(t, m.s), at[back])
-		} else if o.Refused != nil && configured(t, m.s) != configured(t, before) {
+		if o := m.apply(Change{Actor: "a", Body: Rollback{back, true}}); o.Refused == nil && configText(t, m.s) != at[back] {
+			t.Fatalf("the rollback to %d gives\n%s\nwant\n%s", back, configText(t, m.s), at[back])
+		} else if o.Refused != nil && configText(t, m.s) != configText(t, before) {
 			t.Fatalf("the rollback to %d is refused and changed something", back)
-		} else if o.Refused == nil && at[back] != configured(t, before) {
+		} else if o.Refused == nil && at[back] != configText(t, before) {
 			again, err := At(m.s, before.Revision)
-			if err != nil || configured(t, again) != configured(t, before) {
+			if err != nil || configText(t, again) != configText(t, before) {
 				t.Fatalf("the rollback cannot be rolled back: %v", err)
 			}
 		}
 	})
 }
 
-func TestAuditTells(t *testing.T) {
-	m := started(t)
-	m.ok(PutZone{zone(t, "example.com")})
+func TestAuditRecordsChanges(t *testing.T) {
+	m := startCluster(t)
+	m.accept(PutZone{zone(t, "example.com")})
 	if m.s.AuditHead != nil || m.s.Audit.Len() > 0 {
 		t.Fatal("there is an audit before every node knows it")
 	}
-	m.level(policy.FeatureReview)
-	m.accepted(Change{Actor: "alice", From: "192.0.2.7", Request: "r1", Reason: "why not", Body: PutConfig{Config: config("us", "eu")}})
-	m.refuse(policy.NotFound, "no zone", DeleteZone{name("other.example.")})
-	m.ok(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
-	m.ok(PutSecret{policy.Secret{Name: "key", Sealed: []byte("sealed")}})
-	entries, records := told(t, m.s)
+	m.withLevel(policy.FeatureReview)
+	m.acceptChange(Change{Actor: "alice", From: "192.0.2.7", Request: "r1", Reason: "why not", Body: PutConfig{Config: config("us", "eu")}})
+	m.reject(policy.NotFound, "no zone", DeleteZone{name("other.example.")})
+	m.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	m.accept(PutSecret{policy.Secret{Name: "key", Sealed: []byte("sealed")}})
+	entries, records := auditEntries(t, m.s)
 	var lines []string
 	for _, e := range entries {
 		line := fmt.Sprintf("%d %s %s %s", e.Seq, e.Kind, e.Object, e.Refused)
@@ -154,27 +154,27 @@ func TestAuditTells(t *testing.T) {
 	for i := range records {
 		bad := slices.Clone(records)
 		bad[i].Entry = bytes.Replace(bad[i].Entry, []byte(`"seq"`), []byte(`"sEq"`), 1)
-		if err := verify(bad); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("entry %d ", i+1)) {
+		if err := verifyAuditChain(bad); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("entry %d ", i+1)) {
 			t.Errorf("entry %d: %v", i+1, err)
 		}
-		if err := verify(slices.Delete(slices.Clone(records), i, i+1)); err == nil && i < len(records)-1 {
+		if err := verifyAuditChain(slices.Delete(slices.Clone(records), i, i+1)); err == nil && i < len(records)-1 {
 			t.Errorf("without entry %d: %v", i+1, err)
 		}
 	}
 }
 
 func TestRollbackIsRefused(t *testing.T) {
-	m := started(t).level(policy.FeatureReview)
+	m := startCluster(t).withLevel(policy.FeatureReview)
 	start := m.s.Revision
-	m.ok(PutZone{zone(t, "example.net")})
+	m.accept(PutZone{zone(t, "example.net")})
 	zoned := m.s.Revision
 	conf := config("us", "eu")
 	conf.Services[0].Name = name("www.example.net")
-	m.ok(PutConfig{Config: conf})
+	m.accept(PutConfig{Config: conf})
 	rev := m.s.Revision
-	m.refuse(policy.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
-	m.refuse(policy.NotFound, "the oldest available is", Rollback{Revision: 0})
-	o := m.ok(Rollback{Revision: rev})
+	m.reject(policy.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
+	m.reject(policy.NotFound, "the oldest available is", Rollback{Revision: 0})
+	o := m.accept(Rollback{Revision: rev})
 	if m.s.Revision != rev || len(o.Warnings) == 0 {
 		t.Fatalf("a rollback to what is made revision %d: %+v", m.s.Revision, o)
 	}
@@ -183,27 +183,27 @@ func TestRollbackIsRefused(t *testing.T) {
 	for i := range 30 {
 		many.Regions = append(many.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
-	m.ok(PutConfig{Config: many, Merge: true})
-	m.refuse(policy.Unsafe, "at once requires force", Rollback{Revision: rev})
-	m.ok(Rollback{Revision: rev, Force: true})
+	m.accept(PutConfig{Config: many, Merge: true})
+	m.reject(policy.Unsafe, "at once requires force", Rollback{Revision: rev})
+	m.accept(Rollback{Revision: rev, Force: true})
 	// A rollback deletes and restores a zone together with its services, although the zone cannot be deleted alone.
-	m.refuse(policy.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
-	m.ok(Rollback{Revision: start})
+	m.reject(policy.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
+	m.accept(Rollback{Revision: start})
 	if m.s.Services.Has("www.example.net") || m.s.Zones.Has(name("example.net").Key()) {
 		t.Fatal("the service or its zone is there still")
 	}
-	m.ok(Rollback{Revision: rev})
+	m.accept(Rollback{Revision: rev})
 	if !m.s.Services.Has("www.example.net") || !m.s.Zones.Has(name("example.net").Key()) {
 		t.Fatal("the service or its zone is not there again")
 	}
-	m.ok(Rollback{Revision: zoned})
-	m.refused(policy.Stale, "based on 3", Change{Actor: "a", IfMatch: of(uint64(3)), Body: Rollback{Revision: start}})
+	m.accept(Rollback{Revision: zoned})
+	m.rejectChange(policy.Stale, "based on 3", Change{Actor: "a", IfMatch: ptr(uint64(3)), Body: Rollback{Revision: start}})
 }
 
 // A change too large for the audit log gives a warning, and no rollback can go past it.
-func TestAuditOmits(t *testing.T) {
-	m := started(t).level(policy.FeatureReview)
-	m.ok(PutZone{zone(t, "example.com")})
+func TestAuditOmitsOversizedChange(t *testing.T) {
+	m := startCluster(t).withLevel(policy.FeatureReview)
+	m.accept(PutZone{zone(t, "example.com")})
 	rev := m.s.Revision
 	big := func(fill byte) *policy.Zone {
 		z := zone(t, "example.com")
@@ -214,16 +214,16 @@ func TestAuditOmits(t *testing.T) {
 		}
 		return z
 	}
-	m.ok(PutZone{big(1)}) // a new zone takes only its names
+	m.accept(PutZone{big(1)}) // a new zone takes only its names
 	if s, err := At(m.s, rev); err != nil || s.Zones.Len() != 1 {
 		t.Fatalf("%v", err)
 	}
-	if o := m.ok(PutZone{big(2)}); len(o.Warnings) == 0 {
+	if o := m.accept(PutZone{big(2)}); len(o.Warnings) == 0 {
 		t.Error("nobody is told that there is no way back")
 	}
 	cut := m.s.Revision
-	m.refuse(policy.NotFound, "the oldest available is", Rollback{Revision: rev})
-	m.ok(Rollback{Revision: m.s.Revision})
+	m.reject(policy.NotFound, "the oldest available is", Rollback{Revision: rev})
+	m.accept(Rollback{Revision: m.s.Revision})
 	// The limit stays when older entries expire.
 	for range policy.MaxAudit {
 		m.s = m.s.Clone()
@@ -244,7 +244,7 @@ func TestEveryTableIsAudited(t *testing.T) {
 			shown--
 		}
 	}
-	if -shown != len(objectTables)-1 { // the OIDC settings are not a table
-		t.Errorf("State has %d tables beside %v, and %d are audited: put the new one into objectTables, or here", -shown, leave, len(objectTables))
+	if -shown != len(auditTables)-1 { // the OIDC settings are not a table
+		t.Errorf("State has %d tables beside %v, and %d are audited: put the new one into objectTables, or here", -shown, leave, len(auditTables))
 	}
 }

@@ -27,7 +27,7 @@ type Backup struct {
 
 // backupState returns the part of s that a backup contains: configuration, zones, controls, credentials and verdicts.
 // The rest belongs to this particular cluster, or is soon reported again.
-func saved(s *policy.State, history bool) *policy.State {
+func backupState(s *policy.State, history bool) *policy.State {
 	b := policy.NewState()
 	b.Header = policy.Header{Index: s.Index, Clock: s.Clock, Feature: s.Feature, Revision: s.Revision, ConfigRevision: s.ConfigRevision}
 	b.Cluster = policy.Cluster{ID: s.Cluster.ID, JoinKeys: s.Cluster.JoinKeys, OIDC: s.Cluster.OIDC}
@@ -97,7 +97,7 @@ func Reseal(s *policy.State, sealed map[string][]byte) {
 
 // Write writes a backup of a state.
 func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
-	kept := saved(s, b.History)
+	kept := backupState(s, b.History)
 	h := backup.Header{
 		Cluster: s.Cluster.ID, Node: b.Node, Version: b.Version, TakenAt: b.TakenAt.UTC().Truncate(time.Second), Revision: s.Revision, Feature: s.Feature,
 		History: kept.AuditHead != nil, Zones: s.Zones.Len(), Services: s.Services.Len(), Secrets: s.Secrets.Len(),
@@ -106,16 +106,16 @@ func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
 		h.Records += z.Records
 	}
 	if b.Passphrase != "" {
-		if err := b.lock(kept, &h); err != nil {
+		if err := b.sealWithPassphrase(kept, &h); err != nil {
 			return h, err
 		}
 	}
-	_, err := write(out, kept, h)
+	_, err := writeBackupFile(out, kept, h)
 	return h, err
 }
 
 // sealWithPassphrase reseals the credentials and keys of a backup with a key derived from the passphrase.
-func (b Backup) lock(kept *policy.State, h *backup.Header) error {
+func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
 	h.Lock = backup.NewLock(b.Salt)
 	key, err := h.Lock.Key(b.Passphrase)
 	if err != nil {
@@ -140,12 +140,12 @@ func (b Backup) lock(kept *policy.State, h *backup.Header) error {
 }
 
 // writeBackupFile writes a backup file, and returns the uncompressed size of its content in bytes.
-func write(out io.Writer, kept *policy.State, h backup.Header) (size int, err error) {
+func writeBackupFile(out io.Writer, kept *policy.State, h backup.Header) (size int, err error) {
 	w, err := backup.NewWriter(out, h)
 	if err != nil {
 		return 0, err
 	}
-	c := &counter{w: w}
+	c := &countingWriter{w: w}
 	if err := WriteState(c, kept); err != nil {
 		return 0, err
 	}
@@ -153,12 +153,12 @@ func write(out io.Writer, kept *policy.State, h backup.Header) (size int, err er
 }
 
 // countingWriter counts the bytes written to w.
-type counter struct {
+type countingWriter struct {
 	w io.Writer
 	n int
 }
 
-func (c *counter) Write(p []byte) (int, error) {
+func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.w.Write(p)
 	c.n += n
 	return n, err
@@ -190,7 +190,7 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 		return nil, r.Header, end
 	}
 	if err == nil {
-		err = sound(s, r.Feature)
+		err = validateBackupState(s, r.Feature)
 	}
 	if err != nil {
 		return nil, r.Header, policy.Errorf(policy.Invalid, "the backup is intact, but its content cannot be read: %v", err)
@@ -200,12 +200,12 @@ func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (
 
 // validateBackupState rejects a backup's state that no cluster could have written. The rules for the configuration and
 // the zones are checked later, by the restore.
-func sound(s *policy.State, level int) error {
+func validateBackupState(s *policy.State, level int) error {
 	if s.Feature != level {
 		return fmt.Errorf("it is at feature level %d, and the backup says %d", s.Feature, level)
 	}
-	keyed := func(kind, key, name string, well bool) error {
-		if key != name || !well {
+	check := func(kind, key, name string, valid bool) error {
+		if key != name || !valid {
 			return message.Errorf("the %s %q is not valid cluster data", kind, key)
 		}
 		return nil
@@ -214,39 +214,39 @@ func sound(s *policy.State, level int) error {
 	for _, k := range policy.ObjectKinds {
 		for key := range k.Keys(s) {
 			v, _, _ := k.Get(s, key)
-			errs = append(errs, keyed(k.Text, key, k.NameOf(v), true))
+			errs = append(errs, check(k.Text, key, k.NameOf(v), true))
 		}
 	}
 	for key, z := range s.Zones.All {
 		soa := z.SOA()
-		errs = append(errs, keyed("zone", z.Name.String(), policy.NameOfKey(key).String(), soa != nil && len(soa.Data) == 1))
+		errs = append(errs, check("zone", z.Name.String(), policy.NameOfKey(key).String(), soa != nil && len(soa.Data) == 1))
 	}
 	for key, v := range s.Secrets.All {
-		errs = append(errs, keyed("secret", key, v.Name, policy.CheckLabel(key) == nil))
+		errs = append(errs, check("secret", key, v.Name, policy.CheckLabel(key) == nil))
 	}
 	for key, v := range s.AllSignings {
 		short := slices.ContainsFunc(v.Keys, func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= 4 })
-		errs = append(errs, keyed("signed zone", key, v.Zone.Key(), len(v.Keys) > 0 && !short && v.Validity > 0))
+		errs = append(errs, check("signed zone", key, v.Zone.Key(), len(v.Keys) > 0 && !short && v.Validity > 0))
 	}
 	for key, v := range s.TSIGKeys.All {
-		errs = append(errs, keyed("TSIG key", key, v.Name.Key(), slices.Contains(policy.TSIGAlgorithms, v.Algorithm)))
+		errs = append(errs, check("TSIG key", key, v.Name.Key(), slices.Contains(policy.TSIGAlgorithms, v.Algorithm)))
 	}
 	for key, v := range s.Fetched.Refs {
-		errs = append(errs, keyed("secondary zone", key, v.Zone.Key(), s.SourceOf(v) != nil))
+		errs = append(errs, check("secondary zone", key, v.Zone.Key(), s.SourceOf(v) != nil))
 	}
 	for key, u := range s.Users.All {
-		errs = append(errs, keyed("user", key, u.Name, policy.CheckLabel(key) == nil && checkPerson(level, u.Role, u.Scopes) == nil))
+		errs = append(errs, check("user", key, u.Name, policy.CheckLabel(key) == nil && checkUserRole(level, u.Role, u.Scopes) == nil))
 	}
 	for key, t := range s.Tokens.All {
-		errs = append(errs, keyed("token", key, t.ID, policy.CheckRole(t.Role) == nil && policy.CheckScopesAt(level, t.Role, t.Scopes) == nil))
+		errs = append(errs, check("token", key, t.ID, policy.CheckRole(t.Role) == nil && policy.CheckScopesAt(level, t.Role, t.Scopes) == nil))
 	}
 	for key, v := range s.Verdicts.All {
-		errs = append(errs, keyed("verdict", key, v.Check, v.Status <= policy.Down && v.Ramp >= 0 && v.Ramp <= 100))
+		errs = append(errs, check("verdict", key, v.Check, v.Status <= policy.Down && v.Ramp >= 0 && v.Ramp <= 100))
 	}
 	for key, c := range s.Controls.All {
 		_, err := policy.ParseTarget(c.Target)
 		ramp := c.Ramp == nil && !c.OnItsWay() || c.Ramp != nil && c.Ramp.Done >= 0 && c.Ramp.Done <= len(c.Ramp.Steps)
-		errs = append(errs, keyed("control", key, c.ID, err == nil && slices.Contains(actions, c.Action) && ramp))
+		errs = append(errs, check("control", key, c.ID, err == nil && slices.Contains(controlActions, c.Action) && ramp))
 	}
 	if o := s.Cluster.OIDC; o != nil {
 		errs = append(errs, o.CheckAt(level))
@@ -259,6 +259,6 @@ func sound(s *policy.State, level int) error {
 func NewRestore(from *policy.State, h backup.Header) (Restore, error) {
 	h.Lock = nil
 	var b bytes.Buffer
-	size, err := write(&b, from, h)
+	size, err := writeBackupFile(&b, from, h)
 	return Restore{Of: fmt.Sprintf("%s/%d", h.Cluster, h.Revision), Size: size, Data: b.Bytes()}, err
 }

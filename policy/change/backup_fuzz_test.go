@@ -12,7 +12,7 @@ import (
 // FuzzRestore replaces the value of one frame of a state, and restores a backup of the result. It rewrites the backup,
 // so that its checksums are right and the damage reaches validation.
 func FuzzRestore(f *testing.F) {
-	full := saved(fullState(f), false)
+	full := backupState(fullState(f), false)
 	var frames []stateFrame
 	for _, table := range tables {
 		table.Each(full, func(key string, v any) {

@@ -35,52 +35,52 @@ var batchable = map[string]bool{
 	"object.put": true, "object.delete": true,
 }
 
-func (b Batch) apply(d *making) error {
+func (b Batch) apply(tx *txn) error {
 	switch n := len(b.Parts); {
 	case n == 0:
 		return policy.Errorf(policy.Invalid, "there are no changes")
 	case n > MaxParts:
 		return policy.Errorf(policy.Invalid, "there are %d changes; the limit is %d per request", n, MaxParts)
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	d.whole = true // safety is checked on the combined result
-	before, drained := d.Clone(), len(b.Parts)-1
+	tx.inBatch = true // safety is checked on the combined result
+	before, drained := tx.Clone(), len(b.Parts)-1
 	var made []string
 	for i, p := range b.Parts {
-		c := *d.change
+		c := *tx.change
 		c.IfMatch, c.Body = p.IfMatch, p.Body
 		if p.Reason != "" {
 			c.Reason = p.Reason
 		}
-		part := *d
+		part := *tx
 		part.change, part.outcome = &c, &policy.Outcome{}
 		if !batchable[KindOf(p.Body)] {
-			return within(i, len(b.Parts), p.Body, policy.Errorf(policy.Invalid, "this change cannot be part of a batch"))
+			return partError(i, len(b.Parts), p.Body, policy.Errorf(policy.Invalid, "this change cannot be part of a batch"))
 		}
-		if err := part.make(p.Body); err != nil {
-			return within(i, len(b.Parts), p.Body, err)
+		if err := part.applyScoped(p.Body); err != nil {
+			return partError(i, len(b.Parts), p.Body, err)
 		}
 		if k := KindOf(p.Body); k == "control.put" || k == "control.delete" {
 			drained = i
 		}
-		d.outcome.WarnOf(part.outcome)
+		tx.outcome.WarnOf(part.outcome)
 		if part.outcome.Made != "" {
 			made = append(made, part.outcome.Made)
 		}
 	}
-	d.whole = false
-	if err := d.safe(before); err != nil {
-		return within(drained, len(b.Parts), b.Parts[drained].Body, err)
+	tx.inBatch = false
+	if err := tx.checkSafety(before); err != nil {
+		return partError(drained, len(b.Parts), b.Parts[drained].Body, err)
 	}
-	d.outcome.Made = strings.Join(made, " ")
-	d.outcome.Revision = d.Revision
+	tx.outcome.Made = strings.Join(made, " ")
+	tx.outcome.Revision = tx.Revision
 	return nil
 }
 
 // partError attributes err to part i of a batch of n parts.
-func within(i, n int, b Body, err error) error {
+func partError(i, n int, b Body, err error) error {
 	var e *policy.Error
 	if !errors.As(err, &e) {
 		e = policy.Errorf(policy.Invalid, "%v", err)
@@ -127,7 +127,7 @@ func (b *Batch) UnmarshalBinary(in []byte) error {
 		if used <= 0 || n > uint64(len(in)-used) {
 			return fmt.Errorf("a part that is cut off")
 		}
-		c, err := decode(in[used:used+int(n)], batchable) // in particular, batches cannot nest
+		c, err := decodeKinds(in[used:used+int(n)], batchable) // in particular, batches cannot nest
 		if err != nil {
 			return err
 		}

@@ -27,11 +27,11 @@ type EndCanary struct {
 	Passed  bool   `json:"passed,omitempty"` // the canary ran its full time, and the draft is held
 }
 
-func (b StartCanary) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b StartCanary) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	v, _, after, err := d.publishable(b.ID)
+	v, _, after, err := tx.publishableDraft(b.ID)
 	if err != nil {
 		return err
 	}
@@ -42,12 +42,12 @@ func (b StartCanary) apply(d *making) error {
 	if b.For < policy.MinCanary || b.For > policy.MaxCanary {
 		p.Add("/for", "a canary must last between %v and %v, not %v", policy.MinCanary, policy.MaxCanary, b.For)
 	}
-	d.checkCanaryNodes(&p, v.ID, b.Nodes)
+	tx.checkCanaryNodes(&p, v.ID, b.Nodes)
 	if len(b.AbortWhen) > policy.MaxAbortWhen {
 		p.Add("/abortWhen", "there are %d conditions; the limit is %d", len(b.AbortWhen), policy.MaxAbortWhen)
 	}
 	for i, text := range b.AbortWhen {
-		if problem, err := d.ConditionText(text, d.Clock); err != nil {
+		if problem, err := tx.ConditionText(text, tx.Clock); err != nil {
 			p.Add(fmt.Sprintf("/abortWhen/%d", i), "%v", err)
 		} else if !problem.Empty() {
 			p.Add(fmt.Sprintf("/abortWhen/%d", i), "%s already", problem)
@@ -56,28 +56,28 @@ func (b StartCanary) apply(d *making) error {
 	if err := p.Err("the canary is not valid"); err != nil {
 		return err
 	}
-	if err := d.mayBecome(after, &v); err != nil {
+	if err := tx.checkApprovals(after, &v); err != nil {
 		return err
 	}
 	v.Canary = &policy.Canary{
-		Nodes: b.Nodes, Actor: d.change.Actor, StartedAt: d.Clock, EndsAt: d.Clock + int64(b.For), Hold: b.Hold, AbortWhen: b.AbortWhen, State: policy.CanaryRunning,
+		Nodes: b.Nodes, Actor: tx.change.Actor, StartedAt: tx.Clock, EndsAt: tx.Clock + int64(b.For), Hold: b.Hold, AbortWhen: b.AbortWhen, State: policy.CanaryRunning,
 	}
-	if d.Feature >= policy.FeatureGuards {
-		if err := checkCanarySigning(d.State, after, v); err != nil {
+	if tx.Feature >= policy.FeatureGuards {
+		if err := checkCanarySigning(tx.State, after, v); err != nil {
 			return err
 		}
-		v.Canary.TTLs = draftedTTLs(d.State, after)
+		v.Canary.TTLs = draftedTTLs(tx.State, after)
 	}
-	d.Drafts.Set(v.ID, v)
-	d.outcome.Revision = d.Revision
+	tx.Drafts.Set(v.ID, v)
+	tx.outcome.Revision = tx.Revision
 	return nil
 }
 
 // checkCanaryNodes validates the nodes of draft id's canary. They must serve DNS, run no other canary, and not be all
 // the nodes.
-func (d *making) checkCanaryNodes(p *policy.Problems, id string, nodes []string) {
+func (tx *txn) checkCanaryNodes(p *policy.Problems, id string, nodes []string) {
 	serving := map[string]bool{}
-	for _, m := range d.Members.All {
+	for _, m := range tx.Members.All {
 		serving[m.Node] = serving[m.Node] || !m.Agent
 	}
 	if len(nodes) == 0 {
@@ -91,7 +91,7 @@ func (d *making) checkCanaryNodes(p *policy.Problems, id string, nodes []string)
 		case slices.Contains(nodes[:i], n):
 			p.Add(at, "%q is listed twice", n)
 		}
-		for other, v := range d.Drafts.All {
+		for other, v := range tx.Drafts.All {
 			if other != id && v.Running(n) {
 				p.Add(at, "%q is already running draft %s as a canary", n, other)
 			}
@@ -102,11 +102,11 @@ func (d *making) checkCanaryNodes(p *policy.Problems, id string, nodes []string)
 	}
 }
 
-func (b EndCanary) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b EndCanary) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	v, err := d.openDraft(b.ID)
+	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err
 	}
@@ -114,18 +114,18 @@ func (b EndCanary) apply(d *making) error {
 		return policy.Errorf(policy.Conflict, "draft %s is not running as a canary", v.ID)
 	}
 	c := *v.Canary
-	c.State, c.Problem, c.EndsAt = policy.CanaryAborted, b.Problem, d.Clock
+	c.State, c.Problem, c.EndsAt = policy.CanaryAborted, b.Problem, tx.Clock
 	switch {
 	case b.Passed:
 		c.State = policy.CanaryPassed
 	case b.Problem == "":
-		c.Problem, c.Why = d.Explain(message.Coded("operator", "ended by %s", d.change.Actor))
-	case d.Feature >= policy.FeatureCodes:
-		c.Why = cmp.Or(canaryProblem(d.State, v, d.Clock).Reason(), &policy.Reason{Code: "failed"})
+		c.Problem, c.Why = tx.Explain(message.Coded("operator", "ended by %s", tx.change.Actor))
+	case tx.Feature >= policy.FeatureCodes:
+		c.Why = cmp.Or(canaryProblem(tx.State, v, tx.Clock).Reason(), &policy.Reason{Code: "failed"})
 	}
 	v.Canary = &c
-	d.Drafts.Set(v.ID, v)
-	d.outcome.Revision = d.Revision
+	tx.Drafts.Set(v.ID, v)
+	tx.outcome.Revision = tx.Revision
 	return nil
 }
 
@@ -134,14 +134,14 @@ const CanaryGrace = policy.Duration(30 * time.Second)
 
 // CanaryEnds returns the time at which a node stops serving its canary on its own, or 0 if it runs none.
 func CanaryEnds(s *policy.State, node string) int64 {
-	if v, ok := tried(s, node); ok {
+	if v, ok := canaryDraft(s, node); ok {
 		return v.Canary.EndsAt + int64(CanaryGrace)
 	}
 	return 0
 }
 
 // canaryDraft returns the draft that the node is serving as a canary.
-func tried(s *policy.State, node string) (policy.Draft, bool) {
+func canaryDraft(s *policy.State, node string) (policy.Draft, bool) {
 	for _, v := range s.Drafts.All {
 		if v.Running(node) {
 			return v, true
@@ -177,7 +177,7 @@ func (t *Trial) Canary(s *policy.State, v policy.Draft, now int64) Body {
 	if problem := canaryProblem(s, v, now); !problem.Empty() {
 		return EndCanary{ID: v.ID, Problem: problem.String()}
 	}
-	if err := t.fits(s, v); err != nil {
+	if err := t.checkPublishable(s, v); err != nil {
 		return EndCanary{ID: v.ID, Problem: "it no longer applies: " + err.Error()}
 	}
 	switch {

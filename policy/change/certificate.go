@@ -33,26 +33,26 @@ type ClaimCertificate struct {
 func (ClaimCertificate) level() int        { return policy.FeatureZones }
 func (b ClaimCertificate) subject() string { return "certificate/" + b.ID }
 
-func (b ClaimCertificate) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b ClaimCertificate) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	c, _ := d.Certificates.Get(b.ID)
-	if c.Expires != b.Replaces || c.Holder != b.Holder && d.Clock < c.Until {
+	c, _ := tx.Certificates.Get(b.ID)
+	if c.Expires != b.Replaces || c.Holder != b.Holder && tx.Clock < c.Until {
 		return nil
 	}
 	c.ID, c.Directory, c.Names, c.Account = b.ID, b.Directory, b.Names, b.Account
-	c.Holder, c.Until = b.Holder, d.Clock+int64(CertificateLease)
-	for id, other := range d.base.Certificates.All {
+	c.Holder, c.Until = b.Holder, tx.Clock+int64(CertificateLease)
+	for id, other := range tx.base.Certificates.All {
 		if other.Directory == b.Directory {
 			c.Account = other.Account
 		}
-		if d.Clock > max(other.Expires, other.Until)+int64(keepUnused) {
-			d.Certificates.Delete(id)
+		if tx.Clock > max(other.Expires, other.Until)+int64(keepUnused) {
+			tx.Certificates.Delete(id)
 		}
 	}
-	d.outcome.Made = b.ID
-	return d.putCertificate(c, b.Proofs)
+	tx.outcome.Made = b.ID
+	return tx.putCertificate(c, b.Proofs)
 }
 
 // FinishCertificate ends an ACME order and removes its challenge records. An empty Chain means that the order failed.
@@ -67,42 +67,42 @@ type FinishCertificate struct {
 func (FinishCertificate) level() int        { return policy.FeatureZones }
 func (b FinishCertificate) subject() string { return "certificate/" + b.ID }
 
-func (b FinishCertificate) apply(d *making) error {
-	c, ok := d.Certificates.Get(b.ID)
+func (b FinishCertificate) apply(tx *txn) error {
+	c, ok := tx.Certificates.Get(b.ID)
 	if !ok || c.Holder != b.Holder {
 		return nil // another node has taken over
 	}
 	if len(b.Chain) > 0 {
 		c.Chain, c.Sealed, c.Expires, c.Failures = b.Chain, b.Sealed, b.Expires, 0
 		// Even a node whose clock is far ahead does not renew at once.
-		c.Until = d.Clock + max(b.Expires-d.Clock, int64(firstRetry))/2
+		c.Until = tx.Clock + max(b.Expires-tx.Clock, int64(firstRetry))/2
 	} else {
-		c.Until = d.Clock + int64(firstRetry)<<min(c.Failures, maxDoublings)
+		c.Until = tx.Clock + int64(firstRetry)<<min(c.Failures, maxDoublings)
 		c.Failures++
 	}
 	c.Holder = ""
-	return d.putCertificate(c, nil)
+	return tx.putCertificate(c, nil)
 }
 
 // putCertificate stores a certificate, and replaces its challenge TXT records in the zones with proofs.
-func (d *making) putCertificate(c policy.Certificate, proofs []policy.DomainProof) error {
-	d.unreviewed = true // node.yaml asks for this, and nobody is there to approve a renewal
+func (tx *txn) putCertificate(c policy.Certificate, proofs []policy.DomainProof) error {
+	tx.skipReview = true // node.yaml asks for this, and nobody is there to approve a renewal
 	for _, p := range slices.Concat(c.Proofs, proofs) {
-		z := d.ZoneFor(p.Name)
-		if z == nil || d.Fetched.Has(z.Name.Key()) {
+		z := tx.ZoneFor(p.Name)
+		if z == nil || tx.Fetched.Has(z.Name.Key()) {
 			continue
 		}
 		r := UpdateRecord{Name: p.Name, Class: classNone, Type: policy.TypeTXT, Data: append([]byte{byte(len(p.Text))}, p.Text...)}
 		if slices.Contains(proofs, p) {
 			r.Class, r.TTL = classIN, proofTTL
 		}
-		u := d.beginUpdate(z, nil)
+		u := tx.newZoneUpdater(z, nil)
 		u.edit(r)
 		if err := u.commit(); err != nil {
 			return err
 		}
 	}
 	c.Proofs = proofs
-	d.Certificates.Set(c.ID, c)
+	tx.Certificates.Set(c.ID, c)
 	return nil
 }

@@ -26,7 +26,7 @@ type Change struct {
 
 // Body is the kind-specific part of a change, such as [PutZone].
 type Body interface {
-	apply(d *making) error
+	apply(tx *txn) error
 }
 
 // kind maps a Body type to its name and version in the log.
@@ -145,7 +145,7 @@ func KindOf(b Body) string {
 // that receives the write checks, and not the leader: the level only rises, so a node that lags may reject too much but
 // never too little.
 func Admit(s *policy.State, b Body) error {
-	level := needs(b)
+	level := requiredLevel(b)
 	if s.Feature >= level {
 		return nil
 	}
@@ -160,8 +160,8 @@ func Admit(s *policy.State, b Body) error {
 // Proposable is like [Admit] for the proposing node, but checks more cases and tells the operator how to upgrade.
 // Admit's results and wording cannot change, because they are in the states of running clusters.
 func Proposable(s *policy.State, b Body) error {
-	what, level := KindOf(b), needs(b)
-	if outside := resolves(s, b); outside != "" {
+	what, level := KindOf(b), requiredLevel(b)
+	if outside := needsResolution(s, b); outside != "" {
 		what, level = outside, policy.FeatureRoles
 	}
 	if granted := needsGrants(b); granted != "" {
@@ -171,8 +171,8 @@ func Proposable(s *policy.State, b Body) error {
 		level = policy.FeatureFailover
 	}
 	if d, ok := b.(PutDraft); ok && s.Feature < policy.FeatureFailover { // an older node could not read its keys
-		if c, err := decode(d.Body, draftable); err == nil {
-			level = max(level, needs(c.Body))
+		if c, err := decodeKinds(d.Body, draftable); err == nil {
+			level = max(level, requiredLevel(c.Body))
 		}
 	}
 	if s.Feature >= level {
@@ -197,7 +197,7 @@ func memberLevel(m policy.Member) int {
 }
 
 // requiredLevel returns the feature level that a body needs.
-func needs(b Body) (level int) {
+func requiredLevel(b Body) (level int) {
 	switch b := b.(type) {
 	case interface{ level() int }:
 		return b.level()
@@ -214,14 +214,14 @@ func needs(b Body) (level int) {
 		}
 		return policy.FeatureReview
 	case *PutOIDC:
-		return needs(*b)
+		return requiredLevel(*b)
 	case PutToken:
 		if len(b.Scopes) > 0 {
 			return policy.FeatureReview
 		}
 		return policy.FeatureAccess
 	case *PutToken:
-		return needs(*b)
+		return requiredLevel(*b)
 	case DeleteToken, *DeleteToken:
 		return policy.FeatureAccess
 	case Rollback, *Rollback, DeleteObject, *DeleteObject, PutNotified, *PutNotified,
@@ -235,7 +235,7 @@ func needs(b Body) (level int) {
 			level = max(level, policy.ConditionFeature(text))
 		}
 	case *StartCanary:
-		return needs(*b)
+		return requiredLevel(*b)
 	case StartDrill, *StartDrill, StepDrill, *StepDrill, SettleDrill, *SettleDrill, ApproveDrill, *ApproveDrill, AbortDrill, *AbortDrill,
 		NoteSchedules, *NoteSchedules, PutReport, *PutReport:
 		return policy.FeatureDrill
@@ -252,18 +252,18 @@ func needs(b Body) (level int) {
 	case *PutConfig:
 		return b.Config.Feature()
 	case PutControl:
-		return b.feature()
+		return b.requiredLevel()
 	case *PutControl:
-		return b.feature()
+		return b.requiredLevel()
 	case DeleteControl:
 		if b.Over != 0 {
 			return policy.FeatureDrill
 		}
 	case *DeleteControl:
-		return needs(*b)
+		return requiredLevel(*b)
 	case Batch:
 		for i := range b.Parts {
-			level = max(level, needs(b.Parts[i].Body))
+			level = max(level, requiredLevel(b.Parts[i].Body))
 		}
 	}
 	return level

@@ -14,19 +14,19 @@ type InitCluster struct {
 	Feature int            `json:"feature,omitempty"` // the initial feature level; 0 means 1
 }
 
-func (b InitCluster) apply(d *making) error {
-	if d.Cluster.ID != "" {
-		return policy.Errorf(policy.Conflict, "the cluster exists already, with id %s", d.Cluster.ID)
+func (b InitCluster) apply(tx *txn) error {
+	if tx.Cluster.ID != "" {
+		return policy.Errorf(policy.Conflict, "the cluster exists already, with id %s", tx.Cluster.ID)
 	}
 	if b.Feature > policy.FeatureLevel {
 		return policy.Errorf(policy.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Feature, policy.FeatureLevel)
 	}
-	d.revise()
-	d.Cluster = b.Cluster
-	d.Feature = max(1, b.Feature)
-	d.Epoch = 1
-	d.Members.Set(b.Member.ID, b.Member)
-	d.Tokens.Set(b.Token.ID, b.Token)
+	tx.bumpRevision()
+	tx.Cluster = b.Cluster
+	tx.Feature = max(1, b.Feature)
+	tx.Epoch = 1
+	tx.Members.Set(b.Member.ID, b.Member)
+	tx.Tokens.Set(b.Token.ID, b.Token)
 	return nil
 }
 
@@ -35,20 +35,20 @@ type RaiseFeature struct {
 	Level int `json:"level"`
 }
 
-func (b RaiseFeature) apply(d *making) error {
+func (b RaiseFeature) apply(tx *txn) error {
 	if b.Level > policy.FeatureLevel {
 		return policy.Errorf(policy.Unsupported, "feature level %d is above this version's %d; upgrade this node", b.Level, policy.FeatureLevel)
 	}
-	for _, m := range d.Members.All {
+	for _, m := range tx.Members.All {
 		if m.Feature < b.Level {
 			return policy.Errorf(policy.Conflict, "node %s is at feature level %d; upgrade it before level %d", m.Node, m.Feature, b.Level)
 		}
 	}
-	if d.Feature < policy.FeatureGrants && b.Level >= policy.FeatureGrants && grantUsedSecrets(d.State) {
-		d.revise()
+	if tx.Feature < policy.FeatureGrants && b.Level >= policy.FeatureGrants && grantUsedSecrets(tx.State) {
+		tx.bumpRevision()
 	}
-	if b.Level > d.Feature {
-		d.Feature = b.Level
+	if b.Level > tx.Feature {
+		tx.Feature = b.Level
 	}
 	return nil
 }
@@ -67,20 +67,20 @@ type PutMember struct {
 	policy.Member
 }
 
-func (b PutMember) apply(d *making) error {
+func (b PutMember) apply(tx *txn) error {
 	if b.ID == "" || b.Node == "" {
 		return policy.Errorf(policy.Invalid, "a member needs an id and a node label")
 	}
-	if d.Removed.Has(b.ID) {
+	if tx.Removed.Has(b.ID) {
 		return policy.Errorf(policy.Conflict, "member %s was removed from the cluster; to rejoin with a new ID, start it with an empty data directory", b.ID)
 	}
 	if err := b.Member.Check(); err != nil {
 		return err
 	}
-	if b.Agent && b.Feature < d.Feature {
-		return policy.Errorf(policy.Conflict, "the agent supports feature level %d, but the cluster is at %d; upgrade the agent", b.Feature, d.Feature)
+	if b.Agent && b.Feature < tx.Feature {
+		return policy.Errorf(policy.Conflict, "the agent supports feature level %d, but the cluster is at %d; upgrade the agent", b.Feature, tx.Feature)
 	}
-	for _, m := range d.Members.All {
+	for _, m := range tx.Members.All {
 		if b.Agent && m.ID != b.ID && m.Cluster == b.Cluster {
 			return policy.Errorf(policy.Conflict, "%s already uses %s; give the agent its own address (cluster.advertise)", m.Node, m.Cluster)
 		}
@@ -88,7 +88,7 @@ func (b PutMember) apply(d *making) error {
 			return policy.Errorf(policy.Conflict, "node %q is in the cluster already with id %s; remove that member first, or start this node with another label", b.Node, m.ID)
 		}
 	}
-	d.Members.Set(b.ID, b.Member)
+	tx.Members.Set(b.ID, b.Member)
 	return nil
 }
 
@@ -97,11 +97,11 @@ type DeleteMember struct {
 	ID string `json:"id"`
 }
 
-func (b DeleteMember) apply(d *making) error {
-	if !d.Members.Delete(b.ID) {
+func (b DeleteMember) apply(tx *txn) error {
+	if !tx.Members.Delete(b.ID) {
 		return policy.Errorf(policy.NotFound, "there is no member with id %q", b.ID)
 	}
-	d.Removed.Set(b.ID, d.Clock)
+	tx.Removed.Set(b.ID, tx.Clock)
 	return nil
 }
 
@@ -110,22 +110,22 @@ type PutSecret struct {
 	policy.Secret
 }
 
-func (b PutSecret) apply(d *making) error {
+func (b PutSecret) apply(tx *txn) error {
 	if err := policy.CheckLabel(b.Name); err != nil {
 		return policy.Errorf(policy.Invalid, "%v", err)
 	}
 	if len(b.Sealed) == 0 || len(b.Sealed) > 64<<10 {
 		return policy.Errorf(policy.Invalid, "secret %q has %d bytes; the allowed range is 1 to 65536", b.Name, len(b.Sealed))
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
 	var err error
-	if b.Binding, err = d.bindingFor(b.Secret); err != nil {
+	if b.Binding, err = tx.bindingFor(b.Secret); err != nil {
 		return err
 	}
-	d.revise()
-	d.Secrets.Set(b.Name, b.Secret)
+	tx.bumpRevision()
+	tx.Secrets.Set(b.Name, b.Secret)
 	return nil
 }
 
@@ -134,34 +134,34 @@ type DeleteSecret struct {
 	Name string `json:"name"`
 }
 
-func (b DeleteSecret) apply(d *making) error {
-	if !d.Secrets.Has(b.Name) {
+func (b DeleteSecret) apply(tx *txn) error {
+	if !tx.Secrets.Has(b.Name) {
 		return policy.Errorf(policy.NotFound, "there is no secret %q", b.Name)
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	for _, m := range d.Monitors.All {
+	for _, m := range tx.Monitors.All {
 		for _, ref := range m.Spec.Secrets() {
 			if ref.Secret == b.Name {
 				return policy.Errorf(policy.Conflict, "monitor %q uses the secret %q", m.Spec.Name, b.Name)
 			}
 		}
 	}
-	if o := d.Cluster.OIDC; o != nil && o.ClientSecret != nil && o.ClientSecret.Secret == b.Name {
+	if o := tx.Cluster.OIDC; o != nil && o.ClientSecret != nil && o.ClientSecret.Secret == b.Name {
 		return policy.Errorf(policy.Conflict, "OIDC login uses the secret %q", b.Name)
 	}
-	for _, r := range d.Receivers.All {
+	for _, r := range tx.Receivers.All {
 		for _, ref := range r.Spec.Secrets() {
 			if ref.Secret == b.Name {
 				return policy.Errorf(policy.Conflict, "notification %q uses the secret %q", r.Spec.Name, b.Name)
 			}
 		}
 	}
-	if err := d.checkUnused(b.Name); err != nil {
+	if err := tx.checkSecretUnused(b.Name); err != nil {
 		return err
 	}
-	d.revise()
-	d.Secrets.Delete(b.Name)
+	tx.bumpRevision()
+	tx.Secrets.Delete(b.Name)
 	return nil
 }

@@ -89,7 +89,7 @@ func checkStaged(s *policy.State, key string) error {
 }
 
 // zoneHeader is the value of the frame that precedes a zone's RRsets.
-type zoneHead struct {
+type zoneHeader struct {
 	Name policy.Name `json:"name"`
 	ID   uint32      `json:"id"`
 	Rev  uint64      `json:"rev"`
@@ -105,7 +105,7 @@ func WriteState(out io.Writer, s *policy.State) error {
 		t.Each(s, func(key string, v any) { w.json(t.Tag(), key, v) })
 	}
 	for _, z := range s.Zones.All {
-		w.json('Z', z.Name.Key(), zoneHead{z.Name, z.ID, z.Rev})
+		w.json('Z', z.Name.Key(), zoneHeader{z.Name, z.ID, z.Rev})
 		for name, set := range z.Sets {
 			w.frame('R', string(name), policy.AppendRRset(nil, set))
 		}
@@ -188,7 +188,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 			err = json.Unmarshal(value, &s.Cluster)
 		case 'Z':
 			closeZone()
-			var h zoneHead
+			var h zoneHeader
 			if err = json.Unmarshal(value, &h); err == nil {
 				zone = policy.NewZone(h.Name)
 				zone.ID, zone.Rev = h.ID, h.Rev

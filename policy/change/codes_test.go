@@ -41,13 +41,13 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 				return
 			}
 			var v any
-			d := json.NewDecoder(bytes.NewReader(raw(value)))
+			d := json.NewDecoder(bytes.NewReader(mustJSON(value)))
 			d.UseNumber()
 			if err := d.Decode(&v); err != nil {
 				t.Fatal(err)
 			}
 			walk(v)
-			if err := table.Read(other, key, raw(v)); err != nil {
+			if err := table.Read(other, key, mustJSON(v)); err != nil {
 				t.Fatal(err)
 			}
 		})
@@ -56,7 +56,7 @@ func reworded(t *testing.T, s *policy.State) (_ *policy.State, n int) {
 }
 
 // The recorded changes are applied at FeatureCodes, to a state and to its copy in other words. Both must reach the same hash.
-func TestWordingDecidesNothing(t *testing.T) {
+func TestWordingDoesNotAffectHash(t *testing.T) {
 	lines := readRecorded(t, "2cb4030")
 	states, differed := make([]*policy.State, len(lines)+1), 0
 	for i, r := range lines {
@@ -99,13 +99,13 @@ func monitorMatching(pattern string) PutConfig {
 
 // A node whose library disagrees with the proposer's follows the proposer.
 func TestTheProposerDecidesSyntax(t *testing.T) {
-	m := started(t).level(policy.FeatureGuards)
-	m.refused(policy.Invalid, "regexp", Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
-	m.level(policy.FeatureCodes)
-	m.refused(policy.Invalid, "regexp", Change{Body: monitorMatching("(")})
-	m.refused(policy.Invalid, "on the node that received it", Change{Syntax: SyntaxInvalid, Body: monitorMatching("a")})
-	m.accepted(Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
-	m.accepted(Change{Syntax: SyntaxValid, Body: PutConfig{Config: config("us", "eu"), Merge: true}})
+	m := startCluster(t).withLevel(policy.FeatureGuards)
+	m.rejectChange(policy.Invalid, "regexp", Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
+	m.withLevel(policy.FeatureCodes)
+	m.rejectChange(policy.Invalid, "regexp", Change{Body: monitorMatching("(")})
+	m.rejectChange(policy.Invalid, "on the node that received it", Change{Syntax: SyntaxInvalid, Body: monitorMatching("a")})
+	m.acceptChange(Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
+	m.acceptChange(Change{Syntax: SyntaxValid, Body: PutConfig{Config: config("us", "eu"), Merge: true}})
 }
 
 // Apply trusts CheckSyntax, so it must find every syntax problem that validation finds.
@@ -131,8 +131,8 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 }
 
 func TestDamagedExplanationIsDetected(t *testing.T) {
-	m := started(t).level(policy.FeatureCodes)
-	m.refused(policy.Invalid, "regexp", Change{Request: "r", Body: monitorMatching("(")})
+	m := startCluster(t).withLevel(policy.FeatureCodes)
+	m.rejectChange(policy.Invalid, "regexp", Change{Request: "r", Body: monitorMatching("(")})
 	var b bytes.Buffer
 	if err := WriteState(&b, roundTrip(t, m.s)); err != nil {
 		t.Fatal(err)

@@ -10,42 +10,42 @@ import (
 )
 
 func TestPutConfigReplacesOrMerges(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	c := config("us", "eu")
-	m.ok(PutConfig{Config: policy.Config{Pools: c.Pools[:1]}, Merge: true})
+	m.accept(PutConfig{Config: policy.Config{Pools: c.Pools[:1]}, Merge: true})
 	mustList(t, "the pools after a merge", keys(m.s.Pools), "ap", "eu", "us")
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	mustList(t, "the pools after a replacement", keys(m.s.Pools), "eu", "us")
 	mustList(t, "the regions", keys(m.s.Regions), "eu", "us")
-	m.ok(PutConfig{})
+	m.accept(PutConfig{})
 	if m.s.Pools.Len()+m.s.Services.Len()+m.s.Monitors.Len()+m.s.Regions.Len() != 0 || m.s.Zones.Len() != 1 {
 		t.Fatal("an empty document takes out everything but the zones")
 	}
 }
 
-func TestPutConfigRefusesWhole(t *testing.T) {
-	m := started(t)
+func TestPutConfigIsRejectedAtomically(t *testing.T) {
+	m := startCluster(t)
 	c := config("us", "eu", "ap")
 	c.Pools[2].Region = "gone"
 	c.Services[0].TTL = &policy.TTL{Min: 5, Max: 5}
-	m.refuse(policy.Invalid, `there is no region "gone"`, PutConfig{Config: c})
+	m.reject(policy.Invalid, `there is no region "gone"`, PutConfig{Config: c})
 	c = config("us", "eu", "ap")
 	c.Pools = append(c.Pools, c.Pools[0])
-	m.refuse(policy.Invalid, `/pools/3: pool "us" is there twice`, PutConfig{Config: c})
+	m.reject(policy.Invalid, `/pools/3: pool "us" is there twice`, PutConfig{Config: c})
 	// A merge is validated together with the existing configuration.
-	m.refuse(policy.Invalid, "www.example.com is steered twice", PutConfig{Merge: true, Config: policy.Config{
+	m.reject(policy.Invalid, "www.example.com is steered twice", PutConfig{Merge: true, Config: policy.Config{
 		Services: []policy.Service{{Name: name("a.example.com"), Names: []policy.Name{name("www.example.com")}, Steer: policy.Steering{Pool: "us"}}}}})
 	// Referenced objects cannot be deleted (I-04).
 	c = config("us", "eu", "ap")
 	c.Pools = c.Pools[:2]
-	m.refuse(policy.Invalid, `/services/0/steer/nearest/2/pool: there is no pool "ap"`, PutConfig{Config: c})
+	m.reject(policy.Invalid, `/services/0/steer/nearest/2/pool: there is no pool "ap"`, PutConfig{Config: c})
 	c = config("us", "eu", "ap")
 	c.Monitors = nil
-	m.refuse(policy.Invalid, `there is no monitor "web"`, PutConfig{Config: c})
+	m.reject(policy.Invalid, `there is no monitor "web"`, PutConfig{Config: c})
 }
 
 // configWithPools returns the usual configuration plus pools numbered from to to-1, with one endpoint each.
-func many(from, to int) policy.Config {
+func configWithPools(from, to int) policy.Config {
 	c := config("us", "eu", "ap")
 	for i := from; i < to; i++ {
 		c.Pools = append(c.Pools, pool(fmt.Sprintf("p%03d", i), "us", policy.Endpoint{Name: "a", Address: netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})}))
@@ -57,34 +57,34 @@ func TestGuardedDeletes(t *testing.T) {
 	for n, want := range map[int]int{0: 10, 10: 10, 50: 10, 54: 10, 55: 11, 100: 20, 1000: 200} {
 		mustEqual(t, fmt.Sprintf("GuardedDeletes(%d)", n), GuardedDeletes(n), want)
 	}
-	m := started(t)
-	m.ok(PutConfig{Config: many(0, 97)}) // 100 pools, 103 endpoints
-	m.refuse(policy.Unsafe, "this would delete 21 of 100 pools; deleting more than 20 at once requires force", PutConfig{Config: many(0, 76)})
+	m := startCluster(t)
+	m.accept(PutConfig{Config: configWithPools(0, 97)}) // 100 pools, 103 endpoints
+	m.reject(policy.Unsafe, "this would delete 21 of 100 pools; deleting more than 20 at once requires force", PutConfig{Config: configWithPools(0, 76)})
 	// Additions in the same change do not offset deletions.
-	m.refuse(policy.Unsafe, "this would delete 30 of 100 pools", PutConfig{Config: many(30, 200)})
-	m.ok(PutConfig{Config: many(0, 77)})
-	m.ok(PutConfig{Config: many(0, 0), Force: true})
+	m.reject(policy.Unsafe, "this would delete 30 of 100 pools", PutConfig{Config: configWithPools(30, 200)})
+	m.accept(PutConfig{Config: configWithPools(0, 77)})
+	m.accept(PutConfig{Config: configWithPools(0, 0), Force: true})
 	// A merge deletes nothing.
-	m.ok(PutConfig{Config: many(0, 97), Merge: true})
-	m.ok(PutConfig{Config: config("us", "eu", "ap"), Merge: true})
+	m.accept(PutConfig{Config: configWithPools(0, 97), Merge: true})
+	m.accept(PutConfig{Config: config("us", "eu", "ap"), Merge: true})
 	mustEqual(t, "the number of pools", m.s.Pools.Len(), 100)
-	m.ok(PutConfig{Force: true})
+	m.accept(PutConfig{Force: true})
 
 	// The limit also applies to endpoints, however they are deleted.
-	m = started(t)
+	m = startCluster(t)
 	c := config("us", "eu", "ap")
 	for i := range 60 {
 		c.Pools[0].Endpoints = append(c.Pools[0].Endpoints, policy.Endpoint{Name: fmt.Sprintf("e%d", i), Address: netip.AddrFrom4([4]byte{10, 1, 0, byte(i)})})
 	}
-	m.ok(PutConfig{Config: c})
-	m.refuse(policy.Unsafe, "this would delete 60 of 66 endpoints; deleting more than 13 at once requires force", PutConfig{Config: config("us", "eu", "ap")})
-	m.refuse(policy.Unsafe, "endpoints", PutConfig{Config: policy.Config{Pools: config("us").Pools}, Merge: true})
-	m.ok(PutConfig{Config: config("us", "eu", "ap"), Force: true})
+	m.accept(PutConfig{Config: c})
+	m.reject(policy.Unsafe, "this would delete 60 of 66 endpoints; deleting more than 13 at once requires force", PutConfig{Config: config("us", "eu", "ap")})
+	m.reject(policy.Unsafe, "endpoints", PutConfig{Config: policy.Config{Pools: config("us").Pools}, Merge: true})
+	m.accept(PutConfig{Config: config("us", "eu", "ap"), Force: true})
 }
 
 func TestIDs(t *testing.T) {
-	m := started(t)
-	before := ids(m.s)
+	m := startCluster(t)
+	before := objectIDs(m.s)
 	for _, id := range []string{"zone/example.com", "region/us", "monitor/web", "pool/us", "endpoint/us/a", "endpoint/us/b", "service/www.example.com"} {
 		if before[id] == 0 {
 			t.Fatalf("%s has no id; there are %v", id, before)
@@ -94,17 +94,17 @@ func TestIDs(t *testing.T) {
 	c := config("us", "eu", "ap")
 	c.Services[0].TTL = &policy.TTL{Min: 5, Max: 5}
 	c.Pools[0].Endpoints[0].Address = netip.MustParseAddr("203.0.113.7")
-	m.ok(PutConfig{Config: c})
-	if !maps.Equal(ids(m.s), before) {
-		t.Fatalf("an edit changed the ids from %v to %v", before, ids(m.s))
+	m.accept(PutConfig{Config: c})
+	if !maps.Equal(objectIDs(m.s), before) {
+		t.Fatalf("an edit changed the ids from %v to %v", before, objectIDs(m.s))
 	}
 	// A deleted object loses its ID, and gets a new one if it is created again.
-	m.ok(PutConfig{Config: config("us", "eu")})
-	if now := ids(m.s); now["endpoint/ap/a"] != 0 || now["pool/ap"] != 0 || now["region/ap"] != 0 {
+	m.accept(PutConfig{Config: config("us", "eu")})
+	if now := objectIDs(m.s); now["endpoint/ap/a"] != 0 || now["pool/ap"] != 0 || now["region/ap"] != 0 {
 		t.Fatalf("ids of what is gone: %v", now)
 	}
-	m.ok(PutConfig{Config: config("us", "eu", "ap")})
-	after := ids(m.s)
+	m.accept(PutConfig{Config: config("us", "eu", "ap")})
+	after := objectIDs(m.s)
 	if after["pool/ap"] == before["pool/ap"] || after["endpoint/ap/a"] == before["endpoint/ap/a"] || after["pool/us"] != before["pool/us"] {
 		t.Fatalf("before %v, after %v", before, after)
 	}
@@ -118,24 +118,24 @@ func TestIDs(t *testing.T) {
 }
 
 func TestSafetyRulesHoldForConfigurations(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	rule := []policy.SafetyRule{{Name: "keep", Service: name("www.example.com"), AtLeast: &policy.AtLeast{Regions: 2}}}
 	with := func(pools ...string) policy.Config {
 		c := config(pools...)
 		c.SafetyRules = rule
 		return c
 	}
-	m.ok(PutConfig{Config: with("us", "eu", "ap")})
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
-	m.refuse(policy.Unsafe, `safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
-	m.ok(PutConfig{Config: with("eu", "ap")})
-	m.ok(PutConfig{Config: with("us", "eu", "ap")})
+	m.accept(PutConfig{Config: with("us", "eu", "ap")})
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	m.reject(policy.Unsafe, `safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (eu)`, PutConfig{Config: with("us", "eu")})
+	m.accept(PutConfig{Config: with("eu", "ap")})
+	m.accept(PutConfig{Config: with("us", "eu", "ap")})
 	// Deleting the rule or the service is allowed.
-	m.ok(PutConfig{Config: config("us", "eu")})
-	m.ok(PutConfig{Config: policy.Config{}})
+	m.accept(PutConfig{Config: config("us", "eu")})
+	m.accept(PutConfig{Config: policy.Config{}})
 	// A rule that was never met rejects only changes that make things worse.
-	m.ok(PutConfig{Config: with("eu")})
+	m.accept(PutConfig{Config: with("eu")})
 	c := with("eu")
 	c.Services[0].TTL = &policy.TTL{Min: 5, Max: 5}
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 }

@@ -18,7 +18,7 @@ const maxExpiresIn = policy.Duration(10 * 365 * 24 * time.Hour)
 const maxStartsIn = policy.Duration(90 * 24 * time.Hour)
 
 // expiryRetry is how long an expired control stays in force when lifting it would be unsafe, before the next attempt.
-const holdOver = policy.Duration(time.Minute)
+const expiryRetry = policy.Duration(time.Minute)
 
 // PutControl creates a control, which takes effect now or later, at once or gradually.
 type PutControl struct {
@@ -32,12 +32,12 @@ type PutControl struct {
 }
 
 // requiredLevel returns the feature level that the control needs.
-func (b *PutControl) feature() int {
+func (b *PutControl) requiredLevel() int {
 	level := policy.TargetFeature(b.Target)
 	switch {
 	case b.GiveWay:
 		return policy.FeatureFailover
-	case b.Action != policy.Drain && slices.Contains(actions, b.Action), b.Share != nil, b.Ramp != nil:
+	case b.Action != policy.Drain && slices.Contains(controlActions, b.Action), b.Share != nil, b.Ramp != nil:
 		return policy.FeatureDrill
 	case b.StartsIn > 0:
 		return max(level, policy.FeatureHealth)
@@ -48,24 +48,24 @@ func (b *PutControl) feature() int {
 }
 
 // controlActions lists the valid actions of a control.
-var actions = []policy.Action{policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share}
+var controlActions = []policy.Action{policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share}
 
-func (b PutControl) apply(d *making) error {
-	if err := b.check(d.change.Reason); err != nil {
+func (b PutControl) apply(tx *txn) error {
+	if err := b.validate(tx.change.Reason); err != nil {
 		return err
 	}
-	if err := Admit(d.State, b); err != nil {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	if err := d.exists(b.Target); err != nil {
+	if err := tx.checkTargetExists(b.Target); err != nil {
 		return err
 	}
 	c := policy.Control{
-		ID: d.controlID(), Target: b.Target, Action: b.Action, Reason: d.change.Reason,
-		Actor: d.change.Actor, CreatedAt: d.Clock, Override: d.change.Override, GiveWay: b.GiveWay,
+		ID: tx.newControlID(), Target: b.Target, Action: b.Action, Reason: tx.change.Reason,
+		Actor: tx.change.Actor, CreatedAt: tx.Clock, Override: tx.change.Override, GiveWay: b.GiveWay,
 	}
 	if b.Share != nil {
 		c.Share = *b.Share
@@ -73,37 +73,37 @@ func (b PutControl) apply(d *making) error {
 	if b.Ramp != nil {
 		var err error
 		if c.Ramp, err = b.Ramp.Ramp(c.Share); err == nil {
-			err = d.checkConditions(c.Ramp)
+			err = tx.checkRampConditions(c.Ramp)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	if b.ExpiresIn > 0 {
-		c.ExpiresAt = d.Clock + int64(b.StartsIn) + int64(b.ExpiresIn)
+		c.ExpiresAt = tx.Clock + int64(b.StartsIn) + int64(b.ExpiresIn)
 	}
 	if b.StartsIn > 0 {
-		c.StartsAt = d.Clock + int64(b.StartsIn)
+		c.StartsAt = tx.Clock + int64(b.StartsIn)
 	}
-	if err := d.begin(c); err != nil { // also for a planned control, to report now what would be unsafe now
+	if err := tx.startControl(c); err != nil { // also for a planned control, to report now what would be unsafe now
 		return err
 	}
 	if b.StartsIn > 0 {
 		c.Phase = policy.Planned
-		if c.Phase, _ = c.Next(d.Clock, d.Ahead()); c.Phase == policy.Near {
-			d.lowersTTL(&c)
+		if c.Phase, _ = c.Next(tx.Clock, tx.Ahead()); c.Phase == policy.Near {
+			tx.markTTLLowered(&c)
 		}
-		d.Controls.Set(c.ID, c)
+		tx.Controls.Set(c.ID, c)
 	}
-	d.revise()
-	d.outcome.Made = c.ID
-	d.warnRivals(c)
+	tx.bumpRevision()
+	tx.outcome.Made = c.ID
+	tx.warnOverlappingControls(c)
 	return nil
 }
 
 // validate checks the fields of the request that do not depend on the state.
-func (b *PutControl) check(reason string) error {
-	known := slices.Contains(actions, b.Action)
+func (b *PutControl) validate(reason string) error {
+	known := slices.Contains(controlActions, b.Action)
 	t, _ := policy.ParseTarget(b.Target)
 	switch {
 	case !known:
@@ -135,24 +135,24 @@ func (b *PutControl) check(reason string) error {
 }
 
 // newControlID returns an unused control ID, derived from the log index.
-func (d *making) controlID() string {
-	id := fmt.Sprintf("c%d", d.Index)
-	for n := 2; d.Controls.Has(id); n++ { // created earlier in the same batch
-		id = fmt.Sprintf("c%d-%d", d.Index, n)
+func (tx *txn) newControlID() string {
+	id := fmt.Sprintf("c%d", tx.Index)
+	for n := 2; tx.Controls.Has(id); n++ { // created earlier in the same batch
+		id = fmt.Sprintf("c%d-%d", tx.Index, n)
 	}
 	return id
 }
 
 // checkRampConditions rejects ramp conditions that cannot be evaluated, or that would reverse the ramp at once.
-func (d *making) checkConditions(r *policy.Ramp) error {
+func (tx *txn) checkRampConditions(r *policy.Ramp) error {
 	var p policy.Problems
 	for i, text := range r.PauseWhen { // one that already holds only pauses the ramp
-		if _, err := d.Condition(text, d.Clock); err != nil {
+		if _, err := tx.Condition(text, tx.Clock); err != nil {
 			p.Add(fmt.Sprintf("/ramp/pauseWhen/%d", i), "%v", err)
 		}
 	}
 	for i, text := range r.BackWhen {
-		if problem, err := d.Condition(text, d.Clock); err != nil {
+		if problem, err := tx.Condition(text, tx.Clock); err != nil {
 			p.Add(fmt.Sprintf("/ramp/backWhen/%d", i), "%v", err)
 		} else if problem != "" {
 			p.Add(fmt.Sprintf("/ramp/backWhen/%d", i), "%s already", problem)
@@ -163,85 +163,85 @@ func (d *making) checkConditions(r *policy.Ramp) error {
 
 // enforceControl stores a control unless that would be unsafe. Operators' controls, planned controls, ramp steps and
 // drill steps all take effect through it.
-func (d *making) control(c policy.Control) error {
-	if d.whole && c.StartsAt == 0 && c.Ramp == nil { // checked when the whole batch has been applied
-		d.Controls.Set(c.ID, c)
+func (tx *txn) enforceControl(c policy.Control) error {
+	if tx.inBatch && c.StartsAt == 0 && c.Ramp == nil { // checked when the whole batch has been applied
+		tx.Controls.Set(c.ID, c)
 		return nil
 	}
 	if c.Action == policy.Drain && c.Phase == policy.Returning { // allowed, like lifting the drain
-		d.Controls.Set(c.ID, c)
+		tx.Controls.Set(c.ID, c)
 		return nil
 	}
-	before := d.Clone()
-	d.Controls.Set(c.ID, c)
-	err := d.hurts(before, c, policy.Duration(max(0, c.StartsAt-d.Clock)))
+	before := tx.Clone()
+	tx.Controls.Set(c.ID, c)
+	err := tx.checkControlSafety(before, c, policy.Duration(max(0, c.StartsAt-tx.Clock)))
 	if err == nil {
-		err = d.leavesPrimaries(before)
+		err = tx.checkPrimaryDrains(before)
 	}
 	if err == nil {
 		return nil
 	}
-	d.Controls = before.Controls
+	tx.Controls = before.Controls
 	return err
 }
 
 // startControl puts a control in force. For a ramp, it checks that the final step would be safe, and then takes the
 // first step.
-func (d *making) begin(c policy.Control) error {
+func (tx *txn) startControl(c policy.Control) error {
 	if c.Ramp == nil {
-		return d.control(c)
+		return tx.enforceControl(c)
 	}
 	whole := *c.Ramp
 	whole.Done = len(whole.Steps)
 	end := c
 	end.Ramp = &whole
-	if err := d.control(end); err != nil {
+	if err := tx.enforceControl(end); err != nil {
 		return err
 	}
 	r := *c.Ramp
-	r.Done, r.At = 0, d.Clock-int64(r.Every)
+	r.Done, r.At = 0, tx.Clock-int64(r.Every)
 	c.Ramp, c.Phase = &r, policy.Ramping
-	d.lowersTTL(&c)
-	next, _ := d.Step(c, d.Clock)
-	d.Controls.Set(next.ID, next) // takes out less than the final step, which just passed
+	tx.markTTLLowered(&c)
+	next, _ := tx.Step(c, tx.Clock)
+	tx.Controls.Set(next.ID, next) // takes out less than the final step, which just passed
 	return nil
 }
 
 // markTTLLowered records that a control's target is served with minimum TTLs from now on, unless it already is.
-func (d *making) lowersTTL(c *policy.Control) {
-	if d.Feature >= policy.FeatureFailover && c.LoweredAt == 0 {
-		c.LoweredAt = d.Clock
+func (tx *txn) markTTLLowered(c *policy.Control) {
+	if tx.Feature >= policy.FeatureFailover && c.LoweredAt == 0 {
+		c.LoweredAt = tx.Clock
 	}
 }
 
 // checkTargetExists rejects a target that covers no endpoint. The error lists some targets that do exist.
-func (d *making) exists(target string) error {
+func (tx *txn) checkTargetExists(target string) error {
 	t, err := policy.ParseTarget(target)
 	if err != nil {
 		return err
 	}
-	for range d.Covered(t) {
+	for range tx.Covered(t) {
 		return nil
 	}
 	var known []string
 	switch t.Kind {
 	case "region":
-		if d.Regions.Has(t.Name) {
+		if tx.Regions.Has(t.Name) {
 			return policy.Errorf(policy.NotFound, "%s has no endpoints, so there is nothing to control", target)
 		}
-		for n := range d.Regions.All {
+		for n := range tx.Regions.All {
 			known = append(known, "region/"+n)
 		}
 	case "pool", "endpoint":
-		for n := range d.Pools.All {
+		for n := range tx.Pools.All {
 			known = append(known, "pool/"+n)
 		}
 	case "service":
-		for n := range d.Services.All {
+		for n := range tx.Services.All {
 			known = append(known, "service/"+n)
 		}
 	case "label":
-		known = d.labels()
+		known = tx.labelTargets()
 	}
 	if len(known) > 8 {
 		known = append(known[:8], "…")
@@ -253,8 +253,8 @@ func (d *making) exists(target string) error {
 }
 
 // labelTargets returns the sorted "label/KEY=VALUE" targets for all endpoint labels.
-func (d *making) labels() (list []string) {
-	for _, o := range d.Pools.All {
+func (tx *txn) labelTargets() (list []string) {
+	for _, o := range tx.Pools.All {
 		for i := range o.Spec.Endpoints {
 			for k, v := range o.Spec.Endpoints[i].Labels {
 				list = append(list, "label/"+k+"="+v)
@@ -266,20 +266,20 @@ func (d *making) labels() (list []string) {
 }
 
 // warnOverlappingControls warns of controls with another action that the new control overrides, or that override it.
-func (d *making) warnRivals(c policy.Control) {
-	if d.Controls.Len() == 1 {
+func (tx *txn) warnOverlappingControls(c policy.Control) {
+	if tx.Controls.Len() == 1 {
 		return
 	}
-	r := d.Rivals()[c.ID]
+	r := tx.Rivals()[c.ID]
 	name := func(id string) string {
-		other, _ := d.Controls.Get(id)
+		other, _ := tx.Controls.Get(id)
 		return fmt.Sprintf("%s (%s of %s)", id, other.Action, other.Target)
 	}
 	for _, id := range r.OverriddenBy {
-		d.outcome.Warnings = append(d.outcome.Warnings, fmt.Sprintf("%s is overridden by %s where both cover an endpoint: lift that first", c.ID, name(id)))
+		tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s is overridden by %s where both cover an endpoint: lift that first", c.ID, name(id)))
 	}
 	for _, id := range r.Overrides {
-		d.outcome.Warnings = append(d.outcome.Warnings, fmt.Sprintf("%s overrides %s where both cover an endpoint", c.ID, name(id)))
+		tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s overrides %s where both cover an endpoint", c.ID, name(id)))
 	}
 }
 
@@ -289,38 +289,38 @@ type DeleteControl struct {
 	Over policy.Duration `json:"over,omitempty"` // from policy.FeatureDrill; 0 means at once
 }
 
-func (b DeleteControl) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b DeleteControl) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	c, ok := d.Controls.Get(b.ID)
+	c, ok := tx.Controls.Get(b.ID)
 	if !ok {
 		return policy.Errorf(policy.NotFound, "there is no control %q; it may have expired or been lifted", b.ID)
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
 	if b.Over != 0 {
-		return d.goBack(c, b.Over)
+		return tx.liftGradually(c, b.Over)
 	}
-	if err := d.lift(c); err != nil {
+	if err := tx.liftControl(c); err != nil {
 		return err
 	}
-	d.revise()
+	tx.bumpRevision()
 	return nil
 }
 
 // liftControl deletes a control. If safety is checked per control, it keeps a force-up or share whose removal would be
 // unsafe because of the controls that it overrides.
-func (d *making) lift(c policy.Control) error {
-	before := d.Clone()
-	d.Controls.Delete(c.ID)
-	if !d.each || c.Action != policy.ForceUp && c.Action != policy.Share {
+func (tx *txn) liftControl(c policy.Control) error {
+	before := tx.Clone()
+	tx.Controls.Delete(c.ID)
+	if !tx.checkPerControl || c.Action != policy.ForceUp && c.Action != policy.Share {
 		return nil
 	}
-	err := d.hurts(before, c, 0)
+	err := tx.checkControlSafety(before, c, 0)
 	if err != nil {
-		d.Controls = before.Controls
+		tx.Controls = before.Controls
 	}
 	return err
 }

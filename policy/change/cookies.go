@@ -10,8 +10,8 @@ type RollCookies struct {
 	Due  int64             `json:"due"`            // when the next step is due, on the state's clock
 }
 
-func (b RollCookies) apply(d *making) error {
-	c := d.Cluster.Cookies
+func (b RollCookies) apply(tx *txn) error {
+	c := tx.Cluster.Cookies
 	signing := ""
 	if c != nil {
 		signing = c.Signing
@@ -24,6 +24,6 @@ func (b RollCookies) apply(d *making) error {
 			return policy.Errorf(policy.Invalid, "a cookie key needs an id of its own, and 1 to 1024 bytes; %q has %d", b.Key.ID, len(b.Key.Sealed))
 		}
 	}
-	d.Cluster.Cookies = c.Step(b.Key, b.Due)
+	tx.Cluster.Cookies = c.Step(b.Key, b.Due)
 	return nil
 }

@@ -13,9 +13,9 @@ func cookieKeyOf(id string) policy.CookieKey {
 // A rollover goes through learn, sign and forget. A node never signs with a key that the states one step before and
 // after cannot verify.
 func TestRollCookies(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	revision, config := m.s.Revision, m.s.ConfigRevision
-	m.ok(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 10})
+	m.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 10})
 	before := m.s.Cluster.Cookies
 	mustEqual(t, "the first key signs: it", before.Signing, "a")
 	for i, step := range []struct {
@@ -31,7 +31,7 @@ func TestRollCookies(t *testing.T) {
 		{RollCookies{Step: policy.CookieForget, From: "c", Due: 70}, "c", []string{"c"}},
 	} {
 		was := m.s.Cluster.Cookies
-		m.ok(step.body)
+		m.accept(step.body)
 		now := m.s.Cluster.Cookies
 		var ids []string
 		for _, k := range now.Keys {
@@ -49,7 +49,7 @@ func TestRollCookies(t *testing.T) {
 				t.Errorf("step %d: a node at %+v makes cookies that one at %+v refuses", i, pair[0], pair[1])
 			}
 		}
-		m.refuse(policy.Conflict, "another leader has taken this step", step.body) // a second time
+		m.reject(policy.Conflict, "another leader has taken this step", step.body) // a second time
 		m.s = roundTrip(t, m.s)
 	}
 	mustEqual(t, "the operators' revision", m.s.Revision, revision)
@@ -57,13 +57,13 @@ func TestRollCookies(t *testing.T) {
 }
 
 func TestRollCookiesRefused(t *testing.T) {
-	m := started(t)
-	m.refuse(policy.Conflict, `is at "learn"`, RollCookies{Step: policy.CookieSign})
-	m.refuse(policy.Conflict, `is at "learn"`, RollCookies{Step: "nonsense"})
-	m.refuse(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, policy.CookieKey{Sealed: []byte{1}}, "", 1})
-	m.refuse(policy.Invalid, `"a" has 0`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
-	m.refuse(policy.Invalid, `"a" has 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})
-	m.ok(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 1})
-	m.refuse(policy.Conflict, `with key "a" signing`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
-	m.refuse(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, cookieKeyOf("a"), "a", 1})
+	m := startCluster(t)
+	m.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: policy.CookieSign})
+	m.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: "nonsense"})
+	m.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, policy.CookieKey{Sealed: []byte{1}}, "", 1})
+	m.reject(policy.Invalid, `"a" has 0`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
+	m.reject(policy.Invalid, `"a" has 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})
+	m.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 1})
+	m.reject(policy.Conflict, `with key "a" signing`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
+	m.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, cookieKeyOf("a"), "a", 1})
 }

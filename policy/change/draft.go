@@ -16,11 +16,11 @@ var draftable = map[string]bool{"batch": true, "revision.rollback": true, "dnsse
 
 // undraftableKeyChanges lists the DNSSEC key changes that no draft can hold. Key-rollover review rules skip them, or
 // they would be forbidden for good.
-var undraftableKeys = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true}
+var undraftableKeyChanges = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true}
 
 // isDNSSECDraft reports whether a draft's body is a key rollover or an unsigning.
-func holdsSigning(body []byte) bool {
-	e, err := open(body)
+func isDNSSECDraft(body []byte) bool {
+	e, err := parseEnvelope(body)
 	return err == nil && strings.HasPrefix(e.head.Kind, "dnssec.")
 }
 
@@ -51,7 +51,7 @@ type CloseDraft struct {
 
 // decodeDraft decodes the change in a draft's body.
 func decodeDraft(body []byte) (Body, error) {
-	c, err := decode(body, draftable)
+	c, err := decodeKinds(body, draftable)
 	if err != nil {
 		return nil, policy.Errorf(policy.Invalid, "cannot read the draft's content: %v", err)
 	}
@@ -59,8 +59,8 @@ func decodeDraft(body []byte) (Body, error) {
 }
 
 // openDraft returns the draft with the given ID, or an error if it does not exist or is closed.
-func (d *making) openDraft(id string) (policy.Draft, error) {
-	v, ok := d.Drafts.Get(id)
+func (tx *txn) openDraft(id string) (policy.Draft, error) {
+	v, ok := tx.Drafts.Get(id)
 	switch {
 	case !ok:
 		return v, policy.Errorf(policy.NotFound, "there is no draft %q", id)
@@ -71,14 +71,14 @@ func (d *making) openDraft(id string) (policy.Draft, error) {
 }
 
 func (b PutDraft) level() int {
-	if holdsSigning(b.Body) {
+	if isDNSSECDraft(b.Body) {
 		return policy.FeatureGuards
 	}
 	return policy.FeatureReview
 }
 
-func (b PutDraft) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutDraft) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	title := strings.TrimSpace(b.Title)
@@ -90,21 +90,21 @@ func (b PutDraft) apply(d *making) error {
 	}
 	v := policy.Draft{ID: b.ID}
 	if b.ID != "" {
-		old, err := d.openDraft(b.ID)
+		old, err := tx.openDraft(b.ID)
 		if err != nil {
 			return err
 		}
-		if err := d.matchDraft(old); err != nil {
+		if err := tx.checkDraftIfMatch(old); err != nil {
 			return err
 		}
 		if old.Canary != nil && old.Canary.State == policy.CanaryRunning {
 			return policy.Errorf(policy.Conflict, "draft %s is running as a canary on %s; end the canary first", b.ID, strings.Join(old.Canary.Nodes, ", "))
 		}
 	} else {
-		v.ID = fmt.Sprintf("d%d", d.Index)
+		v.ID = fmt.Sprintf("d%d", tx.Index)
 	}
 	open, size := 0, len(b.Body)
-	for id, other := range d.Drafts.All {
+	for id, other := range tx.Drafts.All {
 		if other.Closed == "" && id != v.ID {
 			open++
 			size += len(other.Body)
@@ -115,115 +115,115 @@ func (b PutDraft) apply(d *making) error {
 	}
 	body, err := decodeDraft(b.Body)
 	if err == nil {
-		_, err = d.trial(body)
+		_, err = tx.dryRun(body)
 	}
 	if err != nil {
 		return err
 	}
-	for _, rule := range d.change.Override { // only for the dry run; the publisher must name them again
-		d.spent[rule] = true
+	for _, rule := range tx.change.Override { // only for the dry run; the publisher must name them again
+		tx.usedOverrides[rule] = true
 	}
-	v.Title, v.Author, v.CreatedAt, v.Base, v.Version, v.Body = title, d.change.Actor, d.Clock, d.base.Revision, d.Index, b.Body
-	d.Drafts.Set(v.ID, v)
-	d.outcome.Made, d.outcome.Revision = v.ID, d.Revision
+	v.Title, v.Author, v.CreatedAt, v.Base, v.Version, v.Body = title, tx.change.Actor, tx.Clock, tx.base.Revision, tx.Index, b.Body
+	tx.Drafts.Set(v.ID, v)
+	tx.outcome.Made, tx.outcome.Revision = v.ID, tx.Revision
 	return nil
 }
 
 // dryRun applies a draft's change to a copy of the working state, and returns the copy.
-func (d *making) trial(body Body) (*policy.State, error) {
-	c := *d.change
+func (tx *txn) dryRun(body Body) (*policy.State, error) {
+	c := *tx.change
 	c.IfMatch = nil
-	t := &making{State: d.State.Clone(), base: d.base, change: &c, outcome: &policy.Outcome{}, staged: new(Body), spent: d.spent}
-	err := t.judged(body)
+	t := &txn{State: tx.State.Clone(), base: tx.base, change: &c, outcome: &policy.Outcome{}, effectiveBody: new(Body), usedOverrides: tx.usedOverrides}
+	err := t.applyChecked(body)
 	return t.State, err
 }
 
 // checkDraftIfMatch is like checkIfMatch for the version of a draft's content.
-func (d *making) matchDraft(v policy.Draft) error {
-	return d.match("what is in the draft "+v.ID, v.Version)
+func (tx *txn) checkDraftIfMatch(v policy.Draft) error {
+	return tx.checkIfMatch("what is in the draft "+v.ID, v.Version)
 }
 
-func (b ReviewDraft) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b ReviewDraft) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	v, err := d.openDraft(b.ID)
+	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err
 	}
-	if err := d.matchDraft(v); err != nil {
+	if err := tx.checkDraftIfMatch(v); err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(slices.Clone(v.Reviews), func(r policy.Review) bool { return r.Actor == d.change.Actor })
+	others := slices.DeleteFunc(slices.Clone(v.Reviews), func(r policy.Review) bool { return r.Actor == tx.change.Actor })
 	switch {
 	case len(b.Comment) > policy.MaxComment:
 		return policy.Errorf(policy.Invalid, "the comment has %d bytes; the limit is %d", len(b.Comment), policy.MaxComment)
-	case b.Approve && d.change.Actor == v.Author && !slices.ContainsFunc(v.Reviews, func(r policy.Review) bool { return r.Actor == v.Author }):
+	case b.Approve && tx.change.Actor == v.Author && !slices.ContainsFunc(v.Reviews, func(r policy.Review) bool { return r.Actor == v.Author }):
 		return policy.Errorf(policy.Conflict, "%s wrote draft %s, so someone else must approve it", v.Author, v.ID)
 	case !b.Approve && strings.TrimSpace(b.Comment) == "":
 		return policy.Errorf(policy.Invalid, "add a comment to say why you reject the draft")
 	case b.Approve && len(others) >= policy.MaxReviews:
 		return policy.Errorf(policy.Conflict, "draft %s has reached the limit of %d reviews", v.ID, policy.MaxReviews)
 	}
-	v.Reviews = append(others, policy.Review{Actor: d.change.Actor, At: d.Clock, Approve: b.Approve, Comment: strings.TrimSpace(b.Comment)})
-	d.Drafts.Set(v.ID, v)
-	d.outcome.Revision = d.Revision
+	v.Reviews = append(others, policy.Review{Actor: tx.change.Actor, At: tx.Clock, Approve: b.Approve, Comment: strings.TrimSpace(b.Comment)})
+	tx.Drafts.Set(v.ID, v)
+	tx.outcome.Revision = tx.Revision
 	return nil
 }
 
-func (b PublishDraft) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PublishDraft) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	v, body, _, err := d.publishable(b.ID)
+	v, body, _, err := tx.publishableDraft(b.ID)
 	if err != nil {
 		return err
 	}
-	if d.change.Reason == "" {
-		d.change.Reason = v.Title
-		if d.change.Actor != v.Author {
-			d.change.Reason += " (by " + v.Author + ")"
+	if tx.change.Reason == "" {
+		tx.change.Reason = v.Title
+		if tx.change.Actor != v.Author {
+			tx.change.Reason += " (by " + v.Author + ")"
 		}
 	}
-	c := *d.change
+	c := *tx.change
 	c.IfMatch = nil
-	part := *d
+	part := *tx
 	part.change = &c
-	if err := part.make(body); err != nil {
-		return ofDraft(v, err)
+	if err := part.applyScoped(body); err != nil {
+		return draftError(v, err)
 	}
-	d.approved = &v
-	v.Body, v.Closed, v.ClosedAt, v.Revision = nil, policy.DraftPublished, d.Clock, d.outcome.Revision
-	d.closeDraft(v)
+	tx.approvedDraft = &v
+	v.Body, v.Closed, v.ClosedAt, v.Revision = nil, policy.DraftPublished, tx.Clock, tx.outcome.Revision
+	tx.closeDraft(v)
 	return nil
 }
 
 // publishableDraft returns an open draft, its change and the state that publishing it would produce, or an error if it
 // cannot be published.
-func (d *making) publishable(id string) (v policy.Draft, body Body, after *policy.State, err error) {
-	if v, err = d.openDraft(id); err != nil {
+func (tx *txn) publishableDraft(id string) (v policy.Draft, body Body, after *policy.State, err error) {
+	if v, err = tx.openDraft(id); err != nil {
 		return
 	}
-	if err = d.matchDraft(v); err != nil {
+	if err = tx.checkDraftIfMatch(v); err != nil {
 		return
 	}
-	if _, reject := d.State.Approvers(v); len(reject) > 0 {
+	if _, reject := tx.State.Approvers(v); len(reject) > 0 {
 		err = policy.Errorf(policy.Conflict, "%s rejected draft %s; update it, or ask them to approve it", strings.Join(reject, ", "), v.ID)
 		return
 	}
 	if body, err = decodeDraft(v.Body); err != nil {
 		return
 	}
-	if after, err = d.trial(body); err != nil {
-		err = ofDraft(v, err)
+	if after, err = tx.dryRun(body); err != nil {
+		err = draftError(v, err)
 		return
 	}
-	err = d.untouched(v, after)
+	err = tx.checkDraftConflicts(v, after)
 	return
 }
 
 // draftError rewords a rejection to name the draft whose change no longer applies.
-func ofDraft(v policy.Draft, err error) error {
+func draftError(v policy.Draft, err error) error {
 	var e *policy.Error
 	if !errors.As(err, &e) {
 		return err
@@ -232,27 +232,27 @@ func ofDraft(v policy.Draft, err error) error {
 }
 
 // checkDraftConflicts rejects a draft if a later revision changed any object that the draft changes.
-func (d *making) untouched(v policy.Draft, after *policy.State) error {
-	if v.Base == d.base.Revision {
+func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
+	if v.Base == tx.base.Revision {
 		return nil
 	}
-	mine := map[string]bool{}
-	list, omitted := edits(d.base, after)
+	changedByDraft := map[string]bool{}
+	list, omitted := auditEdits(tx.base, after)
 	if omitted > 0 {
-		return policy.Errorf(policy.Stale, "draft %s changes %d objects and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, d.base.Revision)
+		return policy.Errorf(policy.Stale, "draft %s changes %d objects and is out of date (based on revision %d, now %d); submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
 	}
 	for _, e := range list {
-		mine[e.ID()] = true
+		changedByDraft[e.ID()] = true
 	}
-	if d.base.AuditHead == nil || d.base.AuditHead.Since > v.Base {
+	if tx.base.AuditHead == nil || tx.base.AuditHead.Since > v.Base {
 		return policy.Errorf(policy.Stale, "draft %s is based on revision %d, which is no longer in the history; submit its content again", v.ID, v.Base)
 	}
-	return backward(d.base, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	return walkAuditBackward(tx.base, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= v.Base {
 			return e.Revision == 0, nil
 		}
 		for _, edit := range e.Edits {
-			if mine[edit.ID()] {
+			if changedByDraft[edit.ID()] {
 				return false, policy.Errorf(policy.Stale, "%s was changed in revision %d by %s, after draft %s was created (revision %d); review that change, then submit the draft's content again", edit.Object, e.Revision, e.Actor, v.ID, v.Base)
 			}
 		}
@@ -260,34 +260,34 @@ func (d *making) untouched(v policy.Draft, after *policy.State) error {
 	})
 }
 
-func (b CloseDraft) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b CloseDraft) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	v, err := d.openDraft(b.ID)
+	v, err := tx.openDraft(b.ID)
 	if err != nil {
 		return err
 	}
-	v.Body, v.Closed, v.ClosedAt = nil, policy.DraftWithdrawn, d.Clock
-	d.closeDraft(v)
-	d.outcome.Revision = d.Revision
+	v.Body, v.Closed, v.ClosedAt = nil, policy.DraftWithdrawn, tx.Clock
+	tx.closeDraft(v)
+	tx.outcome.Revision = tx.Revision
 	return nil
 }
 
 // closeDraft stores a closed draft, ends its canary, and deletes the oldest closed drafts beyond policy.MaxClosed.
-func (d *making) closeDraft(v policy.Draft) {
+func (tx *txn) closeDraft(v policy.Draft) {
 	if v.Canary != nil && v.Canary.State == policy.CanaryRunning {
 		c := *v.Canary
-		c.State, c.EndsAt = policy.CanaryPassed, d.Clock
+		c.State, c.EndsAt = policy.CanaryPassed, tx.Clock
 		if v.Closed == policy.DraftWithdrawn {
 			c.State = policy.CanaryAborted
-			c.Problem, c.Why = d.Explain(message.Coded("withdrawn", "the draft was withdrawn"))
+			c.Problem, c.Why = tx.Explain(message.Coded("withdrawn", "the draft was withdrawn"))
 		}
 		v.Canary = &c
 	}
-	d.Drafts.Set(v.ID, v)
+	tx.Drafts.Set(v.ID, v)
 	var closed []policy.Draft
-	for _, other := range d.Drafts.All {
+	for _, other := range tx.Drafts.All {
 		if other.Closed != "" {
 			closed = append(closed, other)
 		}
@@ -296,12 +296,12 @@ func (d *making) closeDraft(v policy.Draft) {
 		return cmp.Or(cmp.Compare(a.ClosedAt, b.ClosedAt), strings.Compare(a.ID, b.ID))
 	})
 	for ; len(closed) > policy.MaxClosed; closed = closed[1:] {
-		d.Drafts.Delete(closed[0].ID)
+		tx.Drafts.Delete(closed[0].ID)
 	}
 }
 
 // otherPeople returns "1 other person" or "n other people".
-func others(n int) message.Text {
+func otherPeople(n int) message.Text {
 	if n == 1 {
 		return message.Sprintf("1 other person")
 	}
@@ -310,25 +310,25 @@ func others(n int) message.Text {
 
 // checkReviewed rejects a change that a review rule covers, unless it comes from a draft with enough approvals. The
 // rules from before the change apply, and every rule covers changes to itself.
-func (d *making) reviewed() error {
-	if d.base.Revision == d.Revision {
+func (tx *txn) checkReviewed() error {
+	if tx.base.Revision == tx.Revision {
 		return nil
 	}
-	return d.mayBecome(d.State, d.approved)
+	return tx.checkApprovals(tx.State, tx.approvedDraft)
 }
 
 // checkApprovals is like checkReviewed for a given resulting state and draft. The draft may be nil.
-func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
-	if d.base.ReviewRules.Len() == 0 {
+func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error {
+	if tx.base.ReviewRules.Len() == 0 {
 		return nil
 	}
-	list, omitted := edits(d.base, after)
+	list, omitted := auditEdits(tx.base, after)
 	kinds := map[string]string{} // one changed object of each kind
 	rules := map[string]bool{}
 	for _, e := range list {
 		kind, name, _ := strings.Cut(e.Object, "/")
 		kinds[kind] = cmp.Or(kinds[kind], e.Object)
-		if kind == "signing-policy" || kind == "dnssec" && !undraftableKeys[KindOf(*d.staged)] {
+		if kind == "signing-policy" || kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)] {
 			kinds[policy.KeyRollover] = cmp.Or(kinds[policy.KeyRollover], e.Object)
 		}
 		switch kind {
@@ -342,7 +342,7 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 		}
 	}
 	var overridable policy.Problems
-	for name, o := range d.base.ReviewRules.All {
+	for name, o := range tx.base.ReviewRules.All {
 		covered := ""
 		for _, k := range o.Spec.Kinds {
 			if covered == "" {
@@ -360,19 +360,19 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 		}
 		var have []string
 		if approved != nil {
-			have, _ = d.State.Approvers(*approved)
+			have, _ = tx.State.Approvers(*approved)
 		}
 		if need := o.Spec.Needed(); len(have) < need {
-			if d.restores {
-				if !slices.Contains(d.change.Override, name) {
-					overridable = append(overridable, policy.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft", name, others(need), covered)))
+			if tx.isRestore {
+				if !slices.Contains(tx.change.Override, name) {
+					overridable = append(overridable, policy.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft", name, otherPeople(need), covered)))
 				}
 				continue
 			}
 			if approved != nil {
-				return policy.Errorf(policy.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, others(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
+				return policy.Errorf(policy.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, otherPeople(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
 			}
-			return policy.Errorf(policy.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, others(need), covered).WithCode(message.NeedsReview)
+			return policy.Errorf(policy.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, otherPeople(need), covered).WithCode(message.NeedsReview)
 		}
 	}
 	if len(overridable) > 0 {
@@ -382,12 +382,12 @@ func (d *making) mayBecome(after *policy.State, approved *policy.Draft) error {
 }
 
 // checkReviewRules rejects a new or changed review rule that requires more approvals than there are other editors.
-func (d *making) checkReviewRules() error {
-	n, known := d.Editors()
-	for name, o := range d.ReviewRules.All {
-		old, was := d.base.ReviewRules.Get(name)
+func (tx *txn) checkReviewRules() error {
+	n, known := tx.Editors()
+	for name, o := range tx.ReviewRules.All {
+		old, was := tx.base.ReviewRules.Get(name)
 		if known && (!was || old.Spec.Needed() != o.Spec.Needed()) && o.Spec.Needed() > n-1 {
-			return policy.Errorf(policy.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes", name, others(o.Spec.Needed()), n)
+			return policy.Errorf(policy.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes", name, otherPeople(o.Spec.Needed()), n)
 		}
 	}
 	return nil

@@ -59,7 +59,7 @@ type PutReport struct {
 }
 
 // auditedDrill is a drill run as the audit log shows it. It omits the steps, which are in the run's report.
-type drillShown struct {
+type auditedDrill struct {
 	ID       string         `json:"id"`
 	Plan     string         `json:"plan"`
 	Phase    string         `json:"phase"`
@@ -74,19 +74,19 @@ type drillShown struct {
 // missedAfter is how late a scheduled run may start before it counts as missed.
 const missedAfter = int64(10 * time.Minute)
 
-func (b StartDrill) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b StartDrill) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	o, ok := d.DrillPlans.Get(b.Plan)
+	o, ok := tx.DrillPlans.Get(b.Plan)
 	if !ok {
 		return policy.Errorf(policy.NotFound, "there is no drill plan %q", b.Plan)
 	}
 	r := policy.Drill{
-		ID: fmt.Sprintf("d%d", d.Index), Plan: o.Spec, Actor: d.change.Actor, Reason: strings.TrimSpace(d.change.Reason), Due: b.Due, Practice: b.Practice || o.Spec.Practice,
-		Phase: policy.DrillPreflight, CreatedAt: d.Clock, PhaseAt: d.Clock, ExpiresAt: d.Clock + int64(policy.MaxDrill), Steps: o.Spec.Compile(),
+		ID: fmt.Sprintf("d%d", tx.Index), Plan: o.Spec, Actor: tx.change.Actor, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || o.Spec.Practice,
+		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrill), Steps: o.Spec.Compile(),
 	}
-	if d.Drills.Has(r.ID) {
+	if tx.Drills.Has(r.ID) {
 		return policy.Errorf(policy.Conflict, "a change can start only one drill")
 	}
 	if r.Practice {
@@ -96,40 +96,40 @@ func (b StartDrill) apply(d *making) error {
 			}
 		}
 	}
-	busy := drill.BusyText(d.State, "")
+	busy := drill.BusyText(tx.State, "")
 	if b.Due == 0 && !busy.Empty() && !r.Practice {
 		return policy.Errorf(policy.Conflict, "%s; wait for it to finish, or abort it", busy)
 	}
-	if b.Due == 0 && d.waiting() >= policy.MaxDrillPlans {
+	if b.Due == 0 && tx.unfinishedDrills() >= policy.MaxDrillPlans {
 		return policy.Errorf(policy.Conflict, "the limit of %d waiting drills is reached; abort some", policy.MaxDrillPlans)
 	}
 	if b.Due != 0 {
-		from, known := d.Schedules.Get(b.Plan)
-		if !known || b.Due <= from || b.Due > d.Clock {
+		from, known := tx.Schedules.Get(b.Plan)
+		if !known || b.Due <= from || b.Due > tx.Clock {
 			return policy.Errorf(policy.Conflict, "this scheduled run of %s was already handled, or is not due", b.Plan)
 		}
-		d.Schedules.Set(b.Plan, b.Due)
-		code, problem := drill.WindowsText(&r.Plan, d.Clock)
+		tx.Schedules.Set(b.Plan, b.Due)
+		code, problem := drill.WindowsText(&r.Plan, tx.Clock)
 		switch {
-		case d.Clock-b.Due > missedAfter:
-			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "the cluster had no leader when the run was due, %v ago", time.Duration(d.Clock-b.Due).Round(time.Second))
+		case tx.Clock-b.Due > missedAfter:
+			code, problem = drill.CodeMissed, message.Coded(drill.CodeMissed, "the cluster had no leader when the run was due, %v ago", time.Duration(tx.Clock-b.Due).Round(time.Second))
 		case code == "" && !busy.Empty():
 			code, problem = drill.CodeBusy, busy
 		}
 		if code != "" {
-			d.Drills.Set(r.ID, r)
-			r = drill.SkipFor(d.State, r, d.Clock, code, problem)
+			tx.Drills.Set(r.ID, r)
+			r = drill.SkipFor(tx.State, r, tx.Clock, code, problem)
 		}
 	}
-	d.Drills.Set(r.ID, r)
-	d.pruneDrills()
-	d.outcome.Made = r.ID
+	tx.Drills.Set(r.ID, r)
+	tx.pruneDrills()
+	tx.outcome.Made = r.ID
 	return nil
 }
 
 // unfinishedDrills returns the number of drill runs that have not ended.
-func (d *making) waiting() (n int) {
-	for _, r := range d.Drills.All {
+func (tx *txn) unfinishedDrills() (n int) {
+	for _, r := range tx.Drills.All {
 		if !r.Over() {
 			n++
 		}
@@ -137,27 +137,27 @@ func (d *making) waiting() (n int) {
 	return n
 }
 
-func (b StepDrill) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b StepDrill) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	r, err := d.drillRun(b.ID)
+	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
 	if r.Seq != b.Seq {
 		return policy.Errorf(policy.Stale, "drill %s has already advanced to step %d (expected %d)", b.ID, r.Seq, b.Seq)
 	}
-	move, ok := drill.Next(d.State, r, d.Clock)
+	move, ok := drill.Next(tx.State, r, tx.Clock)
 	if !ok {
 		return policy.Errorf(policy.Conflict, "the drill %s has nothing to do now", b.ID)
 	}
-	return d.move(r, move)
+	return tx.applyDrillTransition(r, move)
 }
 
 // activeDrill returns the run with the given ID, or an error if it does not exist or has ended.
-func (d *making) drillRun(id string) (policy.Drill, error) {
-	r, ok := d.Drills.Get(id)
+func (tx *txn) activeDrill(id string) (policy.Drill, error) {
+	r, ok := tx.Drills.Get(id)
 	switch {
 	case !ok:
 		return r, policy.Errorf(policy.NotFound, "there is no drill %q", id)
@@ -169,54 +169,54 @@ func (d *making) drillRun(id string) (policy.Drill, error) {
 
 // applyDrillTransition stores a run's transition, and creates and lifts its controls. If a control is rejected, it
 // fails that step instead.
-func (d *making) move(was policy.Drill, m drill.Move) error {
-	before := d.Clone()
-	if label, ok := strings.CutPrefix(d.change.Actor, "node/"); ok {
-		m.Led(label, was.Led, d.Clock)
+func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Move) error {
+	before := tx.Clone()
+	if label, ok := strings.CutPrefix(tx.change.Actor, "node/"); ok {
+		m.Led(label, was.Led, tx.Clock)
 	}
 	for _, id := range m.Lift {
-		d.Controls.Delete(id)
+		tx.Controls.Delete(id)
 	}
 	for n, put := range m.Put {
 		c := put.Control
-		c.ID = fmt.Sprintf("c%d-%d", d.Index, n+1)
+		c.ID = fmt.Sprintf("c%d-%d", tx.Index, n+1)
 		for _, id := range m.Lift {
 			if ahead, _ := before.Controls.Get(id); ahead.Phase == policy.Near && ahead.Target == c.Target {
 				c.LoweredAt = ahead.LoweredAt
 			}
 		}
 		if c.Phase != policy.InForce {
-			d.lowersTTL(&c)
-			d.Controls.Set(c.ID, c)
-		} else if err := d.begin(c); err != nil {
-			*d.State = *before
-			return d.move(was, drill.RefusedFor(d.State, was, d.Clock, put.Step, message.Of(err)))
+			tx.markTTLLowered(&c)
+			tx.Controls.Set(c.ID, c)
+		} else if err := tx.startControl(c); err != nil {
+			*tx.State = *before
+			return tx.applyDrillTransition(was, drill.RefusedFor(tx.State, was, tx.Clock, put.Step, message.Of(err)))
 		}
 		st := &m.Run.Steps[put.Step]
 		st.Controls = append(slices.Clip(st.Controls), c.ID)
 	}
 	for _, back := range m.Back {
-		if c, ok := d.Controls.Get(back.Control); ok {
-			if err := d.goBack(c, back.Over); err != nil { // lift it at once: a drill's control must never stay behind
-				d.Controls.Delete(c.ID)
+		if c, ok := tx.Controls.Get(back.Control); ok {
+			if err := tx.liftGradually(c, back.Over); err != nil { // lift it at once: a drill's control must never stay behind
+				tx.Controls.Delete(c.ID)
 			}
 		}
 	}
 	if len(m.Lift)+len(m.Put)+len(m.Back) > 0 {
-		d.revise()
+		tx.bumpRevision()
 	}
-	d.Drills.Set(m.Run.ID, m.Run)
-	d.outcome.Made = m.Run.ID
+	tx.Drills.Set(m.Run.ID, m.Run)
+	tx.outcome.Made = m.Run.ID
 	if m.Run.Over() {
-		d.pruneDrills()
+		tx.pruneDrills()
 	}
 	return nil
 }
 
 // pruneDrills deletes the oldest finished runs beyond policy.MaxDrillRuns.
-func (d *making) pruneDrills() {
+func (tx *txn) pruneDrills() {
 	var over []policy.Drill
-	for _, r := range d.Drills.All {
+	for _, r := range tx.Drills.All {
 		if r.Over() {
 			over = append(over, r)
 		}
@@ -225,107 +225,107 @@ func (d *making) pruneDrills() {
 		return cmp.Or(cmp.Compare(a.EndedAt, b.EndedAt), strings.Compare(a.ID, b.ID))
 	})
 	for i := 0; i < len(over)-policy.MaxDrillRuns; i++ {
-		d.Drills.Delete(over[i].ID)
+		tx.Drills.Delete(over[i].ID)
 	}
 }
 
-func (b SettleDrill) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b SettleDrill) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	r, err := d.drillRun(b.ID)
+	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
-	m, ok := drill.Settle(d.State, r, d.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem})
+	m, ok := drill.Settle(tx.State, r, tx.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem})
 	if !ok {
 		return policy.Errorf(policy.Conflict, "step %d of drill %s is no longer waiting for this result", b.Step, b.ID)
 	}
-	return d.move(r, m)
+	return tx.applyDrillTransition(r, m)
 }
 
-func (b ApproveDrill) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b ApproveDrill) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	r, err := d.drillRun(b.ID)
+	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
-	m, err := drill.Approve(d.State, r, d.Clock, d.change.Actor)
+	m, err := drill.Approve(tx.State, r, tx.Clock, tx.change.Actor)
 	if err != nil {
 		return err
 	}
-	return d.move(r, m)
+	return tx.applyDrillTransition(r, m)
 }
 
-func (b AbortDrill) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b AbortDrill) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	r, err := d.drillRun(b.ID)
+	r, err := tx.activeDrill(b.ID)
 	if err != nil {
 		return err
 	}
-	problem := message.Coded(drill.CodeOperator, "aborted by %s", d.change.Actor)
-	if why := strings.TrimSpace(d.change.Reason); why != "" {
-		problem = message.Coded(drill.CodeOperator, "aborted by %s: %s", d.change.Actor, why)
+	problem := message.Coded(drill.CodeOperator, "aborted by %s", tx.change.Actor)
+	if why := strings.TrimSpace(tx.change.Reason); why != "" {
+		problem = message.Coded(drill.CodeOperator, "aborted by %s: %s", tx.change.Actor, why)
 	}
-	return d.move(r, drill.AbortFor(d.State, r, d.Clock, problem))
+	return tx.applyDrillTransition(r, drill.AbortFor(tx.State, r, tx.Clock, problem))
 }
 
-func (b NoteSchedules) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b NoteSchedules) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	for _, name := range b.Plans {
-		if o, ok := d.DrillPlans.Get(name); ok && o.Spec.Schedule != nil && !d.Schedules.Has(name) {
-			d.Schedules.Set(name, d.Clock)
+		if o, ok := tx.DrillPlans.Get(name); ok && o.Spec.Schedule != nil && !tx.Schedules.Has(name) {
+			tx.Schedules.Set(name, tx.Clock)
 		}
 	}
 	var gone []string
-	for name := range d.Schedules.All {
-		if o, ok := d.DrillPlans.Get(name); !ok || o.Spec.Schedule == nil {
+	for name := range tx.Schedules.All {
+		if o, ok := tx.DrillPlans.Get(name); !ok || o.Spec.Schedule == nil {
 			gone = append(gone, name)
 		}
 	}
 	for _, name := range gone {
-		d.Schedules.Delete(name)
+		tx.Schedules.Delete(name)
 	}
 	return nil
 }
 
-func (b PutReport) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutReport) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	v := b.Report
-	if v.ID == "" || d.Reports.Has(v.ID) {
+	if v.ID == "" || tx.Reports.Has(v.ID) {
 		return policy.Errorf(policy.Conflict, "there is a report %q already", v.ID)
 	}
 	if text, err := json.Marshal(v); err != nil || len(text) > policy.MaxReport {
 		return policy.Errorf(policy.Invalid, "the report has %d bytes; the limit is %d", len(text), policy.MaxReport)
 	}
 	if v.Drill != "" {
-		r, ok := d.Drills.Get(v.Drill)
+		r, ok := tx.Drills.Get(v.Drill)
 		if !ok || !r.Over() {
 			return policy.Errorf(policy.Conflict, "drill %s is still running or does not exist", v.Drill)
 		}
 		r.Reported = true
-		d.Drills.Set(r.ID, r)
+		tx.Drills.Set(r.ID, r)
 	}
-	d.Reports.Set(v.ID, v)
+	tx.Reports.Set(v.ID, v)
 	var all []policy.EvacuationReport
-	for _, o := range d.Reports.All {
+	for _, o := range tx.Reports.All {
 		all = append(all, o)
 	}
 	slices.SortFunc(all, func(a, b policy.EvacuationReport) int {
 		return cmp.Or(cmp.Compare(a.At.Ended, b.At.Ended), strings.Compare(a.ID, b.ID))
 	})
 	for i := 0; i < len(all)-policy.MaxReports; i++ {
-		d.Reports.Delete(all[i].ID)
+		tx.Reports.Delete(all[i].ID)
 	}
-	d.outcome.Made = v.ID
+	tx.outcome.Made = v.ID
 	return nil
 }
 

@@ -76,12 +76,12 @@ func (b EditZone) Check() policy.Problems {
 		at := fmt.Sprintf("/prerequisites/%d", i)
 		switch q.Require {
 		case RRsetExists, RRsetAbsent:
-			b.shape(&p, at, q.Name, &q.Type, q.Data, false)
+			b.checkFields(&p, at, q.Name, &q.Type, q.Data, false)
 		case RRsetEquals:
-			b.shape(&p, at, q.Name, &q.Type, q.Data, true)
+			b.checkFields(&p, at, q.Name, &q.Type, q.Data, true)
 		case NameInUse, NameNotInUse:
-			b.shape(&p, at, q.Name, nil, q.Data, false)
-			noType(&p, at, q.Type)
+			b.checkFields(&p, at, q.Name, nil, q.Data, false)
+			checkNoType(&p, at, q.Type)
 		default:
 			p.Add(at+"/require", "unknown prerequisite %q; use %s, %s, %s, %s or %s", q.Require, RRsetExists, RRsetEquals, RRsetAbsent, NameInUse, NameNotInUse)
 		}
@@ -90,12 +90,12 @@ func (b EditZone) Check() policy.Problems {
 		at := fmt.Sprintf("/updates/%d", i)
 		switch u.Op {
 		case Add, Replace, DeleteRecords:
-			b.shape(&p, at, u.Name, &u.Type, u.Data, true)
+			b.checkFields(&p, at, u.Name, &u.Type, u.Data, true)
 		case DeleteRRset:
-			b.shape(&p, at, u.Name, &u.Type, u.Data, false)
+			b.checkFields(&p, at, u.Name, &u.Type, u.Data, false)
 		case DeleteName:
-			b.shape(&p, at, u.Name, nil, u.Data, false)
-			noType(&p, at, u.Type)
+			b.checkFields(&p, at, u.Name, nil, u.Data, false)
+			checkNoType(&p, at, u.Type)
 		default:
 			p.Add(at+"/op", "unknown update %q; use %s, %s, %s, %s or %s", u.Op, Add, Replace, DeleteRRset, DeleteName, DeleteRecords)
 		}
@@ -108,7 +108,7 @@ func (b EditZone) Check() policy.Problems {
 
 // checkFields validates the fields that prerequisites and updates share. typ is nil if no type is expected, and
 // wantData says whether records are.
-func (b EditZone) shape(p *policy.Problems, at string, name policy.Name, typ *uint16, data [][]byte, wanted bool) {
+func (b EditZone) checkFields(p *policy.Problems, at string, name policy.Name, typ *uint16, data [][]byte, wantData bool) {
 	if !name.Valid() || !name.Under(b.Zone) {
 		p.Add(at+"/name", "%s is not in the zone %s", name, b.Zone)
 	}
@@ -118,9 +118,9 @@ func (b EditZone) shape(p *policy.Problems, at string, name policy.Name, typ *ui
 		}
 	}
 	switch {
-	case wanted && len(data) == 0:
+	case wantData && len(data) == 0:
 		p.Add(at+"/records", "there are no records")
-	case !wanted && len(data) > 0:
+	case !wantData && len(data) > 0:
 		p.Add(at+"/records", "records are not allowed here")
 	}
 	for j, d := range data {
@@ -132,18 +132,18 @@ func (b EditZone) shape(p *policy.Problems, at string, name policy.Name, typ *ui
 
 // checkNoType rejects a type on an operation that covers the whole name, because the caller evidently meant something
 // narrower.
-func noType(p *policy.Problems, at string, typ uint16) {
+func checkNoType(p *policy.Problems, at string, typ uint16) {
 	if typ != 0 {
 		p.Add(at+"/type", "a type is not allowed here: this applies to every type at the name")
 	}
 }
 
-func (b EditZone) apply(d *making) error {
-	old, ok := d.Zones.Get(b.Zone.Key())
+func (b EditZone) apply(tx *txn) error {
+	old, ok := tx.Zones.Get(b.Zone.Key())
 	if !ok {
 		return policy.Errorf(policy.NotFound, "there is no zone %s", b.Zone)
 	}
-	if err := d.matchZone(b.Zone); err != nil {
+	if err := tx.checkZoneIfMatch(b.Zone); err != nil {
 		return err
 	}
 	if err := b.Check().Err("the edit of zone " + b.Zone.String() + " is not valid"); err != nil {
@@ -162,24 +162,24 @@ func (b EditZone) apply(d *making) error {
 	last := map[policy.Name]int{} // index of the last update of each name
 	for i, u := range b.Updates {
 		last[u.Name] = i
-		if err := u.make(z); err != nil {
+		if err := u.applyTo(z); err != nil {
 			failed.Add(fmt.Sprintf("/updates/%d", i), "%v", err)
 			return failed.Err("the edit of zone " + b.Zone.String() + " is not valid")
 		}
 	}
 	if z.Owners.Sum() == old.Owners.Sum() {
-		d.outcome.Revision = old.Rev // the same content: nothing to do
+		tx.outcome.Revision = old.Rev // the same content: nothing to do
 		return nil
 	}
-	if err := d.edited(old, z, last); err != nil {
+	if err := tx.validateEditedZone(old, z, last); err != nil {
 		return err
 	}
-	return d.putEdited(z)
+	return tx.putEditedZone(z)
 }
 
 // validateEditedZone rejects an edited zone that PutZone would reject. It checks only the names in last, which maps
 // each to the update to blame.
-func (d *making) edited(old, z *policy.Zone, last map[policy.Name]int) error {
+func (tx *txn) validateEditedZone(old, z *policy.Zone, last map[policy.Name]int) error {
 	refusal := policy.Errorf(policy.Conflict, "this would make zone %s invalid; nothing was changed", z.Name)
 	add := func(name policy.Name, t message.Text) {
 		refusal.Problems = append(refusal.Problems, policy.Problem{Pointer: fmt.Sprintf("/updates/%d", last[name])}.WithText(t))
@@ -192,7 +192,7 @@ func (d *making) edited(old, z *policy.Zone, last map[policy.Name]int) error {
 	if z.Records > zonefile.DefaultRecords && z.Records > old.Records {
 		refusal.Problems = append(refusal.Problems, policy.Problem{}.WithText(message.Sprintf("the zone would have %d records; the limit is %d", z.Records, zonefile.DefaultRecords)))
 	}
-	if name, err := d.clashes(z, last); err != nil {
+	if name, err := tx.findServiceConflict(z, last); err != nil {
 		add(name, message.Of(err))
 	}
 	if len(refusal.Problems) > 0 {

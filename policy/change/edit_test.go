@@ -23,8 +23,8 @@ func rdata(t *testing.T, typ uint16, texts ...string) (data [][]byte) {
 }
 
 // withRecords returns a cluster with some records in example.com, and www.example.com steered.
-func edited(t *testing.T) *machine {
-	m := started(t)
+func withRecords(t *testing.T) *testCluster {
+	m := startCluster(t)
 	text := `$TTL 300
 @ SOA ns1 admin 1 7200 900 1209600 300
 @ NS ns1
@@ -42,18 +42,18 @@ d DNAME example.net.
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.ok(PutZone{z})
+	m.accept(PutZone{z})
 	return m
 }
 
 // zone returns the current zone example.com.
-func (m *machine) zone() *policy.Zone {
+func (m *testCluster) zone() *policy.Zone {
 	z, _ := m.s.Zones.Get(name("example.com").Key())
 	return z
 }
 
 // records returns an RRset as text: "300 10 mx1.example.net. | 20 mx2.example.net."
-func (m *machine) records(owner string, typ uint16) string {
+func (m *testCluster) records(owner string, typ uint16) string {
 	o := m.zone().Owner(name(owner))
 	if o == nil {
 		return "no name"
@@ -102,9 +102,9 @@ func TestUpdates(t *testing.T) {
 		{"in order", []Update{{DeleteName, name("alias.example.com"), 0, 0, nil}, {Add, name("alias.example.com"), policy.TypeMX, 5, mx("1 x.")}}, "alias.example.com", policy.TypeMX, "5 1 x."},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			m := edited(t)
+			m := withRecords(t)
 			soa := m.records("example.com", policy.TypeSOA)
-			m.ok(EditZone{Zone: name("example.com"), Updates: c.updates})
+			m.accept(EditZone{Zone: name("example.com"), Updates: c.updates})
 			mustEqual(t, "the RRset", m.records(c.owner, c.typ), c.want)
 			if c.typ != policy.TypeSOA {
 				mustEqual(t, "the SOA, which is the operator's,", m.records("example.com", policy.TypeSOA), soa)
@@ -138,28 +138,28 @@ func TestPrerequisites(t *testing.T) {
 		{Prerequisite{NameNotInUse, name("ent.example.com"), 0, nil}, ""},
 		{Prerequisite{NameNotInUse, name("mail.example.com"), 0, nil}, "mail.example.com is in use: it has MX, TXT records"},
 	} {
-		m := edited(t)
+		m := withRecords(t)
 		e := EditZone{name("example.com"), []Prerequisite{{NameInUse, name("example.com"), 0, nil}, c.q}, []Update{{DeleteName, name("alias.example.com"), 0, 0, nil}}}
 		if c.want == "" {
-			m.ok(e)
+			m.accept(e)
 			mustEqual(t, "the alias", m.records("alias.example.com", policy.TypeCNAME), "no name")
 			continue
 		}
-		o := m.refuse(policy.Conflict, "zone example.com does not meet the prerequisites; nothing was changed", e)
+		o := m.reject(policy.Conflict, "zone example.com does not meet the prerequisites; nothing was changed", e)
 		if len(o.Refused.Problems) != 1 || o.Refused.Problems[0].Pointer != "/prerequisites/1" || o.Refused.Problems[0].Message != c.want {
 			t.Errorf("%+v: %+v, want %s", c.q, o.Refused.Problems, c.want)
 		}
 	}
 	// Every failed prerequisite is reported.
-	m := edited(t)
-	o := m.refuse(policy.Conflict, "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{NameInUse, name("x.example.com"), 0, nil}, {NameInUse, name("example.com"), 0, nil}, {NameInUse, name("y.example.com"), 0, nil}}})
+	m := withRecords(t)
+	o := m.reject(policy.Conflict, "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{NameInUse, name("x.example.com"), 0, nil}, {NameInUse, name("example.com"), 0, nil}, {NameInUse, name("y.example.com"), 0, nil}}})
 	if p := o.Refused.Problems; len(p) != 2 || p[0].Pointer != "/prerequisites/0" || p[1].Pointer != "/prerequisites/2" {
 		t.Errorf("%+v", p)
 	}
 }
 
 // An edit cannot produce a zone that PutZone would reject.
-func TestEditIsHeldToTheRulesOfAWholeZone(t *testing.T) {
+func TestEditIsValidatedLikeAWholeZone(t *testing.T) {
 	a := rdata(t, policy.TypeA, "192.0.2.9")
 	cname := rdata(t, policy.TypeCNAME, "x.")
 	for _, c := range []struct {
@@ -192,38 +192,38 @@ func TestEditIsHeldToTheRulesOfAWholeZone(t *testing.T) {
 		{"an unknown update", policy.Invalid, "/updates/0/op", `"increment"; use`, []Update{{"increment", name("example.com"), 0, 0, nil}}},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			o := edited(t).refuse(c.kind, c.want, EditZone{Zone: name("example.com"), Updates: append(c.u, Update{Add, name("fine.example.com"), policy.TypeA, 5, a})})
+			o := withRecords(t).reject(c.kind, c.want, EditZone{Zone: name("example.com"), Updates: append(c.u, Update{Add, name("fine.example.com"), policy.TypeA, 5, a})})
 			if p := o.Refused.Problems; len(p) == 0 || p[0].Pointer != c.pointer {
 				t.Errorf("%+v, want it at %s", p, c.pointer)
 			}
 		})
 	}
-	m := edited(t)
-	m.refuse(policy.NotFound, "there is no zone example.org", EditZone{Zone: name("example.org")})
-	m.refuse(policy.Invalid, `"whenever"; use`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
+	m := withRecords(t)
+	m.reject(policy.NotFound, "there is no zone example.org", EditZone{Zone: name("example.org")})
+	m.reject(policy.Invalid, `"whenever"; use`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
 	// Other types beside a steered name, and addresses at one that is delegated away, are fine.
-	m.ok(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), policy.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
+	m.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), policy.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
 }
 
 // An edit cannot remove the addresses that an endpoint flattens.
 func TestEditKeepsFlattenedAddresses(t *testing.T) {
-	m := edited(t)
+	m := withRecords(t)
 	c := *m.s.Config()
 	c.Pools[0].Endpoints = append(c.Pools[0].Endpoints, policy.Endpoint{Name: "flat", Hostname: name("ns1.example.com"), Resolve: "flatten"})
-	m.ok(PutConfig{Config: c})
-	m.refuse(policy.Conflict, "flattens ns1.example.com", EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns1.example.com"), 0, 0, nil}}})
-	m.ok(EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns2.example.com"), 0, 0, nil}}})
+	m.accept(PutConfig{Config: c})
+	m.reject(policy.Conflict, "flattens ns1.example.com", EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns1.example.com"), 0, 0, nil}}})
+	m.accept(EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns2.example.com"), 0, 0, nil}}})
 }
 
 func TestEditRevisions(t *testing.T) {
-	m := edited(t)
+	m := withRecords(t)
 	rev, all := m.zone().Rev, m.s.Revision
 	a := []Update{{Add, name("x.example.com"), policy.TypeA, 5, rdata(t, policy.TypeA, "192.0.2.9")}}
-	m.refused(policy.Stale, "zone example.com is now at revision", Change{IfMatch: of(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
-	o := m.accepted(Change{IfMatch: of(rev), Body: EditZone{Zone: name("example.com"), Updates: a}})
+	m.rejectChange(policy.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
+	o := m.acceptChange(Change{IfMatch: ptr(rev), Body: EditZone{Zone: name("example.com"), Updates: a}})
 	mustEqual(t, "the zone's revision", m.zone().Rev, all+1)
 	mustEqual(t, "the outcome's", o.Revision, all+1)
-	o = m.ok(EditZone{Zone: name("example.com"), Updates: a})
+	o = m.accept(EditZone{Zone: name("example.com"), Updates: a})
 	mustEqual(t, "the revision after an edit that changes nothing", o.Revision, all+1)
 	mustEqual(t, "the state's", m.s.Revision, all+1)
 }
@@ -231,12 +231,12 @@ func TestEditRevisions(t *testing.T) {
 // An edit allocates only the path to one leaf of the zone's tree.
 func TestEditDoesNotGrowWithTheZone(t *testing.T) {
 	cost := func(n int) float64 {
-		m := newMachine(t)
-		m.ok(PutZone{large(t, n)})
+		m := newTestCluster(t)
+		m.accept(PutZone{largeZone(t, n)})
 		i := 0
 		return testing.AllocsPerRun(20, func() {
 			i++
-			next, o, err := Apply(m.s, m.index+1, Change{Body: edit(i)})
+			next, o, err := Apply(m.s, m.index+1, Change{Body: hostEdit(i)})
 			if err != nil || o.Refused != nil {
 				t.Fatal(err, o.Refused)
 			}
@@ -250,7 +250,7 @@ func TestEditDoesNotGrowWithTheZone(t *testing.T) {
 }
 
 // largeZone returns example.com with n A records.
-func large(t fataler, n int) *policy.Zone {
+func largeZone(t testingT, n int) *policy.Zone {
 	z := zone(t, "example.com")
 	for i := range n {
 		if err := z.Set(name(fmt.Sprintf("host%d.example.com", i)), policy.RRset{Type: policy.TypeA, TTL: 60, Data: [][]byte{{10, byte(i >> 16), byte(i >> 8), byte(i)}}}); err != nil {
@@ -261,7 +261,7 @@ func large(t fataler, n int) *policy.Zone {
 }
 
 // hostEdit returns an edit that gives host7.example.com an address derived from i.
-func edit(i int) EditZone {
+func hostEdit(i int) EditZone {
 	return EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{RRsetExists, name("host7.example.com"), policy.TypeA, nil}},
 		Updates: []Update{{Replace, name("host7.example.com"), policy.TypeA, 60, [][]byte{{192, 0, byte(i >> 8), byte(i)}}}}}
 }
@@ -270,14 +270,14 @@ func BenchmarkEdit(b *testing.B) {
 	for _, n := range []int{1000, 1_000_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			s := policy.NewState()
-			s, o, err := Apply(s, 1, Change{Body: PutZone{large(b, n)}})
+			s, o, err := Apply(s, 1, Change{Body: PutZone{largeZone(b, n)}})
 			if err != nil || o.Refused != nil {
 				b.Fatal(err, o.Refused)
 			}
 			b.ReportAllocs()
 			b.ResetTimer()
 			for i := range b.N {
-				if s, o, err = Apply(s, s.Index+1, Change{Body: edit(i)}); err != nil || o.Refused != nil {
+				if s, o, err = Apply(s, s.Index+1, Change{Body: hostEdit(i)}); err != nil || o.Refused != nil {
 					b.Fatal(err, o.Refused)
 				}
 				_ = s.Hash()

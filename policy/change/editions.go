@@ -17,59 +17,59 @@ type RaiseSerials struct {
 
 func (RaiseSerials) level() int { return policy.FeatureZones }
 
-func (b RaiseSerials) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b RaiseSerials) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	edition.Refresh(d.State, b.Services, b.All)
+	edition.Refresh(tx.State, b.Services, b.All)
 	if b.SignAt != 0 {
-		edition.Renew(d.State, b.SignAt)
+		edition.Renew(tx.State, b.SignAt)
 	}
 	return nil
 }
 
 // updateSerials validates the transfer settings and raises the serials of changed zones. It runs after everything else
 // that can change a zone or its keys.
-func (d *making) settleEditions(was *policy.State) error {
-	if err := d.checkTransfers(was); err != nil {
+func (tx *txn) updateSerials(was *policy.State) error {
+	if err := tx.checkTransfers(was); err != nil {
 		return err
 	}
-	if d.Epoch != was.Epoch { // the lost nodes may have served later serials
-		d.takeEditions(was, true)
+	if tx.Epoch != was.Epoch { // the lost nodes may have served later serials
+		tx.mergeSerials(was, true)
 	}
-	edition.Settle(was, d.State)
+	edition.Settle(was, tx.State)
 	return nil
 }
 
 // mergeSerials makes each zone's serial at least that in another state. If that state's cluster was lost, the serials
 // also jump ahead of any that it may have served.
-func (d *making) takeEditions(from *policy.State, lost bool) {
+func (tx *txn) mergeSerials(from *policy.State, lost bool) {
 	for key, other := range from.Editions.All {
 		if lost {
-			other.Serial = edition.Leap(other.Serial, time.Duration(d.Clock-from.Clock))
+			other.Serial = edition.Leap(other.Serial, time.Duration(tx.Clock-from.Clock))
 		}
-		e, managed := d.Editions.Get(key)
+		e, managed := tx.Editions.Get(key)
 		if !managed || policy.SerialAfter(other.Serial, e.Serial) {
 			e.Zone, e.Serial = other.Zone, other.Serial
-			d.Editions.Set(key, e)
+			tx.Editions.Set(key, e)
 		}
 	}
 }
 
 // checkTransfers rejects transfer settings with a missing TSIG key, and catalogs that would hide a zone or its records.
-func (d *making) checkTransfers(was *policy.State) error {
-	if d.ZoneTransfers.Len() == 0 {
+func (tx *txn) checkTransfers(was *policy.State) error {
+	if tx.ZoneTransfers.Len() == 0 {
 		return nil
 	}
-	for _, name := range d.ZoneTransfers.Touched(was.ZoneTransfers) {
-		if o := d.ZoneTransfers.Ref(name); o != nil {
-			if err := d.checkTransfer(&o.Spec); err != nil {
+	for _, name := range tx.ZoneTransfers.Touched(was.ZoneTransfers) {
+		if o := tx.ZoneTransfers.Ref(name); o != nil {
+			if err := tx.checkTransfer(&o.Spec); err != nil {
 				return err
 			}
 		}
 	}
-	for _, key := range d.Zones.Touched(was.Zones) {
-		if e := d.Editions.Ref(key); e != nil && e.Catalog && d.Zones.Has(key) && edition.Catalogs(d.State)[e.Zone] != nil {
+	for _, key := range tx.Zones.Touched(was.Zones) {
+		if e := tx.Editions.Ref(key); e != nil && e.Catalog && tx.Zones.Has(key) && edition.Catalogs(tx.State)[e.Zone] != nil {
 			return policy.Errorf(policy.Conflict, "%s is the catalog of zone-transfer/%s; rename that catalog first", e.Zone, e.Transfers[0])
 		}
 	}
@@ -77,18 +77,18 @@ func (d *making) checkTransfers(was *policy.State) error {
 }
 
 // checkTransfer is checkTransfers for one zone-transfer object. It also warns of a listed zone that does not exist.
-func (d *making) checkTransfer(t *policy.ZoneTransfer) error {
-	if t.Key != "" && !d.TSIGKeys.Has(t.Key.Key()) && !d.restores {
+func (tx *txn) checkTransfer(t *policy.ZoneTransfer) error {
+	if t.Key != "" && !tx.TSIGKeys.Has(t.Key.Key()) && !tx.isRestore {
 		return policy.Errorf(policy.Invalid, "zone-transfer/%s needs the TSIG key %s; create it first: meridian tsig create %[2]s", t.Name, t.Key)
 	}
 	if t.Catalog != "" {
-		if z := d.ZoneFor(t.Catalog); z != nil && (z.Owner(t.Catalog) != nil || len(d.SteeredBy(t.Catalog)) > 0) {
+		if z := tx.ZoneFor(t.Catalog); z != nil && (z.Owner(t.Catalog) != nil || len(tx.SteeredBy(t.Catalog)) > 0) {
 			return policy.Errorf(policy.Conflict, "the catalog %s would hide that name in the zone %s; choose an unused name, such as catalog.invalid", t.Catalog, z.Name)
 		}
 	}
 	for _, zone := range t.Zones {
-		if !zone.Wildcard() && !d.Zones.Has(zone.Key()) {
-			d.outcome.Warnings = append(d.outcome.Warnings, "zone-transfer/"+t.Name+" lists "+zone.String()+", which is not a zone here yet")
+		if !zone.Wildcard() && !tx.Zones.Has(zone.Key()) {
+			tx.outcome.Warnings = append(tx.outcome.Warnings, "zone-transfer/"+t.Name+" lists "+zone.String()+", which is not a zone here yet")
 			break
 		}
 	}

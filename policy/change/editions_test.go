@@ -23,21 +23,23 @@ func transferOfAll(t policy.ZoneTransfer) PutObject {
 }
 
 // withSecondary gives all zones a secondary.
-func (m *machine) transfer(t policy.ZoneTransfer) *machine {
-	m.ok(transferOfAll(t))
+func (m *testCluster) withSecondary(t policy.ZoneTransfer) *testCluster {
+	m.accept(transferOfAll(t))
 	return m
 }
 
 // raiseSerials raises the serials of zones whose services changed since the state checked, as the leader does.
-func (m *machine) tick(checked *policy.State) {
-	m.ok(RaiseSerials{Services: edition.Stale(checked, m.s)})
+func (m *testCluster) raiseSerials(checked *policy.State) {
+	m.accept(RaiseSerials{Services: edition.Stale(checked, m.s)})
 }
 
 // managedSerial returns the serial that a zone is served with.
-func (m *machine) editionSerial(zone string) uint32 { return m.s.Editions.Ref(name(zone).Key()).Serial }
+func (m *testCluster) managedSerial(zone string) uint32 {
+	return m.s.Editions.Ref(name(zone).Key()).Serial
+}
 
 // transferredAnswer returns the records that secondaries get at www.example.com, as text.
-func (m *machine) transferred() string {
+func (m *testCluster) transferredAnswer() string {
 	v, _ := edition.VersionOf(m.s, name("example.com"))
 	var words []string
 	for owner, set := range v.Records().Sets {
@@ -56,7 +58,7 @@ func (m *machine) transferred() string {
 }
 
 // steeredAs returns a change that adds test pools and the service www.example.com with the given YAML settings.
-func steeredAs(t fataler, service string) PutConfig {
+func steeredAs(t testingT, service string) PutConfig {
 	c, err := document.Decode([]byte(`
 regions: [{name: us, place: {iata: IAD}}, {name: eu, place: {iata: FRA}}]
 monitors: [{name: web, tcp: {port: 80}}]
@@ -80,7 +82,7 @@ func verdictsOf(status policy.Status, checks ...string) (b RecordVerdicts) {
 }
 
 // transferCases lists steering settings with the records that secondaries get, when healthy and when pool us is down.
-var flatServices = []struct{ service, healthy, withoutUS string }{
+var transferCases = []struct{ service, healthy, withoutUS string }{
 	{"steer: {failover: [{pool: us}, {pool: eu}]}", "1/90", "2/90 3/90"},
 	{"steer: {weighted: [{pool: us, weight: 1000000}, {pool: eu}]}", "1/90 2/90 3/90", "2/90 3/90"},
 	{"steer: {nearest: [{pool: us}, {pool: eu}]}", "1/90", "2/90 3/90"},
@@ -91,28 +93,28 @@ var flatServices = []struct{ service, healthy, withoutUS string }{
 	{"steer: {pool: us}, lastResort: nodata", "1/90", ""},
 }
 
-func TestWhatSecondariesGet(t *testing.T) {
-	for _, c := range flatServices {
-		m := started(t).level(policy.FeatureZones).transfer(policy.ZoneTransfer{FollowHealth: true})
-		m.ok(steeredAs(t, c.service))
-		m.ok(verdictsOf(policy.Up, "us/a", "eu/a", "eu/b", "eu/c"))
-		m.tick(nil)
-		serial, checked := m.editionSerial("example.com"), m.s
-		m.ok(verdictsOf(policy.Down, "us/a"))
-		if got := m.transferred(); got != c.healthy || m.editionSerial("example.com") != serial {
+func TestSteeredRecordsInTransfers(t *testing.T) {
+	for _, c := range transferCases {
+		m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
+		m.accept(steeredAs(t, c.service))
+		m.accept(verdictsOf(policy.Up, "us/a", "eu/a", "eu/b", "eu/c"))
+		m.raiseSerials(nil)
+		serial, checked := m.managedSerial("example.com"), m.s
+		m.accept(verdictsOf(policy.Down, "us/a"))
+		if got := m.transferredAnswer(); got != c.healthy || m.managedSerial("example.com") != serial {
 			t.Errorf("%s: %q before the tick, want %q under the old serial", c.service, got, c.healthy)
 		}
-		m.tick(checked)
-		if got, raised := m.transferred(), m.editionSerial("example.com") != serial; got != c.withoutUS || raised != (got != c.healthy) {
+		m.raiseSerials(checked)
+		if got, raised := m.transferredAnswer(), m.managedSerial("example.com") != serial; got != c.withoutUS || raised != (got != c.healthy) {
 			t.Errorf("%s: %q after the tick, want %q; serial raised: %v", c.service, got, c.withoutUS, raised)
 		}
-		if got := m.transfer(policy.ZoneTransfer{}).transferred(); got != c.healthy {
+		if got := m.withSecondary(policy.ZoneTransfer{}).transferredAnswer(); got != c.healthy {
 			t.Errorf("%s: %q without followHealth, want %q", c.service, got, c.healthy)
 		}
 	}
 }
 
-func zoneAtSerial(t fataler, serial uint32, apex string, records ...string) PutZone {
+func zoneAtSerial(t testingT, serial uint32, apex string, records ...string) PutZone {
 	z := zone(t, apex, records...)
 	soa := z.SOA().Data[0]
 	binary.BigEndian.PutUint32(soa[len(soa)-20:], serial)
@@ -120,15 +122,15 @@ func zoneAtSerial(t fataler, serial uint32, apex string, records ...string) PutZ
 }
 
 func TestManagedSerial(t *testing.T) {
-	m := started(t).level(policy.FeatureZones).transfer(policy.ZoneTransfer{})
+	m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{})
 	step := func(want uint32, b Body) {
 		t.Helper()
-		if m.ok(b); m.editionSerial("example.org") != want {
-			t.Fatalf("serial %d after %s, want %d", m.editionSerial("example.org"), KindOf(b), want)
+		if m.accept(b); m.managedSerial("example.org") != want {
+			t.Fatalf("serial %d after %s, want %d", m.managedSerial("example.org"), KindOf(b), want)
 		}
 	}
 	step(100, zoneAtSerial(t, 100, "example.org"))
-	revision, backup := m.s.Revision, saves(t, m.s, Backup{})
+	revision, backup := m.s.Revision, restoreOf(t, m.s, Backup{})
 	step(101, zoneAtSerial(t, 100, "example.org", "a.example.org A"))
 	step(101, zoneAtSerial(t, 5, "example.org", "a.example.org A"))
 	step(500, zoneAtSerial(t, 500, "example.org", "a.example.org A"))
@@ -142,16 +144,16 @@ func TestManagedSerial(t *testing.T) {
 	step(1<<32-1, zoneAtSerial(t, 1<<32-1, "example.org"))
 	step(1, zoneAtSerial(t, 1<<32-1, "example.org", "a.example.org A"))
 
-	m = founded(t)
-	m.accepted(Change{Clock: int64(time.Hour + time.Millisecond), Body: backup})
-	if got := m.editionSerial("example.org"); got != 100+10_000+36_000 {
+	m = freshCluster(t)
+	m.acceptChange(Change{Clock: int64(time.Hour + time.Millisecond), Body: backup})
+	if got := m.managedSerial("example.org"); got != 100+10_000+36_000 {
 		t.Errorf("a new cluster continues an hour later at serial %d", got)
 	}
 }
 
-func TestOneSerialIsOneContent(t *testing.T) {
+func TestSerialRisesWhenContentChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := started(t).level(policy.FeatureZones).transfer(policy.ZoneTransfer{FollowHealth: true})
+		m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
 		first, checked := m.s.Revision, m.s
 		serials, sums := map[policy.Name]uint32{}, map[policy.Name]uint64{}
 		for range 16 {
@@ -159,15 +161,15 @@ func TestOneSerialIsOneContent(t *testing.T) {
 			check := rapid.SampledFrom([]string{"us/a", "eu/a", "eu/b"}).Draw(t, "check")
 			n := rapid.IntRange(0, 63).Draw(t, "n")
 			bodies := []Body{
-				steeredAs(t, flatServices[n%len(flatServices)].service), DeleteObject{Object: "service/www.example.com"},
+				steeredAs(t, transferCases[n%len(transferCases)].service), DeleteObject{Object: "service/www.example.com"},
 				verdictsOf(policy.Up, check), verdictsOf(policy.Down, check), PutControl{Target: "endpoint/" + check, Action: policy.Drain},
 				zoneAtSerial(t, uint32(n), other), DeleteZone{name(other)}, Rollback{Revision: first + uint64(n%8)},
 				EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("static.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, byte(n)}}}}},
 				transferOfAll(policy.ZoneTransfer{FollowHealth: n > 8, Catalog: name("catalog.invalid")}), DeleteObject{Object: "zone-transfer/all"},
 			}
-			m.do(Change{Actor: "test", Reason: "because", Body: bodies[rapid.IntRange(0, len(bodies)-1).Draw(t, "change")]})
+			m.apply(Change{Actor: "test", Reason: "because", Body: bodies[rapid.IntRange(0, len(bodies)-1).Draw(t, "change")]})
 			if before := m.s; rapid.Bool().Draw(t, "tick") {
-				m.tick(checked)
+				m.raiseSerials(checked)
 				if checked = before; len(edition.Stale(nil, m.s)) > 0 {
 					t.Fatalf("the tick missed a service")
 				}
@@ -191,13 +193,13 @@ func TestOneSerialIsOneContent(t *testing.T) {
 }
 
 func TestTransferSettingsAreChecked(t *testing.T) {
-	m := started(t).level(policy.FeatureZones).transfer(policy.ZoneTransfer{Catalog: name("catalog.invalid")})
-	m.refuse(policy.Conflict, "rename that catalog", PutZone{zone(t, "catalog.invalid")})
-	m.refuse(policy.Conflict, "would hide", transferOfAll(policy.ZoneTransfer{Catalog: name("example.com")}))
-	m.refuse(policy.Invalid, "meridian tsig create k", transferOfAll(policy.ZoneTransfer{Key: name("k")}))
-	m.refuse(policy.Invalid, "host bits", transferOfAll(policy.ZoneTransfer{Allow: []string{"192.0.2.1/8"}}))
-	m.refuse(policy.Invalid, "IP address", transferOfAll(policy.ZoneTransfer{Secondaries: []string{"ns.example.net"}}))
+	m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{Catalog: name("catalog.invalid")})
+	m.reject(policy.Conflict, "rename that catalog", PutZone{zone(t, "catalog.invalid")})
+	m.reject(policy.Conflict, "would hide", transferOfAll(policy.ZoneTransfer{Catalog: name("example.com")}))
+	m.reject(policy.Invalid, "meridian tsig create k", transferOfAll(policy.ZoneTransfer{Key: name("k")}))
+	m.reject(policy.Invalid, "host bits", transferOfAll(policy.ZoneTransfer{Allow: []string{"192.0.2.1/8"}}))
+	m.reject(policy.Invalid, "IP address", transferOfAll(policy.ZoneTransfer{Secondaries: []string{"ns.example.net"}}))
 	open := transferOfAll(policy.ZoneTransfer{})
 	open.Config.ZoneTransfers[0].Secondaries = nil
-	m.refuse(policy.Invalid, "who may transfer", open)
+	m.reject(policy.Invalid, "who may transfer", open)
 }

@@ -8,17 +8,17 @@ import (
 )
 
 // entryFormat is the first byte of every encoded change.
-const format = 1
+const entryFormat = 1
 
 // Entry is an encoded change on its way to the log. The node that receives the change encodes the body once, and those
 // bytes reach every node's journal unchanged. The leader only sets the clock in the header.
 type Entry struct {
-	head header
+	head entryHeader
 	body []byte
 }
 
 // entryHeader is the encoded envelope of a change: the kind and version of its body, and the other fields of [Change].
-type header struct {
+type entryHeader struct {
 	Kind     string        `json:"kind"`
 	Version  int           `json:"v"`
 	Request  string        `json:"request,omitempty"`
@@ -38,21 +38,21 @@ func NewEntry(c Change) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
-	body, err := encodeBody(c.Body)
+	body, err := marshalBody(c.Body)
 	if err != nil {
 		return Entry{}, err
 	}
 	if _, ok := k.empty().(binaryBody); !ok { // an unreadable entry would stop every node that finds it in its log
-		if err := unmarshal(body, k.empty()); err != nil {
+		if err := unmarshalBody(body, k.empty()); err != nil {
 			return Entry{}, policy.Errorf(policy.Invalid, "%s cannot be encoded: %v", k.name, err)
 		}
 	}
-	return Entry{header{k.name, k.version, c.Request, c.Actor, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax}, body}, nil
+	return Entry{entryHeader{k.name, k.version, c.Request, c.Actor, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax}, body}, nil
 }
 
 // ParseEntry parses the output of [Entry.Bytes] from another node. It fails if Decode could not read it.
 func ParseEntry(b []byte) (Entry, error) {
-	e, err := open(b)
+	e, err := parseEnvelope(b)
 	if err == nil {
 		_, err = e.decode(nil)
 	}
@@ -70,7 +70,7 @@ func (e Entry) Size() int { return len(e.body) }
 func (e Entry) Bytes() []byte {
 	head, _ := json.Marshal(e.head) // numbers and strings always encode
 	b := make([]byte, 0, 1+binary.MaxVarintLen64+len(head)+len(e.body))
-	b = append(b, format)
+	b = append(b, entryFormat)
 	b = binary.AppendUvarint(b, uint64(len(head)))
 	b = append(b, head...)
 	return append(b, e.body...)
@@ -84,7 +84,7 @@ func (e Entry) Stamped(clock int64) []byte {
 
 // Bare is like Bytes, but with an empty envelope, as from EncodeBody.
 func (e Entry) Bare() []byte {
-	e.head = header{Kind: e.head.Kind, Version: e.head.Version}
+	e.head = entryHeader{Kind: e.head.Kind, Version: e.head.Version}
 	return e.Bytes()
 }
 
@@ -107,7 +107,7 @@ type binaryBody interface {
 }
 
 // marshalBody encodes a body without a header, in binary if it has such a form and otherwise as JSON.
-func encodeBody(b Body) ([]byte, error) {
+func marshalBody(b Body) ([]byte, error) {
 	if m, ok := b.(interface{ MarshalBinary() ([]byte, error) }); ok {
 		return m.MarshalBinary()
 	}
@@ -116,12 +116,12 @@ func encodeBody(b Body) ([]byte, error) {
 
 // Decode decodes the output of Encode. An unknown format, kind or version is a policy.Unsupported error. So are corrupt
 // bytes, since a node must stop applying its log in either case.
-func Decode(b []byte) (Change, error) { return decode(b, nil) }
+func Decode(b []byte) (Change, error) { return decodeKinds(b, nil) }
 
 // decodeKinds is like Decode, but accepts only the kinds in the set, or all if it is nil. It does not parse a body of
 // another kind.
-func decode(b []byte, only map[string]bool) (Change, error) {
-	e, err := open(b)
+func decodeKinds(b []byte, only map[string]bool) (Change, error) {
+	e, err := parseEnvelope(b)
 	if err != nil {
 		return Change{}, err
 	}
@@ -129,8 +129,8 @@ func decode(b []byte, only map[string]bool) (Change, error) {
 }
 
 // parseEnvelope splits an encoded change into its header and its undecoded body.
-func open(b []byte) (e Entry, err error) {
-	if len(b) == 0 || b[0] != format {
+func parseEnvelope(b []byte) (e Entry, err error) {
+	if len(b) == 0 || b[0] != entryFormat {
 		return e, policy.Errorf(policy.Unsupported, "a change in a format this version does not know; upgrade this node")
 	}
 	n, used := binary.Uvarint(b[1:])
@@ -163,7 +163,7 @@ func (e Entry) decode(only map[string]bool) (Change, error) {
 		if u, ok := c.Body.(binaryBody); ok {
 			err = u.UnmarshalBinary(e.body)
 		} else {
-			err = unmarshal(e.body, c.Body)
+			err = unmarshalBody(e.body, c.Body)
 		}
 		if err != nil {
 			return c, policy.Errorf(policy.Unsupported, "change %s has a broken body: %v", h.Kind, err)

@@ -8,16 +8,16 @@ import (
 )
 
 // countingBody is a body that counts how often it is encoded and decoded.
-type counting struct{ DeleteMember }
+type countingBody struct{ DeleteMember }
 
 var timesEncoded, timesDecoded int
 
-func (counting) MarshalJSON() ([]byte, error) {
+func (countingBody) MarshalJSON() ([]byte, error) {
 	timesEncoded++
 	return []byte(`{}`), nil
 }
 
-func (*counting) UnmarshalJSON([]byte) error {
+func (*countingBody) UnmarshalJSON([]byte) error {
 	timesDecoded++
 	return nil
 }
@@ -25,9 +25,9 @@ func (*counting) UnmarshalJSON([]byte) error {
 // A body is encoded once on its way to the log, however many nodes handle it.
 func TestEntryIsEncodedOnce(t *testing.T) {
 	defer func(was []kind) { kinds = was }(kinds)
-	kinds = append(kinds[:len(kinds):len(kinds)], kind{"counting", 1, func() Body { return new(counting) }})
+	kinds = append(kinds[:len(kinds):len(kinds)], kind{"counting", 1, func() Body { return new(countingBody) }})
 	timesEncoded, timesDecoded = 0, 0
-	e, err := NewEntry(Change{Request: "r", Actor: "a", Body: counting{}})
+	e, err := NewEntry(Change{Request: "r", Actor: "a", Body: countingBody{}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func TestEntryIsEncodedOnce(t *testing.T) {
 
 // An entry has the same bytes as Encode produces, however it was built.
 func TestEntriesAreEncodedChanges(t *testing.T) {
-	for _, c := range samples(t) {
+	for _, c := range sampleChanges(t) {
 		want, err := Encode(c)
 		if err != nil {
 			t.Fatal(err)
@@ -75,8 +75,8 @@ func TestEntriesAreEncodedChanges(t *testing.T) {
 	}
 }
 
-func TestParseEntryRefusesWhatCannotBeApplied(t *testing.T) {
-	e := Entry{head: header{Kind: "member.put", Version: 1}, body: []byte(`{"id": 1}`)}
+func TestParseEntryRejectsBrokenBody(t *testing.T) {
+	e := Entry{head: entryHeader{Kind: "member.put", Version: 1}, body: []byte(`{"id": 1}`)}
 	if _, err := ParseEntry(e.Bytes()); policy.KindOf(err) != policy.Unsupported {
 		t.Errorf("a broken body: %v", err)
 	}

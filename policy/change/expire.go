@@ -8,7 +8,7 @@ import (
 )
 
 // liftGradually ramps a drain or share back in even steps over the given time, after which it is lifted.
-func (d *making) goBack(c policy.Control, over policy.Duration) error {
+func (tx *txn) liftGradually(c policy.Control, over policy.Duration) error {
 	switch {
 	case c.Action != policy.Drain && c.Action != policy.Share:
 		return policy.Errorf(policy.Invalid, "%s is a %s and can only be lifted immediately; only drains and shares can be lifted gradually", c.ID, c.Action)
@@ -16,105 +16,105 @@ func (d *making) goBack(c policy.Control, over policy.Duration) error {
 		return policy.Errorf(policy.Invalid, "over must be between 0 and %v, not %v", policy.MaxRampOver, over)
 	}
 	if !c.Acts() || c.Kept() >= 100 { // the control has no effect yet
-		d.revise()
-		return d.lift(c)
+		tx.bumpRevision()
+		return tx.liftControl(c)
 	}
 	r := policy.Even(c.Kept(), over)
 	if len(r.Steps) > 1 && r.Every < policy.MinRampEvery {
 		return policy.Errorf(policy.Invalid, "over is too short: %v cannot fit %d steps at least %v apart; use %v or more", over, len(r.Steps), policy.MinRampEvery, policy.MinRampEvery*policy.Duration(len(r.Steps)-1))
 	}
-	r.Done, r.At = len(r.Steps), d.Clock-int64(r.Every)
+	r.Done, r.At = len(r.Steps), tx.Clock-int64(r.Every)
 	c.Phase, c.Problem, c.Why, c.Ramp = policy.Returning, "", nil, &r
-	next, gone := d.Step(c, d.Clock)
-	d.revise()
+	next, gone := tx.Step(c, tx.Clock)
+	tx.bumpRevision()
 	if gone {
-		return d.lift(c)
+		return tx.liftControl(c)
 	}
-	d.moves(&next)
-	return d.control(next)
+	tx.markMoved(&next)
+	return tx.enforceControl(next)
 }
 
 // ExpireControls brings all controls up to the change's clock: it lifts expired ones, starts planned ones and advances
 // ramps.
 type ExpireControls struct{}
 
-func (ExpireControls) apply(d *making) error {
-	if len(d.change.Override) > 0 {
+func (ExpireControls) apply(tx *txn) error {
+	if len(tx.change.Override) > 0 {
 		return policy.Errorf(policy.Invalid, "scheduled starts and expiries cannot override a safety rule")
 	}
-	d.each = true
+	tx.checkPerControl = true
 	var all []policy.Control
-	for _, c := range d.Controls.All {
+	for _, c := range tx.Controls.All {
 		all = append(all, c)
 	}
-	ahead := d.Ahead()
+	ahead := tx.Ahead()
 	for _, c := range all { // lift first, so that ending controls make starting ones safe
-		if _, over := c.Next(d.Clock, ahead); over {
-			d.revise()
-			if err := d.lift(c); err != nil {
-				c.ExpiresAt = d.Clock + int64(holdOver)
-				c.Problem, c.Why = d.Explain(message.Coded("lift-refused", "expired: %s", err))
-				d.Controls.Set(c.ID, c)
+		if _, over := c.Next(tx.Clock, ahead); over {
+			tx.bumpRevision()
+			if err := tx.liftControl(c); err != nil {
+				c.ExpiresAt = tx.Clock + int64(expiryRetry)
+				c.Problem, c.Why = tx.Explain(message.Coded("lift-refused", "expired: %s", err))
+				tx.Controls.Set(c.ID, c)
 			}
 		}
 	}
 	for _, c := range all {
-		next, over := c.Next(d.Clock, ahead)
+		next, over := c.Next(tx.Clock, ahead)
 		switch {
 		case over:
 		case next != c.Phase:
-			d.revise()
+			tx.bumpRevision()
 			c.Phase = next
 			if next != policy.InForce {
-				d.lowersTTL(&c)
-				d.Controls.Set(c.ID, c)
+				tx.markTTLLowered(&c)
+				tx.Controls.Set(c.ID, c)
 				break
 			}
-			d.moves(&c)
-			if err := d.begin(c); err != nil {
+			tx.markMoved(&c)
+			if err := tx.startControl(c); err != nil {
 				c.Phase = policy.Refused
-				c.Problem, c.Why = d.Explain(message.Coded("start-refused", "%s", err))
-				d.Controls.Set(c.ID, c)
+				c.Problem, c.Why = tx.Explain(message.Coded("start-refused", "%s", err))
+				tx.Controls.Set(c.ID, c)
 			}
 		case c.OnItsWay():
-			d.step(c)
+			tx.advanceRamp(c)
 		}
 	}
 	return nil
 }
 
 // advanceRamp takes the ramp step that is due. If the step would be unsafe, the ramp waits and records why.
-func (d *making) step(c policy.Control) {
-	next, gone := d.Step(c, d.Clock)
+func (tx *txn) advanceRamp(c policy.Control) {
+	next, gone := tx.Step(c, tx.Clock)
 	if next.At(c) && !gone {
 		return
 	}
-	d.revise()
+	tx.bumpRevision()
 	if gone {
-		d.Controls.Delete(c.ID)
+		tx.Controls.Delete(c.ID)
 		return
 	}
-	d.moves(&next)
+	tx.markMoved(&next)
 	if next.Kept() == c.Kept() {
-		d.Controls.Set(next.ID, next)
+		tx.Controls.Set(next.ID, next)
 		return
 	}
-	if err := d.control(next); err != nil {
+	if err := tx.enforceControl(next); err != nil {
 		r := *c.Ramp
 		c.Ramp = &r
-		c.Problem, c.Why = d.Explain(message.Coded("step-refused", "%s", err))
-		if r.At = d.Clock; c.Phase != policy.Returning { // a returning control waits but keeps its phase
+		c.Problem, c.Why = tx.Explain(message.Coded("step-refused", "%s", err))
+		if r.At = tx.Clock; c.Phase != policy.Returning { // a returning control waits but keeps its phase
 			r.Unsafe, c.Phase = true, policy.Paused
 		}
-		d.Controls.Set(c.ID, c)
+		tx.Controls.Set(c.ID, c)
 	}
 }
 
 // markMoved records the log index at which a control last advanced. Below policy.FeatureDrill it does not, because
 // older nodes would not.
-func (d *making) moves(c *policy.Control) {
-	if d.Feature >= policy.FeatureDrill {
-		c.Moved = d.Index
+func (tx *txn) markMoved(c *policy.Control) {
+	if tx.Feature >= policy.FeatureDrill {
+		c.Moved = tx.Index
 	}
 }
 

@@ -9,13 +9,13 @@ import (
 // The records that secondaries get are part of the state, so they change only with the feature level.
 func TestSecondariesGetWaitingEndpointsFromLevel12(t *testing.T) {
 	for level, want := range map[int]string{policy.FeatureGuards: "1/90", policy.FeatureFailover: "2/90"} {
-		m := started(t).level(level).transfer(policy.ZoneTransfer{FollowHealth: true})
-		m.ok(steeredAs(t, "steer: {failover: [{pool: us}, {pool: eu}]}"))
+		m := startCluster(t).withLevel(level).withSecondary(policy.ZoneTransfer{FollowHealth: true})
+		m.accept(steeredAs(t, "steer: {failover: [{pool: us}, {pool: eu}]}"))
 		down := verdictsOf(policy.Down, "eu/a", "eu/b", "eu/c", "us/a")
 		down.Edges[0].Waits = policy.WaitsForPenalty
-		m.ok(down)
-		m.tick(nil)
-		if got := m.transferred(); got != want {
+		m.accept(down)
+		m.raiseSerials(nil)
+		if got := m.transferredAnswer(); got != want {
 			t.Errorf("level %d: %q, want %q", level, got, want)
 		}
 	}
@@ -23,7 +23,7 @@ func TestSecondariesGetWaitingEndpointsFromLevel12(t *testing.T) {
 
 func TestUnconfirmedNeedsLevel12(t *testing.T) {
 	c := policy.Config{Pools: []policy.Pool{{Name: "db", Unconfirmed: policy.UnconfirmedRefuse}}}
-	s := started(t).level(policy.FeatureGuards).s
+	s := startCluster(t).withLevel(policy.FeatureGuards).s
 	batch, err := EncodeBody(Batch{Parts: []Part{{Body: PutConfig{Config: c}}}})
 	if err != nil {
 		t.Fatal(err)

@@ -73,34 +73,34 @@ func (b *RecordFetches) UnmarshalBinary(in []byte) error {
 	return nil
 }
 
-func (b RecordFetches) apply(d *making) error {
-	d.fetches = true
-	steered := d.steeredZones()
+func (b RecordFetches) apply(tx *txn) error {
+	tx.isTransfer = true
+	steered := tx.steeredNameLookup()
 	for _, step := range b.Fetches {
 		key := step.Zone.Key()
-		f, ok := d.Fetched.Get(key)
+		f, ok := tx.Fetched.Get(key)
 		if !ok || f.Asked != step.Asked {
 			continue
 		}
 		if step.Done {
-			d.finishFetch(&f, step, steered)
-			d.Arrivals.Delete(key)
+			tx.finishFetch(&f, step, steered)
+			tx.Arrivals.Delete(key)
 		} else if len(step.Sets) > 0 {
-			if z := d.assemble(step); z != nil { // otherwise the last step finds a wrong checksum
-				d.Arrivals.Set(key, policy.Arrival{Zone: z})
+			if z := tx.assembleZone(step); z != nil { // otherwise the last step finds a wrong checksum
+				tx.Arrivals.Set(key, policy.Arrival{Zone: z})
 			}
 		}
-		f.Expired = d.Lapsed(&f, d.Clock)
-		d.Fetched.Set(key, f)
+		f.Expired = tx.Lapsed(&f, tx.Clock)
+		tx.Fetched.Set(key, f)
 	}
 	return nil
 }
 
 // assembleZone returns the zone in transfer with a step's records added, or nil if they cannot be applied.
-func (d *making) assemble(step Fetch) *policy.Zone {
-	z, _ := d.Zones.Get(step.Zone.Key())
+func (tx *txn) assembleZone(step Fetch) *policy.Zone {
+	z, _ := tx.Zones.Get(step.Zone.Key())
 	if step.Continues {
-		arrival, _ := d.Arrivals.Get(step.Zone.Key())
+		arrival, _ := tx.Arrivals.Get(step.Zone.Key())
 		z = arrival.Zone
 	} else if step.Whole {
 		z = policy.NewZone(step.Zone)
@@ -120,10 +120,10 @@ func (d *making) assemble(step Fetch) *policy.Zone {
 }
 
 // finishFetch applies the last step of a refresh, and updates the zone's status in f.
-func (d *making) finishFetch(f *policy.Fetched, step Fetch, steered steeredIn) {
+func (tx *txn) finishFetch(f *policy.Fetched, step Fetch, steered steeredNameFunc) {
 	f.Pending, f.Blocked, f.Problem = false, step.Blocked, step.Problem
 	switch {
-	case step.Problem == "" || d.Feature < policy.FeatureCodes:
+	case step.Problem == "" || tx.Feature < policy.FeatureCodes:
 		f.Why = nil
 	case !step.Blocked: // else it is still blocked for the same reason
 		f.Why = &policy.Reason{Code: "refresh-failed"}
@@ -131,45 +131,45 @@ func (d *making) finishFetch(f *policy.Fetched, step Fetch, steered steeredIn) {
 	f.Full = f.Full && f.Catalog != "" && step.Problem != "" // a catalog asks for a reset only once
 	switch {
 	case step.Version == nil:
-	case d.IsCatalog(f.Zone):
-		d.takeCatalog(f, step, steered)
+	case tx.IsCatalog(f.Zone):
+		tx.applyCatalog(f, step, steered)
 	default:
-		d.takeTransfer(f, step, steered)
+		tx.finishTransfer(f, step, steered)
 	}
 	if f.Problem == "" || f.Blocked { // the primary is alive, so the zone must not expire
-		f.Refreshed = d.Clock
+		f.Refreshed = tx.Clock
 	}
 	if f.Problem != "" {
-		f.Failing = cmp.Or(f.Failing, d.Clock)
+		f.Failing = cmp.Or(f.Failing, tx.Clock)
 		return
 	}
 	if f.Failing = 0; step.Version != nil {
-		f.Last, f.Transferred = step.Version, d.Clock
+		f.Last, f.Transferred = step.Version, tx.Clock
 	}
 }
 
 // finishTransfer starts serving a completely transferred zone, or records in f why it cannot.
-func (d *making) takeTransfer(f *policy.Fetched, step Fetch, steered steeredIn) {
-	z := d.assemble(step)
+func (tx *txn) finishTransfer(f *policy.Fetched, step Fetch, steered steeredNameFunc) {
+	z := tx.assembleZone(step)
 	if z == nil || z.Owners.Sum() != step.Sum || z.SOA() == nil {
-		f.Problem, f.Why = d.Explain(message.Coded("transfer-interrupted", "the transfer was interrupted while it was replicated; it will be repeated"))
+		f.Problem, f.Why = tx.Explain(message.Coded("transfer-interrupted", "the transfer was interrupted while it was replicated; it will be repeated"))
 		return
 	}
-	old, existed := d.Zones.Get(f.Zone.Key())
+	old, existed := tx.Zones.Get(f.Zone.Key())
 	if existed && old.Owners.Sum() == z.Owners.Sum() {
 		return
 	}
-	if d.Presigned(z) && !(existed && old.Signed()) {
+	if tx.Presigned(z) && !(existed && old.Signed()) {
 		if name := steered(f.Zone); name != "" {
 			f.Blocked = true
-			f.Problem, f.Why = d.Explain(blockedText(z.Serial(), name))
+			f.Problem, f.Why = tx.Explain(blockedText(z.Serial(), name))
 			return
 		}
 	}
-	if z.ID, z.Rev = d.id("zone/"+z.Name.String()), d.Revision; existed {
+	if z.ID, z.Rev = tx.assignID("zone/"+z.Name.String()), tx.Revision; existed {
 		z.Rev = max(z.Rev, old.Rev+1)
 	}
-	d.Zones.Set(f.Zone.Key(), z)
+	tx.Zones.Set(f.Zone.Key(), z)
 }
 
 // StillBlocked reports whether a transfer of this serial would be blocked for the same reason as the last one, and so
@@ -178,7 +178,7 @@ func StillBlocked(s *policy.State, f *policy.Fetched, serial uint32) bool {
 	if s.Feature < policy.FeatureGuards || !f.Blocked || f.Pending || s.Signings.Has(f.Zone.Key()) {
 		return false
 	}
-	name := (&making{State: s, base: s}).steeredZones()(f.Zone)
+	name := (&txn{State: s, base: s}).steeredNameLookup()(f.Zone)
 	if name == "" {
 		return false
 	}
@@ -196,20 +196,20 @@ func blockedText(serial uint32, steered policy.Name) message.Text {
 
 // steeredNameFunc returns a steered name that is in a zone, or would be once the zone is transferred. It returns "" if
 // there is none.
-type steeredIn func(zone policy.Name) policy.Name
+type steeredNameFunc func(zone policy.Name) policy.Name
 
 // steeredNameLookup returns a steeredNameFunc that scans the services at most once, however often it is called.
-func (d *making) steeredZones() steeredIn {
+func (tx *txn) steeredNameLookup() steeredNameFunc {
 	var found map[policy.Name]policy.Name
 	return func(zone policy.Name) policy.Name {
 		if found != nil {
 			return found[zone]
 		}
 		found = map[policy.Name]policy.Name{}
-		for _, o := range d.Services.Refs {
+		for _, o := range tx.Services.Refs {
 			for _, name := range o.Spec.Owners() {
 				for above := name; above != "" && found[above] == ""; above = above.Parent() {
-					if found[above] = name; d.base.Zones.Has(above.Key()) {
+					if found[above] = name; tx.base.Zones.Has(above.Key()) {
 						break
 					}
 				}

@@ -11,12 +11,12 @@ const maxAwaiting = 1000
 
 // shadowedZone returns the zone from which a new catalog member would take names, or "" if the member needs no
 // approval. Secondary zones from other sources are protected only where they have services.
-func (d *making) shadowed(catalog, member policy.Name, steered steeredIn) policy.Name {
-	parent := d.ZoneFor(member)
-	if d.Feature < policy.FeatureGrants || parent == nil || parent.Name == member || d.Fetched.Has(member.Key()) {
+func (tx *txn) shadowedZone(catalog, member policy.Name, steered steeredNameFunc) policy.Name {
+	parent := tx.ZoneFor(member)
+	if tx.Feature < policy.FeatureGrants || parent == nil || parent.Name == member || tx.Fetched.Has(member.Key()) {
 		return ""
 	}
-	if f := d.Fetched.Ref(parent.Name.Key()); f != nil && (f.Catalog == catalog || steered(member) == "") {
+	if f := tx.Fetched.Ref(parent.Name.Key()); f != nil && (f.Catalog == catalog || steered(member) == "") {
 		return ""
 	}
 	if o, at, hidden := policy.Lookup(parent.Owners, parent.Name, member); hidden && at != parent.Name && o.Find(policy.TypeNS) != nil {
@@ -26,8 +26,8 @@ func (d *making) shadowed(catalog, member policy.Name, steered steeredIn) policy
 }
 
 // holdMember reports whether a catalog member needs approval, and if so records it as waiting in the catalog.
-func (d *making) holdMember(catalog *policy.Fetched, m CatalogMember, steered steeredIn) bool {
-	parent := d.shadowed(catalog.Zone, m.Zone, steered)
+func (tx *txn) holdMember(catalog *policy.Fetched, m CatalogMember, steered steeredNameFunc) bool {
+	parent := tx.shadowedZone(catalog.Zone, m.Zone, steered)
 	switch {
 	case parent == "":
 		return false
@@ -41,15 +41,15 @@ func (d *making) holdMember(catalog *policy.Fetched, m CatalogMember, steered st
 
 // refreshAwaitingCatalogs refreshes the catalogs with a member that no longer needs approval, for example after a
 // delegation.
-func (d *making) rereadAwaiting(before *policy.State) {
-	if d.Feature < policy.FeatureGrants || d.fetches || before.Zones.Sum() == d.Zones.Sum() && before.SecondaryZones.Sum() == d.SecondaryZones.Sum() {
+func (tx *txn) refreshAwaitingCatalogs(before *policy.State) {
+	if tx.Feature < policy.FeatureGrants || tx.isTransfer || before.Zones.Sum() == tx.Zones.Sum() && before.SecondaryZones.Sum() == tx.SecondaryZones.Sum() {
 		return
 	}
-	steered := d.steeredZones()
-	for _, o := range d.SecondaryZones.Refs {
-		f, _ := d.Fetched.Get(o.Spec.Name.Key())
-		if slices.ContainsFunc(f.Awaiting, func(m policy.AwaitingMember) bool { return d.shadowed(f.Zone, m.Zone, steered) == "" }) {
-			d.askRefresh(f)
+	steered := tx.steeredNameLookup()
+	for _, o := range tx.SecondaryZones.Refs {
+		f, _ := tx.Fetched.Get(o.Spec.Name.Key())
+		if slices.ContainsFunc(f.Awaiting, func(m policy.AwaitingMember) bool { return tx.shadowedZone(f.Zone, m.Zone, steered) == "" }) {
+			tx.requestRefresh(f)
 		}
 	}
 }
@@ -63,11 +63,11 @@ type AdmitMember struct {
 func (AdmitMember) level() int        { return policy.FeatureGrants }
 func (b AdmitMember) subject() string { return secondaryPrefix + b.Zone.String() }
 
-func (b AdmitMember) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b AdmitMember) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	catalog, ok := d.Fetched.Get(b.Catalog.Key())
+	catalog, ok := tx.Fetched.Get(b.Catalog.Key())
 	if !ok {
 		return NoSecondary(b.Catalog)
 	}
@@ -76,16 +76,16 @@ func (b AdmitMember) apply(d *making) error {
 		return policy.Errorf(policy.NotFound, "%s is not waiting for approval in %s; see meridian zone secondary status %s", b.Zone, b.Catalog, b.Catalog)
 	}
 	m := catalog.Awaiting[i]
-	for name, rule := range d.ReviewRules.Refs {
+	for name, rule := range tx.ReviewRules.Refs {
 		if slices.Contains(rule.Spec.Kinds, "zone") || slices.Contains(rule.Spec.Kinds, "secondary-zone") {
 			return policy.Errorf(policy.Unsafe, "review rule %s covers new zones; create a draft that delegates %s in zone %s, or that adds it to secondaryZones", name, m.Zone, m.Parent)
 		}
 	}
-	if !d.enrol(b.Catalog, CatalogMember{Zone: m.Zone, ID: m.ID}) {
+	if !tx.addCatalogMember(b.Catalog, CatalogMember{Zone: m.Zone, ID: m.ID}) {
 		return policy.Errorf(policy.Conflict, "zone %s already exists here", m.Zone)
 	}
 	catalog.Awaiting = slices.Concat(catalog.Awaiting[:i], catalog.Awaiting[i+1:])
-	d.askRefresh(catalog)
-	d.revise()
+	tx.requestRefresh(catalog)
+	tx.bumpRevision()
 	return nil
 }

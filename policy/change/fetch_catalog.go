@@ -19,8 +19,8 @@ type CatalogMember struct {
 }
 
 // catalogMembers returns the fetched zones that belong to a catalog.
-func (d *making) members(catalog policy.Name) (list []policy.Fetched) {
-	for _, f := range d.Fetched.Refs {
+func (tx *txn) catalogMembers(catalog policy.Name) (list []policy.Fetched) {
+	for _, f := range tx.Fetched.Refs {
 		if f.Catalog == catalog {
 			list = append(list, *f)
 		}
@@ -30,25 +30,25 @@ func (d *making) members(catalog policy.Name) (list []policy.Fetched) {
 
 // applyCatalog adds a catalog's new members, unless they need approval. Dropped members are either all deleted or all
 // held for an operator.
-func (d *making) takeCatalog(catalog *policy.Fetched, step Fetch, steered steeredIn) {
-	before := len(d.members(catalog.Zone))
+func (tx *txn) applyCatalog(catalog *policy.Fetched, step Fetch, steered steeredNameFunc) {
+	before := len(tx.catalogMembers(catalog.Zone))
 	catalog.Skipped, catalog.Awaiting, catalog.MoreAwaiting = nil, nil, 0
 	for _, m := range step.Listed {
-		if d.holdMember(catalog, m, steered) {
+		if tx.holdMember(catalog, m, steered) {
 			continue
 		}
-		if !d.enrol(catalog.Zone, m) && len(catalog.Skipped) < maxSkipped {
+		if !tx.addCatalogMember(catalog.Zone, m) && len(catalog.Skipped) < maxSkipped {
 			catalog.Skipped = append(catalog.Skipped, m.Zone)
 		}
 	}
 	var dropped []policy.Fetched
 	waiting := false
 	for _, name := range step.Dropped {
-		if f, ok := d.Fetched.Get(name.Key()); ok && f.Catalog == catalog.Zone {
+		if f, ok := tx.Fetched.Get(name.Key()); ok && f.Catalog == catalog.Zone {
 			dropped, waiting = append(dropped, f), waiting || f.Held
 		}
 	}
-	switch use := d.inUse(dropped, steered); {
+	switch use := tx.whyInUse(dropped, steered); {
 	case use != "":
 		catalog.Hold = "it dropped a zone that is in use: " + use
 	case len(dropped)*100 > before*maxDroppedPercent:
@@ -58,58 +58,58 @@ func (d *making) takeCatalog(catalog *policy.Fetched, step Fetch, steered steere
 	}
 	for _, f := range dropped {
 		if catalog.Hold == "" {
-			d.dropFetched(f.Zone)
+			tx.dropFetched(f.Zone)
 		} else {
 			f.Held, f.Expired = true, false
-			d.Fetched.Set(f.Zone.Key(), f)
+			tx.Fetched.Set(f.Zone.Key(), f)
 		}
 	}
 	if len(dropped) > 0 && catalog.Hold == "" {
-		d.rereadSkipping()
+		tx.refreshSkippingCatalogs()
 	}
 }
 
 // refreshSkippingCatalogs refreshes the catalogs that skipped members, because one may list a zone that was just
 // deleted.
-func (d *making) rereadSkipping() {
-	for _, o := range d.SecondaryZones.Refs {
-		if f, _ := d.Fetched.Get(o.Spec.Name.Key()); len(f.Skipped) > 0 {
-			d.askRefresh(f)
+func (tx *txn) refreshSkippingCatalogs() {
+	for _, o := range tx.SecondaryZones.Refs {
+		if f, _ := tx.Fetched.Get(o.Spec.Name.Key()); len(f.Skipped) > 0 {
+			tx.requestRefresh(f)
 		}
 	}
 }
 
 // addCatalogMember makes a zone a member of a catalog and reports true, unless the zone exists for another reason (RFC
 // 9432 section 5.2).
-func (d *making) enrol(catalog policy.Name, m CatalogMember) bool {
+func (tx *txn) addCatalogMember(catalog policy.Name, m CatalogMember) bool {
 	key := m.Zone.Key()
-	f, fetched := d.Fetched.Get(key)
-	former, _ := d.Released.Get(key)
-	if fetched && f.Catalog != catalog && f.MovesTo != catalog || !fetched && d.Zones.Has(key) && former != catalog {
+	f, fetched := tx.Fetched.Get(key)
+	former, _ := tx.Released.Get(key)
+	if fetched && f.Catalog != catalog && f.MovesTo != catalog || !fetched && tx.Zones.Has(key) && former != catalog {
 		return false
 	}
 	f.Full = f.Full || f.MemberID != m.ID // a new ID resets the zone (section 5.4)
 	f.Zone, f.Catalog, f.MemberID, f.MovesTo, f.Held = m.Zone, catalog, m.ID, m.MovesTo, false
-	d.askRefresh(f)
+	tx.requestRefresh(f)
 	return true
 }
 
 // whyInUse returns why one of the zones cannot be deleted, or "" if all can.
-func (d *making) inUse(zones []policy.Fetched, steered steeredIn) string {
+func (tx *txn) whyInUse(zones []policy.Fetched, steered steeredNameFunc) string {
 	flattens := map[policy.Name]string{}
-	flattened(d.State, func(e *policy.Endpoint, id string, _ func() string) {
-		if z := d.ZoneFor(e.Hostname); z != nil {
+	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, _ func() string) {
+		if z := tx.ZoneFor(e.Hostname); z != nil {
 			flattens[z.Name] = id
 		}
 	})
 	for _, f := range zones {
 		switch {
-		case !d.Zones.Has(f.Zone.Key()):
+		case !tx.Zones.Has(f.Zone.Key()):
 		case steered(f.Zone) != "":
 			return fmt.Sprintf("a service steers %s in zone %s", steered(f.Zone), f.Zone)
 		case flattens[f.Zone] != "":
 			return fmt.Sprintf("%s takes its addresses from zone %s", flattens[f.Zone], f.Zone)
-		case d.SigningOf(f.Zone.Key()) != nil:
+		case tx.SigningOf(f.Zone.Key()) != nil:
 			return fmt.Sprintf("Meridian signs zone %s", f.Zone)
 		}
 	}
@@ -117,22 +117,22 @@ func (d *making) inUse(zones []policy.Fetched, steered steeredIn) string {
 }
 
 // dropFetched deletes a fetched zone with its records.
-func (d *making) dropFetched(zone policy.Name) {
-	d.Fetched.Delete(zone.Key())
-	d.Arrivals.Delete(zone.Key())
-	d.Zones.Delete(zone.Key())
-	d.IDs.Delete("zone/" + zone.String())
+func (tx *txn) dropFetched(zone policy.Name) {
+	tx.Fetched.Delete(zone.Key())
+	tx.Arrivals.Delete(zone.Key())
+	tx.Zones.Delete(zone.Key())
+	tx.IDs.Delete("zone/" + zone.String())
 }
 
 // dropUnused deletes fetched zones, unless one of them is in use. The error then suggests the option instead.
-func (d *making) dropUnused(zones []policy.Fetched, instead string) error {
-	if use := d.inUse(zones, d.steeredZones()); use != "" {
+func (tx *txn) dropUnused(zones []policy.Fetched, instead string) error {
+	if use := tx.whyInUse(zones, tx.steeredNameLookup()); use != "" {
 		return policy.Errorf(policy.Conflict, "nothing was deleted, because %s; remove that first, or keep the records with %s", use, instead)
 	}
 	for _, f := range zones {
-		d.dropFetched(f.Zone)
+		tx.dropFetched(f.Zone)
 	}
-	d.rereadSkipping()
+	tx.refreshSkippingCatalogs()
 	return nil
 }
 
@@ -146,8 +146,8 @@ type ApproveCatalog struct {
 func (ApproveCatalog) level() int        { return policy.FeatureZones }
 func (b ApproveCatalog) subject() string { return secondaryPrefix + b.Catalog.String() }
 
-func (b ApproveCatalog) apply(d *making) error {
-	catalog, ok := d.Fetched.Get(b.Catalog.Key())
+func (b ApproveCatalog) apply(tx *txn) error {
+	catalog, ok := tx.Fetched.Get(b.Catalog.Key())
 	switch {
 	case !ok:
 		return NoSecondary(b.Catalog)
@@ -157,16 +157,16 @@ func (b ApproveCatalog) apply(d *making) error {
 		return policy.Errorf(policy.Stale, "catalog %s is now at serial %d, not %d; review it again", b.Catalog, catalog.Last.Serial, b.Serial)
 	}
 	var held []policy.Fetched
-	for _, f := range d.members(b.Catalog) {
+	for _, f := range tx.catalogMembers(b.Catalog) {
 		if f.Held {
 			held = append(held, f)
 		}
 	}
 	catalog.Hold = ""
-	d.Fetched.Set(b.Catalog.Key(), catalog)
-	d.revise()
+	tx.Fetched.Set(b.Catalog.Key(), catalog)
+	tx.bumpRevision()
 	if b.Keep {
-		return d.release(held)
+		return tx.promoteZones(held)
 	}
-	return d.dropUnused(held, "--keep")
+	return tx.dropUnused(held, "--keep")
 }

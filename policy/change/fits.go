@@ -7,37 +7,37 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-var fitted fittings
+var validated ValidationCache
 
 // ValidationCache remembers the most recent configurations that passed full validation.
-type fittings struct {
+type ValidationCache struct {
 	mu     sync.Mutex
 	recent [][6]uint64 // least recently used first
 }
 
 // validationCacheSize is more than one because dry runs add their configurations too.
-const maxFittings = 16
+const validationCacheSize = 16
 
 // validationKey returns the checksums of everything that decides whether a state's configuration is valid.
-func fitting(s *policy.State) [6]uint64 {
+func validationKey(s *policy.State) [6]uint64 {
 	return [6]uint64{s.ConfigSum(), s.Zones.Sum(), s.Fetched.Sum(), s.IDs.Sum(), s.Secrets.Sum(), uint64(s.Feature)}
 }
 
 // add records that the configuration of s is valid.
-func (f *fittings) add(s *policy.State) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.recent = append(f.recent[max(0, len(f.recent)+1-maxFittings):], fitting(s))
+func (c *ValidationCache) add(s *policy.State) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.recent = append(c.recent[max(0, len(c.recent)+1-validationCacheSize):], validationKey(s))
 }
 
 // has reports whether the configuration of s is known to be valid, and marks it as recently used.
-func (f *fittings) has(s *policy.State) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	sum := fitting(s)
-	i := slices.Index(f.recent, sum)
+func (c *ValidationCache) has(s *policy.State) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	sum := validationKey(s)
+	i := slices.Index(c.recent, sum)
 	if i >= 0 {
-		f.recent = append(slices.Delete(f.recent, i, i+1), sum)
+		c.recent = append(slices.Delete(c.recent, i, i+1), sum)
 	}
 	return i >= 0
 }
@@ -45,17 +45,17 @@ func (f *fittings) has(s *policy.State) bool {
 // validateIncrementally validates only the pools and services that are new or changed since before, and returns them.
 // That suffices if before is known to be valid and nothing else differs, apart from deleted services. If ok is false,
 // the caller must validate the whole configuration.
-func (d *making) fittingPart(before *policy.State) (part *policy.Config, ok bool) {
-	if !fitted.has(before) || d.restores || before.Zones.Sum() != d.Zones.Sum() {
+func (tx *txn) validateIncrementally(before *policy.State) (part *policy.Config, ok bool) {
+	if !validated.has(before) || tx.isRestore || before.Zones.Sum() != tx.Zones.Sum() {
 		return nil, false
 	}
-	part, ok = d.ValidSince(before)
-	return part, ok && len(lostEndpoints(before, part)) <= GuardedDeletes(0) && d.checkServices(part.Services) == nil &&
-		d.checkFlattened() == nil && d.checkReviewRules() == nil && d.checkSecrets(part) == nil
+	part, ok = tx.ValidSince(before)
+	return part, ok && len(removedEndpoints(before, part)) <= GuardedDeletes(0) && tx.checkServices(part.Services) == nil &&
+		tx.checkFlattened() == nil && tx.checkReviewRules() == nil && tx.checkSecrets(part) == nil
 }
 
 // removedEndpoints returns the IDs of the endpoints that the pools in part had before and no longer have.
-func lostEndpoints(before *policy.State, part *policy.Config) (ids []string) {
+func removedEndpoints(before *policy.State, part *policy.Config) (ids []string) {
 	for _, pool := range part.Pools {
 		was, _ := before.Pools.Get(pool.Name)
 		for _, old := range was.Spec.Endpoints {
@@ -69,8 +69,8 @@ func lostEndpoints(before *policy.State, part *policy.Config) (ids []string) {
 
 // finishIncremental does the work of updateIDs and dropOrphanVerdicts for the objects that validateIncrementally
 // returned.
-func (d *making) settlePart(before *policy.State, part *policy.Config) {
-	d.renumber(part, lostEndpoints(before, part))
+func (tx *txn) finishIncremental(before *policy.State, part *policy.Config) {
+	tx.assignIDs(part, removedEndpoints(before, part))
 	had, has := map[string]bool{}, map[string]bool{}
 	for i := range part.Pools {
 		if was := before.Pools.Ref(part.Pools[i].Name); was != nil {
@@ -80,20 +80,20 @@ func (d *making) settlePart(before *policy.State, part *policy.Config) {
 	}
 	for check := range had {
 		if !has[check] {
-			d.Verdicts.Delete(check)
+			tx.Verdicts.Delete(check)
 		}
 	}
 }
 
 // putEditedZone is like putZone for a zone whose edited names conflict with no service. Only flattened hostnames can
 // then make the configuration invalid, so it checks those and keeps the validation cache warm.
-func (d *making) putEdited(z *policy.Zone) error {
-	fit := fitted.has(d.State)
-	if err := d.putZone(z); err != nil {
+func (tx *txn) putEditedZone(z *policy.Zone) error {
+	wasValid := validated.has(tx.State)
+	if err := tx.putZone(z); err != nil {
 		return err
 	}
-	if fit && d.checkFlattened() == nil {
-		fitted.add(d.State)
+	if wasValid && tx.checkFlattened() == nil {
+		validated.add(tx.State)
 	}
 	return nil
 }

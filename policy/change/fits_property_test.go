@@ -14,30 +14,30 @@ import (
 )
 
 // Random changes to pools and services have the same outcome and state hash with the validation cache as without.
-func TestPartsFitAsTheWholeDoes(t *testing.T) {
+func TestIncrementalValidationMatchesFull(t *testing.T) {
 	short, refused := 0, 0
 	for seed := range uint64(24) {
 		r := rand.New(rand.NewPCG(seed, 7))
-		s := entangled(t, seed)
+		s := interdependentState(t, seed)
 		for step := range 120 {
 			s = s.Clone()
 			for _, check := range s.Checks() {
 				s.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Up, Ramp: 100})
 			}
-			c := Change{Actor: "a", Clock: s.Clock + 1, Body: somePart(r, s)}
-			fitted.recent = nil
+			c := Change{Actor: "a", Clock: s.Clock + 1, Body: randomPoolOrServiceChange(r, s)}
+			validated.recent = nil
 			whole, want, err := Apply(s, s.Index+1, c)
 			if err != nil {
 				t.Fatal(err)
 			}
-			fitted.add(s)
+			validated.add(s)
 			part, got, err := Apply(s, s.Index+1, c)
 			if err != nil || !reflect.DeepEqual(got, want) || part.Hash() != whole.Hash() {
-				t.Fatalf("seed %d, step %d: %s is refused with %v (%v), and as a whole with %v", seed, step, raw(c.Body), got.Refused, err, want.Refused)
+				t.Fatalf("seed %d, step %d: %s is refused with %v (%v), and as a whole with %v", seed, step, mustJSON(c.Body), got.Refused, err, want.Refused)
 			}
 			if want.Refused != nil {
 				refused++
-			} else if _, ok := (&making{State: whole, base: s}).fittingPart(s); ok {
+			} else if _, ok := (&txn{State: whole, base: s}).validateIncrementally(s); ok {
 				short++
 			}
 			s = whole
@@ -50,8 +50,8 @@ func TestPartsFitAsTheWholeDoes(t *testing.T) {
 
 // interdependentState returns a state in which many objects depend on the pools and services. 198.51.100.1 is probed at
 // the highest allowed rate.
-func entangled(t *testing.T, variant uint64) *policy.State {
-	m := started(t).level(policy.FeatureZones)
+func interdependentState(t *testing.T, variant uint64) *policy.State {
+	m := startCluster(t).withLevel(policy.FeatureZones)
 	var c policy.Config
 	if err := json.Unmarshal([]byte(`{
 		"monitors": [{"name": "db", "redis": {"role": "observe"}}, {"name": "writer", "redis": {"role": "primary"}}],
@@ -76,12 +76,12 @@ func entangled(t *testing.T, variant uint64) *policy.State {
 		})
 	}
 	c.Pools = append(c.Pools, busy)
-	m.ok(PutConfig{Config: c, Merge: true})
+	m.accept(PutConfig{Config: c, Merge: true})
 	return m.s
 }
 
 // randomPoolOrServiceChange returns a random change to pools or services, which may be invalid.
-func somePart(r *rand.Rand, s *policy.State) Body {
+func randomPoolOrServiceChange(r *rand.Rand, s *policy.State) Body {
 	of := func(list ...string) string { return list[r.IntN(len(list))] }
 	poolName := func() string { return of("p0", "p1", "p2", "p3", "us", "eu") }
 	owner := func() string { return of("s0.", "s1.", "s2.", "static.", "a.b.c.", "") + "example.com" }
@@ -122,19 +122,19 @@ func somePart(r *rand.Rand, s *policy.State) Body {
 	return PutObject{Config: policy.Config{Pools: []policy.Pool{p}}}
 }
 
-func TestDocumentsAreReadAsByJSON(t *testing.T) {
-	c := entangled(t, 0).Config()
+func TestUnmarshalBodyMatchesJSON(t *testing.T) {
+	c := interdependentState(t, 0).Config()
 	for i := range 4 {
 		long := slices.Repeat([]policy.Branch{branch(fmt.Sprint("p", i%2))}, 20)
 		c.Services = append(c.Services, policy.Service{Name: name(fmt.Sprint("long", i)), Steer: policy.Steering{Nearest: long}})
 	}
 	for _, text := range []string{
-		string(raw(PutConfig{Config: *c, Merge: true, Force: true})), `{"config":{}}`, `{"config":{"pools":[null],"services":[]}}`,
+		string(mustJSON(PutConfig{Config: *c, Merge: true, Force: true})), `{"config":{}}`, `{"config":{"pools":[null],"services":[]}}`,
 		`{"config":{"services":[{}]}}`, `{"config":{"services":[{"steer":{"pool":1}}]}}`, `{`,
 	} {
 		var got, want PutConfig
-		if a, b := unmarshal([]byte(text), &got), json.Unmarshal([]byte(text), &want); fmt.Sprint(a) != fmt.Sprint(b) || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s gives %s (%v), want %s (%v)", text, raw(got), a, raw(want), b)
+		if a, b := unmarshalBody([]byte(text), &got), json.Unmarshal([]byte(text), &want); fmt.Sprint(a) != fmt.Sprint(b) || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s gives %s (%v), want %s (%v)", text, mustJSON(got), a, mustJSON(want), b)
 		}
 	}
 }

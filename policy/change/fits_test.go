@@ -8,8 +8,8 @@ import (
 )
 
 // Incremental validation of a changed service gives exactly the outcome of full validation.
-func TestOneServiceFitsAsTheWholeDoes(t *testing.T) {
-	base := started(t).s
+func TestIncrementalValidationOfOneService(t *testing.T) {
+	base := startCluster(t).s
 	o, _ := base.Services.Get("www.example.com")
 	taken := 0
 	for name, edit := range map[string]func(*policy.Service){
@@ -37,14 +37,14 @@ func TestOneServiceFitsAsTheWholeDoes(t *testing.T) {
 		edit(&spec)
 		body := PutObject{Config: policy.Config{Services: []policy.Service{spec}}}
 		c := Change{Request: "r", Actor: "a", Reason: "b", Clock: base.Clock + 1, Body: body}
-		fitted.recent = nil
+		validated.recent = nil
 		whole, want, err := Apply(base, base.Index+1, c)
 		if err != nil {
 			t.Fatal(err)
 		}
-		fitted.add(base)
-		d := &making{State: whole, base: base}
-		if _, ok := d.fittingPart(base); ok && want.Refused == nil {
+		validated.add(base)
+		tx := &txn{State: whole, base: base}
+		if _, ok := tx.validateIncrementally(base); ok && want.Refused == nil {
 			taken++
 		}
 		one, got, err := Apply(base, base.Index+1, c)

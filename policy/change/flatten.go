@@ -9,7 +9,7 @@ import (
 
 // forEachFlattened calls do for each endpoint that is answered with the addresses of its hostname. at computes the JSON
 // pointer to that hostname in the configuration document.
-func flattened(s *policy.State, do func(e *policy.Endpoint, id string, at func() string)) {
+func forEachFlattened(s *policy.State, do func(e *policy.Endpoint, id string, at func() string)) {
 	for name, o := range s.Flattening {
 		for j := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[j]; e.Flattens() {
@@ -21,22 +21,22 @@ func flattened(s *policy.State, do func(e *policy.Endpoint, id string, at func()
 
 // checkFlattened validates the hostnames to flatten. It rejects a name in a hosted zone that has no addresses, a
 // steered name (whose addresses differ between clients), and more external names than the vantages can resolve.
-func (d *making) checkFlattened() error {
+func (tx *txn) checkFlattened() error {
 	var p policy.Problems
 	var hosts []policy.Name
-	flattened(d.State, func(e *policy.Endpoint, _ string, _ func() string) { hosts = append(hosts, e.Hostname) })
+	forEachFlattened(tx.State, func(e *policy.Endpoint, _ string, _ func() string) { hosts = append(hosts, e.Hostname) })
 	if len(hosts) == 0 {
 		return nil
 	}
-	steered, outside := d.SteeredBy(hosts...), map[policy.Name]bool{}
-	flattened(d.State, func(e *policy.Endpoint, id string, at func() string) {
+	steered, outside := tx.SteeredBy(hosts...), map[policy.Name]bool{}
+	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, at func() string) {
 		if s := steered[e.Hostname]; s != "" {
 			p.Add(at(), "%s flattens %s, which service %s steers; let that service steer this name too (names: [...]), or use its pools in the tree", id, e.Hostname, s)
-		} else if n := d.Outside(e.Hostname); n != "" && d.Feature >= policy.FeatureRoles {
+		} else if n := tx.Outside(e.Hostname); n != "" && tx.Feature >= policy.FeatureRoles {
 			if outside[n] = true; len(outside) == policy.MaxResolutions+1 {
 				p.Add(at(), "%s flattens %s, which exceeds the limit of %d hostnames to resolve; use addresses for some, or omit resolve to return a CNAME", id, e.Hostname, policy.MaxResolutions)
 			}
-		} else if _, err := d.Flatten(e.Hostname); err != nil && !d.AwaitsPrimary(e.Hostname) {
+		} else if _, err := tx.Flatten(e.Hostname); err != nil && !tx.AwaitsPrimary(e.Hostname) {
 			p.Add(at(), "%s flattens %s, but %v; flatten uses addresses from hosted zones, so set the endpoint's addresses, or omit resolve to return a CNAME", id, e.Hostname, err)
 		}
 	})
@@ -45,8 +45,8 @@ func (d *making) checkFlattened() error {
 
 // flattenCaveat returns the condition to append to advice about flattening, or "" if the cluster can flatten any
 // hostname.
-func (d *making) flattens() string {
-	if d.Feature >= policy.FeatureRoles {
+func (tx *txn) flattenCaveat() string {
+	if tx.Feature >= policy.FeatureRoles {
 		return ""
 	}
 	return " if a zone here holds the hostname"
@@ -54,15 +54,15 @@ func (d *making) flattens() string {
 
 // checkKeepsFlattened rejects a change to zones that removes all addresses of a flattened hostname. Deleting a record
 // that looks unused must not break a service's answers.
-func (d *making) keepFlattened(change func(after *policy.State)) error {
+func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
 	var p policy.Problems
 	var after *policy.State
-	flattened(d.State, func(e *policy.Endpoint, id string, _ func() string) {
-		if _, err := d.Flatten(e.Hostname); err != nil {
+	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, _ func() string) {
+		if _, err := tx.Flatten(e.Hostname); err != nil {
 			return // it had no addresses before
 		}
 		if after == nil {
-			after = d.Clone()
+			after = tx.Clone()
 			change(after)
 		}
 		if _, err := after.Flatten(e.Hostname); err != nil {

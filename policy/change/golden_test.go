@@ -19,7 +19,7 @@ import (
 var update = flag.Bool("update", false, "write testdata/*.golden anew: only before a release, or beside a raised version")
 
 // fullDrillPlan returns a plan that sets every field, except those that are alternatives to Steps.
-func drillPlan() policy.DrillPlan {
+func fullDrillPlan() policy.DrillPlan {
 	return policy.DrillPlan{
 		Name: "failover", Title: "us is away", Expires: policy.Duration(time.Hour), AbortWhen: []string{"signal:slo", "down:pool/eu"}, Approvals: 1, RTO: policy.Duration(90 * time.Second),
 		Allowed: []policy.TimeWindow{{Days: []string{"mon", "tue"}, From: "09:00", To: "17:00"}}, Blocked: []policy.TimeWindow{{From: "2026-12-24T00:00:00Z", To: "2026-12-27T00:00:00Z"}},
@@ -34,9 +34,9 @@ func drillPlan() policy.DrillPlan {
 }
 
 // sampleChanges returns one change of every kind, with as many fields set as possible.
-func samples(t fataler) []Change {
+func sampleChanges(t testingT) []Change {
 	conf := config("us", "eu")
-	conf.Regions[0].Place = &policy.Place{Lat: of(38.5), Lon: of(-77.25)}
+	conf.Regions[0].Place = &policy.Place{Lat: ptr(38.5), Lon: ptr(-77.25)}
 	conf.Regions[1].Place = &policy.Place{IATA: "FRA"}
 	conf.Monitors = append(conf.Monitors,
 		policy.Monitor{Name: "api", HTTPS: &policy.HTTPCheck{Host: "{service}", SNI: "{service}", Path: "/x", Status: policy.Statuses(200, 204), Insecure: true, Authorization: &policy.SecretRef{Secret: "token"}},
@@ -44,12 +44,12 @@ func samples(t fataler) []Change {
 		policy.Monitor{Name: "port", TCP: &policy.TCPCheck{Port: 25}})
 	conf.Pools[0].MinAvailable.Count = 1
 	conf.Pools[0].Endpoints = append(conf.Pools[0].Endpoints, policy.Endpoint{
-		Name: "lb", Hostname: name("x.elb.example.net"), Region: "eu", AZ: "a", Weight: of(0), Labels: map[string]string{"tier": "gold", "a": "b"},
+		Name: "lb", Hostname: name("x.elb.example.net"), Region: "eu", AZ: "a", Weight: ptr(0), Labels: map[string]string{"tier": "gold", "a": "b"},
 		Probe: &policy.ProbeTarget{Address: netip.MustParseAddr("10.0.0.5"), Port: 9000}})
 	conf.Services[0].Names = []policy.Name{name("*.app.example.com")}
 	conf.Services[0].LastResort, conf.Services[0].Families = &policy.LastResort{Mode: policy.ResortAll}, "independent"
 	conf.Services[0].Steer = policy.Steering{MinAvailable: 1, Nearest: []policy.Branch{
-		{Steering: policy.Steering{Pool: "us"}, Bias: 10, Weight: of(3)},
+		{Steering: policy.Steering{Pool: "us"}, Bias: 10, Weight: ptr(3)},
 		{Steering: policy.Steering{Failover: []policy.Branch{branch("eu"), {Steering: policy.Steering{Weighted: []policy.Branch{branch("us")}}}}}, Place: &policy.Place{Cloud: "aws/eu-central-1"}},
 	}}
 	conf.Regions[0].Capacity, conf.Pools[0].Capacity = &policy.Capacity{Limit: 1e6}, &policy.Capacity{Limit: 1000.5, Low: 0.5, High: 0.75}
@@ -67,7 +67,7 @@ func samples(t fataler) []Change {
 	member := policy.Member{ID: "6f1c", Node: "ns1", Region: "us", Cluster: "192.0.2.1:7300", API: "192.0.2.1:8080", DNS: []string{"192.0.2.1:53", "[2001:db8::1]:53"}, Feature: 1, Voter: true}
 	edge := policy.Edge{Was: policy.Up, Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Down, Since: 123456789, Revision: 18446744073709551615,
 		Ballots: []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "refused"}, {Vantage: "ns2", Absent: "silent"}}, Penalty: policy.Duration(time.Minute), PenaltyAt: 5, Ramp: 40}}
-	envelope := Change{Request: "r-1", Actor: "alice", Clock: 1_750_000_000_000_000_000, IfMatch: of(uint64(7)), Reason: "because \"we\" said <so>"}
+	envelope := Change{Request: "r-1", Actor: "alice", Clock: 1_750_000_000_000_000_000, IfMatch: ptr(uint64(7)), Reason: "because \"we\" said <so>"}
 	with := func(b Body) Change { c := envelope; c.Body = b; return c }
 	return []Change{
 		with(&InitCluster{policy.Cluster{ID: "c1", CA: []byte{1, 2}, CAKey: []byte{3}, JoinKeys: map[string][]byte{"b": {4}, "a": {5}}}, member, policy.Token{ID: "t", Hash: []byte{6}, Role: "admin"}, 1}),
@@ -97,7 +97,7 @@ func samples(t fataler) []Change {
 		with(&CommitStaged{"s-1", bytes.Repeat([]byte{7}, 32), 301}),
 		with(&RollCookies{policy.CookieLearn, policy.CookieKey{ID: "5c0a", Sealed: []byte{8, 0}}, "", 1_750_000_000_000_000_001}),
 		with(&PutLatency{[]Measurement{{"192.0.2.0/24", "us", 12.5, 0}, {"country/DE", "eu", 0.25, 7}, {"asn/64500", "", 0, 0}}, policy.Duration(time.Hour)}),
-		with(&PutLoad{[]TargetLoad{{"pool/us", of(850.0), policy.Duration(time.Minute)}, {"service/www.example.com", of(0.0), 0}}}),
+		with(&PutLoad{[]TargetLoad{{"pool/us", ptr(850.0), policy.Duration(time.Minute)}, {"service/www.example.com", ptr(0.0), 0}}}),
 		{Body: &ExpireMeasured{}},
 		with(&ResumeEndpoint{"endpoint/us/a"}),
 		with(&PutSignal{"billing-ok", policy.Down, policy.Duration(5 * time.Minute)}),
@@ -123,7 +123,7 @@ func samples(t fataler) []Change {
 		with(&PutObject{policy.Config{Pools: conf.Pools[:1]}, true}),
 		with(&DeleteObject{"pool/us", true}),
 		with(&PutUser{policy.User{Name: "anna", Password: []byte{1, 0}, Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/example.com"}, Disabled: true}}),
-		with(&UpdateUser{"anna", policy.RoleOperator, policy.Scopes{"pool/us"}, of(false), []byte{2, 0}, "5e55"}),
+		with(&UpdateUser{"anna", policy.RoleOperator, policy.Scopes{"pool/us"}, ptr(false), []byte{2, 0}, "5e55"}),
 		with(&DeleteUser{"anna"}),
 		with(&PutSession{policy.Session{ID: "5e55", User: "anna", Token: "0a1b2c3d", Subject: "anna@example.com", Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/*"}}}),
 		with(&TouchSessions{[]string{"5e55", "5e56"}}),
@@ -145,7 +145,7 @@ func samples(t fataler) []Change {
 		with(&ApproveDrill{"d17"}),
 		with(&AbortDrill{"d17"}),
 		with(&NoteSchedules{[]string{"weekly"}}),
-		with(&PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: policy.Duration(90 * time.Second), Reached: policy.Duration(31 * time.Second), Met: of(true),
+		with(&PutReport{policy.EvacuationReport{ID: "d17", Kind: "drill", Title: "weekly", Drill: "d17", Plan: "weekly", Targets: []string{"region/us"}, Result: "done", RTO: policy.Duration(90 * time.Second), Reached: policy.Duration(31 * time.Second), Met: ptr(true),
 			At:    policy.EvacuationTimes{First: 1, Decided: 2, Committed: 3, Published: 4, Closed: 5, Restored: 6, Recovered: 7, Ended: 8},
 			Nodes: []policy.EvacuationNode{{Node: "ns1", Reachable: true, Published: 4, MaxTTL: 30, Closes: 5, LastNamed: 6}}}}),
 		with(&Restore{"c1/17", true, true, true, 4711, []byte{0, 1, 2}}),
@@ -155,12 +155,12 @@ func samples(t fataler) []Change {
 			At: 1_750_000_000_000_000_000, Quick: 2, Failing: 1_750_000_000_000_000_001, Error: "2 of 3 vantages get no answer; ns1: NXDOMAIN"}}}),
 		with(&StepPrimaries{[]string{"db"}, "node/ns1/17"}),
 		with(&FailSwitchover{"db", "node/ns1/17", "the webhook answers 503"}),
-		with(&Batch{[]Part{{of(uint64(3)), "part", &DeleteZone{name("example.org")}}, {nil, "", &PutControl{Target: "region/us", Action: policy.Drain}}}}),
+		with(&Batch{[]Part{{ptr(uint64(3)), "part", &DeleteZone{name("example.org")}}, {nil, "", &PutControl{Target: "region/us", Action: policy.Drain}}}}),
 	}
 }
 
 // checkGolden compares bytes with a golden file of hex lines, or rewrites the file with -update.
-func golden(t *testing.T, file string, got []byte) {
+func checkGolden(t *testing.T, file string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", file+".golden")
 	var lines strings.Builder
@@ -200,14 +200,14 @@ func chunks(b []byte, n int) func(func([]byte) bool) {
 
 func TestGolden(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range samples(t) {
+	for _, c := range sampleChanges(t) {
 		kind := KindOf(c.Body)
 		seen[kind] = true
 		b, err := Encode(c)
 		if err != nil {
 			t.Fatalf("%s: %v", kind, err)
 		}
-		golden(t, kind, b)
+		checkGolden(t, kind, b)
 		back, err := Decode(b)
 		if err != nil {
 			t.Fatalf("%s: %v", kind, err)
@@ -248,75 +248,75 @@ func TestGolden(t *testing.T) {
 }
 
 // fullState returns a state with a row in every table older than policy.FeatureZones.
-func fullState(t fataler) *policy.State {
-	m := started(t)
-	for _, c := range samples(t) {
-		if needs(c.Body) >= policy.FeatureZones { // zonesState has those, so that these bytes stay as they were released
+func fullState(t testingT) *policy.State {
+	m := startCluster(t)
+	for _, c := range sampleChanges(t) {
+		if requiredLevel(c.Body) >= policy.FeatureZones { // zonesState has those, so that these bytes stay as they were released
 			continue
 		}
 		c.IfMatch, c.Request = nil, "r-"+KindOf(c.Body)
 		switch c.Body.(type) {
 		case *InitCluster, *RecoverCluster, *EditZone, *Batch, *DeleteMember, *DeleteZone, *DeleteControl, *DeleteSecret, *DeleteSignal, *CommitStaged, *PutConfig, *StageChunk, *ResumeEndpoint, *Restore:
 		default:
-			m.do(c)
+			m.apply(c)
 		}
 	}
-	m.ok(PutMember{policy.Member{ID: "m3", Node: "ns3"}})
-	m.ok(DeleteMember{"m3"})
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(2 * time.Hour)})
-	m.ok(StageChunk{"s-1", 0, []byte("abc")})
-	for _, c := range samples(t) {
+	m.accept(PutMember{policy.Member{ID: "m3", Node: "ns3"}})
+	m.accept(DeleteMember{"m3"})
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(2 * time.Hour)})
+	m.accept(StageChunk{"s-1", 0, []byte("abc")})
+	for _, c := range sampleChanges(t) {
 		if p, ok := c.Body.(*PutConfig); ok {
-			m.ok(PutConfig{p.Config, true, true})
+			m.accept(PutConfig{p.Config, true, true})
 		}
 	}
-	m.do(Change{Request: "refused", Body: DeleteZone{name("gone.example")}})
-	m.steering()
-	for _, c := range samples(t) {
+	m.apply(Change{Request: "refused", Body: DeleteZone{name("gone.example")}})
+	m.withSteeringLevel()
+	for _, c := range sampleChanges(t) {
 		switch c.Body.(type) {
 		case *PutLatency, *PutLoad:
-			m.ok(c.Body)
+			m.accept(c.Body)
 		}
 	}
-	m.level(policy.FeatureHealth)
-	for _, c := range samples(t) {
+	m.withLevel(policy.FeatureHealth)
+	for _, c := range sampleChanges(t) {
 		if _, ok := c.Body.(*PutSignal); ok {
-			m.ok(c.Body)
+			m.accept(c.Body)
 		}
 	}
-	m.level(policy.FeatureReview)
-	m.people().ok(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}, Approvals: 2}}}})
-	m.drafted("anna", region("draft", 1))
-	m.do(Change{Request: "told", Actor: "alice", From: "192.0.2.7", Reason: "why", Clock: 1_750_000_000_000_000_000, Body: DeleteZone{name("gone.example")}})
-	m.ok(PutUser{policy.User{Name: "bert", Password: []byte{1}, Role: policy.RoleEditor}})
-	m.ok(PutSession{policy.Session{ID: strings.Repeat("5e", 32), User: "bert"}})
-	m.ok(onReceiver(policy.Receiver{Name: "ops", Slack: &policy.SlackReceiver{URL: policy.SecretRef{Secret: "token"}}, Route: &policy.Route{
+	m.withLevel(policy.FeatureReview)
+	m.withEditors().accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}, Approvals: 2}}}})
+	m.createDraft("anna", putRegion("draft", 1))
+	m.apply(Change{Request: "told", Actor: "alice", From: "192.0.2.7", Reason: "why", Clock: 1_750_000_000_000_000_000, Body: DeleteZone{name("gone.example")}})
+	m.accept(PutUser{policy.User{Name: "bert", Password: []byte{1}, Role: policy.RoleEditor}})
+	m.accept(PutSession{policy.Session{ID: strings.Repeat("5e", 32), User: "bert"}})
+	m.accept(putReceiver(policy.Receiver{Name: "ops", Slack: &policy.SlackReceiver{URL: policy.SecretRef{Secret: "token"}}, Route: &policy.Route{
 		Regions: []string{"us"}, Services: []policy.Name{name("www.example.com")}, Severities: []string{policy.Critical}, Events: []string{"pool"}}}))
-	m.ok(PutNotified{map[string]uint64{"ops": 17}})
-	m.level(policy.FeatureDrill)
-	m.ok(PutSwitch{"window", true})
-	m.ok(PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "slow", MinBetween: policy.Duration(time.Second)}}}})
-	m.ok(PutControl{Target: "endpoint/us/b", Action: policy.Drain})
-	m.ok(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{drillPlan()}}})
-	m.ok(NoteSchedules{[]string{"failover"}})
-	m.ok(StartDrill{Plan: "failover", Practice: true})
-	m.ok(PutReport{policy.EvacuationReport{ID: "f17", Kind: "failover", Title: "region/us", Targets: []string{"region/us"}, Result: "recovered"}})
-	m.level(policy.FeatureRestore)
-	m.ok(PutIncidents{"ops", []string{"pool/eu", "many", "pool/eu"}})
-	m.level(policy.FeatureRoles)
-	m.databases()
-	m.ok(RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7")}, TTL: 60, At: 1_900_000_000_000_000_000}}})
+	m.accept(PutNotified{map[string]uint64{"ops": 17}})
+	m.withLevel(policy.FeatureDrill)
+	m.accept(PutSwitch{"window", true})
+	m.accept(PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "slow", MinBetween: policy.Duration(time.Second)}}}})
+	m.accept(PutControl{Target: "endpoint/us/b", Action: policy.Drain})
+	m.accept(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{fullDrillPlan()}}})
+	m.accept(NoteSchedules{[]string{"failover"}})
+	m.accept(StartDrill{Plan: "failover", Practice: true})
+	m.accept(PutReport{policy.EvacuationReport{ID: "f17", Kind: "failover", Title: "region/us", Targets: []string{"region/us"}, Result: "recovered"}})
+	m.withLevel(policy.FeatureRestore)
+	m.accept(PutIncidents{"ops", []string{"pool/eu", "many", "pool/eu"}})
+	m.withLevel(policy.FeatureRoles)
+	m.withDatabases()
+	m.accept(RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7")}, TTL: 60, At: 1_900_000_000_000_000_000}}})
 	return m.s
 }
 
 // zonesState returns a state with a row in every table of policy.FeatureZones.
 func zonesState(t *testing.T) *policy.State {
-	m := keyed(t)
-	m.ok(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []policy.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})
-	m.ok(secondaryOf("example.org", false))
-	m.arrive(zone(t, "example.org"))
+	m := clusterWithKeys(t)
+	m.accept(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []policy.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})
+	m.accept(secondaryOf("example.org", false))
+	m.transferIn(zone(t, "example.org"))
 	begun := m.lastStep("example.org")
-	m.ok(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: policy.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
+	m.accept(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: policy.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
 	s, key := m.s.Clone(), name("example.com").Key()
 	s.Takeovers.Set(begun.Zone.Key(), *s.Signings.Ref(key))
 	s.Certificates.Set("c1", policy.Certificate{ID: "c1", Sealed: []byte{1}, Account: []byte{2}})
@@ -349,7 +349,7 @@ func TestStateGolden(t *testing.T) {
 		if err := WriteState(&b, s); err != nil {
 			t.Fatal(err)
 		}
-		golden(t, name, b.Bytes())
+		checkGolden(t, name, b.Bytes())
 		roundTrip(t, s)
 	}
 }

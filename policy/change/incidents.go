@@ -13,8 +13,8 @@ type PutIncidents struct {
 	Keys     []string `json:"keys,omitempty"` // the notices' keys
 }
 
-func (b PutIncidents) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutIncidents) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	if len(b.Keys) > policy.MaxIncidents {
@@ -22,12 +22,12 @@ func (b PutIncidents) apply(d *making) error {
 	}
 	switch {
 	case len(b.Keys) == 0:
-		d.Incidents.Delete(b.Receiver)
-	case d.Receivers.Has(b.Receiver):
+		tx.Incidents.Delete(b.Receiver)
+	case tx.Receivers.Has(b.Receiver):
 		keys := slices.Clone(b.Keys)
 		slices.Sort(keys)
-		d.Incidents.Set(b.Receiver, slices.Compact(keys))
+		tx.Incidents.Set(b.Receiver, slices.Compact(keys))
 	}
-	d.outcome.Revision = d.Revision
+	tx.outcome.Revision = tx.Revision
 	return nil
 }

@@ -20,12 +20,12 @@ func Undoable(edit policy.AuditEdit) bool {
 // Inverse builds a batch that undoes one revision and keeps later ones. Each part carries the revision it is
 // based on, so the batch cannot overwrite a concurrent write. Apply never calls it: its errors are not stored.
 func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
-	target, err := undone(s, revision)
+	target, err := stateWithoutRevision(s, revision)
 	if err != nil {
 		return Batch{}, err
 	}
 	config, zones := configParts(s, target, force), zonePartsOf(s, target)
-	if err := guard(len(zones.deleted), s.Zones.Len(), "zone", force); err != nil {
+	if err := checkDeleteLimit(len(zones.deleted), s.Zones.Len(), "zone", force); err != nil {
 		return Batch{}, err
 	}
 	// Each part must be valid on its own, and a name cannot have both records and a service. So the order
@@ -45,7 +45,7 @@ func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
 			return batch, nil
 		}
 		if first == nil {
-			first = dependedOn(revision, target, out.Refused)
+			first = dependencyError(revision, target, out.Refused)
 		}
 		if len(config) == 0 || len(zones.edited) == 0 {
 			break
@@ -55,12 +55,12 @@ func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
 }
 
 // dependencyError explains an undo that would leave the configuration or a zone invalid.
-func dependedOn(revision uint64, target *policy.State, refusal *policy.Error) error {
+func dependencyError(revision uint64, target *policy.State, refusal *policy.Error) error {
 	e := policy.Errorf(policy.Conflict, "cannot undo revision %d on its own: the result would be invalid; undo the later changes that depend on it first", revision)
 	config := target.Config()
 	for _, p := range refusal.Problems {
 		if parts := strings.SplitN(p.Pointer, "/", 4); len(parts) == 4 { // "/changes/0/pools/3/region"
-			if object := describe(config, "/"+parts[3]); !strings.HasPrefix(object, "/") {
+			if object := objectAt(config, "/"+parts[3]); !strings.HasPrefix(object, "/") {
 				p.Message = object + ": " + p.Message
 			}
 		}
@@ -70,7 +70,7 @@ func dependedOn(revision uint64, target *policy.State, refusal *policy.Error) er
 }
 
 // stateWithoutRevision returns s with the edits of one revision reversed.
-func undone(s *policy.State, revision uint64) (*policy.State, error) {
+func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, error) {
 	after, err := At(s, revision)
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func undone(s *policy.State, revision uint64) (*policy.State, error) {
 			return nil, policy.Errorf(policy.Conflict, "cannot undo revision %d: revision %d also changed %s; undo revision %d first, or make the change by hand",
 				revision, later, editedObject(edit), later)
 		}
-		if err := undo(target, edit, revision); err != nil {
+		if err := undoEdit(target, edit, revision); err != nil {
 			return nil, policy.Errorf(policy.Conflict, "cannot undo revision %d: %v", revision, err)
 		}
 	}
@@ -103,7 +103,7 @@ func undone(s *policy.State, revision uint64) (*policy.State, error) {
 func editsOfRevision(s *policy.State, revision uint64) (edits []policy.AuditEdit, lastChange map[string]uint64, err error) {
 	var entry *policy.AuditEntry
 	lastChange = map[string]uint64{}
-	err = backward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	err = walkAuditBackward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
 		if e.Revision != 0 && e.Revision == revision {
 			entry = &e
 			return false, nil
@@ -152,7 +152,7 @@ func onlySerial(edit policy.AuditEdit, after []byte) bool {
 			clear(soa[serial : serial+4])
 		}
 	}
-	return errors.Join(errA, errB) == nil && sameSet(a, b)
+	return errors.Join(errA, errB) == nil && sameRRset(a, b)
 }
 
 // editedObject returns the name of an edit's object for use in messages.
@@ -174,7 +174,7 @@ func configParts(s, target *policy.State, force bool) []Part {
 			now, at, exists := kind.Get(s, name)
 			wanted, _, stays := kind.Get(target, name)
 			switch {
-			case stays && (!exists || !same(now, wanted)):
+			case stays && (!exists || !sameJSON(now, wanted)):
 				kind.Add(&put, wanted)
 			case exists && !stays:
 				deleted = kind.ID + "/" + name
@@ -211,7 +211,7 @@ func zonePartsOf(s, target *policy.State) (parts zoneParts) {
 		wanted, _ := target.Zones.Get(key)
 		switch {
 		case now != nil && wanted != nil:
-			parts.edit(now, wanted)
+			parts.addEdits(now, wanted)
 		case wanted != nil:
 			parts.created = append(parts.created, Part{IfMatch: new(uint64), Body: PutZone{Zone: wanted}})
 		case now != nil:
@@ -222,7 +222,7 @@ func zonePartsOf(s, target *policy.State) (parts zoneParts) {
 }
 
 // addEdits adds the parts that turn the records of one zone into those wanted.
-func (p *zoneParts) edit(now, wanted *policy.Zone) {
+func (p *zoneParts) addEdits(now, wanted *policy.Zone) {
 	var deletes, puts []Update
 	ZoneDiff(now, wanted, func(name policy.Name, old, set *policy.RRset) {
 		if set == nil {

@@ -20,7 +20,7 @@ func drawChange(t *rapid.T, s *policy.State) Change {
 		c.Request = fmt.Sprintf("r%d", rapid.IntRange(0, 20).Draw(t, "request"))
 	}
 	if rapid.IntRange(0, 5).Draw(t, "with match") == 0 {
-		c.IfMatch = of(rapid.SampledFrom([]uint64{0, 1, s.Revision, s.ConfigRevision}).Draw(t, "match"))
+		c.IfMatch = ptr(rapid.SampledFrom([]uint64{0, 1, s.Revision, s.ConfigRevision}).Draw(t, "match"))
 	}
 	c.Body = drawBody(t, s, true)
 	return c
@@ -50,7 +50,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		for range rapid.IntRange(0, 4).Draw(t, "parts") {
 			p := Part{Reason: pick("", "part"), Body: drawBody(t, s, false)}
 			if rapid.IntRange(0, 4).Draw(t, "with match") == 0 {
-				p.IfMatch = of(rapid.SampledFrom([]uint64{0, s.Revision, s.ConfigRevision}).Draw(t, "match"))
+				p.IfMatch = ptr(rapid.SampledFrom([]uint64{0, s.Revision, s.ConfigRevision}).Draw(t, "match"))
 			}
 			if k := KindOf(p.Body); batchable[k] {
 				b.Parts = append(b.Parts, p)
@@ -111,7 +111,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		var b PutLoad
 		for range rapid.IntRange(0, 3).Draw(t, "loads") {
 			b.Loads = append(b.Loads, TargetLoad{pick("pool/us", "pool/eu", "endpoint/us/a", "region/ap", "service/www.example.com", "nonsense"),
-				of(rapid.Float64Range(-1, 2e15).Draw(t, "load")), policy.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)})
+				ptr(rapid.Float64Range(-1, 2e15).Draw(t, "load")), policy.Duration(rapid.Int64Range(0, 40).Draw(t, "age") * 1e9)})
 		}
 		return b
 	case "signal":
@@ -184,7 +184,7 @@ func drawConfig(t *rapid.T) policy.Config {
 		c.Regions = append(c.Regions, policy.Region{Name: r, Provider: "aws"})
 		p := policy.Pool{Name: r, Region: r, Monitor: "web", MinAvailable: policy.Amount{Count: rapid.IntRange(0, 1).Draw(t, "min")}}
 		for j, e := range []string{"a", "b"}[:rapid.IntRange(1, 2).Draw(t, "endpoints")] {
-			ep := policy.Endpoint{Name: e, Address: netip.AddrFrom4([4]byte{10, byte(i), 0, byte(j)}), Weight: rapid.SampledFrom([]*int{nil, of(0), of(5)}).Draw(t, "weight")}
+			ep := policy.Endpoint{Name: e, Address: netip.AddrFrom4([4]byte{10, byte(i), 0, byte(j)}), Weight: rapid.SampledFrom([]*int{nil, ptr(0), ptr(5)}).Draw(t, "weight")}
 			if rapid.IntRange(0, 5).Draw(t, "cname") == 0 {
 				ep = policy.Endpoint{Name: e, Hostname: name("lb.example.net")}
 			}
@@ -203,7 +203,7 @@ func drawConfig(t *rapid.T) policy.Config {
 }
 
 // checkInvariants checks the properties that every state must have after a change.
-func invariants(t *rapid.T, before, s *policy.State, c Change, o policy.Outcome) {
+func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Outcome) {
 	if err := s.Config().Validate(); err != nil {
 		t.Fatalf("the state's own configuration is not valid: %v", err)
 	}
@@ -216,12 +216,12 @@ func invariants(t *rapid.T, before, s *policy.State, c Change, o policy.Outcome)
 			t.Fatalf("a verdict on %s, which nothing probes", id)
 		}
 	}
-	d := &making{State: s.Clone(), change: &Change{}, outcome: &policy.Outcome{}}
-	if err := d.checkServices(s.Config().Services); err != nil {
+	tx := &txn{State: s.Clone(), change: &Change{}, outcome: &policy.Outcome{}}
+	if err := tx.checkServices(s.Config().Services); err != nil {
 		t.Fatalf("services and zones clash: %v", err)
 	}
 	seen := map[uint32]string{}
-	was := ids(before)
+	was := objectIDs(before)
 	for id, n := range s.IDs.All {
 		if seen[n] != "" || n == 0 || n > s.NextID {
 			t.Fatalf("%s and %s share the id %d", id, seen[n], n)
@@ -288,12 +288,12 @@ func invariants(t *rapid.T, before, s *policy.State, c Change, o policy.Outcome)
 
 // The same log gives the same state with any number of processors, whether it is replayed from the start or from a
 // snapshot in the middle (I-15, R-13). No earlier state is ever modified.
-func TestLogs(t *testing.T) {
+func TestReplayIsDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rapid.Check(t, func(t *rapid.T) {
-		m := started(t)
+		m := startCluster(t)
 		if level := rapid.SampledFrom([]int{1, policy.FeatureSteering, policy.FeatureHealth}).Draw(t, "level in force"); level > 1 {
-			m.level(level)
+			m.withLevel(level)
 		}
 		start := m.s
 		base, first := m.index, m.s.Hash()
@@ -303,14 +303,14 @@ func TestLogs(t *testing.T) {
 		for range rapid.IntRange(1, 25).Draw(t, "changes") {
 			c := drawChange(t, m.s)
 			before := m.s
-			o := m.do(c)
+			o := m.apply(c)
 			switch {
 			case o.Replayed:
-				m.unchanged(before, CommitStaged{})
+				m.checkUnchanged(before, CommitStaged{})
 			case o.Refused != nil:
-				m.unchanged(before, c.Body)
+				m.checkUnchanged(before, c.Body)
 			}
-			invariants(t, before, m.s, c, o)
+			checkInvariants(t, before, m.s, c, o)
 			b, err := Encode(c)
 			if err != nil {
 				t.Fatal(err)
@@ -369,7 +369,7 @@ func FuzzApply(f *testing.F) {
 		staged.Staged.Set("s-2", policy.Staged{ID: "s-2"}.Append(data, 1))
 	}
 	hash := staged.Hash()
-	for _, c := range samples(f) {
+	for _, c := range sampleChanges(f) {
 		b, err := Encode(c)
 		if err != nil {
 			f.Fatal(err)
@@ -383,7 +383,7 @@ func FuzzApply(f *testing.F) {
 		f.Add(b[:len(b)-1])
 	}
 	f.Add([]byte{})
-	f.Add([]byte{format, 2, '{', '}'})
+	f.Add([]byte{entryFormat, 2, '{', '}'})
 	f.Fuzz(func(t *testing.T, in []byte) {
 		c, err := Decode(in)
 		if err != nil {

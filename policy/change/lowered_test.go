@@ -13,18 +13,18 @@ var waitAfterLowering = map[int]time.Duration{policy.FeatureGuards: 31 * time.Se
 
 func TestDrillWaitsOutTTLOnce(t *testing.T) {
 	for level, want := range waitAfterLowering {
-		m := cluster(t, policy.DrainSwitchover).level(level)
-		m.ok(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{{Name: "p", Evacuate: []string{"endpoint/db/a"}}}}})
-		m.ok(StartDrill{Plan: "p"})
+		m := databaseCluster(t, policy.DrainSwitchover).withLevel(level)
+		m.accept(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{{Name: "p", Evacuate: []string{"endpoint/db/a"}}}}})
+		m.accept(StartDrill{Plan: "p"})
 		for now, n := m.s.Clock, 0; m.s.Handovers.Len() == 0; n++ {
 			for id, r := range m.s.Drills.All {
 				if r.Over() || n > 100 {
 					t.Fatalf("the drill did not drain: %+v", r)
 				}
 				if _, due := drill.Next(m.s, r, now); due {
-					m.accepted(Change{Clock: now, Body: StepDrill{ID: id, Seq: r.Seq}})
+					m.acceptChange(Change{Clock: now, Body: StepDrill{ID: id, Seq: r.Seq}})
 				} else if asks := drill.Asks(&r); len(asks) > 0 {
-					m.accepted(Change{Clock: now, Body: SettleDrill{ID: id, Step: asks[0].Step}})
+					m.acceptChange(Change{Clock: now, Body: SettleDrill{ID: id, Step: asks[0].Step}})
 				} else {
 					now += int64(time.Second)
 				}
@@ -37,12 +37,12 @@ func TestDrillWaitsOutTTLOnce(t *testing.T) {
 
 func TestPlannedDrainWaitsOutTTLOnce(t *testing.T) {
 	for level, want := range waitAfterLowering {
-		m := cluster(t, policy.DrainSwitchover).level(level)
-		m.ok(PutControl{Target: "region/us", Action: policy.Drain, StartsIn: policy.Duration(time.Hour)})
+		m := databaseCluster(t, policy.DrainSwitchover).withLevel(level)
+		m.accept(PutControl{Target: "region/us", Action: policy.Drain, StartsIn: policy.Duration(time.Hour)})
 		start := m.s.Clock + int64(time.Hour)
-		m.accepted(Change{Clock: start - int64(30*time.Second), Body: ExpireControls{}})
-		m.accepted(Change{Clock: start, Body: ExpireControls{}})
-		h := m.goesOn(t, 0, "one")
+		m.acceptChange(Change{Clock: start - int64(30*time.Second), Body: ExpireControls{}})
+		m.acceptChange(Change{Clock: start, Body: ExpireControls{}})
+		h := m.stepPrimaries(t, 0, "one")
 		mustEqual(t, "wait before the switchover", time.Duration(h.Until-h.At), want)
 	}
 }
@@ -50,27 +50,27 @@ func TestPlannedDrainWaitsOutTTLOnce(t *testing.T) {
 // Sentinels promote a replica first, and name it a moment later.
 func TestPromotionRaisesNoAlarm(t *testing.T) {
 	for level, want := range map[int]bool{policy.FeatureGuards: true, policy.FeatureFailover: false} {
-		m := cluster(t, "").level(level)
-		named := seen("a", policy.RolePrimary, 1)
+		m := databaseCluster(t, "").withLevel(level)
+		named := roleVerdict("a", policy.RolePrimary, 1)
 		named.Standing.Decided = true
-		m.ok(RecordVerdicts{[]policy.Edge{named}})
-		dead := seen("a", "", 0)
+		m.accept(RecordVerdicts{[]policy.Edge{named}})
+		dead := roleVerdict("a", "", 0)
 		dead.Status = policy.Down
-		m.ok(RecordVerdicts{[]policy.Edge{dead, seen("b", policy.RolePrimary, 0)}})
+		m.accept(RecordVerdicts{[]policy.Edge{dead, roleVerdict("b", policy.RolePrimary, 0)}})
 		is, _ := m.s.Primaries.Get("db")
 		mustEqual(t, "alarm at once", is.Alarmed, want)
-		m.goesOn(t, 30*time.Second, "one")
+		m.stepPrimaries(t, 30*time.Second, "one")
 		is, _ = m.s.Primaries.Get("db")
 		mustEqual(t, "alarm after 30 s", is.Alarmed, true)
 	}
 }
 
 func TestHealthAwareDrainsNeedTheirLevel(t *testing.T) {
-	m := cluster(t, "").level(policy.FeatureGuards)
+	m := databaseCluster(t, "").withLevel(policy.FeatureGuards)
 	rule := policy.SafetyRule{Name: "keep", AtLeast: &policy.AtLeast{Regions: 1, Healthy: true}}
 	if Proposable(m.s, PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{rule}}}) == nil {
 		t.Error("a rule that counts health can be proposed below its level")
 	}
-	m.refuse(policy.Conflict, "feature level 12", PutControl{Target: "region/eu", Action: policy.Drain, GiveWay: true})
-	m.level(policy.FeatureFailover).refuse(policy.Invalid, "only a drain can give way", PutControl{Target: "region/eu", Action: policy.ForceDown, GiveWay: true})
+	m.reject(policy.Conflict, "feature level 12", PutControl{Target: "region/eu", Action: policy.Drain, GiveWay: true})
+	m.withLevel(policy.FeatureFailover).reject(policy.Invalid, "only a drain can give way", PutControl{Target: "region/eu", Action: policy.ForceDown, GiveWay: true})
 }

@@ -13,25 +13,25 @@ import (
 )
 
 // ptr returns a pointer to a copy of v.
-func of[T any](v T) *T { return &v }
+func ptr[T any](v T) *T { return &v }
 
 // testingT is the part of testing.T, testing.F and rapid.T that the helpers use.
-type fataler interface {
+type testingT interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
 // testCluster applies changes as a node does: encoded and decoded, at consecutive indexes.
-type machine struct {
-	t     fataler
+type testCluster struct {
+	t     testingT
 	s     *policy.State
 	index uint64
 }
 
-func newMachine(t fataler) *machine { return &machine{t: t, s: policy.NewState()} }
+func newTestCluster(t testingT) *testCluster { return &testCluster{t: t, s: policy.NewState()} }
 
 // apply applies a change and returns its outcome, after checking the invariants of all changes.
-func (m *machine) do(c Change) policy.Outcome {
+func (m *testCluster) apply(c Change) policy.Outcome {
 	m.t.Helper()
 	b, err := Encode(c)
 	if err != nil {
@@ -61,15 +61,15 @@ func (m *machine) do(c Change) policy.Outcome {
 }
 
 // accept applies a body in a default envelope, and fails the test if it is rejected.
-func (m *machine) ok(b Body) policy.Outcome {
+func (m *testCluster) accept(b Body) policy.Outcome {
 	m.t.Helper()
-	return m.accepted(Change{Actor: "test", Reason: "because", Body: b})
+	return m.acceptChange(Change{Actor: "test", Reason: "because", Body: b})
 }
 
 // acceptChange applies a change, and fails the test if it is rejected.
-func (m *machine) accepted(c Change) policy.Outcome {
+func (m *testCluster) acceptChange(c Change) policy.Outcome {
 	m.t.Helper()
-	o := m.do(c)
+	o := m.apply(c)
 	if o.Refused != nil {
 		m.t.Fatalf("%s is refused: %v", KindOf(c.Body), o.Refused)
 	}
@@ -78,26 +78,26 @@ func (m *machine) accepted(c Change) policy.Outcome {
 
 // reject applies a body in a default envelope. It fails the test unless the change is rejected with the given kind and
 // text, and has no other effect.
-func (m *machine) refuse(kind policy.Kind, fragment string, b Body) policy.Outcome {
+func (m *testCluster) reject(kind policy.Kind, fragment string, b Body) policy.Outcome {
 	m.t.Helper()
-	return m.refused(kind, fragment, Change{Actor: "test", Reason: "because", Body: b})
+	return m.rejectChange(kind, fragment, Change{Actor: "test", Reason: "because", Body: b})
 }
 
 // rejectChange is like reject for a whole change.
-func (m *machine) refused(kind policy.Kind, fragment string, c Change) policy.Outcome {
+func (m *testCluster) rejectChange(kind policy.Kind, fragment string, c Change) policy.Outcome {
 	m.t.Helper()
 	before := m.s
-	o := m.do(c)
+	o := m.apply(c)
 	if o.Refused == nil || o.Refused.Kind != kind || !bytes.Contains([]byte(o.Refused.Error()), []byte(fragment)) {
 		m.t.Fatalf("%s gives %v, want it refused as %s with %q", KindOf(c.Body), o.Refused, kind, fragment)
 	}
-	m.unchanged(before, c.Body)
+	m.checkUnchanged(before, c.Body)
 	return o
 }
 
 // checkUnchanged fails the test if the state differs from before in more than the index, clock, requests, audit log
 // and, for a commit, staged writes.
-func (m *machine) unchanged(before *policy.State, b Body) {
+func (m *testCluster) checkUnchanged(before *policy.State, b Body) {
 	m.t.Helper()
 	a, z := before.Clone(), m.s.Clone()
 	for _, s := range []*policy.State{a, z} {
@@ -113,7 +113,7 @@ func (m *machine) unchanged(before *policy.State, b Body) {
 }
 
 // roundTrip encodes and decodes a state, which recomputes every hash, and checks that it stays the same.
-func roundTrip(t fataler, s *policy.State) *policy.State {
+func roundTrip(t testingT, s *policy.State) *policy.State {
 	t.Helper()
 	var b bytes.Buffer
 	if err := WriteState(&b, s); err != nil {
@@ -132,7 +132,7 @@ func roundTrip(t fataler, s *policy.State) *policy.State {
 func name(s string) policy.Name { return policy.MustName(s) }
 
 // zone returns a zone with an SOA, an NS and the given records. Each record is "OWNER TYPE" and gets fixed RDATA.
-func zone(t fataler, apex string, records ...string) *policy.Zone {
+func zone(t testingT, apex string, records ...string) *policy.Zone {
 	t.Helper()
 	z := policy.NewZone(name(apex))
 	put := func(owner string, typ uint16, data ...byte) {
@@ -193,34 +193,34 @@ func config(pools ...string) policy.Config {
 }
 
 // startCluster returns a cluster with the zone example.com, and www.example.com steered over us, eu and ap.
-func started(t fataler) *machine {
+func startCluster(t testingT) *testCluster {
 	t.Helper()
-	m := newMachine(t)
-	m.accepted(Change{Clock: 1000, Body: InitCluster{
+	m := newTestCluster(t)
+	m.acceptChange(Change{Clock: 1000, Body: InitCluster{
 		Cluster: policy.Cluster{ID: "c", CA: []byte{1}, JoinKeys: map[string][]byte{"k": {2}}},
 		Member:  policy.Member{ID: "m1", Node: "ns1", Feature: 1, Voter: true}, Token: policy.Token{ID: "t", Hash: []byte{3}, Role: "admin"},
 	}})
-	m.ok(PutZone{zone(t, "example.com", "static.example.com A", "a.b.c.example.com TXT")})
-	m.ok(PutConfig{Config: config("us", "eu", "ap")})
+	m.accept(PutZone{zone(t, "example.com", "static.example.com A", "a.b.c.example.com TXT")})
+	m.accept(PutConfig{Config: config("us", "eu", "ap")})
 	return m
 }
 
 // withSteeringLevel raises the feature level to the first that accepts latencies and loads.
-func (m *machine) steering() *machine { return m.level(policy.FeatureSteering) }
+func (m *testCluster) withSteeringLevel() *testCluster { return m.withLevel(policy.FeatureSteering) }
 
 // withLevel raises the feature level of all members and of the cluster.
-func (m *machine) level(feature int) *machine {
+func (m *testCluster) withLevel(feature int) *testCluster {
 	m.t.Helper()
 	for _, v := range m.s.Members.All {
 		v.Feature = feature
-		m.ok(PutMember{v})
+		m.accept(PutMember{v})
 	}
-	m.ok(RaiseFeature{feature})
+	m.accept(RaiseFeature{feature})
 	return m
 }
 
 // objectIDs returns the numeric IDs of the state's objects.
-func ids(s *policy.State) map[string]uint32 {
+func objectIDs(s *policy.State) map[string]uint32 {
 	m := map[string]uint32{}
 	for k, v := range s.IDs.All {
 		m[k] = v

@@ -33,8 +33,8 @@ type Measurement struct {
 	Samples int     `json:"samples,omitempty"` // default 1
 }
 
-func (b PutLatency) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutLatency) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	var p policy.Problems
@@ -57,7 +57,7 @@ func (b PutLatency) apply(d *making) error {
 		key := subject.String()
 		gone := m.Region == "" && m.Ms == 0 && m.Samples == 0
 		if !gone {
-			d.checkMeasurement(&p, at, m)
+			tx.checkMeasurement(&p, at, m)
 		}
 		if err != nil || len(p) > before {
 			continue
@@ -68,28 +68,28 @@ func (b PutLatency) apply(d *making) error {
 		}
 		seen[place{key, m.Region}] = i
 		if gone {
-			d.Latencies.Delete(key)
+			tx.Latencies.Delete(key)
 			continue
 		}
-		l, _ := d.Latencies.Get(key)
+		l, _ := tx.Latencies.Get(key)
 		l.Subject = key
-		l = l.With(policy.RTT{Region: m.Region, Ms: m.Ms, At: d.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge})
+		l = l.With(policy.RTT{Region: m.Region, Ms: m.Ms, At: tx.Clock, Samples: max(1, m.Samples), MaxAge: b.MaxAge})
 		if len(l.Regions) > policy.MaxLatencyRegions {
 			p.Add(at, "%s would have %d regions; the limit is %d", key, len(l.Regions), policy.MaxLatencyRegions)
 			continue
 		}
-		d.Latencies.Set(key, l)
+		tx.Latencies.Set(key, l)
 	}
-	if n := d.Latencies.Len(); n > policy.MaxLatencies && n > d.base.Latencies.Len() {
+	if n := tx.Latencies.Len(); n > policy.MaxLatencies && n > tx.base.Latencies.Len() {
 		p.Add("/measurements", "there would be latencies for %d client groups, but the limit is %d; measure wider networks, or delete some", n, policy.MaxLatencies)
 	}
-	d.outcome.Revision = d.Revision
+	tx.outcome.Revision = tx.Revision
 	return p.Err("the latencies are not valid; nothing was changed")
 }
 
-func (d *making) checkMeasurement(p *policy.Problems, at string, m Measurement) {
-	if !d.Regions.Has(m.Region) {
-		p.Add(at+"/region", "%s", NoRegion(d.State, m.Region))
+func (tx *txn) checkMeasurement(p *policy.Problems, at string, m Measurement) {
+	if !tx.Regions.Has(m.Region) {
+		p.Add(at+"/region", "%s", NoRegion(tx.State, m.Region))
 	}
 	if err := policy.Measurable(m.Ms); err != nil {
 		p.Add(at+"/ms", "%v", err)
@@ -127,8 +127,8 @@ type TargetLoad struct {
 	MaxAge policy.Duration `json:"maxAge,omitempty"` // default policy.DefaultLoadAge
 }
 
-func (b PutLoad) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutLoad) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	var p policy.Problems
@@ -137,7 +137,7 @@ func (b PutLoad) apply(d *making) error {
 	for i, l := range b.Loads {
 		at := fmt.Sprintf("/loads/%d", i)
 		before := len(p)
-		target, err := d.loadable(l.Target)
+		target, err := tx.loadTarget(l.Target)
 		if err != nil {
 			p.Add(at+"/target", "%v", err)
 		} else if j, ok := seen[target]; ok {
@@ -156,18 +156,18 @@ func (b PutLoad) apply(d *making) error {
 			continue
 		}
 		seen[target] = i
-		d.Loads.Set(target, policy.Load{Target: target, Value: *l.Value, At: d.Clock, MaxAge: l.MaxAge})
+		tx.Loads.Set(target, policy.Load{Target: target, Value: *l.Value, At: tx.Clock, MaxAge: l.MaxAge})
 	}
-	if n := d.Loads.Len(); n > policy.MaxLoads && n > d.base.Loads.Len() {
+	if n := tx.Loads.Len(); n > policy.MaxLoads && n > tx.base.Loads.Len() {
 		p.Add("/loads", "there would be loads of %d targets; the limit is %d", n, policy.MaxLoads)
 	}
-	d.outcome.Revision = d.Revision
+	tx.outcome.Revision = tx.Revision
 	return p.Err("the loads are not valid; nothing was changed")
 }
 
 // loadTarget returns the canonical ID of a load's target, or an error if the target does not exist. Every configuration
 // object has a numeric ID, so it looks there.
-func (d *making) loadable(id string) (string, error) {
+func (tx *txn) loadTarget(id string) (string, error) {
 	if err := policy.Loadable(id); err != nil {
 		return "", err
 	}
@@ -176,7 +176,7 @@ func (d *making) loadable(id string) (string, error) {
 			id = "service/" + n.String()
 		}
 	}
-	if !d.IDs.Has(id) {
+	if !tx.IDs.Has(id) {
 		kind, _, _ := strings.Cut(id, "/")
 		return "", message.Errorf("there is no %s; list them with meridian get %ss", id, strings.Replace(kind, "endpoint", "pool", 1))
 	}
@@ -194,9 +194,9 @@ func checkCount(p *policy.Problems, at string, n int) {
 }
 
 // checkAge validates that a maximum age is between policy.MinMeasuredAge and limit.
-func checkAge(p *policy.Problems, at string, age, most policy.Duration) {
-	if age < policy.MinMeasuredAge || age > most {
-		p.Add(at, "a maximum age must be between %v and %v, not %v", policy.MinMeasuredAge, most, age)
+func checkAge(p *policy.Problems, at string, age, limit policy.Duration) {
+	if age < policy.MinMeasuredAge || age > limit {
+		p.Add(at, "a maximum age must be between %v and %v, not %v", policy.MinMeasuredAge, limit, age)
 	}
 }
 
@@ -204,21 +204,21 @@ func checkAge(p *policy.Problems, at string, age, most policy.Duration) {
 // signals as stale. It deletes a bounded number, and leaves the rest to the next one.
 type ExpireMeasured struct{}
 
-func (b ExpireMeasured) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b ExpireMeasured) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	var old []string
-	for target, l := range d.Loads.All {
-		if l.Due() <= d.Clock {
+	for target, l := range tx.Loads.All {
+		if l.Due() <= tx.Clock {
 			old = append(old, target)
 		}
 	}
 	for _, target := range old { // there are never more than MaxLoads
-		d.Loads.Delete(target)
+		tx.Loads.Delete(target)
 	}
-	d.markStale()
-	d.keepRTTs(maxExpired, func(r policy.RTT) bool { return r.Due() > d.Clock })
+	tx.markStaleSignals()
+	tx.filterRTTs(maxExpired, func(r policy.RTT) bool { return r.Due() > tx.Clock })
 	return nil
 }
 
@@ -246,45 +246,45 @@ func Outdated(s *policy.State, now int64) bool {
 
 // filterRTTs deletes the round-trip times that keep rejects, from at most limit subjects. It deletes subjects that are
 // left without any.
-func (d *making) keepRTTs(most int, keep func(policy.RTT) bool) {
+func (tx *txn) filterRTTs(limit int, keep func(policy.RTT) bool) {
 	var touched []policy.Latency
-	for _, l := range d.Latencies.All {
+	for _, l := range tx.Latencies.All {
 		if !slices.ContainsFunc(l.Regions, func(r policy.RTT) bool { return !keep(r) }) {
 			continue
 		}
 		l.Regions = slices.DeleteFunc(slices.Clone(l.Regions), func(r policy.RTT) bool { return !keep(r) })
-		if touched = append(touched, l); len(touched) == most {
+		if touched = append(touched, l); len(touched) == limit {
 			break
 		}
 	}
 	for _, l := range touched {
 		if len(l.Regions) == 0 {
-			d.Latencies.Delete(l.Subject)
+			tx.Latencies.Delete(l.Subject)
 		} else {
-			d.Latencies.Set(l.Subject, l)
+			tx.Latencies.Set(l.Subject, l)
 		}
 	}
 }
 
 // dropOrphanMeasured deletes the latencies of regions, and the loads of targets, that are no longer configured. It
 // scans all subjects only if a region was deleted.
-func (d *making) dropOrphanMeasured(before *policy.State) {
+func (tx *txn) dropOrphanMeasured(before *policy.State) {
 	var gone []string
-	for target := range d.Loads.All {
-		if !d.IDs.Has(target) {
+	for target := range tx.Loads.All {
+		if !tx.IDs.Has(target) {
 			gone = append(gone, target)
 		}
 	}
 	for _, target := range gone {
-		d.Loads.Delete(target)
+		tx.Loads.Delete(target)
 	}
 	gone = nil
 	for name := range before.Regions.All {
-		if !d.Regions.Has(name) {
+		if !tx.Regions.Has(name) {
 			gone = append(gone, name)
 		}
 	}
 	if len(gone) > 0 {
-		d.keepRTTs(policy.MaxLatencies, func(r policy.RTT) bool { return !slices.Contains(gone, r.Region) })
+		tx.filterRTTs(policy.MaxLatencies, func(r policy.RTT) bool { return !slices.Contains(gone, r.Region) })
 	}
 }

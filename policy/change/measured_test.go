@@ -13,14 +13,14 @@ import (
 )
 
 // steeringCluster returns a cluster that accepts latencies and loads.
-func measured(t fataler) *machine { return started(t).steering() }
+func steeringCluster(t testingT) *testCluster { return startCluster(t).withSteeringLevel() }
 
 func latency(m ...Measurement) PutLatency { return PutLatency{Measurements: m} }
 
 func load(target string, value float64) TargetLoad { return TargetLoad{Target: target, Value: &value} }
 
 // checkPointers fails the test unless a rejection's problems have exactly these pointers.
-func pointers(t *testing.T, o policy.Outcome, want ...string) {
+func checkPointers(t *testing.T, o policy.Outcome, want ...string) {
 	t.Helper()
 	var got []string
 	for _, p := range o.Refused.Problems {
@@ -30,9 +30,9 @@ func pointers(t *testing.T, o policy.Outcome, want ...string) {
 }
 
 func TestPutLatency(t *testing.T) {
-	m := measured(t)
+	m := steeringCluster(t)
 	revision, config := m.s.Revision, m.s.ConfigRevision
-	at := func(s int64, b Body) policy.Outcome { return m.accepted(Change{Clock: s * 1e9, Body: b}) }
+	at := func(s int64, b Body) policy.Outcome { return m.acceptChange(Change{Clock: s * 1e9, Body: b}) }
 	at(100, latency(Measurement{"192.0.2.9/24", "us", 12.5, 0}, Measurement{"192.0.2.0/24", "ap", 200, 0}, Measurement{"country/de", "eu", 0.5, 40}))
 	at(200, PutLatency{[]Measurement{{"192.0.2.0/24", "us", 13, 3}, {"192.0.2.0/24", "eu", 90, 0}}, policy.Duration(time.Hour)})
 	l, ok := m.s.Latencies.Get("192.0.2.0/24")
@@ -54,9 +54,9 @@ func TestPutLatency(t *testing.T) {
 
 // All problems are reported at once, each with its pointer, and the valid items of the change are not applied.
 func TestPutLatencyRefused(t *testing.T) {
-	m := measured(t)
-	m.ok(latency(Measurement{"asn/9", "us", 5, 0}))
-	o := m.refuse(policy.Invalid, `there is no region "mars"; there are ap, eu, us`, PutLatency{[]Measurement{
+	m := steeringCluster(t)
+	m.accept(latency(Measurement{"asn/9", "us", 5, 0}))
+	o := m.reject(policy.Invalid, `there is no region "mars"; there are ap, eu, us`, PutLatency{[]Measurement{
 		{"asn/1", "us", 1, 0},
 		{"nowhere", "mars", -1, -1},
 		{"asn/1", "mars", 60_001, MaxSamples + 1},
@@ -64,19 +64,19 @@ func TestPutLatencyRefused(t *testing.T) {
 		{"asn/0", "", 0, 0},
 		{"asn/1", "", 5, 0},
 	}, policy.Duration(time.Millisecond)})
-	pointers(t, o, "/maxAge", "/measurements/1", "/measurements/1/region", "/measurements/1/ms", "/measurements/1/samples",
+	checkPointers(t, o, "/maxAge", "/measurements/1", "/measurements/1/region", "/measurements/1/ms", "/measurements/1/samples",
 		"/measurements/2/region", "/measurements/2/ms", "/measurements/2/samples", "/measurements/3", "/measurements/4", "/measurements/5/region")
 	mustList(t, "the subjects", keys(m.s.Latencies), "asn/9")
-	m.refuse(policy.Invalid, "the list is empty", PutLatency{})
-	m.refuse(policy.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
-	m.refuse(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + policy.Duration(time.Second)})
-	m.ok(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxMs, MaxSamples}}, policy.MaxLatencyAge})
+	m.reject(policy.Invalid, "the list is empty", PutLatency{})
+	m.reject(policy.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
+	m.reject(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + policy.Duration(time.Second)})
+	m.accept(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxMs, MaxSamples}}, policy.MaxLatencyAge})
 }
 
 func TestPutLoad(t *testing.T) {
-	m := measured(t)
+	m := steeringCluster(t)
 	revision, config := m.s.Revision, m.s.ConfigRevision
-	m.accepted(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", of(0.1), policy.MaxLoadAge}}}})
+	m.acceptChange(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", ptr(0.1), policy.MaxLoadAge}}}})
 	mustList(t, "the targets", keys(m.s.Loads), "endpoint/us/a", "pool/us", "region/eu", "service/www.example.com")
 	l, _ := m.s.Loads.Get("pool/us")
 	mustEqual(t, "the load", l, policy.Load{Target: "pool/us", Value: 850, At: 5e9, MaxAge: policy.DefaultLoadAge})
@@ -85,11 +85,11 @@ func TestPutLoad(t *testing.T) {
 	m.s = roundTrip(t, m.s)
 
 	// A rejection keeps the old values, also of the valid targets.
-	o := m.refuse(policy.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
+	o := m.reject(policy.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
 		load("pool/us", 900), load("pool/mars", -1), load("endpoint/us/z", 1), load("provider/aws", 1), load("service/static.example.com", 1),
-		{"pool/eu", nil, 1}, {"pool/eu", of(2e15), policy.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
+		{"pool/eu", nil, 1}, {"pool/eu", ptr(2e15), policy.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
 	}})
-	pointers(t, o, "/loads/1/target", "/loads/1/value", "/loads/2/target", "/loads/3/target", "/loads/4/target",
+	checkPointers(t, o, "/loads/1/target", "/loads/1/value", "/loads/2/target", "/loads/3/target", "/loads/4/target",
 		"/loads/5/value", "/loads/5/maxAge", "/loads/6/value", "/loads/6/maxAge", "/loads/7/target", "/loads/8/target", "/loads/9/target")
 	if l, _ := m.s.Loads.Get("pool/us"); l.Value != 850 {
 		t.Errorf("the load of pool/us is %v after a refusal", l.Value)
@@ -99,13 +99,13 @@ func TestPutLoad(t *testing.T) {
 			t.Errorf("a load of %v goes into the log", v)
 		}
 	}
-	m.refuse(policy.Invalid, "the list is empty", PutLoad{})
-	m.refuse(policy.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
+	m.reject(policy.Invalid, "the list is empty", PutLoad{})
+	m.reject(policy.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
 }
 
 // The tables are bounded, and new entries beyond the limit do not evict existing ones.
 func TestMeasuredBounds(t *testing.T) {
-	m := measured(t)
+	m := steeringCluster(t)
 	s := m.s.Clone()
 	for i := range policy.MaxLatencies {
 		key := fmt.Sprintf("asn/%d", i+1)
@@ -116,32 +116,32 @@ func TestMeasuredBounds(t *testing.T) {
 		s.Loads.Set(key, policy.Load{Target: key})
 	}
 	m.s = s
-	m.refuse(policy.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
-	m.refuse(policy.Invalid, "loads of 10001 targets; the limit is 10000", PutLoad{[]TargetLoad{load("pool/us", 1)}})
-	m.ok(latency(Measurement{"asn/1", "eu", 1, 0}))
-	m.ok(latency(Measurement{Subject: "asn/1"}, Measurement{"country/DE", "us", 1, 0}))
+	m.reject(policy.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
+	m.reject(policy.Invalid, "loads of 10001 targets; the limit is 10000", PutLoad{[]TargetLoad{load("pool/us", 1)}})
+	m.accept(latency(Measurement{"asn/1", "eu", 1, 0}))
+	m.accept(latency(Measurement{Subject: "asn/1"}, Measurement{"country/DE", "us", 1, 0}))
 
-	m = measured(t)
+	m = steeringCluster(t)
 	c := config("us")
 	for i := range policy.MaxLatencyRegions {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	many := latency()
 	for _, r := range c.Regions {
 		many.Measurements = append(many.Measurements, Measurement{"asn/1", r.Name, 1, 0})
 	}
-	pointers(t, m.refuse(policy.Invalid, "asn/1 would have 65 regions; the limit is 64", many), "/measurements/64")
-	m.ok(latency(many.Measurements[:64]...))
+	checkPointers(t, m.reject(policy.Invalid, "asn/1 would have 65 regions; the limit is 64", many), "/measurements/64")
+	m.accept(latency(many.Measurements[:64]...))
 }
 
 func TestExpireMeasured(t *testing.T) {
-	m := measured(t)
-	at := func(s int64, b Body) policy.Outcome { return m.accepted(Change{Clock: s * 1e9, Body: b}) }
+	m := steeringCluster(t)
+	at := func(s int64, b Body) policy.Outcome { return m.acceptChange(Change{Clock: s * 1e9, Body: b}) }
 	day := int64(24 * 3600)
 	at(100, latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/2", "us", 1, 0}))
 	at(100, PutLatency{[]Measurement{{"asn/1", "eu", 1, 0}}, policy.Duration(time.Second)})
-	at(100, PutLoad{[]TargetLoad{load("pool/us", 1), {"pool/eu", of(1.0), policy.Duration(2 * time.Second)}}})
+	at(100, PutLoad{[]TargetLoad{load("pool/us", 1), {"pool/eu", ptr(1.0), policy.Duration(2 * time.Second)}}})
 	mustEqual(t, "what is outdated at once", Outdated(m.s, 100e9), false)
 	at(100, ExpireMeasured{})
 	mustEqual(t, "the loads", m.s.Loads.Len(), 2)
@@ -169,7 +169,7 @@ func TestExpireMeasured(t *testing.T) {
 
 // One change deletes a bounded number of subjects, and the next continues.
 func TestExpireMeasuredInParts(t *testing.T) {
-	m := measured(t)
+	m := steeringCluster(t)
 	s := m.s.Clone()
 	for i := range maxExpired + 5 {
 		key := fmt.Sprintf("asn/%d", i+1)
@@ -177,21 +177,21 @@ func TestExpireMeasuredInParts(t *testing.T) {
 	}
 	m.s = s
 	now := int64(policy.DefaultLatencyAge)
-	m.accepted(Change{Clock: now, Body: ExpireMeasured{}})
+	m.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
 	mustEqual(t, "what is left for the next", m.s.Latencies.Len(), 5)
-	m.accepted(Change{Clock: now, Body: ExpireMeasured{}})
+	m.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
 	mustEqual(t, "what is left", m.s.Latencies.Len(), 0)
 }
 
 // Deleting a region, pool or endpoint also deletes its measurements.
-func TestMeasuredGoesWithItsTarget(t *testing.T) {
-	m := measured(t)
-	m.ok(latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/1", "ap", 1, 0}, Measurement{"asn/2", "ap", 1, 0}))
-	m.ok(PutLoad{[]TargetLoad{load("region/ap", 1), load("pool/ap", 1), load("endpoint/ap/a", 1), load("endpoint/us/b", 1), load("pool/us", 1), load("service/www.example.com", 1)}})
+func TestMeasurementsAreDeletedWithTarget(t *testing.T) {
+	m := steeringCluster(t)
+	m.accept(latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/1", "ap", 1, 0}, Measurement{"asn/2", "ap", 1, 0}))
+	m.accept(PutLoad{[]TargetLoad{load("region/ap", 1), load("pool/ap", 1), load("endpoint/ap/a", 1), load("endpoint/us/b", 1), load("pool/us", 1), load("service/www.example.com", 1)}})
 	c := config("us", "eu")
 	c.Pools[0].Endpoints = c.Pools[0].Endpoints[:1]
 	c.Services[0].Name = name("app.example.com")
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	mustList(t, "the targets", keys(m.s.Loads), "pool/us")
 	mustList(t, "the subjects", keys(m.s.Latencies), "asn/1")
 	l, _ := m.s.Latencies.Get("asn/1")
@@ -203,14 +203,14 @@ func TestMeasuredGoesWithItsTarget(t *testing.T) {
 // Measurements are rejected until every node supports them.
 func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 	for _, b := range []Body{latency(Measurement{"asn/1", "us", 1, 0}), PutLoad{[]TargetLoad{load("pool/us", 1)}}, ExpireMeasured{}} {
-		m := started(t)
-		m.refuse(policy.Conflict, KindOf(b)+" needs feature level 3 on every node, and node ns1 is at 1: upgrade it", b)
+		m := startCluster(t)
+		m.reject(policy.Conflict, KindOf(b)+" needs feature level 3 on every node, and node ns1 is at 1: upgrade it", b)
 		v, _ := m.s.Members.Get("m1")
 		v.Feature = policy.FeatureSteering
-		m.ok(PutMember{v})
-		m.refuse(policy.Conflict, "the leader raises it within seconds", b)
-		m.ok(RaiseFeature{policy.FeatureSteering})
-		m.ok(b)
+		m.accept(PutMember{v})
+		m.reject(policy.Conflict, "the leader raises it within seconds", b)
+		m.accept(RaiseFeature{policy.FeatureSteering})
+		m.accept(b)
 	}
 	if err := Admit(policy.NewState(), PutSecret{}); err != nil {
 		t.Errorf("what needs no level is refused: %v", err)
@@ -219,7 +219,7 @@ func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 
 // Measurements for different keys give the same state in any order and in any number of changes.
 func TestMeasuredOrder(t *testing.T) {
-	start := measured(t)
+	start := steeringCluster(t)
 	rapid.Check(t, func(t *rapid.T) {
 		var all []Measurement
 		var loads []TargetLoad
@@ -232,9 +232,9 @@ func TestMeasuredOrder(t *testing.T) {
 			loads = append(loads, load(target, float64(i)))
 		}
 		hash := func(perm []Measurement, loads []TargetLoad, cut int) uint64 {
-			m := &machine{t: t, s: start.s, index: start.index}
+			m := &testCluster{t: t, s: start.s, index: start.index}
 			for _, b := range []Body{latency(perm[:cut]...), PutLoad{loads}, latency(perm[cut:]...), ExpireMeasured{}} {
-				m.ok(b)
+				m.accept(b)
 			}
 			return m.s.Hash()
 		}

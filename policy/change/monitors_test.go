@@ -7,27 +7,27 @@ import (
 )
 
 // Newer kinds of monitor need their feature level. Their secrets must exist and cannot be deleted.
-func TestLaterMonitors(t *testing.T) {
-	m := started(t)
+func TestNewerMonitorKindsNeedLevelAndSecrets(t *testing.T) {
+	m := startCluster(t)
 	c := policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "m", Password: &policy.SecretRef{Secret: "db"}}}}}
 	put := PutConfig{Config: c, Merge: true}
 	for _, v := range m.s.Members.All {
 		v.Feature = policy.FeatureHealth - 1
-		m.ok(PutMember{v})
+		m.accept(PutMember{v})
 	}
 	if err := Admit(m.s, put); policy.KindOf(err) != policy.Conflict {
 		t.Errorf("below the level: %v", err)
 	}
 	for _, v := range m.s.Members.All {
 		v.Feature = policy.FeatureHealth
-		m.ok(PutMember{v})
+		m.accept(PutMember{v})
 	}
-	m.ok(RaiseFeature{policy.FeatureHealth})
+	m.accept(RaiseFeature{policy.FeatureHealth})
 	if err := Admit(m.s, put); err != nil {
 		t.Error(err)
 	}
-	m.refuse(policy.Invalid, `/monitors/0/postgres/password/secret: there is no secret "db"`, put)
-	m.ok(PutSecret{policy.Secret{Name: "db", Sealed: []byte{1}}})
-	m.ok(put)
-	m.refuse(policy.Conflict, `monitor "db" uses the secret "db"`, DeleteSecret{Name: "db"})
+	m.reject(policy.Invalid, `/monitors/0/postgres/password/secret: there is no secret "db"`, put)
+	m.accept(PutSecret{policy.Secret{Name: "db", Sealed: []byte{1}}})
+	m.accept(put)
+	m.reject(policy.Conflict, `monitor "db" uses the secret "db"`, DeleteSecret{Name: "db"})
 }

@@ -13,35 +13,35 @@ type PutNotified struct {
 	Upto map[string]uint64 `json:"upto"`
 }
 
-func (b PutNotified) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutNotified) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	if len(b.Upto) > policy.MaxReceivers {
 		return policy.Errorf(policy.Invalid, "%d receivers; the limit is %d", len(b.Upto), policy.MaxReceivers)
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Upto)) {
-		if was, _ := d.Notified.Get(name); d.Receivers.Has(name) && b.Upto[name] > was {
-			d.Notified.Set(name, b.Upto[name])
+		if was, _ := tx.Notified.Get(name); tx.Receivers.Has(name) && b.Upto[name] > was {
+			tx.Notified.Set(name, b.Upto[name])
 		}
 	}
-	d.outcome.Revision = d.Revision
+	tx.outcome.Revision = tx.Revision
 	return nil
 }
 
 // dropOrphanNotified deletes the notification progress and the incidents of deleted receivers.
-func (d *making) dropOrphanNotified() {
+func (tx *txn) dropOrphanNotified() {
 	gone := map[string]bool{}
-	for name := range d.Notified.All {
-		gone[name] = !d.Receivers.Has(name)
+	for name := range tx.Notified.All {
+		gone[name] = !tx.Receivers.Has(name)
 	}
-	for name := range d.Incidents.All {
-		gone[name] = !d.Receivers.Has(name)
+	for name := range tx.Incidents.All {
+		gone[name] = !tx.Receivers.Has(name)
 	}
-	for name, is := range gone {
-		if is {
-			d.Notified.Delete(name)
-			d.Incidents.Delete(name)
+	for name, deleted := range gone {
+		if deleted {
+			tx.Notified.Delete(name)
+			tx.Incidents.Delete(name)
 		}
 	}
 }

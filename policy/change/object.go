@@ -26,7 +26,7 @@ type DeleteObject struct {
 }
 
 // soleObject returns the kind and name of the only object in c, or an error if c does not hold exactly one.
-func only(c *policy.Config) (kind policy.ObjectKind, name string, err error) {
+func soleObject(c *policy.Config) (kind policy.ObjectKind, name string, err error) {
 	n := 0
 	for _, k := range policy.ObjectKinds {
 		for found := range k.In(c) {
@@ -49,37 +49,37 @@ func (b PutObject) level() int {
 	return policy.FeatureReview
 }
 
-func (b PutObject) apply(d *making) error {
-	kind, name, err := only(&b.Config)
+func (b PutObject) apply(tx *txn) error {
+	kind, name, err := soleObject(&b.Config)
 	if err != nil {
 		return err
 	}
-	_, rev, _ := kind.Get(d.base, name)
-	if err := d.match(kind.Name+" "+strconv.Quote(name), rev); err != nil {
+	_, rev, _ := kind.Get(tx.base, name)
+	if err := tx.checkIfMatch(kind.Name+" "+strconv.Quote(name), rev); err != nil {
 		return err
 	}
-	before := d.Clone()
-	changed, err := d.put(kind, &b.Config, true, b.Force)
+	before := tx.Clone()
+	changed, err := tx.putObjects(kind, &b.Config, true, b.Force)
 	if err != nil {
 		return err
 	}
-	if err := d.configured(before, changed, b.Force); err != nil {
-		return d.about(kind, name, err)
+	if err := tx.finishConfig(before, changed, b.Force); err != nil {
+		return tx.relativizeProblems(kind, name, err)
 	}
 	if changed == 0 {
-		d.outcome.Revision = rev
+		tx.outcome.Revision = rev
 	}
 	return nil
 }
 
 // relativizeProblems rewrites a rejection's pointers, which are relative to the whole configuration, to be relative to
 // one object. A problem in another object gets that object's name in its text instead.
-func (d *making) about(kind policy.ObjectKind, name string, err error) error {
+func (tx *txn) relativizeProblems(kind policy.ObjectKind, name string, err error) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	c := d.Config()
+	c := tx.Config()
 	own := fmt.Sprintf("/%s/%d", kind.List, slices.Index(kind.Names(c), name))
 	moved := *refusal
 	moved.Problems = slices.Clone(refusal.Problems)
@@ -89,66 +89,66 @@ func (d *making) about(kind policy.ObjectKind, name string, err error) error {
 		case ok && (rest == "" || rest[0] == '/'):
 			p.Pointer = rest
 		case p.Pointer != "":
-			*p = p.WithText(message.Sprintf("%s: %s", describe(c, p.Pointer), p.Text()))
+			*p = p.WithText(message.Sprintf("%s: %s", objectAt(c, p.Pointer), p.Text()))
 			p.Pointer = ""
 		}
 	}
 	return &moved
 }
 
-func (b DeleteObject) apply(d *making) error {
+func (b DeleteObject) apply(tx *txn) error {
 	id, name, _ := strings.Cut(b.Object, "/")
 	kind, ok := policy.KindOfObject(id)
 	if !ok || name == "" {
 		return policy.Errorf(policy.Invalid, "%q is not a configuration object; use KIND/NAME, such as pool/web-eu", b.Object)
 	}
-	_, rev, _ := kind.Get(d.base, name)
-	if err := d.match(kind.Name+" "+strconv.Quote(name), rev); err != nil {
+	_, rev, _ := kind.Get(tx.base, name)
+	if err := tx.checkIfMatch(kind.Name+" "+strconv.Quote(name), rev); err != nil {
 		return err
 	}
-	if _, _, ok := kind.Get(d.State, name); !ok {
+	if _, _, ok := kind.Get(tx.State, name); !ok {
 		return policy.Errorf(policy.NotFound, "there is no %s %q", kind.Name, name)
 	}
-	before := d.Clone()
-	kind.Delete(d.State, name)
-	d.IDs.Delete(b.Object)
-	if err := d.configured(before, 1, b.Force); err != nil {
-		return d.referred(b.Object, err)
+	before := tx.Clone()
+	kind.Delete(tx.State, name)
+	tx.IDs.Delete(b.Object)
+	if err := tx.finishConfig(before, 1, b.Force); err != nil {
+		return tx.inUseError(b.Object, err)
 	}
 	return nil
 }
 
 // inUseError turns the validation error after deleting an object into a list of the objects that refer to it. The
 // configuration was valid before, so every problem is such a reference.
-func (d *making) referred(object string, err error) error {
+func (tx *txn) inUseError(object string, err error) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) || refusal.Kind != policy.Invalid || len(refusal.Problems) == 0 {
 		return err
 	}
-	c := d.Config()
+	c := tx.Config()
 	problems, incomplete := refusal.Problems, policy.Problems(refusal.Problems).Incomplete()
 	if incomplete {
 		problems = problems[:len(problems)-1]
 	}
 	var by []string
 	for _, p := range problems {
-		if who := describe(c, p.Pointer); !slices.Contains(by, who) {
-			by = append(by, who)
+		if user := objectAt(c, p.Pointer); !slices.Contains(by, user) {
+			by = append(by, user)
 		}
 	}
-	const most = 10
-	text := strings.Join(by[:min(len(by), most)], ", ")
+	const maxUsers = 10
+	text := strings.Join(by[:min(len(by), maxUsers)], ", ")
 	if incomplete {
 		text += " and possibly others"
-	} else if len(by) > most {
-		text += fmt.Sprintf(" and %d more", len(by)-most)
+	} else if len(by) > maxUsers {
+		text += fmt.Sprintf(" and %d more", len(by)-maxUsers)
 	}
 	return policy.Errorf(policy.Conflict, "%s is in use by %s; remove those references first", object, text)
 }
 
 // objectAt returns the ID of the object that a JSON pointer into c lies in, such as "pool/web-eu" for
 // "/pools/3/region". If there is none, it returns the pointer.
-func describe(c *policy.Config, pointer string) string {
+func objectAt(c *policy.Config, pointer string) string {
 	parts := strings.SplitN(pointer, "/", 4)
 	for _, k := range policy.ObjectKinds {
 		if len(parts) < 3 || parts[1] != k.List {

@@ -6,13 +6,13 @@ import "github.com/meridian-gtm/meridian/policy"
 // only whole documents, and cannot be extended because its rejections are part of the state.
 func objectLevel(s *policy.State, b Body) (level int) {
 	var draft policy.Draft
-	switch b := plain(b).(type) {
+	switch b := bodyValue(b).(type) {
 	case PutConfig:
 		return b.Config.Feature()
 	case PutObject:
 		return b.Config.Feature()
 	case PutControl:
-		return b.feature()
+		return b.requiredLevel()
 	case Batch:
 		for _, part := range b.Parts {
 			level = max(level, objectLevel(s, part.Body))

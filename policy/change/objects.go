@@ -10,7 +10,7 @@ import (
 )
 
 // auditTable gives the audit log and rollbacks uniform access to one table of the state.
-type objects struct {
+type auditTable struct {
 	prefix string // of its objects' IDs
 	// touched lists the keys that may differ between two states.
 	touched func(was, is *policy.State) []string
@@ -23,43 +23,43 @@ type objects struct {
 
 // auditTables lists all audited tables, in the order in which their edits appear in an entry. TestEveryTableIsAudited
 // requires each table of the state to be here or explicitly exempt.
-var objectTables = slices.Concat(documentTables, otherTables)
+var auditTables = slices.Concat(configTables, nonConfigTables)
 
 // configTables are the audited tables of the configuration document.
-var documentTables = func() (list []objects) {
+var configTables = func() (list []auditTable) {
 	for _, k := range policy.ObjectKinds {
-		list = append(list, ofDocument(k))
+		list = append(list, configTable(k))
 	}
 	return list
 }()
 
 // nonConfigTables are the audited tables outside the configuration document.
-var otherTables = []objects{
-	rows("control/", func(s *policy.State) *policy.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c.Decision() }),
-	rows("member/", func(s *policy.State) *policy.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
-	rows("signal/", func(s *policy.State) *policy.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
-	rows("switch/", func(s *policy.State) *policy.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
-	signings,
-	rows("token/", func(s *policy.State) *policy.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any { t.Hash = nil; return t }),
-	tsigObjects,
-	rows("draft/", func(s *policy.State) *policy.Tree[policy.Draft] { return s.Drafts }, func(v policy.Draft) any {
+var nonConfigTables = []auditTable{
+	treeTable("control/", func(s *policy.State) *policy.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c.Decision() }),
+	treeTable("member/", func(s *policy.State) *policy.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
+	treeTable("signal/", func(s *policy.State) *policy.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
+	treeTable("switch/", func(s *policy.State) *policy.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
+	signingTable,
+	treeTable("token/", func(s *policy.State) *policy.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any { t.Hash = nil; return t }),
+	tsigTable,
+	treeTable("draft/", func(s *policy.State) *policy.Tree[policy.Draft] { return s.Drafts }, func(v policy.Draft) any {
 		return struct { // only a checksum of the draft's change, which is audited when published
 			policy.Draft
 			Body string `json:"body,omitempty"`
 		}{v.Decision(), policy.AuditSum(v.Body)}
 	}),
-	rows("user/", func(s *policy.State) *policy.Tree[policy.User] { return s.Users }, func(u policy.User) any { u.Password = nil; return u }),
-	rows("session/", func(s *policy.State) *policy.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
-	rows("drill/", func(s *policy.State) *policy.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
-		return drillShown{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why}
+	treeTable("user/", func(s *policy.State) *policy.Tree[policy.User] { return s.Users }, func(u policy.User) any { u.Password = nil; return u }),
+	treeTable("session/", func(s *policy.State) *policy.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
+	treeTable("drill/", func(s *policy.State) *policy.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
+		return auditedDrill{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why}
 	}),
-	rows("secret/", func(s *policy.State) *policy.Tree[policy.Secret] { return s.Secrets }, auditedSecret),
-	oidcObject,
+	treeTable("secret/", func(s *policy.State) *policy.Tree[policy.Secret] { return s.Secrets }, auditedSecret),
+	oidcTable,
 }
 
 // configTable returns the auditTable for one kind of configuration object.
-func ofDocument(k policy.ObjectKind) objects {
-	return objects{
+func configTable(k policy.ObjectKind) auditTable {
+	return auditTable{
 		prefix:  k.ID + "/",
 		touched: k.Touched,
 		value:   k.JSON,
@@ -81,8 +81,8 @@ func ofDocument(k policy.ObjectKind) objects {
 
 // treeTable returns a read-only auditTable for a tree of the state. redact returns the form of a row that the audit log
 // may show.
-func rows[T any](prefix string, tree func(*policy.State) *policy.Tree[T], shown func(T) any) objects {
-	return objects{
+func treeTable[T any](prefix string, tree func(*policy.State) *policy.Tree[T], redact func(T) any) auditTable {
+	return auditTable{
 		prefix:  prefix,
 		touched: func(was, is *policy.State) []string { return tree(is).Touched(tree(was)) },
 		value: func(s *policy.State, key string) json.RawMessage {
@@ -90,14 +90,14 @@ func rows[T any](prefix string, tree func(*policy.State) *policy.Tree[T], shown 
 			if !ok {
 				return nil
 			}
-			return raw(shown(v))
+			return mustJSON(redact(v))
 		},
 		count: func(s *policy.State) int { return tree(s).Len() },
 	}
 }
 
 // mustJSON returns the JSON encoding of v. It panics on failure, which is impossible for a value in the state.
-func raw(v any) json.RawMessage {
+func mustJSON(v any) json.RawMessage {
 	b, err := json.Marshal(v)
 	if err != nil {
 		panic("change: a noun that cannot be encoded: " + err.Error())
@@ -106,7 +106,7 @@ func raw(v any) json.RawMessage {
 }
 
 // auditedRRset is an RRset as the audit log stores it.
-type rrset struct {
+type auditedRRset struct {
 	TTL  uint32   `json:"ttl"`
 	Data [][]byte `json:"data"`
 }
@@ -116,7 +116,7 @@ func rrsetValue(set *policy.RRset) json.RawMessage {
 	if set == nil {
 		return nil
 	}
-	return raw(rrset{set.TTL, set.Data})
+	return mustJSON(auditedRRset{set.TTL, set.Data})
 }
 
 // rrsetID returns the audit log's ID for an RRset, such as "rrset/www.example.com/1".
@@ -145,7 +145,7 @@ func ParseRRsetValue(typ uint16, value json.RawMessage) (policy.RRset, error) {
 	if value == nil {
 		return set, nil
 	}
-	var v rrset
+	var v auditedRRset
 	err := json.Unmarshal(value, &v)
 	set.TTL, set.Data = v.TTL, v.Data
 	return set, err

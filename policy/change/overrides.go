@@ -11,21 +11,21 @@ import (
 // checkRecordOverrides rejects records that change the answers of a service outside the caller's scopes, and otherwise
 // warns of them. Dynamic updates have no scopes and get no warnings, so they may never change the records that hide a
 // service.
-func (d *making) checkOverrides(before *policy.State) error {
-	if d.Feature < policy.FeatureGrants || d.fetches {
+func (tx *txn) checkRecordOverrides(before *policy.State) error {
+	if tx.Feature < policy.FeatureGrants || tx.isTransfer {
 		return nil
 	}
-	list := impact.Overrides(before, d.State)
-	update := len(list) > 0 && KindOf(*d.staged) == "zone.update"
+	list := impact.Overrides(before, tx.State)
+	update := len(list) > 0 && KindOf(*tx.effectiveBody) == "zone.update"
 	for _, o := range list {
 		switch scope := "service/" + o.Name.String(); {
 		case update && o.Cut():
-			return denied.errorf("NS and DNAME records at %s decide whether service %s answers; change them through the API", o.At, o.Service)
-		case !d.change.Scopes.Allow(before, scope):
+			return refused.errorf("NS and DNAME records at %s decide whether service %s answers; change them through the API", o.At, o.Service)
+		case !tx.change.Scopes.Allow(before, scope):
 			return policy.Errorf(policy.Forbidden, "this needs the scope %s, because after it %s; ask an admin to grant it or to make the change", scope, o)
 		}
 	}
-	d.outcome.Warnings = append(d.outcome.Warnings, overrideWarnings(before, d.State, list)...)
+	tx.outcome.Warnings = append(tx.outcome.Warnings, overrideWarnings(before, tx.State, list)...)
 	return nil
 }
 
@@ -49,7 +49,7 @@ func overrideWarnings(before, after *policy.State, list []impact.Override) []str
 		}
 	}
 	warnings := impact.Warnings(list)
-	steered := (&making{State: after, base: before}).steeredZones()
+	steered := (&txn{State: after, base: before}).steeredNameLookup()
 	for _, key := range after.Fetched.Touched(before.Fetched) {
 		zone := policy.NameOfKey(key)
 		if before.Fetched.Has(key) || !after.Fetched.Has(key) || after.IsCatalog(zone) || before.ZoneFor(zone) == nil {

@@ -10,24 +10,24 @@ import (
 )
 
 // databaseCluster returns a cluster with a pool of three database servers in three regions. The first is the primary.
-func cluster(t *testing.T, onDrain string) *machine {
-	m := started(t).level(policy.FeatureRoles)
+func databaseCluster(t *testing.T, onDrain string) *testCluster {
+	m := startCluster(t).withLevel(policy.FeatureRoles)
 	pool := policy.Pool{Name: "db", Monitor: "db", OnDrain: onDrain, Endpoints: []policy.Endpoint{
 		{Name: "a", Address: address(1), Region: "us"}, {Name: "b", Address: address(2), Region: "eu"}, {Name: "c", Address: address(3), Region: "ap"},
 	}}
 	if onDrain == policy.DrainSwitchover {
 		pool.Switchover = &policy.Switchover{Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote"}}
 	}
-	m.ok(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RoleObserve}}}}})
-	m.ok(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
-	m.ok(PutObject{Config: policy.Config{Services: []policy.Service{{Name: name("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "db", Role: policy.RolePrimary}}}}})
-	m.ok(RecordVerdicts{[]policy.Edge{seen("a", policy.RolePrimary, 1), seen("b", policy.RoleReplica, 1), seen("c", policy.RoleReplica, 1)}})
+	m.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RoleObserve}}}}})
+	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+	m.accept(PutObject{Config: policy.Config{Services: []policy.Service{{Name: name("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "db", Role: policy.RolePrimary}}}}})
+	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RolePrimary, 1), roleVerdict("b", policy.RoleReplica, 1), roleVerdict("c", policy.RoleReplica, 1)}})
 	return m
 }
 
 // stepPrimaries does the leader's due work on primaries, at the given time after the last change, and returns the
 // handover of pool db.
-func (m *machine) goesOn(t *testing.T, after time.Duration, call string) (h policy.Handover) {
+func (m *testCluster) stepPrimaries(t *testing.T, after time.Duration, call string) (h policy.Handover) {
 	t.Helper()
 	now := m.s.Clock + int64(after)
 	for range 5 {
@@ -36,37 +36,37 @@ func (m *machine) goesOn(t *testing.T, after time.Duration, call string) (h poli
 			h, _ = m.s.Handovers.Get("db")
 			return h
 		}
-		m.accepted(Change{Clock: now, Body: StepPrimaries{pools, call}})
+		m.acceptChange(Change{Clock: now, Body: StepPrimaries{pools, call}})
 	}
 	t.Fatalf("the leader never comes to an end: %v", m.s.Restless(now))
 	return h
 }
 
 func TestSwitchover(t *testing.T) {
-	m := cluster(t, policy.DrainSwitchover)
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
+	m := databaseCluster(t, policy.DrainSwitchover)
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
 	h, _ := m.s.Handovers.Get("db")
 	mustEqual(t, "the phase at once", h.Phase, policy.HandoverLowering)
-	h = m.goesOn(t, 30*time.Second, "two")
+	h = m.stepPrimaries(t, 30*time.Second, "two")
 	mustEqual(t, "within the TTL", h.Phase, policy.HandoverLowering)
-	h = m.goesOn(t, 31*time.Second, "three")
+	h = m.stepPrimaries(t, 31*time.Second, "three")
 	mustEqual(t, "then", h.Phase+" to "+h.To+" by "+h.Call, policy.HandoverSwitching+" to b by three")
-	h = m.goesOn(t, 10*time.Second, "four")
+	h = m.stepPrimaries(t, 10*time.Second, "four")
 	mustEqual(t, "who calls, when another leads", h.Call, "three")
-	m.ok(RecordVerdicts{[]policy.Edge{seen("a", policy.RoleReplica, 1), seen("b", policy.RolePrimary, 2)}})
-	m.goesOn(t, 0, "five")
+	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RoleReplica, 1), roleVerdict("b", policy.RolePrimary, 2)}})
+	m.stepPrimaries(t, 0, "five")
 	mustEqual(t, "handovers when another one is the primary", m.s.Handovers.Len(), 0)
 
-	m.refuse(policy.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
+	m.reject(policy.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
 }
 
 // Renaming a server or its pool does not send writers to a replica.
 func TestRenamedPrimary(t *testing.T) {
-	m := cluster(t, "")
+	m := databaseCluster(t, "")
 	o, _ := m.s.Pools.Get("db")
 	pool := o.Spec
 	pool.Endpoints = []policy.Endpoint{{Name: "pg3", Address: address(3), Region: "ap"}, {Name: "pg2", Address: address(2), Region: "eu"}, {Name: "pg1", Address: address(1), Region: "us"}}
-	m.ok(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
 	is, _ := m.s.Primaries.Get("db")
 	mustEqual(t, "the primary under another name", is.Endpoint, "pg1")
 
@@ -81,37 +81,37 @@ func TestRenamedPrimary(t *testing.T) {
 			doc.Services[i].Steer.Pool = "orders"
 		}
 	}
-	m.ok(PutConfig{Config: *doc})
+	m.accept(PutConfig{Config: *doc})
 	is, _ = m.s.Primaries.Get("orders")
 	mustEqual(t, "the primary of a pool with another name", is.Endpoint, "pg1")
 	mustEqual(t, "the primaries that are left", m.s.Primaries.Len(), 1)
 }
 
 func TestSwitchoverThatFails(t *testing.T) {
-	m := cluster(t, policy.DrainSwitchover)
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
-	m.goesOn(t, 0, "one")
-	m.goesOn(t, 31*time.Second, "one")
-	m.ok(FailSwitchover{"db", "another", "no matter"})
-	m.ok(FailSwitchover{"db", "one", "status 503"})
-	h := m.goesOn(t, time.Minute, "two")
+	m := databaseCluster(t, policy.DrainSwitchover)
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	m.stepPrimaries(t, 0, "one")
+	m.stepPrimaries(t, 31*time.Second, "one")
+	m.accept(FailSwitchover{"db", "another", "no matter"})
+	m.accept(FailSwitchover{"db", "one", "status 503"})
+	h := m.stepPrimaries(t, time.Minute, "two")
 	mustEqual(t, "what becomes of it", h.Phase+": "+h.Problem, "waiting: status 503")
-	h = m.goesOn(t, 5*time.Minute, "two")
+	h = m.stepPrimaries(t, 5*time.Minute, "two")
 	if !h.Told {
 		t.Error("nobody is told that it waits")
 	}
-	m.ok(DeleteControl{ID: h.Control})
+	m.accept(DeleteControl{ID: h.Control})
 	mustEqual(t, "handovers after the drain", m.s.Handovers.Len(), 0)
 }
 
 func TestDrainOfAPrimary(t *testing.T) {
-	m := cluster(t, policy.DrainRefuse)
-	m.refuse(policy.Unsafe, "a is the primary of pool db, which has onDrain: refuse", PutControl{Target: "region/us", Action: policy.Drain})
-	m.ok(PutControl{Target: "region/eu", Action: policy.Drain}) // a replica
+	m := databaseCluster(t, policy.DrainRefuse)
+	m.reject(policy.Unsafe, "a is the primary of pool db, which has onDrain: refuse", PutControl{Target: "region/us", Action: policy.Drain})
+	m.accept(PutControl{Target: "region/eu", Action: policy.Drain}) // a replica
 
-	m = cluster(t, "")
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
-	h := m.goesOn(t, 0, "one")
+	m = databaseCluster(t, "")
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	h := m.stepPrimaries(t, 0, "one")
 	mustEqual(t, "what becomes of it", h.Phase, policy.HandoverWaiting)
 	mustEqual(t, "what the operator is told", strings.Join(m.s.WritersStay(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
 	mustEqual(t, "what is said of another control", len(m.s.WritersStay("c0")), 0)
@@ -120,16 +120,16 @@ func TestDrainOfAPrimary(t *testing.T) {
 // Two primaries raise an alarm at once if nothing shows which is right, and otherwise only if the conflict lasts.
 func TestAlarmOfTwoPrimaries(t *testing.T) {
 	for term, want := range map[uint64]string{1: "at once", 2: "after 30 s"} {
-		m := cluster(t, "")
-		m.ok(RecordVerdicts{[]policy.Edge{seen("b", policy.RolePrimary, term)}})
+		m := databaseCluster(t, "")
+		m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", policy.RolePrimary, term)}})
 		is, _ := m.s.Primaries.Get("db")
 		got := "at once"
 		if !is.Alarmed {
-			m.goesOn(t, 29*time.Second, "one")
+			m.stepPrimaries(t, 29*time.Second, "one")
 			if is, _ = m.s.Primaries.Get("db"); is.Alarmed {
 				t.Error("it is told too early")
 			}
-			m.goesOn(t, 30*time.Second, "one")
+			m.stepPrimaries(t, 30*time.Second, "one")
 			if is, _ = m.s.Primaries.Get("db"); is.Alarmed {
 				got = "after 30 s"
 			}
@@ -142,22 +142,22 @@ func TestAlarmOfTwoPrimaries(t *testing.T) {
 
 // A drill whose switchover never happens fails, and lifts its drains.
 func TestDrillWithoutSwitchover(t *testing.T) {
-	y := &drillYard{machine: cluster(t, policy.DrainSwitchover), calls: map[string]int{}}
-	y.now = y.s.Clock
-	y.up("us", "eu", "ap")
-	y.at(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{evacuateUS}}})
-	y.world = func(r policy.Drill, a drill.Ask) (SettleDrill, bool) { // writers stay on the old primary, so no window closes
+	dc := &drillCluster{testCluster: databaseCluster(t, policy.DrainSwitchover), calls: map[string]int{}}
+	dc.now = dc.s.Clock
+	dc.markUp("us", "eu", "ap")
+	dc.applyNow(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{evacuateUS}}})
+	dc.stepResult = func(r policy.Drill, a drill.Ask) (SettleDrill, bool) { // writers stay on the old primary, so no window closes
 		return SettleDrill{ID: r.ID, Step: a.Step}, a.Kind == policy.StepPreflight
 	}
-	id := y.start("away")
+	id := dc.start("away")
 	for range 200 {
-		if pools := y.s.Restless(y.now); len(pools) > 0 {
-			y.at(StepPrimaries{pools, "one"})
+		if pools := dc.s.Restless(dc.now); len(pools) > 0 {
+			dc.applyNow(StepPrimaries{pools, "one"})
 		}
-		y.lead()
-		y.now += int64(time.Second)
+		dc.leaderRound()
+		dc.now += int64(time.Second)
 	}
-	r := y.ended(id, policy.DrillFailed, drill.CodeStep)
+	r := dc.wantEnded(id, policy.DrillFailed, drill.CodeStep)
 	if !strings.Contains(r.Problem, "no other primary was seen within 1m0s") {
 		t.Errorf("it failed because of %q", r.Problem)
 	}

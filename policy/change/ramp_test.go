@@ -9,22 +9,22 @@ import (
 )
 
 // rampCluster returns a cluster at the feature level that supports ramps.
-func ramped(t fataler) *machine {
-	m := started(t)
-	m.level(policy.FeatureDrill)
+func rampCluster(t testingT) *testCluster {
+	m := startCluster(t)
+	m.withLevel(policy.FeatureDrill)
 	return m
 }
 
 func seconds(n int64) int64 { return n * int64(time.Second) }
 
 // acceptAt is like accept, at the given second of the state's clock.
-func (m *machine) at(second int64, b Body) policy.Outcome {
+func (m *testCluster) acceptAt(second int64, b Body) policy.Outcome {
 	m.t.Helper()
-	return m.accepted(Change{Actor: "test", Reason: "because", Clock: seconds(second), Body: b})
+	return m.acceptChange(Change{Actor: "test", Reason: "because", Clock: seconds(second), Body: b})
 }
 
 // controlStatus returns a control's phase and the percentage that it keeps, or "gone".
-func (m *machine) stands(id string) string {
+func (m *testCluster) controlStatus(id string) string {
 	c, ok := m.s.Controls.Get(id)
 	if !ok {
 		return "gone"
@@ -34,8 +34,8 @@ func (m *machine) stands(id string) string {
 
 // A ramp takes each step once, however often it is proposed, and is in force after the last.
 func TestRampSteps(t *testing.T) {
-	m := ramped(t)
-	id := m.at(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 20, 0}, Every: policy.Duration(time.Minute)}}).Made
+	m := rampCluster(t)
+	id := m.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 20, 0}, Every: policy.Duration(time.Minute)}}).Made
 	for _, step := range []struct {
 		second int64
 		due    bool
@@ -43,67 +43,67 @@ func TestRampSteps(t *testing.T) {
 	}{{1000, false, "ramping 50"}, {1059, false, "ramping 50"}, {1060, true, "ramping 20"}, {1061, false, "ramping 20"}, {1500, true, " 0"}, {9999, false, " 0"}} {
 		mustEqual(t, fmt.Sprint("a step is due at ", step.second), Unsteady(m.s, seconds(step.second)), step.due)
 		for range 3 { // as two leaders might
-			m.at(step.second, ExpireControls{})
-			mustEqual(t, fmt.Sprint("at ", step.second), m.stands(id), step.is)
+			m.acceptAt(step.second, ExpireControls{})
+			mustEqual(t, fmt.Sprint("at ", step.second), m.controlStatus(id), step.is)
 		}
 	}
 	if c, _ := m.s.Controls.Get(id); c.Moved == 0 || c.Moved >= m.index {
 		t.Errorf("the last step is of index %d", c.Moved)
 	}
 	roundTrip(t, m.s)
-	m.at(10000, DeleteControl{ID: id, Over: policy.Duration(90 * time.Second)})
-	mustEqual(t, "on its way back", m.stands(id), "returning 10")
+	m.acceptAt(10000, DeleteControl{ID: id, Over: policy.Duration(90 * time.Second)})
+	mustEqual(t, "on its way back", m.controlStatus(id), "returning 10")
 	for range 8 {
-		m.at(m.s.Clock/int64(time.Second)+10, ExpireControls{})
+		m.acceptAt(m.s.Clock/int64(time.Second)+10, ExpireControls{})
 	}
-	mustEqual(t, "before it is back", m.stands(id), "returning 90")
-	m.at(m.s.Clock/int64(time.Second)+10, ExpireControls{})
-	mustEqual(t, "back", m.stands(id), "gone")
+	mustEqual(t, "before it is back", m.controlStatus(id), "returning 90")
+	m.acceptAt(m.s.Clock/int64(time.Second)+10, ExpireControls{})
+	mustEqual(t, "back", m.controlStatus(id), "gone")
 }
 
 // A ramp pauses with a reason before an unsafe step, and continues once the step is safe.
 func TestRampWaitsForSafety(t *testing.T) {
-	m := ramped(t)
+	m := rampCluster(t)
 	c := config("us", "eu")
-	m.ok(PutConfig{Config: c})
-	id := m.at(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 0}, Every: policy.Duration(time.Minute)}}).Made
-	other := m.at(1010, PutControl{Target: "region/eu", Action: policy.Drain}).Made
-	m.at(1060, ExpireControls{})
-	mustEqual(t, "refused", m.stands(id), "paused 50")
+	m.accept(PutConfig{Config: c})
+	id := m.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 0}, Every: policy.Duration(time.Minute)}}).Made
+	other := m.acceptAt(1010, PutControl{Target: "region/eu", Action: policy.Drain}).Made
+	m.acceptAt(1060, ExpireControls{})
+	mustEqual(t, "refused", m.controlStatus(id), "paused 50")
 	if c, _ := m.s.Controls.Get(id); c.Problem == "" {
 		t.Error("nobody says why")
 	}
 	mustEqual(t, "it is tried all the time", Unsteady(m.s, seconds(1061)), false)
-	m.at(1100, DeleteControl{ID: other})
-	m.at(1120, ExpireControls{})
-	mustEqual(t, "allowed", m.stands(id), " 0")
+	m.acceptAt(1100, DeleteControl{ID: other})
+	m.acceptAt(1120, ExpireControls{})
+	mustEqual(t, "allowed", m.controlStatus(id), " 0")
 	// A ramp whose final step would be unsafe does not start.
-	m.refuse(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Hour)}})
-	m.refuse(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: of(0)})
-	m.refuse(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
+	m.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Hour)}})
+	m.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: ptr(0)})
+	m.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
 }
 
 // A force-up that overrides a drain is neither lifted nor expired while that drain would be unsafe.
-func TestLiftingMayHurt(t *testing.T) {
-	m := ramped(t)
-	m.ok(PutConfig{Config: config("us", "eu")})
-	m.at(1000, PutControl{Target: "region/us", Action: policy.Drain})
-	up := m.at(1001, PutControl{Target: "region/us", Action: policy.ForceUp, ExpiresIn: policy.Duration(time.Minute)})
+func TestUnsafeLiftIsRejected(t *testing.T) {
+	m := rampCluster(t)
+	m.accept(PutConfig{Config: config("us", "eu")})
+	m.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain})
+	up := m.acceptAt(1001, PutControl{Target: "region/us", Action: policy.ForceUp, ExpiresIn: policy.Duration(time.Minute)})
 	mustEqual(t, "warnings", len(up.Warnings), 1)
-	eu := m.at(1002, PutControl{Target: "region/eu", Action: policy.Drain}).Made
-	m.refuse(policy.Unsafe, "the lift is refused", DeleteControl{ID: up.Made})
-	m.at(1061, ExpireControls{})
+	eu := m.acceptAt(1002, PutControl{Target: "region/eu", Action: policy.Drain}).Made
+	m.reject(policy.Unsafe, "the lift is refused", DeleteControl{ID: up.Made})
+	m.acceptAt(1061, ExpireControls{})
 	c, ok := m.s.Controls.Get(up.Made)
 	if !ok || c.Problem == "" || c.ExpiresAt != seconds(1061)+int64(time.Minute) {
 		t.Fatalf("after its time it is %+v", c)
 	}
-	m.at(1062, DeleteControl{ID: eu})
-	m.at(1121, ExpireControls{})
-	mustEqual(t, "when it may end", m.stands(up.Made), "gone")
+	m.acceptAt(1062, DeleteControl{ID: eu})
+	m.acceptAt(1121, ExpireControls{})
+	mustEqual(t, "when it may end", m.controlStatus(up.Made), "gone")
 }
 
 func TestControlsRefused(t *testing.T) {
-	m := ramped(t)
+	m := rampCluster(t)
 	ramp := func(steps ...int) *policy.RampPlan {
 		return &policy.RampPlan{Steps: steps, Every: policy.Duration(time.Minute)}
 	}
@@ -112,21 +112,21 @@ func TestControlsRefused(t *testing.T) {
 		b        PutControl
 	}{
 		{`set the percentage of its usual clients that the target keeps (0 to 100), such as "share": 20`, PutControl{Target: "region/us", Action: policy.Share}},
-		{"share must be between 0 and 100 percent, not 101", PutControl{Target: "region/us", Action: policy.Share, Share: of(101)}},
-		{"share applies only to the share action", PutControl{Target: "region/us", Action: policy.Drain, Share: of(1)}},
-		{"a share on a whole service, because", PutControl{Target: "service/www.example.com", Action: policy.Share, Share: of(1)}},
+		{"share must be between 0 and 100 percent, not 101", PutControl{Target: "region/us", Action: policy.Share, Share: ptr(101)}},
+		{"share applies only to the share action", PutControl{Target: "region/us", Action: policy.Drain, Share: ptr(1)}},
+		{"a share on a whole service, because", PutControl{Target: "service/www.example.com", Action: policy.Share, Share: ptr(1)}},
 		{"a force-up takes effect immediately; only", PutControl{Target: "region/us", Action: policy.ForceUp, Ramp: ramp(50, 0)}},
 		{"must start", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 50, 0)}},
 		{"end at 20; add the final value, 0", PutControl{Target: "region/us", Action: policy.Drain, Ramp: ramp(50, 20)}},
 		{"every must be between 1s and 24h0m0s, not 0s", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{0}}}},
 		{"over is too short: 1s cannot fit 10 steps at least 1s apart; use 9s or more", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Second)}}},
 		{`is either {"over"`, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}},
-		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: of(100), Ramp: ramp(50)}},
+		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: ptr(100), Ramp: ramp(50)}},
 		{"the ramp is not valid", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Minute), PauseWhen: []string{"load:pool/us>90"}}}},
 	} {
-		m.refuse(policy.Invalid, c.fragment, c.b)
+		m.reject(policy.Invalid, c.fragment, c.b)
 	}
-	m.refuse(policy.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
+	m.reject(policy.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
 }
 
 // The newer control features need policy.FeatureDrill, and plain drains do not.
@@ -137,7 +137,7 @@ func TestControlLevels(t *testing.T) {
 			PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{}}, DeleteControl{ID: "c1", Over: 1}, StartCanary{AbortWhen: []string{"load:pool/us>90"}}},
 	} {
 		for _, b := range list {
-			mustEqual(t, fmt.Sprintf("the level of %+v", b), needs(b), level)
+			mustEqual(t, fmt.Sprintf("the level of %+v", b), requiredLevel(b), level)
 		}
 	}
 }
@@ -145,18 +145,18 @@ func TestControlLevels(t *testing.T) {
 // A scoped caller can control a label only if all its endpoints are in scope, and a service only with that service's
 // scope.
 func TestControlScopes(t *testing.T) {
-	m := ramped(t)
+	m := rampCluster(t)
 	c := config("us", "eu")
 	c.Pools[0].Endpoints[0].Labels = map[string]string{"tier": "gold"}
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	try := func(target string, scopes ...string) policy.Outcome {
-		return m.do(Change{Actor: "ci", Reason: "x", Scopes: scopes, Body: PutControl{Target: target, Action: policy.ForceUp}})
+		return m.apply(Change{Actor: "ci", Reason: "x", Scopes: scopes, Body: PutControl{Target: target, Action: policy.ForceUp}})
 	}
 	if o := try("label/tier=gold", "pool/us"); o.Refused != nil {
 		t.Errorf("all of the label is theirs: %v", o.Refused)
 	}
 	c.Pools[1].Endpoints[0].Labels = map[string]string{"tier": "gold"}
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	if o := try("label/tier=gold", "pool/us"); o.Refused == nil || o.Refused.Kind != policy.Forbidden {
 		t.Errorf("not all of the label is theirs: %v", o.Refused)
 	}

@@ -25,23 +25,23 @@ func RecoveredIndex(s *policy.State, now int64) uint64 {
 	return (s.Index/lostIndices + 2 + uint64(hours)) * lostIndices
 }
 
-func (b RecoverCluster) apply(d *making) error {
-	if d.Cluster.ID == "" || b.Member.ID == "" || d.Members.Has(b.Member.ID) || d.Removed.Has(b.Member.ID) {
+func (b RecoverCluster) apply(tx *txn) error {
+	if tx.Cluster.ID == "" || b.Member.ID == "" || tx.Members.Has(b.Member.ID) || tx.Removed.Has(b.Member.ID) {
 		return policy.Errorf(policy.Conflict, "recovery needs an existing cluster and a node with a new ID")
 	}
 	var lost []string
-	for id, m := range d.Members.All {
+	for id, m := range tx.Members.All {
 		if !m.Agent {
 			lost = append(lost, id)
 		}
 	}
 	for _, id := range lost {
-		d.Members.Delete(id)
-		d.Removed.Set(id, policy.LeftBehind)
+		tx.Members.Delete(id)
+		tx.Removed.Set(id, policy.LeftBehind)
 	}
-	d.Members.Set(b.Member.ID, b.Member)
-	d.Epoch++
-	d.Revision += lostRevisions
-	d.outcome.Revision = d.Revision
+	tx.Members.Set(b.Member.ID, b.Member)
+	tx.Epoch++
+	tx.Revision += lostRevisions
+	tx.outcome.Revision = tx.Revision
 	return nil
 }

@@ -10,11 +10,11 @@ import (
 // A recovered cluster has the survivor's data, one node and the agents. Its index and revision are beyond any that the
 // lost nodes may have used.
 func TestRecoverCluster(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
-	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
-	m.ok(PutMember{policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: policy.FeatureLevel, Agent: true}})
-	m.ok(PutMember{policy.Member{ID: "m3", Node: "ns3", Feature: policy.FeatureLevel}})
-	m.ok(DeleteMember{"m3"})
+	m := startCluster(t).withLevel(policy.FeatureLevel)
+	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
+	m.accept(PutMember{policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: policy.FeatureLevel, Agent: true}})
+	m.accept(PutMember{policy.Member{ID: "m3", Node: "ns3", Feature: policy.FeatureLevel}})
+	m.accept(DeleteMember{"m3"})
 	before := m.s
 	now := before.Clock + int64(90*time.Minute)
 	body := RecoverCluster{policy.Member{ID: "m4", Node: "ns1", Feature: policy.FeatureLevel, Voter: true}}
@@ -36,7 +36,7 @@ func TestRecoverCluster(t *testing.T) {
 	if s.Zones.Sum() != before.Zones.Sum() || s.Services.Sum() != before.Services.Sum() {
 		t.Error("what is answered has changed")
 	}
-	again := &machine{t: t, s: s, index: s.Index}
-	again.refuse(policy.Conflict, "with a new ID", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
-	again.ok(PutMember{policy.Member{ID: "m5", Node: "ns2", Feature: policy.FeatureLevel}})
+	again := &testCluster{t: t, s: s, index: s.Index}
+	again.reject(policy.Conflict, "with a new ID", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
+	again.accept(PutMember{policy.Member{ID: "m5", Node: "ns2", Feature: policy.FeatureLevel}})
 }

@@ -8,32 +8,32 @@ import (
 
 // renamePrimaries keeps writers on the same server when its endpoint or pool is renamed. Until the first probe under
 // the new name, nothing else distinguishes the primary from its replicas.
-func (d *making) renamePrimaries() {
-	if d.Feature < policy.FeatureRoles {
+func (tx *txn) renamePrimaries() {
+	if tx.Feature < policy.FeatureRoles {
 		return
 	}
-	for _, name := range d.Pools.Touched(d.base.Pools) {
-		o, ok := d.Pools.Get(name)
-		if !ok || !d.SeesRoles(&o.Spec) {
+	for _, name := range tx.Pools.Touched(tx.base.Pools) {
+		o, ok := tx.Pools.Get(name)
+		if !ok || !tx.SeesRoles(&o.Spec) {
 			continue
 		}
-		is, known := d.Primaries.Get(name)
+		primary, known := tx.Primaries.Get(name)
 		if known {
-			if !slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == is.Endpoint }) {
-				if to := d.renamed(name, &o.Spec); to != "" {
-					is.Endpoint = to
-					d.Primaries.Set(name, is)
+			if !slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == primary.Endpoint }) {
+				if to := tx.renamedPrimary(name, &o.Spec); to != "" {
+					primary.Endpoint = to
+					tx.Primaries.Set(name, primary)
 				}
 			}
 			continue
 		}
-		for was, is := range d.base.Primaries.All {
-			if d.Pools.Has(was) {
+		for oldPool, primary := range tx.base.Primaries.All {
+			if tx.Pools.Has(oldPool) {
 				continue
 			}
-			if to := d.renamed(was, &o.Spec); to != "" {
-				is.Endpoint = to
-				d.Primaries.Set(name, is)
+			if to := tx.renamedPrimary(oldPool, &o.Spec); to != "" {
+				primary.Endpoint = to
+				tx.Primaries.Set(name, primary)
 				break
 			}
 		}
@@ -42,13 +42,13 @@ func (d *making) renamePrimaries() {
 
 // renamedPrimary returns the name of the endpoint in pool that has the address of oldPool's primary before the change,
 // or "" if there is none.
-func (d *making) renamed(was string, pool *policy.Pool) string {
-	is, _ := d.base.Primaries.Get(was)
-	before, ok := d.base.Pools.Get(was)
+func (tx *txn) renamedPrimary(oldPool string, pool *policy.Pool) string {
+	primary, _ := tx.base.Primaries.Get(oldPool)
+	before, ok := tx.base.Pools.Get(oldPool)
 	if !ok {
 		return ""
 	}
-	at := slices.IndexFunc(before.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == is.Endpoint })
+	at := slices.IndexFunc(before.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == primary.Endpoint })
 	if at < 0 {
 		return ""
 	}

@@ -15,7 +15,7 @@ import (
 
 // recordedLine is a line of a file in testdata/logs: either a state to start from, or a log entry with its results. See
 // the README there.
-type recorded struct {
+type recordedLine struct {
 	Test   string `json:"test"`   // that produced it
 	State  latin1 `json:"state"`  // from WriteState
 	After  int    `json:"after"`  // line whose state the change applies to
@@ -37,7 +37,7 @@ func (b *latin1) UnmarshalText(text []byte) error {
 }
 
 // readRecorded reads the log that a release recorded.
-func readRecorded(t testing.TB, release string) (lines []recorded) {
+func readRecorded(t testing.TB, release string) (lines []recordedLine) {
 	t.Helper()
 	f, err := os.Open(filepath.Join("testdata", "logs", release+".jsonl.gz"))
 	if err != nil {
@@ -49,7 +49,7 @@ func readRecorded(t testing.TB, release string) (lines []recorded) {
 		t.Fatal(err)
 	}
 	for d := json.NewDecoder(z); d.More(); {
-		var r recorded
+		var r recordedLine
 		if err := d.Decode(&r); err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +59,7 @@ func readRecorded(t testing.TB, release string) (lines []recorded) {
 }
 
 // apply returns the line's own state, or applies its change to s.
-func (r recorded) apply(s *policy.State) (*policy.State, policy.Outcome, error) {
+func (r recordedLine) apply(s *policy.State) (*policy.State, policy.Outcome, error) {
 	if r.State != nil {
 		s, err := ReadState(bytes.NewReader(r.State))
 		return s, policy.Outcome{}, err
@@ -72,7 +72,7 @@ func (r recorded) apply(s *policy.State) (*policy.State, policy.Outcome, error) 
 }
 
 // outcomeText returns an outcome's rejection or its warnings.
-func said(o policy.Outcome) string {
+func outcomeText(o policy.Outcome) string {
 	if o.Refused != nil {
 		return o.Refused.Error()
 	}
@@ -113,7 +113,7 @@ func TestReplayReleasedLogs(t *testing.T) {
 				}
 				if hash != r.Hash || head != r.Audit {
 					t.Errorf("line %d (%s, level %d): hash %s and audit head %s, want %s and %s\nchange: %.400q\n   got: %s\n  want: %s",
-						i+1, r.Test, s.Feature, hash, head, r.Hash, r.Audit, r.Change, said(o), r.Said)
+						i+1, r.Test, s.Feature, hash, head, r.Hash, r.Audit, r.Change, outcomeText(o), r.Said)
 					continue
 				}
 				states[i+1] = s

@@ -20,18 +20,18 @@ const (
 	keepResolution = 10 * time.Minute          // how long an unused name stays, since a pending change may need it
 )
 
-func (b RecordResolutions) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b RecordResolutions) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	for _, r := range b.Resolutions {
-		if d.Resolutions.Has(r.Name.Key()) || d.Resolutions.Len() < maxResolutions {
-			r.At, r.Failing = min(r.At, d.Clock), min(r.Failing, d.Clock)
-			d.Resolutions.Set(r.Name.Key(), r)
+		if tx.Resolutions.Has(r.Name.Key()) || tx.Resolutions.Len() < maxResolutions {
+			r.At, r.Failing = min(r.At, tx.Clock), min(r.Failing, tx.Clock)
+			tx.Resolutions.Set(r.Name.Key(), r)
 		}
 	}
-	for _, key := range UnusedResolutions(d.State) {
-		d.Resolutions.Delete(key)
+	for _, key := range UnusedResolutions(tx.State) {
+		tx.Resolutions.Delete(key)
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func Resolvable(s *policy.State) []policy.Name {
 	names := s.OutsideNames()
 	for id, v := range s.Drafts.All {
 		if v.Closed == "" && v.Canary != nil && v.Canary.State == policy.CanaryRunning {
-			names = append(names, bringing(s, PublishDraft{id}).outside(s)...)
+			names = append(names, hostnameInputsOf(s, PublishDraft{id}).externalNames(s)...)
 		}
 	}
 	slices.Sort(names)
@@ -71,18 +71,18 @@ func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
 	if s.Feature < policy.FeatureRoles || c.Request != "" && s.Requests.Has(c.Request) {
 		return nil, false
 	}
-	brought := bringing(s, c.Body)
-	switch b := plain(c.Body).(type) {
+	inputs := hostnameInputsOf(s, c.Body)
+	switch b := bodyValue(c.Body).(type) {
 	case Rollback, Restore:
-		d := &making{State: stamp(s, s.Index, s.Clock), base: s, change: &c, outcome: &policy.Outcome{}, staged: &c.Body, spent: map[string]bool{}}
-		_ = d.judged(b) // Apply reports the error
-		for _, o := range d.Pools.All {
-			brought.pools = append(brought.pools, o.Spec)
+		tx := &txn{State: stamp(s, s.Index, s.Clock), base: s, change: &c, outcome: &policy.Outcome{}, effectiveBody: &c.Body, usedOverrides: map[string]bool{}}
+		_ = tx.applyChecked(b) // Apply reports the error
+		for _, o := range tx.Pools.All {
+			inputs.pools = append(inputs.pools, o.Spec)
 		}
 	default:
 		must = true
 	}
-	if names = brought.outside(s); len(names) > 0 {
+	if names = inputs.externalNames(s); len(names) > 0 {
 		known := s.OutsideNames()
 		names = slices.DeleteFunc(names, func(n policy.Name) bool {
 			r, _ := s.Resolutions.Get(n.Key())
@@ -94,26 +94,26 @@ func Unresolved(s *policy.State, c Change) (names []policy.Name, must bool) {
 
 // needsResolution describes a hostname in the change that the vantages would have to resolve, if the cluster's feature
 // level is too low for that. Otherwise it returns "".
-func resolves(s *policy.State, b Body) string {
+func needsResolution(s *policy.State, b Body) string {
 	if s.Feature >= policy.FeatureRoles {
 		return ""
 	}
-	if names := bringing(s, b).outside(s); len(names) > 0 {
+	if names := hostnameInputsOf(s, b).externalNames(s); len(names) > 0 {
 		return fmt.Sprintf("to flatten %s, which no zone here holds,", names[0])
 	}
 	return ""
 }
 
 // hostnameInputs holds the pools and zones that a change puts, which decide the hostnames that need resolving.
-type brought struct {
+type hostnameInputs struct {
 	pools []policy.Pool
 	zones []policy.Name
 }
 
 // hostnameInputsOf returns the hostnameInputs of a body, or of the draft that the body refers to.
-func bringing(s *policy.State, b Body) (all brought) {
+func hostnameInputsOf(s *policy.State, b Body) (all hostnameInputs) {
 	draft := ""
-	switch b := plain(b).(type) {
+	switch b := bodyValue(b).(type) {
 	case PutConfig:
 		all.pools = b.Config.Pools
 	case PutObject:
@@ -124,7 +124,7 @@ func bringing(s *policy.State, b Body) (all brought) {
 		}
 	case Batch:
 		for _, p := range b.Parts {
-			part := bringing(s, p.Body)
+			part := hostnameInputsOf(s, p.Body)
 			all.pools, all.zones = append(all.pools, part.pools...), append(all.zones, part.zones...)
 		}
 	case PublishDraft:
@@ -134,14 +134,14 @@ func bringing(s *policy.State, b Body) (all brought) {
 	}
 	if v, ok := s.Drafts.Get(draft); ok && draft != "" {
 		if b, err := decodeDraft(v.Body); err == nil { // Apply reports the error
-			return bringing(s, b)
+			return hostnameInputsOf(s, b)
 		}
 	}
 	return all
 }
 
 // bodyValue returns b as a value. Decoded bodies, such as those of drafts, are pointers.
-func plain(b Body) Body {
+func bodyValue(b Body) Body {
 	if v := reflect.ValueOf(b); v.Kind() == reflect.Pointer {
 		return v.Elem().Interface().(Body)
 	}
@@ -150,14 +150,14 @@ func plain(b Body) Body {
 
 // externalNames returns the sorted hostnames that the vantages must resolve for the pools. Names in the change's own
 // zones are not external.
-func (b brought) outside(s *policy.State) (names []policy.Name) {
-	for i := range b.pools {
-		for j := range b.pools[i].Endpoints {
-			e := &b.pools[i].Endpoints[j]
+func (in hostnameInputs) externalNames(s *policy.State) (names []policy.Name) {
+	for i := range in.pools {
+		for j := range in.pools[i].Endpoints {
+			e := &in.pools[i].Endpoints[j]
 			if !e.Flattens() {
 				continue
 			}
-			if n := s.Outside(e.Hostname); n != "" && !slices.ContainsFunc(b.zones, n.Under) {
+			if n := s.Outside(e.Hostname); n != "" && !slices.ContainsFunc(in.zones, n.Under) {
 				names = append(names, n)
 			}
 		}

@@ -49,88 +49,88 @@ func (b Restore) Heft() int { return b.Size }
 // Fresh reports whether a state has never had a zone or a configuration object.
 func Fresh(s *policy.State) bool { return s.NextID == 0 }
 
-func (b Restore) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b Restore) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	from, _, err := ReadBackup(bytes.NewReader(b.Data), d.Feature)
+	from, _, err := ReadBackup(bytes.NewReader(b.Data), tx.Feature)
 	if err != nil { // no details: all versions must agree on the text, and the proposer has already read it
 		return policy.Errorf(policy.Invalid, "the backup cannot be read")
 	}
-	Relate(from, d.State)
-	if from.Feature < policy.FeatureGrants && d.Feature >= policy.FeatureGrants {
+	Relate(from, tx.State)
+	if from.Feature < policy.FeatureGrants && tx.Feature >= policy.FeatureGrants {
 		grantUsedSecrets(from)
 	}
-	fresh := Fresh(d.base)
-	d.restores = true
-	for _, rule := range d.change.Override {
-		d.spent[rule] = d.spent[rule] || d.base.ReviewRules.Has(rule)
+	fresh := Fresh(tx.base)
+	tx.isRestore = true
+	for _, rule := range tx.change.Override {
+		tx.usedOverrides[rule] = tx.usedOverrides[rule] || tx.base.ReviewRules.Has(rule)
 	}
-	if from.Revision > d.base.Revision { // never reuse one of the backup's revision numbers for other content
-		base := d.base.Clone()
+	if from.Revision > tx.base.Revision { // never reuse one of the backup's revision numbers for other content
+		base := tx.base.Clone()
 		base.Revision = from.Revision
-		d.base = base
+		tx.base = base
 	}
-	before := d.Clone()
+	before := tx.Clone()
 	if fresh && from.AuditHead != nil {
-		d.takeHistory(from)
+		tx.restoreHistory(from)
 	}
 	for name, v := range from.Secrets.All {
-		old, ok := d.Secrets.Get(name)
+		old, ok := tx.Secrets.Get(name)
 		if old.Binding != nil { // a restore never widens a binding
 			v.Binding = old.Binding
 		}
-		if !ok || !same(old, v) {
-			d.Secrets.Set(name, v)
+		if !ok || !sameJSON(old, v) {
+			tx.Secrets.Set(name, v)
 		}
 	}
 	if fresh || b.Access {
-		if err := d.takeAccess(from); err != nil {
+		if err := tx.restoreAccess(from); err != nil {
 			return err
 		}
 	}
-	d.takeFetched(from)
-	d.takeKeys(from, fresh || b.Access)
-	if err := d.takeDeclared(from, b.Force); err != nil {
+	tx.restoreSecondaryZones(from)
+	tx.restoreKeys(from, fresh || b.Access)
+	if err := tx.restoreConfigAndZones(from, b.Force); err != nil {
 		return err
 	}
-	d.takeEditions(from, from.Cluster.ID != d.Cluster.ID)
-	if err := d.safe(before); err != nil {
+	tx.mergeSerials(from, from.Cluster.ID != tx.Cluster.ID)
+	if err := tx.checkSafety(before); err != nil {
 		return err
 	}
-	d.each = true
+	tx.checkPerControl = true
 	if fresh || b.Controls {
-		d.takeControls(from, fresh)
+		tx.restoreControls(from, fresh)
 	}
-	if holds(before) != holds(d.State) || before.Cluster.OIDC != d.Cluster.OIDC {
-		d.revise()
+	if restoreSums(before) != restoreSums(tx.State) || before.Cluster.OIDC != tx.Cluster.OIDC {
+		tx.bumpRevision()
 		return nil
 	}
-	d.outcome.Revision = d.Revision
-	d.warnf("the cluster already matches the backup")
+	tx.outcome.Revision = tx.Revision
+	tx.warnf("the cluster already matches the backup")
 	return nil
 }
 
 // Relate rebuilds each zone of a backup from the live zone of the same name, so that they share structure and later
 // work is proportional to their difference. The content stays the same, so nodes whose trees were built differently
 // reach the same state.
-func Relate(from, there *policy.State) {
+func Relate(from, live *policy.State) {
 	for key, is := range from.Zones.Copy().All {
-		was, ok := there.Zones.Get(key)
+		was, ok := live.Zones.Get(key)
 		if !ok {
 			continue
 		}
-		z, fits := was.Copy(), true
+		z, applied := was.Copy(), true
 		ZoneDiff(was, is, func(name policy.Name, old, now *policy.RRset) {
 			if now == nil {
 				now = &policy.RRset{Type: old.Type}
 			}
-			fits = z.Set(name, *now) == nil && fits
+			applied = z.Set(name, *now) == nil && applied
 		})
-		if fits && z.Owners.Sum() == is.Owners.Sum() {
+		if applied && z.Owners.Sum() == is.Owners.Sum() {
 			related := *is
 			related.Owners = z.Owners
 			from.Zones.Set(key, &related)
@@ -140,102 +140,102 @@ func Relate(from, there *policy.State) {
 
 // restoreSums returns the revision and the checksums of the tables that a restore can change outside
 // restoreConfigAndZones.
-func holds(s *policy.State) [5]uint64 {
+func restoreSums(s *policy.State) [5]uint64 {
 	return [5]uint64{s.Revision, s.Secrets.Sum(), s.Tokens.Sum(), s.Users.Sum(), s.Controls.Sum()}
 }
 
 // restoreConfigAndZones replaces the configuration and the zones with those of a backup.
-func (d *making) takeDeclared(from *policy.State, force bool) error {
-	before, rev := d.Clone(), d.next()
+func (tx *txn) restoreConfigAndZones(from *policy.State, force bool) error {
+	before, rev := tx.Clone(), tx.nextRevision()
 	for check, v := range from.Verdicts.All { // an endpoint that was down stays down until it is probed
-		if !d.Verdicts.Has(check) {
-			d.Verdicts.Set(check, v)
+		if !tx.Verdicts.Has(check) {
+			tx.Verdicts.Set(check, v)
 		}
 	}
 	for pool, v := range from.Primaries.All { // likewise, writers keep their primary
-		if d.Feature >= policy.FeatureRoles && !d.Primaries.Has(pool) {
-			d.Primaries.Set(pool, v)
+		if tx.Feature >= policy.FeatureRoles && !tx.Primaries.Has(pool) {
+			tx.Primaries.Set(pool, v)
 		}
 	}
-	objects, err := d.takeObjects(from, force, rev)
+	objects, err := tx.copyObjects(from, force, rev)
 	if err != nil {
 		return err
 	}
-	zones, err := d.takeZones(from, force, rev)
+	zones, err := tx.copyZones(from, force, rev)
 	if err != nil {
 		return err
 	}
 	if !objects { // otherwise validateConfig does this
-		d.dropOrphanVerdicts()
-		d.dropOrphanPrimaries()
+		tx.dropOrphanVerdicts()
+		tx.dropOrphanPrimaries()
 	}
 	if !objects && !zones {
 		return nil
 	}
-	d.revise()
-	return d.fits(before, objects, force)
+	tx.bumpRevision()
+	return tx.validateConfig(before, objects, force)
 }
 
 // restoreHistory continues from the backup's audit log. It replaces this cluster's own entries, which cover only its
 // bootstrap.
-func (d *making) takeHistory(from *policy.State) {
-	d.AuditHead, d.Audit, d.Reports, d.Drills = from.AuditHead, from.Audit.Copy(), from.Reports.Copy(), from.Drills.Copy()
+func (tx *txn) restoreHistory(from *policy.State) {
+	tx.AuditHead, tx.Audit, tx.Reports, tx.Drills = from.AuditHead, from.Audit.Copy(), from.Reports.Copy(), from.Drills.Copy()
 	past := from.Clone()
-	past.Revision, past.Feature = d.base.Revision, d.base.Feature
-	d.past = past
+	past.Revision, past.Feature = tx.base.Revision, tx.base.Feature
+	tx.auditBase = past
 }
 
 // restoreAccess restores tokens, users and the OIDC settings. It keeps those created since, and does not touch the
 // acting user.
-func (d *making) takeAccess(from *policy.State) error {
+func (tx *txn) restoreAccess(from *policy.State) error {
 	for id, t := range from.Tokens.All {
-		if !d.Tokens.Has(id) && !t.Forgotten(d.Clock) {
-			d.Tokens.Set(id, t)
+		if !tx.Tokens.Has(id) && !t.Forgotten(tx.Clock) {
+			tx.Tokens.Set(id, t)
 			if key, ok := from.Cluster.JoinKeys[id]; ok {
-				d.setJoinKey(id, key)
+				tx.setJoinKey(id, key)
 			}
 		}
 	}
 	for name, u := range from.Users.All {
-		if old, ok := d.Users.Get(name); "user/"+name == d.change.Actor || ok && same(old, u) {
+		if old, ok := tx.Users.Get(name); "user/"+name == tx.change.Actor || ok && sameJSON(old, u) {
 			continue
 		}
-		d.Users.Set(name, u)
-		d.endSessions(func(s policy.Session) bool { return s.User == name })
+		tx.Users.Set(name, u)
+		tx.endSessions(func(s policy.Session) bool { return s.User == name })
 	}
-	if o := from.Cluster.OIDC; o != nil && !same(o, d.Cluster.OIDC) {
-		d.Cluster.OIDC = o
-		d.endSessions(func(s policy.Session) bool { return s.Subject != "" && s.Actor() != d.change.Actor })
+	if o := from.Cluster.OIDC; o != nil && !sameJSON(o, tx.Cluster.OIDC) {
+		tx.Cluster.OIDC = o
+		tx.endSessions(func(s policy.Session) bool { return s.Subject != "" && s.Actor() != tx.change.Actor })
 	}
-	if d.Tokens.Len() > policy.MaxTokens || d.Users.Len() > policy.MaxUsers {
-		return policy.Errorf(policy.Conflict, "restoring would leave %d tokens and %d users, but the limits are %d and %d; revoke some first", d.Tokens.Len(), d.Users.Len(), policy.MaxTokens, policy.MaxUsers)
+	if tx.Tokens.Len() > policy.MaxTokens || tx.Users.Len() > policy.MaxUsers {
+		return policy.Errorf(policy.Conflict, "restoring would leave %d tokens and %d users, but the limits are %d and %d; revoke some first", tx.Tokens.Len(), tx.Users.Len(), policy.MaxTokens, policy.MaxUsers)
 	}
 	return nil
 }
 
 // restoreControls restores operators' controls, except those that have expired or would be unsafe now. Current controls
 // stay.
-func (d *making) takeControls(from *policy.State, fresh bool) {
+func (tx *txn) restoreControls(from *policy.State, fresh bool) {
 	for _, was := range from.Controls.All {
-		c, ok := still(was, d.Clock)
-		if !ok || d.forces(c) {
+		c, ok := restoredControl(was, tx.Clock)
+		if !ok || tx.hasEquivalentControl(c) {
 			continue
 		}
-		c.ID, c.Moved = d.controlID(), d.Index
+		c.ID, c.Moved = tx.newControlID(), tx.Index
 		what := fmt.Sprintf("the %s of %s (%s: %s)", c.Action, c.Target, c.Actor, c.Reason)
-		before := d.Clone()
-		d.Controls.Set(c.ID, c)
-		if err := safety.Look(before, d.State, safety.For{Actor: c.Actor, Alone: true}).Refusal(safety.For{Override: c.Override, Spent: named(c.Override)}); err != nil && !fresh {
-			d.Controls = before.Controls
-			d.warnf("%s is not restored: %v", what, err)
+		before := tx.Clone()
+		tx.Controls.Set(c.ID, c)
+		if err := safety.Look(before, tx.State, safety.For{Actor: c.Actor, Alone: true}).Refusal(safety.For{Override: c.Override, Spent: stringSet(c.Override)}); err != nil && !fresh {
+			tx.Controls = before.Controls
+			tx.warnf("%s is not restored: %v", what, err)
 			continue
 		}
-		d.outcome.Warn(message.Coded(message.ControlBack, "%s comes back, as control/%s: lift it if it is over", what, c.ID))
+		tx.outcome.Warn(message.Coded(message.ControlBack, "%s comes back, as control/%s: lift it if it is over", what, c.ID))
 	}
 }
 
 // stringSet returns the strings as a set.
-func named(rules []string) map[string]bool {
+func stringSet(rules []string) map[string]bool {
 	all := map[string]bool{}
 	for _, r := range rules {
 		all[r] = true
@@ -245,7 +245,7 @@ func named(rules []string) map[string]bool {
 
 // restoredControl returns a backup's control as it is restored at the time now, or false if it has expired, was
 // rejected or is not an operator's. A ramp in progress is frozen at its current step.
-func still(c policy.Control, now int64) (_ policy.Control, ok bool) {
+func restoredControl(c policy.Control, now int64) (_ policy.Control, ok bool) {
 	if _, over := c.Next(now, 0); over || c.Source != policy.ByOperator || c.Phase == policy.Refused {
 		return c, false
 	}
@@ -258,8 +258,8 @@ func still(c policy.Control, now int64) (_ policy.Control, ok bool) {
 }
 
 // hasEquivalentControl reports whether the control already exists, under any ID.
-func (d *making) forces(c policy.Control) bool {
-	for _, o := range d.Controls.All {
+func (tx *txn) hasEquivalentControl(c policy.Control) bool {
+	for _, o := range tx.Controls.All {
 		if o.Target == c.Target && o.Action == c.Action && o.Actor == c.Actor && o.CreatedAt == c.CreatedAt {
 			return true
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 // restoreOf writes a backup of a state, and returns the change that restores it.
-func saves(t *testing.T, s *policy.State, b Backup) Restore {
+func restoreOf(t *testing.T, s *policy.State, b Backup) Restore {
 	t.Helper()
 	var file bytes.Buffer
 	if _, err := b.Write(&file, s); err != nil {
@@ -32,9 +32,9 @@ func saves(t *testing.T, s *policy.State, b Backup) Restore {
 }
 
 // freshCluster returns a cluster with another ID that has never been configured.
-func founded(t *testing.T) *machine {
-	m := newMachine(t)
-	m.ok(InitCluster{
+func freshCluster(t *testing.T) *testCluster {
+	m := newTestCluster(t)
+	m.accept(InitCluster{
 		Cluster: policy.Cluster{ID: "new", JoinKeys: map[string][]byte{"n": {1}}}, Member: policy.Member{ID: "n1", Node: "new1", Feature: policy.FeatureLevel, Voter: true},
 		Token: policy.Token{ID: "n", Hash: []byte{4}, Role: policy.RoleAdmin}, Feature: policy.FeatureLevel,
 	})
@@ -42,24 +42,24 @@ func founded(t *testing.T) *machine {
 }
 
 func TestRestoreIntoARunningCluster(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel).people()
-	m.ok(PutSecret{policy.Secret{Name: "s", Sealed: []byte("one")}})
-	want := configured(t, m.s)
-	r := saves(t, m.s, Backup{History: true})
+	m := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
+	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("one")}})
+	want := configText(t, m.s)
+	r := restoreOf(t, m.s, Backup{History: true})
 
-	m.ok(PutSecret{policy.Secret{Name: "s", Sealed: []byte("two")}})
-	m.ok(PutSecret{policy.Secret{Name: "later", Sealed: []byte("three")}})
-	m.ok(PutZone{zone(t, "example.org", "www.example.org A")})
-	m.ok(PutZone{zone(t, "example.com", "other.example.com A")})
-	m.ok(DeleteObject{Object: "service/www.example.com"})
-	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
-	m.ok(PutUser{policy.User{Name: "later", Password: []byte{1}, Role: policy.RoleEditor}})
+	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("two")}})
+	m.accept(PutSecret{policy.Secret{Name: "later", Sealed: []byte("three")}})
+	m.accept(PutZone{zone(t, "example.org", "www.example.org A")})
+	m.accept(PutZone{zone(t, "example.com", "other.example.com A")})
+	m.accept(DeleteObject{Object: "service/www.example.com"})
+	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
+	m.accept(PutUser{policy.User{Name: "later", Password: []byte{1}, Role: policy.RoleEditor}})
 	m.s = m.s.Clone()
 	m.s.Tokens.Delete("cleo")
 	before := m.s
 
-	o := m.ok(r)
-	if configured(t, m.s) != want {
+	o := m.accept(r)
+	if configText(t, m.s) != want {
 		t.Error("the document or the zones are not those of the backup")
 	}
 	if v, _ := m.s.Secrets.Get("s"); string(v.Sealed) != "one" || !m.s.Secrets.Has("later") {
@@ -76,33 +76,33 @@ func TestRestoreIntoARunningCluster(t *testing.T) {
 		}
 	}
 	// A restore can be rolled back like any other change.
-	m.ok(Rollback{Revision: before.Revision})
-	if configured(t, m.s) != configured(t, before) {
+	m.accept(Rollback{Revision: before.Revision})
+	if configText(t, m.s) != configText(t, before) {
 		t.Error("the rollback did not bring back what was before")
 	}
 	// Again, with tokens and users.
 	r.Access = true
-	m.ok(r)
+	m.accept(r)
 	if !m.s.Tokens.Has("cleo") || !m.s.Users.Has("later") {
 		t.Errorf("there are the tokens %v and the users %v", keys(m.s.Tokens), keys(m.s.Users))
 	}
 	before = m.s
-	if o := m.ok(r); o.Revision != before.Revision || !strings.Contains(strings.Join(o.Warnings, " "), "already") || m.s.AuditHead.Seq != before.AuditHead.Seq {
+	if o := m.accept(r); o.Revision != before.Revision || !strings.Contains(strings.Join(o.Warnings, " "), "already") || m.s.AuditHead.Seq != before.AuditHead.Seq {
 		t.Errorf("a second time it gives %+v", o)
 	}
 }
 
 // A restore rebuilds only the names that differ in an existing zone. A node that read its state from a file, so that
 // its trees share no structure, reaches the same state.
-func TestRestoreMakesWhatDiffers(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
+func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
+	m := startCluster(t).withLevel(policy.FeatureLevel)
 	many := []string{"static.example.com A", "a.b.c.example.com TXT", "gone.d.example.com A", "both.example.com A", "both.example.com AAAA"}
 	for i := range 100 {
 		many = append(many, fmt.Sprintf("h%d.example.com A", i))
 	}
 	was := zone(t, "example.com", many...)
-	m.ok(PutZone{was})
-	r := saves(t, m.s, Backup{})
+	m.accept(PutZone{was})
+	r := restoreOf(t, m.s, Backup{})
 	now := was.Copy()
 	for _, set := range []struct {
 		name string
@@ -118,11 +118,11 @@ func TestRestoreMakesWhatDiffers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	m.ok(PutZone{now})
+	m.accept(PutZone{now})
 	before := m.s
-	other := machine{t: t, s: roundTrip(t, before), index: m.index}
-	m.ok(r)
-	other.ok(r)
+	other := testCluster{t: t, s: roundTrip(t, before), index: m.index}
+	m.accept(r)
+	other.accept(r)
 	mustEqual(t, "the hash on a node that has read its state", other.s.Hash(), m.s.Hash())
 	mustEqual(t, "the audit there", other.s.AuditHead.Hash, m.s.AuditHead.Hash)
 
@@ -140,16 +140,16 @@ func TestRestoreMakesWhatDiffers(t *testing.T) {
 }
 
 func TestRestoreIntoANewCluster(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel).people()
-	m.ok(PutUser{policy.User{Name: "dora", Password: []byte{1}, Role: policy.RoleEditor}})
-	m.ok(PutZone{zone(t, "example.com", "www2.example.com A")})
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
-	m.verdict("us/a@web", policy.Down)
+	m := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
+	m.accept(PutUser{policy.User{Name: "dora", Password: []byte{1}, Role: policy.RoleEditor}})
+	m.accept(PutZone{zone(t, "example.com", "www2.example.com A")})
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	m.recordVerdict("us/a@web", policy.Down)
 	old := m.s
 	for _, history := range []bool{true, false} {
-		n := founded(t)
-		o := n.ok(saves(t, old, Backup{History: history}))
-		if configured(t, n.s) != configured(t, old) {
+		n := freshCluster(t)
+		o := n.accept(restoreOf(t, old, Backup{History: history}))
+		if configText(t, n.s) != configText(t, old) {
 			t.Error("the document or the zones are not those of the backup")
 		}
 		if o.Revision <= old.Revision || !n.s.Tokens.Has("n") || !n.s.Tokens.Has("anna") || !n.s.Users.Has("dora") || n.s.Members.Len() != 1 || n.s.Controls.Len() != 1 || n.s.Cluster.ID != "new" {
@@ -161,8 +161,8 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 		if !history {
 			continue
 		}
-		if _, records := told(t, n.s); verify(records) != nil || len(records) < 4 {
-			t.Errorf("of %d entries: %v", len(records), verify(records))
+		if _, records := auditEntries(t, n.s); verifyAuditChain(records) != nil || len(records) < 4 {
+			t.Errorf("of %d entries: %v", len(records), verifyAuditChain(records))
 		}
 		for _, rev := range []uint64{old.Revision, old.Revision - 2} {
 			then, err := At(old, rev)
@@ -170,17 +170,17 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			now, err := At(n.s, rev)
-			if err != nil || configured(t, now) != configured(t, then) {
+			if err != nil || configText(t, now) != configText(t, then) {
 				t.Errorf("revision %d is another in the new cluster: %v", rev, err)
 			}
 		}
 	}
 	// A cluster that was once configured is not fresh, even if it is empty now.
-	n := founded(t)
-	n.ok(region("sa", 1))
-	n.ok(DeleteObject{Object: "region/sa"})
+	n := freshCluster(t)
+	n.accept(putRegion("sa", 1))
+	n.accept(DeleteObject{Object: "region/sa"})
 	head := n.s.AuditHead.Seq
-	n.ok(saves(t, old, Backup{History: true}))
+	n.accept(restoreOf(t, old, Backup{History: true}))
 	if n.s.Tokens.Has("anna") || n.s.AuditHead.Seq != head+1 {
 		t.Errorf("the audit ends at %d after %d, and there are the tokens %v", n.s.AuditHead.Seq, head, keys(n.s.Tokens))
 	}
@@ -188,88 +188,88 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 
 // Current controls stay. The backup's controls come back, and its ramps do not advance.
 func TestRestoreControls(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Hour)})
-	m.ok(PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 30, 0}, Every: policy.Duration(time.Minute)}})
-	m.ok(PutControl{Target: "pool/ap", Action: policy.ForceUp, StartsIn: policy.Duration(2 * time.Hour)})
+	m := startCluster(t).withLevel(policy.FeatureLevel)
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Hour)})
+	m.accept(PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 30, 0}, Every: policy.Duration(time.Minute)}})
+	m.accept(PutControl{Target: "pool/ap", Action: policy.ForceUp, StartsIn: policy.Duration(2 * time.Hour)})
 	m.s = m.s.Clone()
 	m.s.Controls.Set("c-drill", policy.Control{ID: "c-drill", Target: "region/eu", Action: policy.ForceDown, Source: policy.ByDrill, Drill: "d1"})
-	r := saves(t, m.s, Backup{})
+	r := restoreOf(t, m.s, Backup{})
 	r.Controls = true
 	old := m.s
 	for _, id := range keys(m.s.Controls) {
 		m.s.Controls.Delete(id)
 	}
-	stands := func(s *policy.State) (list []string) {
+	describe := func(s *policy.State) (list []string) {
 		for _, c := range s.Controls.All {
 			list = append(list, strings.TrimSpace(strings.Join([]string{string(c.Action), c.Target, string(c.Phase)}, " ")))
 		}
 		return list
 	}
-	m.ok(r)
-	mustList(t, "the controls", stands(m.s), "drain region/us", "drain region/eu", "force-up pool/ap planned")
+	m.accept(r)
+	mustList(t, "the controls", describe(m.s), "drain region/us", "drain region/eu", "force-up pool/ap planned")
 	for _, c := range m.s.Controls.All {
 		if c.Target == "region/eu" && c.Kept() != 60 || old.Controls.Has(c.ID) {
 			t.Errorf("%s came back as %s and leaves %d %%", c.Target, c.ID, c.Kept())
 		}
 	}
 	before := m.s.Controls.Sum()
-	m.accepted(Change{Clock: m.s.Clock + int64(10*time.Minute), Body: ExpireControls{}})
+	m.acceptChange(Change{Clock: m.s.Clock + int64(10*time.Minute), Body: ExpireControls{}})
 	mustEqual(t, "the controls' sum ten minutes later", m.s.Controls.Sum(), before)
-	m.ok(r)
+	m.accept(r)
 	mustEqual(t, "the controls' sum after the same restore", m.s.Controls.Sum(), before)
 
 	// A control that would empty a service is not restored, nor is an expired one.
 	for _, id := range keys(m.s.Controls) {
-		m.ok(DeleteControl{ID: id})
+		m.accept(DeleteControl{ID: id})
 	}
-	m.ok(PutControl{Target: "region/eu", Action: policy.Drain})
-	m.ok(PutControl{Target: "pool/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute)})
-	r = saves(t, m.s, Backup{})
+	m.accept(PutControl{Target: "region/eu", Action: policy.Drain})
+	m.accept(PutControl{Target: "pool/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute)})
+	r = restoreOf(t, m.s, Backup{})
 	r.Controls = true
-	m.accepted(Change{Clock: m.s.Clock + int64(time.Hour), Body: ExpireControls{}})
+	m.acceptChange(Change{Clock: m.s.Clock + int64(time.Hour), Body: ExpireControls{}})
 	for _, id := range keys(m.s.Controls) {
-		m.ok(DeleteControl{ID: id})
+		m.accept(DeleteControl{ID: id})
 	}
-	m.ok(PutControl{Target: "region/ap", Action: policy.Drain})
-	m.ok(PutControl{Target: "region/us", Action: policy.Drain})
-	o := m.ok(r)
-	mustList(t, "the controls", stands(m.s), "drain region/ap", "drain region/us")
+	m.accept(PutControl{Target: "region/ap", Action: policy.Drain})
+	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	o := m.accept(r)
+	mustList(t, "the controls", describe(m.s), "drain region/ap", "drain region/us")
 	if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "the drain of region/eu (test: because) is not restored") || strings.Contains(text, "pool/eu") {
 		t.Errorf("it warns of %s", text)
 	}
 }
 
-func TestRestoreAsksOthers(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel).people()
+func TestRestoreUnderReviewRule(t *testing.T) {
+	m := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
 	m.s.Tokens.Set("boss", policy.Token{ID: "boss", Role: policy.RoleAdmin})
-	r := saves(t, m.s, Backup{})
-	m.ok(PutZone{zone(t, "example.com", "other.example.com A")})
-	m.ok(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}}}}})
-	o := m.refuse(policy.Unsafe, "requires 1 other person to approve changes to", r)
+	r := restoreOf(t, m.s, Backup{})
+	m.accept(PutZone{zone(t, "example.com", "other.example.com A")})
+	m.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}}}}})
+	o := m.reject(policy.Unsafe, "requires 1 other person to approve changes to", r)
 	mustEqual(t, "the rule that may be overridden", o.Refused.Problems[0].Rule, "four")
-	m.refused(policy.Forbidden, "requires the admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
-	m.refused(policy.Invalid, "there is no safety rule", Change{Actor: "boss", Override: []string{"four", "five"}, Body: r})
-	m.accepted(Change{Actor: "boss", Override: []string{"four"}, Body: r})
+	m.rejectChange(policy.Forbidden, "requires the admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
+	m.rejectChange(policy.Invalid, "there is no safety rule", Change{Actor: "boss", Override: []string{"four", "five"}, Body: r})
+	m.acceptChange(Change{Actor: "boss", Override: []string{"four"}, Body: r})
 }
 
 func TestRestoreRefuses(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
-	r := saves(t, m.s, Backup{})
-	m.refused(policy.Stale, "at revision", Change{IfMatch: of(uint64(1)), Body: r})
+	m := startCluster(t).withLevel(policy.FeatureLevel)
+	r := restoreOf(t, m.s, Backup{})
+	m.rejectChange(policy.Stale, "at revision", Change{IfMatch: ptr(uint64(1)), Body: r})
 	for i := range 20 {
-		m.ok(PutZone{zone(t, "z"+strings.Repeat("x", i)+".example")})
+		m.accept(PutZone{zone(t, "z"+strings.Repeat("x", i)+".example")})
 	}
-	m.refuse(policy.Unsafe, "20 of 21 zones", r)
+	m.reject(policy.Unsafe, "20 of 21 zones", r)
 	r.Force = true
-	m.ok(r)
+	m.accept(r)
 	r.Data = r.Data[:len(r.Data)-1]
-	m.refuse(policy.Invalid, "cannot be read", r)
+	m.reject(policy.Invalid, "cannot be read", r)
 
-	m = started(t)
-	m.refuse(policy.Conflict, "needs feature level 8", r)
+	m = startCluster(t)
+	m.reject(policy.Conflict, "needs feature level 8", r)
 	// A state that no cluster could have written is rejected, even with a valid checksum.
-	bad := started(t).level(policy.FeatureLevel).s.Clone()
+	bad := startCluster(t).withLevel(policy.FeatureLevel).s.Clone()
 	bad.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Ramping})
 	var file bytes.Buffer
 	if _, err := (Backup{}).Write(&file, bad); err != nil {
@@ -282,8 +282,8 @@ func TestRestoreRefuses(t *testing.T) {
 
 // Only the right passphrase unseals a backup's credentials.
 func TestBackupUnderAPassphrase(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
-	m.ok(PutSecret{policy.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
+	m := startCluster(t).withLevel(policy.FeatureLevel)
+	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
 	var file bytes.Buffer
 	h, err := Backup{Passphrase: "correct horse", Salt: make([]byte, backup.SaltSize), Open: func(name string, sealed []byte) ([]byte, error) {
 		return bytes.TrimPrefix(sealed, []byte("sealed:"+name+":")), nil
@@ -326,7 +326,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 		size := func(s *policy.State) int64 {
 			return reflect.ValueOf(s).Elem().FieldByIndex(f.Index).MethodByName("Len").Call(nil)[0].Int()
 		}
-		was, n := size(full)+size(zones), size(saved(full, true))+size(saved(zones, true))
+		was, n := size(full)+size(zones), size(backupState(full, true))+size(backupState(zones, true))
 		if was == 0 || (n == 0) != slices.Contains(leave, f.Name) {
 			t.Errorf("%s has %d entries, and %d in a backup: put the table into saved, or here", f.Name, was, n)
 		}

@@ -70,21 +70,21 @@ func DropOldKeys(from, live *policy.State, access bool) {
 }
 
 // restoreKeys restores the DNSSEC and TSIG keys that this cluster lacks.
-func (d *making) takeKeys(from *policy.State, access bool) {
-	DropOldKeys(from, d.State, access)
+func (tx *txn) restoreKeys(from *policy.State, access bool) {
+	DropOldKeys(from, tx.State, access)
 	for _, signing := range from.AllSignings {
-		d.putSigning(rollover.Restored(signing, d.signingNow()))
-		d.revise()
-		d.warnSigning(signing.Zone, "it is signed with the backup's keys; check with meridian zone status that the parent's DS record still matches")
+		tx.putSigning(rollover.Restored(signing, tx.signingNow()))
+		tx.bumpRevision()
+		tx.warnSigning(signing.Zone, "it is signed with the backup's keys; check with meridian zone status that the parent's DS record still matches")
 	}
 	for key, k := range from.TSIGKeys.All {
-		d.TSIGKeys.Set(key, k)
-		d.revise()
+		tx.TSIGKeys.Set(key, k)
+		tx.bumpRevision()
 	}
 	users := TSIGUsers(from)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
-		if !d.TSIGKeys.Has(name.Key()) {
-			d.outcome.Warnings = append(d.outcome.Warnings, fmt.Sprintf("%s needs TSIG key %s, which does not exist; restore with --access, or run meridian tsig import", users[name][0], name))
+		if !tx.TSIGKeys.Has(name.Key()) {
+			tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s needs TSIG key %s, which does not exist; restore with --access, or run meridian tsig import", users[name][0], name))
 		}
 	}
 }
@@ -92,23 +92,23 @@ func (d *making) takeKeys(from *policy.State, access bool) {
 // restoreSecondaryZones prepares a backup's secondary zones. If a source is followed both now and in the backup, its
 // primary is more current than the backup, so its zones stay as they are. The others are served from the backup until
 // they refresh.
-func (d *making) takeFetched(from *policy.State) {
+func (tx *txn) restoreSecondaryZones(from *policy.State) {
 	followed := func(f policy.Fetched) bool {
 		source := cmp.Or(f.Catalog, f.Zone).String()
-		return d.base.SecondaryZones.Has(source) && from.SecondaryZones.Has(source)
+		return tx.base.SecondaryZones.Has(source) && from.SecondaryZones.Has(source)
 	}
 	for key, f := range from.Fetched.All {
-		if live, ok := d.Fetched.Get(key); ok && followed(live) {
+		if live, ok := tx.Fetched.Get(key); ok && followed(live) {
 			continue
 		}
-		d.askRefresh(f)
+		tx.requestRefresh(f)
 		// Its catalog has dropped it since, and does so again unless the backup's services need it.
-		if catalog, ok := d.Fetched.Get(f.Catalog.Key()); ok && followed(f) {
-			d.askRefresh(catalog)
+		if catalog, ok := tx.Fetched.Get(f.Catalog.Key()); ok && followed(f) {
+			tx.requestRefresh(catalog)
 		}
 	}
-	for key, f := range d.base.Fetched.All {
-		if z, ok := d.Zones.Get(key); ok && followed(f) {
+	for key, f := range tx.base.Fetched.All {
+		if z, ok := tx.Zones.Get(key); ok && followed(f) {
 			from.Zones.Set(key, z)
 		}
 	}

@@ -8,10 +8,10 @@ import (
 )
 
 // clusterWithKeys returns a cluster with a signed zone and a TSIG key.
-func keyed(t *testing.T) *machine {
-	m := started(t).level(policy.FeatureZones)
-	m.ok(signingOf("example.com"))
-	m.ok(PutTSIGKey{policy.TSIGKey{Name: name("ipam"), Algorithm: policy.DefaultTSIGAlgorithm, Sealed: []byte("tsig")}})
+func clusterWithKeys(t *testing.T) *testCluster {
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.accept(signingOf("example.com"))
+	m.accept(PutTSIGKey{policy.TSIGKey{Name: name("ipam"), Algorithm: policy.DefaultTSIGAlgorithm, Sealed: []byte("tsig")}})
 	return m
 }
 
@@ -24,26 +24,26 @@ func signingOf(zone string) SignZone {
 }
 
 func TestRestoreBringsKeysOnlyToAnotherCluster(t *testing.T) {
-	m := keyed(t)
-	r, key := saves(t, m.s, Backup{}), name("example.com").Key()
-	other := founded(t)
-	other.ok(r)
-	mustEqual(t, "the zone's keys", string(raw(other.s.Signings.Ref(key).Keys)), string(raw(m.s.Signings.Ref(key).Keys)))
+	m := clusterWithKeys(t)
+	r, key := restoreOf(t, m.s, Backup{}), name("example.com").Key()
+	other := freshCluster(t)
+	other.accept(r)
+	mustEqual(t, "the zone's keys", string(mustJSON(other.s.Signings.Ref(key).Keys)), string(mustJSON(m.s.Signings.Ref(key).Keys)))
 	mustEqual(t, "TSIG keys", other.s.TSIGKeys.Len(), 1)
 
-	m.ok(DeleteTSIGKey{name("ipam")})
+	m.accept(DeleteTSIGKey{name("ipam")})
 	m.s = m.s.Clone()
 	m.s.Signings.Delete(key) // as at the end of unsigning
-	m.ok(r)
+	m.accept(r)
 	mustEqual(t, "keys that came back", m.s.Signings.Len()+m.s.TSIGKeys.Len(), 0)
 	r.Access = true
-	m.ok(r)
+	m.accept(r)
 	mustEqual(t, "signings and TSIG keys, with access", [2]int{m.s.Signings.Len(), m.s.TSIGKeys.Len()}, [2]int{0, 1})
 }
 
-func TestResealKeysDropsWhatIsLost(t *testing.T) {
-	live := keyed(t).s
-	b := saved(live, false)
+func TestResealKeysDropsUndecryptableKeys(t *testing.T) {
+	live := clusterWithKeys(t).s
+	b := backupState(live, false)
 	warnings, err := ResealKeys(b, func(string, []byte) ([]byte, error) { return nil, nil })
 	if err != nil || len(warnings) != 2 || b.Signings.Len()+b.SigningPolicies.Len()+b.TSIGKeys.Len() != 0 {
 		t.Errorf("lost keys are still there, or not reported: %q, %v", warnings, err)
@@ -53,17 +53,17 @@ func TestResealKeysDropsWhatIsLost(t *testing.T) {
 }
 
 func TestRestoreLeavesSecondaryZonesToTheirPrimary(t *testing.T) {
-	m := started(t).level(policy.FeatureZones)
-	m.ok(secondaryOf("example.org", false))
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.accept(secondaryOf("example.org", false))
 	old, newer := zone(t, "example.org", "old.example.org A"), zone(t, "example.org", "new.example.org A")
-	m.arrive(old)
-	r := saves(t, m.s, Backup{})
-	m.arrive(newer)
-	m.ok(r)
-	m.serves(newer)
+	m.transferIn(old)
+	r := restoreOf(t, m.s, Backup{})
+	m.transferIn(newer)
+	m.accept(r)
+	m.checkServes(newer)
 
-	other := founded(t)
-	other.ok(r)
-	other.serves(old)
+	other := freshCluster(t)
+	other.accept(r)
+	other.checkServes(old)
 	mustEqual(t, "a refresh is pending", other.fetchedZone("example.org").Pending, true)
 }

@@ -7,67 +7,67 @@ import (
 )
 
 // manualResumeCluster returns a cluster whose pool us has two monitors, of which disk has resume: manual.
-func held(t *testing.T) *machine {
-	m := started(t)
-	m.level(policy.FeatureHealth)
+func manualResumeCluster(t *testing.T) *testCluster {
+	m := startCluster(t)
+	m.withLevel(policy.FeatureHealth)
 	conf := config("us", "eu", "ap")
 	conf.Monitors = append(conf.Monitors, policy.Monitor{Name: "disk", TCP: &policy.TCPCheck{Port: 25}, Resume: policy.Manual})
 	conf.Pools[0].Monitor, conf.Pools[0].Monitors = "", &policy.MonitorSet{All: []string{"web", "disk"}}
-	m.ok(PutConfig{Config: conf})
+	m.accept(PutConfig{Config: conf})
 	return m
 }
 
-func (m *machine) verdict(check string, status policy.Status) {
+func (m *testCluster) recordVerdict(check string, status policy.Status) {
 	m.t.Helper()
-	m.ok(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
+	m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
 }
 
-func (m *machine) resumed(check string) bool {
+func (m *testCluster) resumed(check string) bool {
 	v, _ := m.s.Verdicts.Get(check)
 	return v.Resumed
 }
 
 func TestResume(t *testing.T) {
-	m := held(t)
+	m := manualResumeCluster(t)
 	resume := ResumeEndpoint{"endpoint/us/a"}
-	m.refuse(policy.Conflict, "endpoint/us/a is not held down by a monitor with resume: manual", resume) // unknown
-	m.verdict("us/a@web", policy.Down)
-	m.refuse(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
-	m.verdict("us/a@disk", policy.Up)
-	m.refuse(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
-	m.verdict("us/a@disk", policy.Down)
-	m.verdict("us/b@disk", policy.Down)
+	m.reject(policy.Conflict, "endpoint/us/a is not held down by a monitor with resume: manual", resume) // unknown
+	m.recordVerdict("us/a@web", policy.Down)
+	m.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
+	m.recordVerdict("us/a@disk", policy.Up)
+	m.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
+	m.recordVerdict("us/a@disk", policy.Down)
+	m.recordVerdict("us/b@disk", policy.Down)
 	for _, c := range []struct {
 		kind     policy.Kind
 		fragment string
 		change   Change
 	}{
 		{policy.Invalid, "a resume needs a reason", Change{Reason: " ", Body: resume}},
-		{policy.Stale, "the state is now at revision", Change{Reason: "x", IfMatch: of(uint64(1)), Body: resume}},
+		{policy.Stale, "the state is now at revision", Change{Reason: "x", IfMatch: ptr(uint64(1)), Body: resume}},
 		{policy.Invalid, `"" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{}}},
 		{policy.Invalid, `"pool/us" is not an endpoint`, Change{Reason: "x", Body: ResumeEndpoint{"pool/us"}}},
 		{policy.NotFound, "there is no endpoint/us/z; there are endpoint/us/a, endpoint/us/b", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/us/z"}}},
 		{policy.NotFound, "there is no endpoint/mars/a; there are pool/ap, pool/eu, pool/us", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/mars/a"}}},
 		{policy.Conflict, "endpoint/eu/a recovers automatically, because none of its monitors has resume: manual", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/eu/a"}}},
 	} {
-		m.refused(c.kind, c.fragment, c.change)
+		m.rejectChange(c.kind, c.fragment, c.change)
 	}
 	revision := m.s.Revision
-	mustEqual(t, "the revision it made", m.ok(resume).Revision, revision+1)
+	mustEqual(t, "the revision it made", m.accept(resume).Revision, revision+1)
 	for check, want := range map[string]bool{"us/a@disk": true, "us/a@web": false, "us/b@disk": false} {
 		mustEqual(t, check+" is resumed", m.resumed(check), want)
 	}
-	m.ok(resume) // repeating it is harmless
+	m.accept(resume) // repeating it is harmless
 
 	// A verdict that the leader decided before the resume does not undo it.
-	m.verdict("us/a@disk", policy.Down)
+	m.recordVerdict("us/a@disk", policy.Down)
 	mustEqual(t, "resumed after an edge that is down", m.resumed("us/a@disk"), true)
-	m.verdict("us/a@disk", policy.Up)
-	m.verdict("us/a@disk", policy.Down)
+	m.recordVerdict("us/a@disk", policy.Up)
+	m.recordVerdict("us/a@disk", policy.Down)
 	mustEqual(t, "resumed after it was up and failed again", m.resumed("us/a@disk"), false)
 }
 
 // A node of the previous version could not apply a resume.
 func TestResumeNeedsItsFeature(t *testing.T) {
-	started(t).refuse(policy.Conflict, "verdict.resume needs feature level 4 on every node, and node ns1 is at 1", ResumeEndpoint{"endpoint/us/a"})
+	startCluster(t).reject(policy.Conflict, "verdict.resume needs feature level 4 on every node, and node ns1 is at 1", ResumeEndpoint{"endpoint/us/a"})
 }

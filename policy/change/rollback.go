@@ -27,8 +27,8 @@ func At(s *policy.State, revision uint64) (*policy.State, error) {
 	case revision < s.AuditHead.Since:
 		return nil, policy.Errorf(policy.NotFound, "cannot roll back to revision %d; the oldest available is %d (older changes have expired, or one was too large to keep)", revision, s.AuditHead.Since)
 	}
-	at, fetched := s.Clone(), transferred{}
-	err := backward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
+	at, fetched := s.Clone(), transferredZones{}
+	err := walkAuditBackward(s, func(_ policy.AuditRecord, e policy.AuditEntry) (bool, error) {
 		if e.Revision == 0 || e.Revision <= revision {
 			return e.Revision == 0, nil
 		}
@@ -36,7 +36,7 @@ func At(s *policy.State, revision uint64) (*policy.State, error) {
 			if fetched.covers(s, edit) {
 				continue
 			}
-			if err := undo(at, edit, revision); err != nil {
+			if err := undoEdit(at, edit, revision); err != nil {
 				return false, policy.Errorf(policy.Conflict, "%s of revision %d cannot be undone: %v", edit.Object, e.Revision, err)
 			}
 		}
@@ -46,7 +46,7 @@ func At(s *policy.State, revision uint64) (*policy.State, error) {
 }
 
 // undoEdit sets an object back to its value before an audit edit.
-func undo(s *policy.State, edit policy.AuditEdit, rev uint64) error {
+func undoEdit(s *policy.State, edit policy.AuditEdit, rev uint64) error {
 	if text, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		name, err := policy.ParseName(text)
 		if err != nil {
@@ -78,7 +78,7 @@ func undo(s *policy.State, edit policy.AuditEdit, rev uint64) error {
 		s.Zones.Set(z.Name.Key(), z)
 		return nil
 	}
-	for _, t := range objectTables {
+	for _, t := range auditTables {
 		if key, ok := strings.CutPrefix(edit.Object, t.prefix); ok && t.set != nil {
 			return t.set(s, key, edit.Before, rev)
 		}
@@ -86,62 +86,62 @@ func undo(s *policy.State, edit policy.AuditEdit, rev uint64) error {
 	return nil
 }
 
-func (b Rollback) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b Rollback) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	at, err := At(d.base, b.Revision)
+	at, err := At(tx.base, b.Revision)
 	if err != nil {
 		return err
 	}
-	before, next := d.Clone(), d.next()
-	configured, err := d.takeObjects(at, b.Force, next)
+	before, next := tx.Clone(), tx.nextRevision()
+	configured, err := tx.copyObjects(at, b.Force, next)
 	if err != nil {
 		return err
 	}
-	zones, err := d.takeZones(at, b.Force, next)
+	zones, err := tx.copyZones(at, b.Force, next)
 	if err != nil {
 		return err
 	}
 	if !configured && !zones {
-		d.outcome.Revision = d.Revision
-		d.warnf("the configuration and zones already match that revision")
+		tx.outcome.Revision = tx.Revision
+		tx.warnf("the configuration and zones already match that revision")
 		return nil
 	}
-	d.revise()
-	return d.fits(before, configured, b.Force)
+	tx.bumpRevision()
+	return tx.validateConfig(before, configured, b.Force)
 }
 
 // copyObjects replaces the configuration objects with those of another state, and reports whether any differed.
-func (d *making) takeObjects(at *policy.State, force bool, rev uint64) (bool, error) {
+func (tx *txn) copyObjects(at *policy.State, force bool, rev uint64) (bool, error) {
 	differ := false
-	for _, t := range objectTables {
+	for _, t := range auditTables {
 		if t.set == nil {
 			continue
 		}
 		var gone, kept int
-		for _, key := range t.touched(d.base, at) {
-			was, is := t.value(d.State, key), t.value(at, key)
+		for _, key := range t.touched(tx.base, at) {
+			was, is := t.value(tx.State, key), t.value(at, key)
 			if string(was) == string(is) {
 				continue
 			}
 			differ = true
-			if err := t.set(d.State, key, is, rev); err != nil {
+			if err := t.set(tx.State, key, is, rev); err != nil {
 				return false, policy.Errorf(policy.Conflict, "%s%s cannot be brought back: %v", t.prefix, key, err)
 			}
 			if is == nil {
 				gone++
-				d.IDs.Delete(t.prefix + key)
+				tx.IDs.Delete(t.prefix + key)
 			}
 		}
 		if gone == 0 {
 			continue
 		}
-		kept = t.count(d.base)
-		if err := guard(gone, kept, strings.TrimSuffix(t.prefix, "/"), force); err != nil {
+		kept = t.count(tx.base)
+		if err := checkDeleteLimit(gone, kept, strings.TrimSuffix(t.prefix, "/"), force); err != nil {
 			return false, err
 		}
 	}
@@ -149,69 +149,69 @@ func (d *making) takeObjects(at *policy.State, force bool, rev uint64) (bool, er
 }
 
 // copyZones replaces the zones with those of another state, and reports whether any differed.
-func (d *making) takeZones(at *policy.State, force bool, rev uint64) (bool, error) {
+func (tx *txn) copyZones(at *policy.State, force bool, rev uint64) (bool, error) {
 	differ, gone := false, 0
-	for _, key := range at.Zones.Touched(d.base.Zones) {
-		was, _ := d.Zones.Get(key)
+	for _, key := range at.Zones.Touched(tx.base.Zones) {
+		was, _ := tx.Zones.Get(key)
 		is, _ := at.Zones.Get(key)
 		switch {
 		case is == nil && was == nil, is != nil && was != nil && is.Owners.Sum() == was.Owners.Sum():
 			continue
 		case is == nil:
 			gone++
-			d.Zones.Delete(key)
-			d.IDs.Delete("zone/" + was.Name.String())
+			tx.Zones.Delete(key)
+			tx.IDs.Delete("zone/" + was.Name.String())
 		default:
 			z := is.Copy()
-			z.Rev, z.ID = rev, d.id("zone/"+is.Name.String())
-			d.Zones.Set(key, z)
+			z.Rev, z.ID = rev, tx.assignID("zone/"+is.Name.String())
+			tx.Zones.Set(key, z)
 		}
 		differ = true
 	}
-	return differ, guard(gone, d.base.Zones.Len(), "zone", force)
+	return differ, checkDeleteLimit(gone, tx.base.Zones.Len(), "zone", force)
 }
 
 // validateConfig validates the configuration against itself and the zones. If objects is set, configuration objects
 // have changed, so it also assigns IDs to new ones and drops the data of deleted ones.
-func (d *making) fits(before *policy.State, objects, force bool) error {
-	if part, ok := d.fittingPart(before); ok && objects {
-		d.settlePart(before, part)
-		d.ConfigRevision = d.Revision
-		d.dropOrphanPrimaries()
-		d.dropOrphanMeasured(before)
-		d.dropOrphanNotified()
-		fitted.add(d.State)
+func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
+	if part, ok := tx.validateIncrementally(before); ok && objects {
+		tx.finishIncremental(before, part)
+		tx.ConfigRevision = tx.Revision
+		tx.dropOrphanPrimaries()
+		tx.dropOrphanMeasured(before)
+		tx.dropOrphanNotified()
+		validated.add(tx.State)
 		return nil
 	}
-	whole := d.Config()
-	if err := d.trusting(whole.ValidateAt(d.Feature)); err != nil {
+	whole := tx.Config()
+	if err := tx.dropSyntaxProblems(whole.ValidateAt(tx.Feature)); err != nil {
 		return err
 	}
-	if err := d.checkServices(whole.Services); err != nil {
+	if err := tx.checkServices(whole.Services); err != nil {
 		return err
 	}
-	if err := d.checkFlattened(); err != nil {
+	if err := tx.checkFlattened(); err != nil {
 		return err
 	}
-	if err := d.checkReviewRules(); err != nil && !d.restores {
+	if err := tx.checkReviewRules(); err != nil && !tx.isRestore {
 		return err
 	} else if err != nil { // only a warning in a restore: the approvers may come back later
-		d.warnf("%v", err)
+		tx.warnf("%v", err)
 	}
 	if !objects {
 		return nil
 	}
-	if err := d.checkSecrets(whole); err != nil {
+	if err := tx.checkSecrets(whole); err != nil {
 		return err
 	}
-	d.ConfigRevision = d.Revision
-	if err := d.number(whole, force); err != nil {
+	tx.ConfigRevision = tx.Revision
+	if err := tx.updateIDs(whole, force); err != nil {
 		return err
 	}
-	d.dropOrphanVerdicts()
-	d.dropOrphanPrimaries()
-	d.dropOrphanMeasured(before)
-	d.dropOrphanNotified()
-	fitted.add(d.State)
+	tx.dropOrphanVerdicts()
+	tx.dropOrphanPrimaries()
+	tx.dropOrphanMeasured(before)
+	tx.dropOrphanNotified()
+	validated.add(tx.State)
 	return nil
 }

@@ -27,7 +27,7 @@ func (q Prerequisite) failure(z *policy.Zone) string {
 		}
 	case NameNotInUse:
 		if len(o.RRsets) > 0 {
-			return fmt.Sprintf("%s is in use: it has %s records", q.Name, typesOf(o))
+			return fmt.Sprintf("%s is in use: it has %s records", q.Name, formatTypes(o))
 		}
 	case RRsetExists:
 		if n == 0 {
@@ -35,16 +35,16 @@ func (q Prerequisite) failure(z *policy.Zone) string {
 		}
 	case RRsetAbsent:
 		if n > 0 {
-			return fmt.Sprintf("%s has %s records: %s", q.Name, typ, texts(q.Type, set.Data))
+			return fmt.Sprintf("%s has %s records: %s", q.Name, typ, formatRecords(q.Type, set.Data))
 		}
 	case RRsetEquals:
-		lacking, beyond := without(q.Type, q.Data, set.Data), without(q.Type, set.Data, q.Data)
+		lacking, beyond := subtractRecords(q.Type, q.Data, set.Data), subtractRecords(q.Type, set.Data, q.Data)
 		var parts []string
 		if len(lacking) > 0 {
-			parts = append(parts, "lacks "+texts(q.Type, lacking))
+			parts = append(parts, "lacks "+formatRecords(q.Type, lacking))
 		}
 		if len(beyond) > 0 {
-			parts = append(parts, "has "+texts(q.Type, beyond)+" beyond what is required")
+			parts = append(parts, "has "+formatRecords(q.Type, beyond)+" beyond what is required")
 		}
 		if len(parts) > 0 {
 			return fmt.Sprintf("%s %s %s", q.Name, typ, strings.Join(parts, " and "))
@@ -54,24 +54,24 @@ func (q Prerequisite) failure(z *policy.Zone) string {
 }
 
 // applyTo applies the update to z, which must be the caller's own copy.
-func (u Update) make(z *policy.Zone) error {
+func (u Update) applyTo(z *policy.Zone) error {
 	o := z.Owner(u.Name)
 	if o == nil {
 		o = &policy.Owner{}
 	}
-	set := policy.RRset{Type: u.Type, TTL: u.TTL, Data: distinct(u.Type, u.Data)}
+	set := policy.RRset{Type: u.Type, TTL: u.TTL, Data: distinctRecords(u.Type, u.Data)}
 	had := o.Find(u.Type)
 	switch u.Op {
 	case Add:
 		if had != nil && u.Type != policy.TypeSOA && u.Type != policy.TypeCNAME && u.Type != policy.TypeDNAME {
-			set.Data = append(slices.Clip(had.Data), without(u.Type, set.Data, had.Data)...)
+			set.Data = append(slices.Clip(had.Data), subtractRecords(u.Type, set.Data, had.Data)...)
 		}
 	case DeleteRRset:
 	case DeleteRecords:
 		if had == nil {
 			return nil
 		}
-		set.TTL, set.Data = had.TTL, without(u.Type, had.Data, u.Data)
+		set.TTL, set.Data = had.TTL, subtractRecords(u.Type, had.Data, u.Data)
 	case DeleteName:
 		for _, s := range slices.Clone(o.RRsets) {
 			if u.Name == z.Name && (s.Type == policy.TypeSOA || s.Type == policy.TypeNS) {
@@ -87,7 +87,7 @@ func (u Update) make(z *policy.Zone) error {
 }
 
 // distinctRecords returns data without duplicates, keeping the first of each. Names are compared without case.
-func distinct(typ uint16, data [][]byte) [][]byte {
+func distinctRecords(typ uint16, data [][]byte) [][]byte {
 	seen := map[string]bool{}
 	var out [][]byte
 	for _, d := range data {
@@ -100,14 +100,14 @@ func distinct(typ uint16, data [][]byte) [][]byte {
 }
 
 // subtractRecords returns the records of list that are not in other.
-func without(typ uint16, list, other [][]byte) [][]byte {
-	there := map[string]bool{}
+func subtractRecords(typ uint16, list, other [][]byte) [][]byte {
+	exclude := map[string]bool{}
 	for _, d := range other {
-		there[string(zonefile.Canonical(typ, d))] = true
+		exclude[string(zonefile.Canonical(typ, d))] = true
 	}
 	var out [][]byte
 	for _, d := range list {
-		if !there[string(zonefile.Canonical(typ, d))] {
+		if !exclude[string(zonefile.Canonical(typ, d))] {
 			out = append(out, d)
 		}
 	}
@@ -115,31 +115,31 @@ func without(typ uint16, list, other [][]byte) [][]byte {
 }
 
 // maxListed is how many records, types or objects a message lists.
-const shown = 3
+const maxListed = 3
 
 // formatRecords lists the first few records, for a message.
-func texts(typ uint16, data [][]byte) string {
+func formatRecords(typ uint16, data [][]byte) string {
 	var list []string
-	for _, d := range data[:min(len(data), shown)] {
+	for _, d := range data[:min(len(data), maxListed)] {
 		text, err := zonefile.FormatRData(typ, d)
 		if err != nil || len(text) > 100 {
 			text = fmt.Sprintf("one of %d octets", len(d))
 		}
 		list = append(list, text)
 	}
-	if more := len(data) - shown; more > 0 {
+	if more := len(data) - maxListed; more > 0 {
 		list = append(list, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(list, ", ")
 }
 
 // formatTypes lists the first few types that an owner has, for a message.
-func typesOf(o *policy.Owner) string {
+func formatTypes(o *policy.Owner) string {
 	var list []string
-	for _, s := range o.RRsets[:min(len(o.RRsets), shown)] {
+	for _, s := range o.RRsets[:min(len(o.RRsets), maxListed)] {
 		list = append(list, zonefile.TypeString(s.Type))
 	}
-	if more := len(o.RRsets) - shown; more > 0 {
+	if more := len(o.RRsets) - maxListed; more > 0 {
 		list = append(list, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(list, ", ")

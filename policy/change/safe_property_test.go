@@ -29,7 +29,7 @@ func worldAddress(pool, endpoint int) netip.Addr {
 }
 
 // addressesInTarget returns the addresses in seen that a target covers, computed from worldPools.
-func worldIn(target string, seen map[netip.Addr]bool) map[netip.Addr]bool {
+func addressesInTarget(target string, seen map[netip.Addr]bool) map[netip.Addr]bool {
 	in := map[netip.Addr]bool{}
 	kind, rest, _ := strings.Cut(target, "/")
 	for i, p := range worldPools {
@@ -55,7 +55,7 @@ func drawWorld(t *rapid.T) policy.Config {
 	for i, w := range worldPools {
 		p := policy.Pool{Name: w.name, Region: w.region, Monitor: "web"}
 		for j := range rapid.IntRange(1, 3).Draw(t, "endpoints") {
-			p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: string(rune('a' + j)), Address: worldAddress(i, j), Weight: of(rapid.IntRange(1, 3).Draw(t, "weight"))})
+			p.Endpoints = append(p.Endpoints, policy.Endpoint{Name: string(rune('a' + j)), Address: worldAddress(i, j), Weight: ptr(rapid.IntRange(1, 3).Draw(t, "weight"))})
 		}
 		if declared {
 			p.Capacity = &policy.Capacity{Limit: float64(rapid.IntRange(1, 4).Draw(t, "limit")) * 100}
@@ -111,17 +111,17 @@ func drawRule(t *rapid.T, label string) policy.SafetyRule {
 }
 
 // servedWhenHealthy returns each service's IPv4 answers with all endpoints up. It reads only answers.
-func servedWorld(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
+func servedWhenHealthy(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
 	well := s.Clone()
 	well.Verdicts = policy.NewState().Verdicts
 	for _, check := range s.Checks() { // otherwise forced-up endpoints would be preferred to unknown ones
 		well.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Up, Ramp: 100, Revision: check.Revision})
 	}
-	return answersOf(t, well)
+	return servedAddresses(t, well)
 }
 
 // servedAddresses returns the IPv4 addresses that each service answers with.
-func answersOf(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
+func servedAddresses(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
 	snap, err := snapshot.Compile(nil, s, snapshot.Local{})
 	if err != nil {
 		t.Fatal(err)
@@ -144,7 +144,7 @@ func answersOf(t *rapid.T, s *policy.State) map[string]map[netip.Addr]bool {
 }
 
 // declaredCapacity returns all addresses of a service, each with its part of the capacity.
-func declaredWorld(s *policy.State, service string) map[netip.Addr]float64 {
+func declaredCapacity(s *policy.State, service string) map[netip.Addr]float64 {
 	parts := map[netip.Addr]float64{}
 	o, _ := s.Services.Get(service)
 	for _, b := range o.Spec.Steer.Weighted {
@@ -165,8 +165,8 @@ func declaredWorld(s *policy.State, service string) map[netip.Addr]float64 {
 
 // drainedAddresses returns the addresses that controls leave without clients. Among the controls on an address,
 // operators' come first, and then the newest.
-func takenOut(s *policy.State, everything map[netip.Addr]bool) map[netip.Addr]bool {
-	list := slices.Collect(maps.Values(inForce(s)))
+func drainedAddresses(s *policy.State, everything map[netip.Addr]bool) map[netip.Addr]bool {
+	list := slices.Collect(maps.Values(controlsInForce(s)))
 	slices.SortFunc(list, func(a, b policy.Control) int {
 		if (a.Source == policy.ByDrill) != (b.Source == policy.ByDrill) {
 			return cmp.Compare(a.Source, b.Source) // "" is an operator's
@@ -178,7 +178,7 @@ func takenOut(s *policy.State, everything map[netip.Addr]bool) map[netip.Addr]bo
 		shared := false
 	controls:
 		for _, c := range list {
-			if !worldIn(c.Target, everything)[a] {
+			if !addressesInTarget(c.Target, everything)[a] {
 				continue
 			}
 			switch {
@@ -199,12 +199,12 @@ func takenOut(s *policy.State, everything map[netip.Addr]bool) map[netip.Addr]bo
 
 // shortfalls returns by how much a state falls short of a rule, for each quantity that the rule counts.
 func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]float64 {
-	served, short := servedWorld(t, s), map[string]float64{}
+	served, short := servedWhenHealthy(t, s), map[string]float64{}
 	everything := map[netip.Addr]bool{}
-	for a := range declaredWorld(s, "all.example.com") {
+	for a := range declaredCapacity(s, "all.example.com") {
 		everything[a] = true
 	}
-	drained := takenOut(s, everything)
+	drained := drainedAddresses(s, everything)
 	for id, in := range served { // a fully drained service still answers, but counts as empty
 		whole := true
 		for a := range in {
@@ -228,7 +228,7 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 				}
 			}
 			had, all := 0.0, 0.0
-			for a, part := range declaredWorld(s, id) {
+			for a, part := range declaredCapacity(s, id) {
 				if all += part; served[id][a] {
 					had += part
 				}
@@ -241,12 +241,12 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 	whose, of := "all.example.com", everything
 	if r.Service != "" {
 		whose, of = r.Service.String(), map[netip.Addr]bool{}
-		for a := range declaredWorld(s, whose) {
+		for a := range declaredCapacity(s, whose) {
 			of[a] = true
 		}
 	}
 	gone := func(target string) bool {
-		in := worldIn(target, of)
+		in := addressesInTarget(target, of)
 		for a := range in {
 			if served[whose][a] {
 				return false
@@ -277,23 +277,23 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 // further, unless it is overridden by name.
 func TestNoRuleIsEverBroken(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := newMachine(t)
+		m := newTestCluster(t)
 		day := time.Date(2026, 11, 27, 20, 0, 0, 0, time.UTC)
 		clock := day.UnixNano()
-		m.accepted(Change{Clock: clock, Body: InitCluster{
+		m.acceptChange(Change{Clock: clock, Body: InitCluster{
 			Cluster: policy.Cluster{ID: "c", CA: []byte{1}, JoinKeys: map[string][]byte{"k": {2}}},
 			Member:  policy.Member{ID: "m1", Node: "ns1", Feature: 1, Voter: true}, Token: policy.Token{ID: "root", Hash: []byte{3}, Role: "admin"},
 		}})
-		m.level(policy.FeatureLevel)
-		m.ok(PutZone{zone(t, "example.com")})
+		m.withLevel(policy.FeatureLevel)
+		m.accept(PutZone{zone(t, "example.com")})
 		for _, who := range []string{"ann", "bob"} {
-			m.ok(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: policy.RoleEditor}, 0, nil})
+			m.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: policy.RoleEditor}, 0, nil})
 		}
-		m.ok(PutConfig{Config: drawWorld(t), Force: true})
+		m.accept(PutConfig{Config: drawWorld(t), Force: true})
 		paced := map[string]int64{}
 		for range rapid.IntRange(5, 30).Draw(t, "steps") {
 			clock += rapid.SampledFrom([]int64{int64(time.Second), int64(4 * time.Minute), int64(time.Hour), int64(5 * time.Hour)}).Draw(t, "passes")
-			c := Change{Clock: clock, Reason: "why", Actor: rapid.SampledFrom([]string{"root", "ann", "bob"}).Draw(t, "actor"), Body: drawMove(t, m.s)}
+			c := Change{Clock: clock, Reason: "why", Actor: rapid.SampledFrom([]string{"root", "ann", "bob"}).Draw(t, "actor"), Body: drawSafetyChange(t, m.s)}
 			if c.Body == nil {
 				continue
 			}
@@ -303,25 +303,25 @@ func TestNoRuleIsEverBroken(t *testing.T) {
 				}
 			}
 			before := m.s
-			o := m.do(c)
+			o := m.apply(c)
 			t.Logf("at %d %s %+v: %v DRAINS %v RULES %v", c.Clock/1e9, KindOf(c.Body), c.Body, o.Refused, maps.Collect(m.s.Controls.All), maps.Collect(m.s.SafetyRules.All))
 			if o.Refused != nil {
 				continue
 			}
-			mustKeep(t, before, m.s, c, paced)
+			checkRulesKept(t, before, m.s, c, paced)
 		}
 	})
 }
 
 // drawSafetyChange draws a random change that safety rules may apply to.
-func drawMove(t *rapid.T, s *policy.State) Body {
+func drawSafetyChange(t *rapid.T, s *policy.State) Body {
 	control := func() Body {
 		return PutControl{Target: rapid.SampledFrom(worldTargets).Draw(t, "target"), Action: policy.Drain,
 			ExpiresIn: policy.Duration(rapid.SampledFrom([]time.Duration{0, time.Hour}).Draw(t, "lasts")), StartsIn: policy.Duration(rapid.SampledFrom([]time.Duration{0, 0, 0, 5 * time.Hour}).Draw(t, "begins"))}
 	}
 	force := func() Body {
 		c := control().(PutControl)
-		if c.Action = rapid.SampledFrom(actions).Draw(t, "action"); c.Action == policy.Share {
+		if c.Action = rapid.SampledFrom(controlActions).Draw(t, "action"); c.Action == policy.Share {
 			share := rapid.SampledFrom([]int{0, 0, 50}).Draw(t, "share")
 			c.Share = &share
 		}
@@ -385,7 +385,7 @@ func drawDrill(t *rapid.T, s *policy.State) Body {
 }
 
 // controlsInForce returns the controls that are in force, by ID.
-func inForce(s *policy.State) map[string]policy.Control {
+func controlsInForce(s *policy.State) map[string]policy.Control {
 	m := map[string]policy.Control{}
 	for id, c := range s.Controls.All {
 		if c.Phase == policy.InForce {
@@ -397,16 +397,16 @@ func inForce(s *policy.State) map[string]policy.Control {
 
 // checkRulesKept is the oracle: it fails the test if an accepted change broke a rule that it did not override, or
 // overrode one that it did not break.
-func mustKeep(t *rapid.T, before, after *policy.State, c Change, paced map[string]int64) {
+func checkRulesKept(t *rapid.T, before, after *policy.State, c Change, paced map[string]int64) {
 	t.Helper()
 	if len(c.Override) > 0 && c.Actor != "root" {
 		t.Fatalf("%s overrode %v", c.Actor, c.Override)
 	}
-	was, is := inForce(before), inForce(after)
+	was, is := controlsInForce(before), controlsInForce(after)
 	var began, lifted []policy.Control
 	everything := map[netip.Addr]bool{}
 	for _, s := range []*policy.State{before, after} {
-		for a := range declaredWorld(s, "all.example.com") {
+		for a := range declaredCapacity(s, "all.example.com") {
 			everything[a] = true
 		}
 	}
@@ -441,8 +441,8 @@ func mustKeep(t *rapid.T, before, after *policy.State, c Change, paced map[strin
 				return true
 			}
 			for _, target := range r.Targets {
-				for a := range worldIn(target, everything) {
-					if worldIn(v.Target, everything)[a] {
+				for a := range addressesInTarget(target, everything) {
+					if addressesInTarget(v.Target, everything)[a] {
 						return true
 					}
 				}

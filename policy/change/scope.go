@@ -8,46 +8,46 @@ import (
 )
 
 // scopeRule returns the IDs of the objects that a change of one kind modifies, given the states before and after it.
-type changed func(before, after *policy.State, b Body) []string
+type scopeRule func(before, after *policy.State, b Body) []string
 
 // unscopedOnly is the rule for changes that no caller with scopes may make, because they affect everything or belong to
 // the cluster itself.
-func nobody(_, _ *policy.State, b Body) []string { return []string{KindOf(b)} }
+func unscopedOnly(_, _ *policy.State, b Body) []string { return []string{KindOf(b)} }
 
 // checkedInside is the rule for changes that only wrap others, which are checked individually.
-func inner(_, _ *policy.State, _ Body) []string { return nil }
+func checkedInside(_, _ *policy.State, _ Body) []string { return nil }
 
 // scopeRules maps each kind of change to the objects that a caller with scopes (Change.Scopes) must be allowed to
 // change. A kind that is not listed is unscopedOnly.
-var reach = map[string]changed{
-	"zone.put": about(func(_ *policy.State, b *PutZone) []string {
+var scopeRules = map[string]scopeRule{
+	"zone.put": typedScopeRule(func(_ *policy.State, b *PutZone) []string {
 		if b.Zone == nil { // rejected anyway
 			return nil
 		}
 		return []string{"zone/" + b.Zone.Name.String()}
 	}),
-	"zone.delete": about(func(_ *policy.State, b *DeleteZone) []string {
+	"zone.delete": typedScopeRule(func(_ *policy.State, b *DeleteZone) []string {
 		return []string{"zone/" + b.Name.String()}
 	}),
-	"zone.edit":  about(func(_ *policy.State, b *EditZone) []string { return []string{"zone/" + b.Zone.String()} }),
-	"zone.fetch": nobody, "secondary.refresh": nobody, "secondary.remove": nobody, "catalog.approve": nobody,
-	"catalog.admit": nobody, "backup.create": nobody, "secret.bind": nobody,
-	"config.put":    func(before, after *policy.State, _ Body) []string { return differing(before, after) },
-	"object.put":    objectAndMore,
-	"object.delete": objectAndMore,
+	"zone.edit":  typedScopeRule(func(_ *policy.State, b *EditZone) []string { return []string{"zone/" + b.Zone.String()} }),
+	"zone.fetch": unscopedOnly, "secondary.refresh": unscopedOnly, "secondary.remove": unscopedOnly, "catalog.approve": unscopedOnly,
+	"catalog.admit": unscopedOnly, "backup.create": unscopedOnly, "secret.bind": unscopedOnly,
+	"config.put":    func(before, after *policy.State, _ Body) []string { return changedObjects(before, after) },
+	"object.put":    objectScopeRule,
+	"object.delete": objectScopeRule,
 	"revision.rollback": func(before, after *policy.State, _ Body) []string {
-		return append(differing(before, after), differingZones(before, after)...)
+		return append(changedObjects(before, after), changedZones(before, after)...)
 	},
-	"control.put": about(func(s *policy.State, b *PutControl) []string { return s.Touched(b.Target) }),
-	"control.delete": about(func(s *policy.State, b *DeleteControl) []string {
+	"control.put": typedScopeRule(func(s *policy.State, b *PutControl) []string { return s.Touched(b.Target) }),
+	"control.delete": typedScopeRule(func(s *policy.State, b *DeleteControl) []string {
 		c, ok := s.Controls.Get(b.ID)
 		if !ok { // rejected anyway
 			return nil
 		}
 		return s.Touched(c.Target)
 	}),
-	"verdict.resume": about(func(_ *policy.State, b *ResumeEndpoint) []string { return []string{b.Endpoint} }),
-	"latency.put": about(func(_ *policy.State, b *PutLatency) (list []string) {
+	"verdict.resume": typedScopeRule(func(_ *policy.State, b *ResumeEndpoint) []string { return []string{b.Endpoint} }),
+	"latency.put": typedScopeRule(func(_ *policy.State, b *PutLatency) (list []string) {
 		for _, m := range b.Measurements {
 			if m.Region == "" { // this deletes the subject in every region
 				list = append(list, "latency/"+m.Subject)
@@ -57,35 +57,35 @@ var reach = map[string]changed{
 		}
 		return list
 	}),
-	"load.put": about(func(_ *policy.State, b *PutLoad) (list []string) {
+	"load.put": typedScopeRule(func(_ *policy.State, b *PutLoad) (list []string) {
 		for _, l := range b.Loads {
 			list = append(list, l.Target)
 		}
 		return list
 	}),
-	"signal.put":    about(func(s *policy.State, b *PutSignal) []string { return goingBy(s, b.Name) }),
-	"signal.delete": about(func(s *policy.State, b *DeleteSignal) []string { return goingBy(s, b.Name) }),
-	"batch":         inner, "stage.commit": inner, "stage.chunk": inner,
+	"signal.put":    typedScopeRule(func(s *policy.State, b *PutSignal) []string { return signalScopes(s, b.Name) }),
+	"signal.delete": typedScopeRule(func(s *policy.State, b *DeleteSignal) []string { return signalScopes(s, b.Name) }),
+	"batch":         checkedInside, "stage.commit": checkedInside, "stage.chunk": checkedInside,
 
-	"dnssec.sign": signedZone, "dnssec.roll": signedZone, "dnssec.unsign": signedZone, "dnssec.export": nobody, "dnssec.foreign": nobody, "dnssec.step": nobody,
+	"dnssec.sign": signingScopeRule, "dnssec.roll": signingScopeRule, "dnssec.unsign": signingScopeRule, "dnssec.export": unscopedOnly, "dnssec.foreign": unscopedOnly, "dnssec.step": unscopedOnly,
 
-	"cluster.init": nobody, "cluster.recover": nobody, "feature.raise": nobody, "member.put": nobody, "member.delete": nobody,
-	"control.expire": nobody, "verdicts.record": nobody, "measured.expire": nobody, "cookies.roll": nobody, "serials.raise": nobody,
-	"secret.put": nobody, "secret.delete": nobody, "token.put": nobody, "token.delete": nobody,
-	"tsig.put": nobody, "tsig.edit": nobody, "tsig.delete": nobody, "zone.update": nobody, "certificate.claim": nobody, "certificate.finish": nobody,
-	"user.put": nobody, "user.update": nobody, "user.delete": nobody, "session.put": nobody, "session.touch": nobody, "session.delete": nobody,
-	"oidc.put": nobody, "notified.put": nobody, "switch.put": nobody, "switch.delete": nobody,
-	"drill.start": nobody, "drill.step": nobody, "drill.result": nobody, "drill.approve": nobody, "drill.abort": nobody,
-	"drill.schedule": nobody, "report.put": nobody,
-	"draft.put": nobody, "draft.review": nobody, "draft.publish": nobody, "draft.close": nobody, "canary.start": nobody, "canary.end": nobody,
-	"state.restore": nobody, "incidents.put": nobody, "resolutions.record": nobody, "primaries.step": nobody, "switchover.failed": nobody,
+	"cluster.init": unscopedOnly, "cluster.recover": unscopedOnly, "feature.raise": unscopedOnly, "member.put": unscopedOnly, "member.delete": unscopedOnly,
+	"control.expire": unscopedOnly, "verdicts.record": unscopedOnly, "measured.expire": unscopedOnly, "cookies.roll": unscopedOnly, "serials.raise": unscopedOnly,
+	"secret.put": unscopedOnly, "secret.delete": unscopedOnly, "token.put": unscopedOnly, "token.delete": unscopedOnly,
+	"tsig.put": unscopedOnly, "tsig.edit": unscopedOnly, "tsig.delete": unscopedOnly, "zone.update": unscopedOnly, "certificate.claim": unscopedOnly, "certificate.finish": unscopedOnly,
+	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,
+	"oidc.put": unscopedOnly, "notified.put": unscopedOnly, "switch.put": unscopedOnly, "switch.delete": unscopedOnly,
+	"drill.start": unscopedOnly, "drill.step": unscopedOnly, "drill.result": unscopedOnly, "drill.approve": unscopedOnly, "drill.abort": unscopedOnly,
+	"drill.schedule": unscopedOnly, "report.put": unscopedOnly,
+	"draft.put": unscopedOnly, "draft.review": unscopedOnly, "draft.publish": unscopedOnly, "draft.close": unscopedOnly, "canary.start": unscopedOnly, "canary.end": unscopedOnly,
+	"state.restore": unscopedOnly, "incidents.put": unscopedOnly, "resolutions.record": unscopedOnly, "primaries.step": unscopedOnly, "switchover.failed": unscopedOnly,
 }
 
 // scopedByDiff lists the kinds whose scope rule compares the states before and after the change.
-var byDifference = map[string]bool{"config.put": true, "revision.rollback": true}
+var scopedByDiff = map[string]bool{"config.put": true, "revision.rollback": true}
 
 // objectScopeRule returns the object that a change names, and any other configuration objects that it changed.
-func objectAndMore(before, after *policy.State, b Body) []string {
+func objectScopeRule(before, after *policy.State, b Body) []string {
 	switch v := b.(type) { // subject expects pointers, as decoded from the log
 	case PutObject:
 		b = &v
@@ -96,11 +96,11 @@ func objectAndMore(before, after *policy.State, b Body) []string {
 	if named == "" {
 		named = KindOf(b)
 	}
-	return append(differing(before, after), named)
+	return append(changedObjects(before, after), named)
 }
 
 // changedZones returns the IDs of the zones whose records differ between two states.
-func differingZones(before, after *policy.State) (list []string) {
+func changedZones(before, after *policy.State) (list []string) {
 	for _, key := range after.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
 		is, _ := after.Zones.Get(key)
@@ -113,7 +113,7 @@ func differingZones(before, after *policy.State) (list []string) {
 
 // typedScopeRule adapts a function of the earlier state and a typed body to a scopeRule. The body may be a value or a
 // pointer.
-func about[T any](rule func(*policy.State, *T) []string) changed {
+func typedScopeRule[T any](rule func(*policy.State, *T) []string) scopeRule {
 	return func(before, _ *policy.State, b Body) []string {
 		if p, ok := any(b).(*T); ok {
 			return rule(before, p)
@@ -126,40 +126,40 @@ func about[T any](rule func(*policy.State, *T) []string) changed {
 }
 
 // applyScoped applies a body, and rejects it if it changes objects outside the caller's scopes.
-func (d *making) make(b Body) error {
-	scopes := d.change.Scopes
+func (tx *txn) applyScoped(b Body) error {
+	scopes := tx.change.Scopes
 	if len(scopes) == 0 {
-		return b.apply(d)
+		return b.apply(tx)
 	}
-	before := d.Clone()
-	err := b.apply(d)
-	rule, ok := reach[KindOf(b)]
+	before := tx.Clone()
+	err := b.apply(tx)
+	rule, ok := scopeRules[KindOf(b)]
 	switch {
 	case !ok:
-		rule = nobody
-	case err != nil && byDifference[KindOf(b)]: // a failed change has no difference to check
+		rule = unscopedOnly
+	case err != nil && scopedByDiff[KindOf(b)]: // a failed change has no difference to check
 		return err
 	}
-	var beyond []string
-	for _, object := range rule(before, d.State, b) {
-		if !scopes.Allow(before, object) && !slices.Contains(beyond, object) {
-			beyond = append(beyond, object)
+	var outOfScope []string
+	for _, object := range rule(before, tx.State, b) {
+		if !scopes.Allow(before, object) && !slices.Contains(outOfScope, object) {
+			outOfScope = append(outOfScope, object)
 		}
 	}
-	if len(beyond) == 0 {
+	if len(outOfScope) == 0 {
 		return err // other errors are revealed only to a caller who may make the change
 	}
-	if n := len(beyond); n > 8 {
-		beyond = append(beyond[:8], "…")
+	if n := len(outOfScope); n > 8 {
+		outOfScope = append(outOfScope[:8], "…")
 	}
 	return policy.Errorf(policy.Forbidden, "this would change %s, but %s may change only %s; ask an admin for more scopes, or have someone else make the change",
-		strings.Join(beyond, ", "), d.change.Actor, strings.Join(scopes, ", "))
+		strings.Join(outOfScope, ", "), tx.change.Actor, strings.Join(scopes, ", "))
 }
 
 // changedObjects returns the IDs of the configuration objects that differ between two states. A service counts as each
 // name that it steers, before or after, so that callers cannot take names outside their scopes.
-func differing(before, after *policy.State) (list []string) {
-	for _, t := range documentTables {
+func changedObjects(before, after *policy.State) (list []string) {
+	for _, t := range configTables {
 		for _, key := range t.touched(before, after) {
 			if string(t.value(before, key)) == string(t.value(after, key)) {
 				continue
@@ -182,7 +182,7 @@ func differing(before, after *policy.State) (list []string) {
 
 // signalScopes returns the IDs of the pools with a monitor that uses the signal, or the signal's own ID if there are
 // none.
-func goingBy(s *policy.State, signal string) (list []string) {
+func signalScopes(s *policy.State, signal string) (list []string) {
 	for name, o := range s.Pools.All {
 		if usesSignal(s, &o.Spec, signal) {
 			list = append(list, "pool/"+name)

@@ -10,24 +10,24 @@ import (
 
 // Every kind of change has a scope rule, and each rule is tested with a change inside and one outside the scopes. A new
 // kind fails here until it has both.
-func TestScopesReachEveryKind(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
+func TestEveryKindHasScopeRule(t *testing.T) {
+	m := startCluster(t).withLevel(policy.FeatureLevel)
 	first := m.s.Revision
-	m.ok(PutZone{zone(t, "example.org")})
+	m.accept(PutZone{zone(t, "example.org")})
 	conf := config("us", "eu", "ap")
 	conf.Monitors = append(conf.Monitors, policy.Monitor{Name: "told", Signal: &policy.SignalCheck{Name: "us-ok"}, Resume: policy.Manual}, policy.Monitor{Name: "told-eu", Signal: &policy.SignalCheck{Name: "eu-ok"}, Resume: policy.Manual})
 	conf.Pools[0].Monitor, conf.Pools[1].Monitor = "told", "told-eu"
-	m.ok(PutConfig{Config: conf})
-	m.ok(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@told", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "eu/a@told-eu", Status: policy.Down}}}})
-	drained := m.ok(PutControl{Target: "region/eu", Action: policy.Drain}).Made
-	mine := m.ok(PutControl{Target: "endpoint/us/a", Action: policy.Drain}).Made
+	m.accept(PutConfig{Config: conf})
+	m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@told", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "eu/a@told-eu", Status: policy.Down}}}})
+	drained := m.accept(PutControl{Target: "region/eu", Action: policy.Drain}).Made
+	mine := m.accept(PutControl{Target: "endpoint/us/a", Action: policy.Drain}).Made
 
 	other := config("us", "eu", "ap").Services[0]
 	other.Name, other.Names = name("api.example.com"), nil
-	m.ok(PutObject{Config: policy.Config{Services: []policy.Service{other}}})
+	m.accept(PutObject{Config: policy.Config{Services: []policy.Service{other}}})
 	us, _ := m.s.Pools.Get("us")
 	us.Spec.MinAvailable.Count = 1
-	m.ok(PutObject{Config: policy.Config{Pools: []policy.Pool{us.Spec}}}) // the scoped caller may roll this back
+	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{us.Spec}}}) // the scoped caller may roll this back
 	scopes := policy.Scopes{"zone/example.com", "service/www.example.com", "region/us", "pool/us"}
 	with := func(change func(*policy.Config)) policy.Config {
 		c := *m.s.Config()
@@ -71,7 +71,7 @@ func TestScopesReachEveryKind(t *testing.T) {
 		"control.delete":    {[]Body{DeleteControl{ID: mine}}, []Body{DeleteControl{ID: drained}}},
 		"verdict.resume":    {[]Body{ResumeEndpoint{"endpoint/us/a"}}, []Body{ResumeEndpoint{"endpoint/eu/a"}}},
 		"latency.put":       {[]Body{PutLatency{Measurements: []Measurement{{"192.0.2.0/24", "us", 12, 1}}}}, []Body{PutLatency{Measurements: []Measurement{{"192.0.2.0/24", "us", 12, 1}, {"192.0.2.0/24", "eu", 12, 1}}}, PutLatency{Measurements: []Measurement{{Subject: "192.0.2.0/24"}}}}},
-		"load.put":          {[]Body{PutLoad{[]TargetLoad{{"pool/us", of(1.0), 0}, {"endpoint/us/a", of(1.0), 0}, {"region/us", of(1.0), 0}, {"service/www.example.com", of(1.0), 0}}}}, []Body{PutLoad{[]TargetLoad{{"pool/us", of(1.0), 0}, {"pool/eu", of(1.0), 0}}}}},
+		"load.put":          {[]Body{PutLoad{[]TargetLoad{{"pool/us", ptr(1.0), 0}, {"endpoint/us/a", ptr(1.0), 0}, {"region/us", ptr(1.0), 0}, {"service/www.example.com", ptr(1.0), 0}}}}, []Body{PutLoad{[]TargetLoad{{"pool/us", ptr(1.0), 0}, {"pool/eu", ptr(1.0), 0}}}}},
 		"signal.put":        {[]Body{PutSignal{Name: "us-ok", Status: policy.Up}}, []Body{PutSignal{Name: "eu-ok", Status: policy.Up}, PutSignal{Name: "of-nobody", Status: policy.Up}}},
 		"signal.delete":     {[]Body{DeleteSignal{"us-ok"}}, []Body{DeleteSignal{"eu-ok"}}},
 		"batch": {[]Body{Batch{[]Part{{Body: PutZone{zone(t, "example.com", "x.example.com A")}}, {Body: PutControl{Target: "pool/us", Action: policy.Drain}}}}},
@@ -79,10 +79,10 @@ func TestScopesReachEveryKind(t *testing.T) {
 		"secret.put": {nil, []Body{PutSecret{policy.Secret{Name: "x", Sealed: []byte{1}}}}},
 		"token.put":  {nil, []Body{PutToken{Token: policy.Token{ID: "t2", Name: "x", Hash: make([]byte, 32), Role: policy.RoleEditor}}}},
 	}
-	m.ok(PutSignal{Name: "us-ok", Status: policy.Up})
-	m.ok(PutSignal{Name: "eu-ok", Status: policy.Up})
+	m.accept(PutSignal{Name: "us-ok", Status: policy.Up})
+	m.accept(PutSignal{Name: "eu-ok", Status: policy.Up})
 	for _, k := range kinds {
-		rule, ok := reach[k.name]
+		rule, ok := scopeRules[k.name]
 		if !ok {
 			t.Errorf("%s has no rule in reach (scope.go): what objects is it about?", k.name)
 			continue
@@ -94,17 +94,17 @@ func TestScopesReachEveryKind(t *testing.T) {
 			}
 		}
 		for _, b := range c.within {
-			fresh := &machine{t: t, s: m.s, index: m.index}
-			fresh.accepted(Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
-			fresh = &machine{t: t, s: m.s, index: m.index}
-			fresh.refused(policy.Forbidden, "ci may change only region/none; ask", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
+			fresh := &testCluster{t: t, s: m.s, index: m.index}
+			fresh.acceptChange(Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
+			fresh = &testCluster{t: t, s: m.s, index: m.index}
+			fresh.rejectChange(policy.Forbidden, "ci may change only region/none; ask", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
 		}
 		for _, b := range c.beyond {
-			fresh := &machine{t: t, s: m.s, index: m.index}
-			fresh.refused(policy.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
+			fresh := &testCluster{t: t, s: m.s, index: m.index}
+			fresh.rejectChange(policy.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 		}
 	}
-	for name := range reach {
+	for name := range scopeRules {
 		if !slices.ContainsFunc(kinds, func(k kind) bool { return k.name == name }) {
 			t.Errorf("reach has %q, which is no kind", name)
 		}
@@ -113,7 +113,7 @@ func TestScopesReachEveryKind(t *testing.T) {
 
 // Scopes apply to the body of a staged write.
 func TestScopesHoldForStagedChanges(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
+	m := startCluster(t).withLevel(policy.FeatureLevel)
 	for _, c := range []struct {
 		zone string
 		want bool
@@ -123,21 +123,21 @@ func TestScopesHoldForStagedChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		sum := sha256.Sum256(body)
-		m.ok(StageChunk{ID: "s", Data: body})
+		m.accept(StageChunk{ID: "s", Data: body})
 		commit := Change{Actor: "ci", Scopes: policy.Scopes{"zone/example.com"}, Body: CommitStaged{"s", sum[:], 1}}
 		if c.want {
-			m.accepted(commit)
+			m.acceptChange(commit)
 		} else {
-			m.refused(policy.Forbidden, "this would change zone/example.org", commit)
+			m.rejectChange(policy.Forbidden, "this would change zone/example.org", commit)
 		}
 	}
 }
 
 // Scopes are checked against the state that the change is applied to, not the one that the caller saw.
-func TestScopesAreHeldWhereTheChangeIsMade(t *testing.T) {
-	m := started(t).level(policy.FeatureLevel)
+func TestScopesAreCheckedOnApply(t *testing.T) {
+	m := startCluster(t).withLevel(policy.FeatureLevel)
 	drain := Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/us"}, Body: PutControl{Target: "endpoint/us/a", Action: policy.Drain}}
-	(&machine{t: t, s: m.s, index: m.index}).accepted(drain)
+	(&testCluster{t: t, s: m.s, index: m.index}).acceptChange(drain)
 	moved := *m.s.Config()
 	moved.Pools = slices.Clone(moved.Pools)
 	for i := range moved.Pools {
@@ -145,17 +145,17 @@ func TestScopesAreHeldWhereTheChangeIsMade(t *testing.T) {
 			moved.Pools[i].Region = "eu"
 		}
 	}
-	m.ok(PutConfig{Config: moved})
-	m.refused(policy.Forbidden, "this would change endpoint/us/a", drain)
-	m.refused(policy.Forbidden, "this would change endpoint/us/a", Change{Actor: "ci", Reason: "because", Scopes: drain.Scopes, Body: Batch{[]Part{{Body: drain.Body}}}})
+	m.accept(PutConfig{Config: moved})
+	m.rejectChange(policy.Forbidden, "this would change endpoint/us/a", drain)
+	m.rejectChange(policy.Forbidden, "this would change endpoint/us/a", Change{Actor: "ci", Reason: "because", Scopes: drain.Scopes, Body: Batch{[]Part{{Body: drain.Body}}}})
 }
 
 func TestScopesOfTokens(t *testing.T) {
-	m := started(t).level(policy.FeatureReview - 1)
+	m := startCluster(t).withLevel(policy.FeatureReview - 1)
 	tok := policy.Token{ID: "a1", Name: "ci", Role: policy.RoleEditor, Hash: make([]byte, 32), Scopes: policy.Scopes{"zone/example.com"}}
-	m.refuse(policy.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
-	m.level(policy.FeatureReview).ok(PutToken{Token: tok})
+	m.reject(policy.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
+	m.withLevel(policy.FeatureReview).accept(PutToken{Token: tok})
 	tok.ID, tok.Name, tok.Scopes = "b1", "other", policy.Scopes{"monitor/x"}
-	m.refuse(policy.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
+	m.reject(policy.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
 	roundTrip(t, m.s)
 }

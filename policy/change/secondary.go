@@ -24,24 +24,24 @@ type RefreshZone struct {
 func (RefreshZone) level() int        { return policy.FeatureZones }
 func (b RefreshZone) subject() string { return secondaryPrefix + b.Zone.String() }
 
-func (b RefreshZone) apply(d *making) error {
-	f, ok := d.Fetched.Get(b.Zone.Key())
+func (b RefreshZone) apply(tx *txn) error {
+	f, ok := tx.Fetched.Get(b.Zone.Key())
 	if !ok {
 		return NoSecondary(b.Zone)
 	}
-	if d.outcome.Revision = d.Revision; b.Full {
+	if tx.outcome.Revision = tx.Revision; b.Full {
 		f.Full = true
-		d.revise() // it can take the zone back in time, so it belongs in the audit log
+		tx.bumpRevision() // it can take the zone back in time, so it belongs in the audit log
 	}
-	d.askRefresh(f)
+	tx.requestRefresh(f)
 	return nil
 }
 
 // requestRefresh stores f, marked so that the leader refreshes the zone.
-func (d *making) askRefresh(f policy.Fetched) {
-	f.Asked, f.Pending, f.Expired = d.Index, true, d.Lapsed(&f, d.Clock)
-	d.Fetched.Set(f.Zone.Key(), f)
-	d.Released.Delete(f.Zone.Key())
+func (tx *txn) requestRefresh(f policy.Fetched) {
+	f.Asked, f.Pending, f.Expired = tx.Index, true, tx.Lapsed(&f, tx.Clock)
+	tx.Fetched.Set(f.Zone.Key(), f)
+	tx.Released.Delete(f.Zone.Key())
 }
 
 // RemoveSecondary deletes a secondary zone with its records, or a catalog with all its members.
@@ -52,50 +52,50 @@ type RemoveSecondary struct {
 func (RemoveSecondary) level() int        { return policy.FeatureZones }
 func (b RemoveSecondary) subject() string { return secondaryPrefix + b.Zone.String() }
 
-func (b RemoveSecondary) apply(d *making) error {
-	f, ok := d.Fetched.Get(b.Zone.Key())
+func (b RemoveSecondary) apply(tx *txn) error {
+	f, ok := tx.Fetched.Get(b.Zone.Key())
 	if !ok {
 		return NoSecondary(b.Zone)
 	}
 	if f.Catalog != "" {
 		return policy.Errorf(policy.Conflict, "zone %s comes from catalog %s; remove it from the catalog on the primary", b.Zone, f.Catalog)
 	}
-	if err := d.dropUnused(append(d.members(b.Zone), f), "meridian zone secondary promote"); err != nil {
+	if err := tx.dropUnused(append(tx.catalogMembers(b.Zone), f), "meridian zone secondary promote"); err != nil {
 		return err
 	}
-	return DeleteObject{Object: b.subject()}.apply(d)
+	return DeleteObject{Object: b.subject()}.apply(tx)
 }
 
 // syncSecondaries runs after every change. It makes State.Fetched agree with the configuration, and rejects edits to
 // fetched zones.
-func (d *making) settleSecondaries(before *policy.State) error {
-	if d.fetches || d.SecondaryZones.Len()+before.SecondaryZones.Len()+d.Released.Len() == 0 {
+func (tx *txn) syncSecondaries(before *policy.State) error {
+	if tx.isTransfer || tx.SecondaryZones.Len()+before.SecondaryZones.Len()+tx.Released.Len() == 0 {
 		return nil
 	}
-	edited := d.Zones.Touched(before.Zones)
+	edited := tx.Zones.Touched(before.Zones)
 	for _, key := range edited {
 		if before.Released.Has(key) {
-			d.Released.Delete(key)
+			tx.Released.Delete(key)
 		}
 	}
-	configured := d.SecondaryZones.Touched(before.SecondaryZones)
-	if err := d.followSecondaries(before, configured); err != nil {
+	configured := tx.SecondaryZones.Touched(before.SecondaryZones)
+	if err := tx.followSecondaries(before, configured); err != nil {
 		return err
 	}
 	for _, key := range edited {
-		if f := d.Fetched.Ref(key); f != nil && !d.restores && (before.Fetched.Has(key) || d.IsCatalog(f.Zone)) {
+		if f := tx.Fetched.Ref(key); f != nil && !tx.isRestore && (before.Fetched.Has(key) || tx.IsCatalog(f.Zone)) {
 			return policy.Errorf(policy.Conflict, "zone %s is a secondary zone, so its records are read-only; change them on the primary, "+
 				"or see meridian zone secondary promote and meridian zone secondary remove", f.Zone)
 		}
 	}
-	services := slices.Values(d.Services.Touched(before.Services))
-	if len(configured) > 0 || lost(before.Zones, d.Zones) || lost(before.Signings, d.Signings) {
+	services := slices.Values(tx.Services.Touched(before.Services))
+	if len(configured) > 0 || anyDeleted(before.Zones, tx.Zones) || anyDeleted(before.Signings, tx.Signings) {
 		kind, _ := policy.KindOfObject("service")
-		services = kind.Keys(d.State)
+		services = kind.Keys(tx.State)
 	}
 	for id := range services {
-		if err := d.checkUnsigned(id); err != nil && d.restores {
-			d.warnBriefly(err.Error())
+		if err := tx.checkUnsigned(id); err != nil && tx.isRestore {
+			tx.warnLimited(err.Error())
 		} else if err != nil {
 			return err
 		}
@@ -104,15 +104,15 @@ func (d *making) settleSecondaries(before *policy.State) error {
 }
 
 // anyDeleted reports whether a key of before is missing from after.
-func lost[V any](before, after *policy.Tree[V]) bool {
+func anyDeleted[V any](before, after *policy.Tree[V]) bool {
 	return slices.ContainsFunc(after.Touched(before), func(key string) bool { return !after.Has(key) })
 }
 
 // checkUnsigned rejects a service in a zone that is served with its primary's signatures.
-func (d *making) checkUnsigned(service string) error {
-	o, _ := d.Services.Get(service)
+func (tx *txn) checkUnsigned(service string) error {
+	o, _ := tx.Services.Get(service)
 	for _, name := range o.Spec.Owners() {
-		if z := d.ZoneFor(name); z != nil && d.Presigned(z) {
+		if z := tx.ZoneFor(name); z != nil && tx.Presigned(z) {
 			return policy.Errorf(policy.Conflict, "service %s cannot steer %s: zone %s is signed by its primary, so validating resolvers "+
 				"would reject steered answers; take over signing first (meridian zone sign --help)", service, name, z.Name)
 		}
@@ -121,47 +121,47 @@ func (d *making) checkUnsigned(service string) error {
 }
 
 // followSecondaries starts, restarts or ends the fetching of zones whose settings changed.
-func (d *making) followSecondaries(before *policy.State, ids []string) error {
+func (tx *txn) followSecondaries(before *policy.State, ids []string) error {
 	var ended []policy.Fetched
 	for _, id := range ids {
-		if is := d.SecondaryZones.Ref(id); is != nil {
-			if err := d.startSecondary(before, &is.Spec); err != nil {
+		if is := tx.SecondaryZones.Ref(id); is != nil {
+			if err := tx.startSecondary(before, &is.Spec); err != nil {
 				return err
 			}
 		}
 	}
 	for _, id := range ids {
-		was, is := before.SecondaryZones.Ref(id), d.SecondaryZones.Ref(id)
+		was, is := before.SecondaryZones.Ref(id), tx.SecondaryZones.Ref(id)
 		if was == nil {
 			continue
 		}
-		if f, ok := d.Fetched.Get(was.Spec.Name.Key()); ok && is == nil && f.Catalog == "" {
+		if f, ok := tx.Fetched.Get(was.Spec.Name.Key()); ok && is == nil && f.Catalog == "" {
 			ended = append(ended, f)
 		}
-		if was.Spec.Catalog && !d.IsCatalog(was.Spec.Name) {
-			ended = append(ended, d.members(was.Spec.Name)...)
+		if was.Spec.Catalog && !tx.IsCatalog(was.Spec.Name) {
+			ended = append(ended, tx.catalogMembers(was.Spec.Name)...)
 		}
 	}
-	return d.release(ended)
+	return tx.promoteZones(ended)
 }
 
 // startSecondary validates a secondary zone's settings, and requests a refresh of it and of any catalog members.
-func (d *making) startSecondary(before *policy.State, spec *policy.SecondaryZone) error {
-	if spec.Key != "" && !d.TSIGKeys.Has(spec.Key.Key()) && !d.restores {
+func (tx *txn) startSecondary(before *policy.State, spec *policy.SecondaryZone) error {
+	if spec.Key != "" && !tx.TSIGKeys.Has(spec.Key.Key()) && !tx.isRestore {
 		return policy.Errorf(policy.Invalid, "secondary zone %s uses TSIG key %s, which does not exist; add it with meridian tsig import", spec.Name, spec.Key)
 	}
-	if spec.Catalog && d.Zones.Has(spec.Name.Key()) {
+	if spec.Catalog && tx.Zones.Has(spec.Name.Key()) {
 		return policy.Errorf(policy.Conflict, "%s is served as a zone, so it cannot be a catalog; remove the zone first", spec.Name)
 	}
-	f, _ := d.Fetched.Get(spec.Name.Key())
+	f, _ := tx.Fetched.Get(spec.Name.Key())
 	if before.IsCatalog(spec.Name) && !spec.Catalog {
 		f = policy.Fetched{}
 	}
 	f.Zone, f.Catalog, f.MemberID, f.MovesTo, f.Held = spec.Name, "", "", "", false
-	d.askRefresh(f)
+	tx.requestRefresh(f)
 	if spec.Catalog {
-		for _, member := range d.members(spec.Name) {
-			d.askRefresh(member)
+		for _, member := range tx.catalogMembers(spec.Name) {
+			tx.requestRefresh(member)
 		}
 	}
 	return nil
@@ -169,38 +169,38 @@ func (d *making) startSecondary(before *policy.State, spec *policy.SecondaryZone
 
 // promoteZones turns fetched zones into ordinary ones. It deletes the records that services were hiding, so that the
 // answers stay the same.
-func (d *making) release(zones []policy.Fetched) error {
+func (tx *txn) promoteZones(zones []policy.Fetched) error {
 	if len(zones) == 0 {
 		return nil
 	}
-	hidden, kept := d.Hidden(), []policy.Name(nil)
+	hidden, kept := tx.Hidden(), []policy.Name(nil)
 	for _, f := range zones {
 		key := f.Zone.Key()
-		if z, ok := d.Zones.Get(key); ok {
-			if d.Presigned(z) && f.Last != nil && !d.restores {
+		if z, ok := tx.Zones.Get(key); ok {
+			if tx.Presigned(z) && f.Last != nil && !tx.isRestore {
 				return policy.Errorf(policy.Conflict, "zone %s is signed by its primary and would be served unsigned without it; "+
 					"take over signing first (meridian zone sign --help), or delete it with meridian zone secondary remove", f.Zone)
 			}
 			if kept = append(kept, f.Zone); f.Catalog != "" && !f.Held {
-				d.Released.Set(key, f.Catalog)
+				tx.Released.Set(key, f.Catalog)
 			}
-			if z.Rev > d.next() { // transfers have counted ahead, and an edit must not arrive at the same revision
+			if z.Rev > tx.nextRevision() { // transfers have counted ahead, and an edit must not arrive at the same revision
 				z = z.Copy()
-				z.Rev = d.revise()
-				d.Zones.Set(key, z)
+				z.Rev = tx.bumpRevision()
+				tx.Zones.Set(key, z)
 			}
 		}
-		d.Fetched.Delete(key)
-		d.Arrivals.Delete(key)
+		tx.Fetched.Delete(key)
+		tx.Arrivals.Delete(key)
 	}
 	for _, h := range hidden {
-		if z, _ := d.Zones.Get(h.Zone.Key()); !d.Fetched.Has(h.Zone.Key()) {
+		if z, _ := tx.Zones.Get(h.Zone.Key()); !tx.Fetched.Has(h.Zone.Key()) {
 			z = z.Copy()
 			if err := z.Set(h.Name, policy.RRset{Type: h.Type}); err != nil {
 				return err
 			}
-			z.Rev = d.revise()
-			d.Zones.Set(h.Zone.Key(), z)
+			z.Rev = tx.bumpRevision()
+			tx.Zones.Set(h.Zone.Key(), z)
 		}
 	}
 	if len(kept) > 0 {
@@ -208,22 +208,22 @@ func (d *making) release(zones []policy.Fetched) error {
 		if len(kept) > 1 {
 			which += fmt.Sprintf(" and %d more", len(kept)-1)
 		}
-		d.outcome.Warnings = append(d.outcome.Warnings, "transfers have stopped for "+which+"; Meridian keeps serving the current records")
+		tx.outcome.Warnings = append(tx.outcome.Warnings, "transfers have stopped for "+which+"; Meridian keeps serving the current records")
 	}
 	return nil
 }
 
 // isSecondary reports whether a zone is fetched, or will be when this change is complete.
-func (d *making) secondary(zone policy.Name) bool {
-	return d.Fetched.Len()+d.SecondaryZones.Len() > 0 && (d.Fetched.Has(zone.Key()) || d.SecondaryZones.Has(zone.String()))
+func (tx *txn) isSecondary(zone policy.Name) bool {
+	return tx.Fetched.Len()+tx.SecondaryZones.Len() > 0 && (tx.Fetched.Has(zone.Key()) || tx.SecondaryZones.Has(zone.String()))
 }
 
 // zoneOrExpected is like ZoneFor, but returns an empty zone for a secondary zone that has not been transferred yet. One
 // document can therefore declare both the zone and its services.
-func (d *making) zoneOrExpected(name policy.Name) *policy.Zone {
-	z := d.ZoneFor(name)
+func (tx *txn) zoneOrExpected(name policy.Name) *policy.Zone {
+	z := tx.ZoneFor(name)
 	for ; z == nil && name != ""; name = name.Parent() {
-		if o := d.SecondaryZones.Ref(name.String()); o != nil && !o.Spec.Catalog {
+		if o := tx.SecondaryZones.Ref(name.String()); o != nil && !o.Spec.Catalog {
 			z = policy.NewZone(name)
 		}
 	}
@@ -232,10 +232,10 @@ func (d *making) zoneOrExpected(name policy.Name) *policy.Zone {
 
 // transferredZones is the set of zones that a rollback can undo no further, because transfers changed them without
 // audit entries.
-type transferred map[string]bool
+type transferredZones map[string]bool
 
 // covers reports whether a rollback must skip an edit. It must see the edits newest first.
-func (t transferred) covers(s *policy.State, edit policy.AuditEdit) bool {
+func (t transferredZones) covers(s *policy.State, edit policy.AuditEdit) bool {
 	if zone, ok := strings.CutPrefix(edit.Object, secondaryPrefix); ok {
 		t[zone] = true
 	}

@@ -13,33 +13,33 @@ func secondaryOf(zone string, catalog bool) PutObject {
 	return PutObject{Config: policy.Config{SecondaryZones: []policy.SecondaryZone{{Name: name(zone), Primaries: []string{"192.0.2.1"}, Catalog: catalog}}}}
 }
 
-func (m *machine) fetchedZone(zone string) policy.Fetched {
+func (m *testCluster) fetchedZone(zone string) policy.Fetched {
 	f, _ := m.s.Fetched.Get(name(zone).Key())
 	return f
 }
 
 // lastStep returns the final step of a successful refresh.
-func (m *machine) lastStep(zone string) Fetch {
+func (m *testCluster) lastStep(zone string) Fetch {
 	return Fetch{Zone: name(zone), Asked: m.fetchedZone(zone).Asked, Done: true, Version: &policy.FetchedVersion{SOATimers: policy.SOATimers{Expire: 60}}}
 }
 
 // transferIn transfers a zone one name at a time, with a restart after each.
-func (m *machine) arrive(z *policy.Zone) {
+func (m *testCluster) transferIn(z *policy.Zone) {
 	last := m.lastStep(z.Name.String())
 	for key, o := range z.Owners.All {
 		step := Fetch{Zone: z.Name, Asked: last.Asked, Whole: true, Continues: last.Continues}
 		for _, set := range o.RRsets {
 			step.Sets = policy.AppendRRset(append(step.Sets, policy.NameOfKey(key)...), set)
 		}
-		m.ok(RecordFetches{[]Fetch{step}})
+		m.accept(RecordFetches{[]Fetch{step}})
 		m.s, last.Continues = roundTrip(m.t, m.s), true
 	}
 	last.Whole, last.Sum = true, z.Owners.Sum()
-	m.ok(RecordFetches{[]Fetch{last}})
+	m.accept(RecordFetches{[]Fetch{last}})
 }
 
 // checkServes fails the test unless the cluster's zone has exactly the records of want.
-func (m *machine) serves(want *policy.Zone) {
+func (m *testCluster) checkServes(want *policy.Zone) {
 	m.t.Helper()
 	got := m.s.ZoneFor(want.Name)
 	for key, o := range want.Owners.All {
@@ -50,7 +50,7 @@ func (m *machine) serves(want *policy.Zone) {
 }
 
 // catalogChange records a refresh of catalog.example that lists and drops the given zones.
-func (m *machine) catalogChange(listed []string, dropped ...string) {
+func (m *testCluster) catalogChange(listed []string, dropped ...string) {
 	step := m.lastStep("catalog.example")
 	for _, zone := range listed {
 		step.Listed = append(step.Listed, CatalogMember{Zone: name(zone), ID: zone})
@@ -58,7 +58,7 @@ func (m *machine) catalogChange(listed []string, dropped ...string) {
 	for _, zone := range dropped {
 		step.Dropped = append(step.Dropped, name(zone))
 	}
-	m.ok(RecordFetches{[]Fetch{step}})
+	m.accept(RecordFetches{[]Fetch{step}})
 }
 
 // serviceAt returns a change that adds a service with the given name over pool us.
@@ -67,14 +67,14 @@ func serviceAt(owner string) PutObject {
 }
 
 func TestOnlyTransfersChangeASecondaryZone(t *testing.T) {
-	m := started(t).level(policy.FeatureZones)
-	first := m.ok(PutZone{zone(t, "example.com", "first.example.com A")}).Revision
-	m.ok(PutZone{zone(t, "example.com")})
-	m.ok(secondaryOf("example.com", false))
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	first := m.accept(PutZone{zone(t, "example.com", "first.example.com A")}).Revision
+	m.accept(PutZone{zone(t, "example.com")})
+	m.accept(secondaryOf("example.com", false))
 	head, revision := *m.s.AuditHead, m.s.Revision
 	theirs := zone(t, "example.com", "www.example.com A", "www.example.com TXT", "a.b.example.com A", "c.b.example.com A")
-	m.arrive(theirs)
-	m.serves(theirs)
+	m.transferIn(theirs)
+	m.checkServes(theirs)
 	mustEqual(t, "audit head", m.s.AuditHead.Seq, head.Seq)
 	mustEqual(t, "revision", m.s.Revision, revision)
 	mustEqual(t, "hidden", fmt.Sprint(m.s.Hidden()), "[{example.com www.example.com 1 www.example.com}]")
@@ -83,68 +83,68 @@ func TestOnlyTransfersChangeASecondaryZone(t *testing.T) {
 
 	edit := EditZone{Zone: theirs.Name, Updates: []Update{{Op: DeleteName, Name: name("a.b.example.com")}}}
 	for _, b := range []Body{PutZone{zone(t, "example.com")}, edit, Batch{[]Part{{Body: edit}}}} {
-		m.refuse(policy.Conflict, "read-only", b)
+		m.reject(policy.Conflict, "read-only", b)
 	}
-	m.refuse(policy.Conflict, "a service steers www.example.com", RemoveSecondary{theirs.Name})
+	m.reject(policy.Conflict, "a service steers www.example.com", RemoveSecondary{theirs.Name})
 
 	stale := m.lastStep("example.com")
-	m.ok(RefreshZone{Zone: theirs.Name})
-	m.ok(RecordFetches{[]Fetch{stale}})
+	m.accept(RefreshZone{Zone: theirs.Name})
+	m.accept(RecordFetches{[]Fetch{stale}})
 	mustEqual(t, "pending after an older refresh", m.fetchedZone("example.com").Pending, true)
 
-	m.ok(Rollback{Revision: first}) // ends the transfers, and keeps the answers
-	m.serves(zone(t, "example.com", "www.example.com TXT", "a.b.example.com A", "c.b.example.com A"))
-	m.ok(edit)
-	m.ok(Rollback{Revision: revision})
-	m.serves(theirs)
-	m.refuse(policy.Conflict, "read-only", edit)
+	m.accept(Rollback{Revision: first}) // ends the transfers, and keeps the answers
+	m.checkServes(zone(t, "example.com", "www.example.com TXT", "a.b.example.com A", "c.b.example.com A"))
+	m.accept(edit)
+	m.accept(Rollback{Revision: revision})
+	m.checkServes(theirs)
+	m.reject(policy.Conflict, "read-only", edit)
 }
 
 func TestServicesAndThePrimarysSignaturesExcludeEachOther(t *testing.T) {
-	m := started(t).level(policy.FeatureZones)
+	m := startCluster(t).withLevel(policy.FeatureZones)
 	plain, signed := zone(t, "example.org"), zone(t, "example.org")
 	if err := signed.Set(signed.Name, policy.RRset{Type: policy.TypeRRSIG, Data: [][]byte{make([]byte, 20)}}); err != nil {
 		t.Fatal(err)
 	}
-	m.ok(secondaryOf("example.org", false))
-	m.ok(serviceAt("www.example.org")) // before the first transfer
-	m.arrive(plain)
-	m.arrive(signed)
-	m.serves(plain)
+	m.accept(secondaryOf("example.org", false))
+	m.accept(serviceAt("www.example.org")) // before the first transfer
+	m.transferIn(plain)
+	m.transferIn(signed)
+	m.checkServes(plain)
 	mustEqual(t, "blocked", m.fetchedZone("example.org").Blocked, true)
 
-	m.ok(DeleteObject{Object: "service/www.example.org"})
-	m.arrive(signed)
-	m.serves(signed)
-	m.refuse(policy.Conflict, "signed by its primary", serviceAt("www.example.org"))
-	m.refuse(policy.Conflict, "served unsigned", DeleteObject{Object: "secondary-zone/example.org"})
-	m.refuse(policy.Conflict, "read-only", DeleteZone{signed.Name})
-	m.ok(RemoveSecondary{signed.Name})
+	m.accept(DeleteObject{Object: "service/www.example.org"})
+	m.transferIn(signed)
+	m.checkServes(signed)
+	m.reject(policy.Conflict, "signed by its primary", serviceAt("www.example.org"))
+	m.reject(policy.Conflict, "served unsigned", DeleteObject{Object: "secondary-zone/example.org"})
+	m.reject(policy.Conflict, "read-only", DeleteZone{signed.Name})
+	m.accept(RemoveSecondary{signed.Name})
 	mustEqual(t, "zones", m.s.Zones.Len(), 1)
 }
 
 func TestCatalogTakesAZoneThatAnotherDrops(t *testing.T) {
-	m := started(t).level(policy.FeatureZones)
-	m.ok(secondaryOf("catalog.example", true))
-	m.ok(secondaryOf("other.example", true))
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.accept(secondaryOf("catalog.example", true))
+	m.accept(secondaryOf("other.example", true))
 	m.catalogChange([]string{"a.example", "b.example", "c.example", "d.example", "e.example"})
 	move := func(zone string) {
 		step := m.lastStep("other.example")
 		step.Listed = []CatalogMember{{Zone: name(zone), ID: zone}}
-		m.ok(RecordFetches{[]Fetch{step}})
+		m.accept(RecordFetches{[]Fetch{step}})
 		m.catalogChange(nil, zone)
 	}
 	move("a.example")
 	mustEqual(t, "reread after a drop", m.fetchedZone("other.example").Pending, true)
 	move("b.example")
 	mustEqual(t, "reread during a hold", m.fetchedZone("other.example").Pending, false)
-	m.ok(ApproveCatalog{Catalog: name("catalog.example")})
+	m.accept(ApproveCatalog{Catalog: name("catalog.example")})
 	mustEqual(t, "reread after approval", m.fetchedZone("other.example").Pending, true)
 }
 
 func TestCatalogHoldsDangerousDrops(t *testing.T) {
-	m := started(t).level(policy.FeatureZones)
-	m.ok(secondaryOf("catalog.example", true))
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.accept(secondaryOf("catalog.example", true))
 	var all []string
 	for i := range 10 {
 		all = append(all, fmt.Sprintf("z%d.example", i))
@@ -152,7 +152,7 @@ func TestCatalogHoldsDangerousDrops(t *testing.T) {
 	m.catalogChange(append(all, "example.com"))
 	mustEqual(t, "skipped", fmt.Sprint(m.fetchedZone("catalog.example").Skipped), "[example.com]")
 	for _, member := range all {
-		m.arrive(zone(t, member))
+		m.transferIn(zone(t, member))
 	}
 	expect := func(zones int, held bool) {
 		t.Helper()
@@ -168,23 +168,23 @@ func TestCatalogHoldsDangerousDrops(t *testing.T) {
 	m.catalogChange(nil, all[:2]...) // exactly 20%
 	expect(8, false)
 	m.catalogChange(nil, all[2:4]...)
-	m.refuse(policy.Stale, "review it again", ApproveCatalog{Catalog: approve.Catalog, Serial: 9})
-	m.ok(approve)
+	m.reject(policy.Stale, "review it again", ApproveCatalog{Catalog: approve.Catalog, Serial: 9})
+	m.accept(approve)
 	expect(6, false)
 
-	m.ok(serviceAt("www.z4.example"))
+	m.accept(serviceAt("www.z4.example"))
 	m.catalogChange(nil, all[4])
 	expect(6, true)
-	m.refuse(policy.Conflict, "--keep", approve)
+	m.reject(policy.Conflict, "--keep", approve)
 	approve.Keep = true
-	m.ok(approve)
+	m.accept(approve)
 	expect(6, false)
 
-	m.ok(DeleteObject{Object: "secondary-zone/catalog.example"})
-	m.ok(PutZone{zone(t, "z5.example", "mine.z5.example A")})
-	m.ok(secondaryOf("catalog.example", true))
+	m.accept(DeleteObject{Object: "secondary-zone/catalog.example"})
+	m.accept(PutZone{zone(t, "z5.example", "mine.z5.example A")})
+	m.accept(secondaryOf("catalog.example", true))
 	m.catalogChange(all[5:])
 	mustEqual(t, "not taken back", fmt.Sprint(m.fetchedZone("catalog.example").Skipped), "[z5.example]")
-	m.ok(RemoveSecondary{approve.Catalog})
+	m.accept(RemoveSecondary{approve.Catalog})
 	expect(2, false)
 }

@@ -17,30 +17,30 @@ type BindSecret struct {
 func (BindSecret) level() int        { return policy.FeatureGrants }
 func (b BindSecret) subject() string { return "secret/" + b.Name }
 
-func (b BindSecret) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b BindSecret) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	secret, ok := d.Secrets.Get(b.Name)
+	secret, ok := tx.Secrets.Get(b.Name)
 	if !ok {
 		return policy.Errorf(policy.NotFound, "there is no secret %q", b.Name)
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	if err := d.checkBinding(b.Name, b.Binding); err != nil {
+	if err := tx.checkBinding(b.Name, b.Binding); err != nil {
 		return err
 	}
-	if d.outcome.Revision = d.Revision; !same(secret.Binding, b.Binding) {
-		d.revise()
+	if tx.outcome.Revision = tx.Revision; !sameJSON(secret.Binding, b.Binding) {
+		tx.bumpRevision()
 		secret.Binding = b.Binding
-		d.Secrets.Set(b.Name, secret)
+		tx.Secrets.Set(b.Name, secret)
 	}
 	return nil
 }
 
 // checkBinding rejects a binding that is malformed, or that excludes a current use of the secret.
-func (d *making) checkBinding(secret string, b *policy.SecretBinding) error {
+func (tx *txn) checkBinding(secret string, b *policy.SecretBinding) error {
 	if b == nil {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (d *making) checkBinding(secret string, b *policy.SecretBinding) error {
 		return err
 	}
 	var p policy.Problems
-	for _, u := range impact.Uses(d.State) {
+	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret && !impact.Allows(b, u) && len(p) < maxProblems {
 			p.Add("", "it is used by %s", u)
 		}
@@ -62,20 +62,20 @@ func (d *making) checkBinding(secret string, b *policy.SecretBinding) error {
 }
 
 // bindingFor returns the binding that a secret has after PutSecret. A new value alone keeps the old binding.
-func (d *making) bindingFor(secret policy.Secret) (*policy.SecretBinding, error) {
-	if secret.Binding == nil || d.Feature < policy.FeatureGrants {
-		old, _ := d.Secrets.Get(secret.Name)
+func (tx *txn) bindingFor(secret policy.Secret) (*policy.SecretBinding, error) {
+	if secret.Binding == nil || tx.Feature < policy.FeatureGrants {
+		old, _ := tx.Secrets.Get(secret.Name)
 		return old.Binding, nil
 	}
-	return secret.Binding, d.checkBinding(secret.Name, secret.Binding)
+	return secret.Binding, tx.checkBinding(secret.Name, secret.Binding)
 }
 
 // checkSecretUnused rejects deleting a secret that anything refers to.
-func (d *making) checkUnused(secret string) error {
-	if d.Feature < policy.FeatureGrants {
+func (tx *txn) checkSecretUnused(secret string) error {
+	if tx.Feature < policy.FeatureGrants {
 		return nil
 	}
-	for _, u := range impact.Uses(d.State) {
+	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret {
 			return policy.Errorf(policy.Conflict, "secret %s is used by %s; remove it there first", secret, u.Object)
 		}
@@ -85,13 +85,13 @@ func (d *making) checkUnused(secret string) error {
 
 // checkSecretUses rejects new uses of secrets that the caller's scopes or the secret's binding do not permit. It
 // compares states, so it covers every kind of change. Existing uses are left alone.
-func (d *making) checkSecretUses(before *policy.State) error {
-	if d.Feature < policy.FeatureGrants || !d.mayMisuseSecrets(before) {
+func (tx *txn) checkSecretUses(before *policy.State) error {
+	if tx.Feature < policy.FeatureGrants || !tx.mayMisuseSecrets(before) {
 		return nil
 	}
-	for _, u := range impact.Added(before, d.State) {
-		if err := d.checkSecretUse(u); err != nil && d.restores {
-			d.warnBriefly("the backup brings back a use that would be refused as a change: " + u.String() + " uses secret " + u.Secret)
+	for _, u := range impact.Added(before, tx.State) {
+		if err := tx.checkSecretUse(u); err != nil && tx.isRestore {
+			tx.warnLimited("the backup brings back a use that would be refused as a change: " + u.String() + " uses secret " + u.Secret)
 		} else if err != nil {
 			return err
 		}
@@ -101,18 +101,18 @@ func (d *making) checkSecretUses(before *policy.State) error {
 
 // mayMisuseSecrets reports whether the change could have added a forbidden use of a secret. It spares most changes the
 // search for uses.
-func (d *making) mayMisuseSecrets(before *policy.State) bool {
-	oidc := impact.OIDCSecret(d.State)
-	configured := before.ConfigSum() != d.ConfigSum() || oidc != impact.OIDCSecret(before)
+func (tx *txn) mayMisuseSecrets(before *policy.State) bool {
+	oidc := impact.OIDCSecret(tx.State)
+	configured := before.ConfigSum() != tx.ConfigSum() || oidc != impact.OIDCSecret(before)
 	switch {
-	case d.fetches || d.Secrets.Len() == 0: // transfers cannot be rejected
+	case tx.isTransfer || tx.Secrets.Len() == 0: // transfers cannot be rejected
 		return false
-	case !configured && before.Zones.Sum() == d.Zones.Sum() && before.Fetched.Len() == d.Fetched.Len():
+	case !configured && before.Zones.Sum() == tx.Zones.Sum() && before.Fetched.Len() == tx.Fetched.Len():
 		return false
-	case len(d.change.Scopes) > 0 || oidc != "" && configured:
+	case len(tx.change.Scopes) > 0 || oidc != "" && configured:
 		return true
 	}
-	for _, secret := range d.Secrets.Refs {
+	for _, secret := range tx.Secrets.Refs {
 		if secret.Binding != nil {
 			return true
 		}
@@ -122,18 +122,18 @@ func (d *making) mayMisuseSecrets(before *policy.State) bool {
 
 // checkSecretUse rejects one new use of a secret if the caller's scopes, the binding or its role as OIDC client secret
 // forbid it.
-func (d *making) checkSecretUse(u impact.Use) error {
-	secret, _ := d.Secrets.Get(u.Secret)
+func (tx *txn) checkSecretUse(u impact.Use) error {
+	secret, _ := tx.Secrets.Get(u.Secret)
 	switch {
 	case u.Purpose == impact.OIDC:
-		for _, other := range impact.Uses(d.State) {
+		for _, other := range impact.Uses(tx.State) {
 			if other.Secret == u.Secret && other.Purpose != impact.OIDC {
 				return policy.Errorf(policy.Conflict, "secret %s is used by %s, and the OIDC client secret must serve nothing else; store it under another name", u.Secret, other.Object)
 			}
 		}
-	case u.Secret == impact.OIDCSecret(d.State) && u.Via == "":
+	case u.Secret == impact.OIDCSecret(tx.State) && u.Via == "":
 		return policy.Errorf(policy.Forbidden, "secret %s is the OIDC client secret, so %s cannot use it; store another secret for that", u.Secret, u.Object)
-	case u.Purpose != impact.CA && !d.change.Scopes.Allow(d.State, impact.Scope(u.Secret)):
+	case u.Purpose != impact.CA && !tx.change.Scopes.Allow(tx.State, impact.Scope(u.Secret)):
 		return policy.Errorf(policy.Forbidden, "this would use secret %s in %s, which needs the scope %s; ask an admin to grant it or to make the change",
 			u.Secret, u, impact.Scope(u.Secret))
 	}

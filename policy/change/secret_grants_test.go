@@ -13,7 +13,7 @@ import (
 )
 
 // mergeYAML returns the change that merges a YAML document.
-func merged(t *testing.T, text string) PutConfig {
+func mergeYAML(t *testing.T, text string) PutConfig {
 	t.Helper()
 	var c policy.Config
 	if err := document.DecodeInto([]byte(text), "", &c); err != nil {
@@ -23,12 +23,12 @@ func merged(t *testing.T, text string) PutConfig {
 }
 
 // withSecrets returns a cluster with the pools web-a and web-named, whose monitors send the secret db.
-func withSecrets(t *testing.T, level int) *machine {
-	m := started(t).level(level)
+func withSecrets(t *testing.T, level int) *testCluster {
+	m := startCluster(t).withLevel(level)
 	for _, secret := range []string{"db", "hook", "ca", "key", "oidc"} {
-		m.ok(PutSecret{policy.Secret{Name: secret, Sealed: []byte{1}}})
+		m.accept(PutSecret{policy.Secret{Name: secret, Sealed: []byte{1}}})
 	}
-	m.ok(merged(t, `
+	m.accept(mergeYAML(t, `
 monitors:
   - {name: login, http: {port: 8008, authorization: {secret: db}, roles: {primary: /p, replica: /r}}}
   - {name: roles, http: {roles: {primary: /p, replica: /r}}}
@@ -41,15 +41,15 @@ pools:
 }
 
 // fork returns an independent copy of the cluster.
-func (m *machine) fork() *machine { return &machine{t: m.t, s: m.s, index: m.index} }
+func (m *testCluster) fork() *testCluster { return &testCluster{t: m.t, s: m.s, index: m.index} }
 
 // scopedChange returns a change by a caller with the given scopes.
-func withinScopes(b Body, scopes ...string) Change {
+func scopedChange(b Body, scopes ...string) Change {
 	return Change{Actor: "ci", Scopes: scopes, Body: b}
 }
 
 // replaceRRset returns an edit that replaces an RRset in example.com with one record.
-func replaceSet(owner string, typ uint16, data []byte) EditZone {
+func replaceRRset(owner string, typ uint16, data []byte) EditZone {
 	return EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name(owner), typ, 60, [][]byte{data}}}}
 }
 
@@ -79,15 +79,15 @@ func TestScopedCallersNeedAGrantToSendASecret(t *testing.T) {
 		{"", "name: web-b, monitor: trusting, " + endpoint},
 	} {
 		t.Run(test.pool, func(t *testing.T) {
-			m, put := withSecrets(t, policy.FeatureGrants), merged(t, "pools: [{"+test.pool+"}]")
+			m, put := withSecrets(t, policy.FeatureGrants), mergeYAML(t, "pools: [{"+test.pool+"}]")
 			for _, b := range []Body{put, PutObject{Config: put.Config}, Batch{[]Part{{Body: put}}}} {
 				if test.secret == "" {
-					m.fork().accepted(withinScopes(b, "pool/web-*"))
+					m.fork().acceptChange(scopedChange(b, "pool/web-*"))
 					continue
 				}
-				m.refused(policy.Forbidden, "needs the scope secret/"+test.secret, withinScopes(b, "pool/web-*", "secret/other"))
-				m.fork().accepted(withinScopes(b, "pool/web-*", "secret/"+test.secret))
-				withSecrets(t, policy.FeatureGuards).accepted(withinScopes(b, "pool/web-*"))
+				m.rejectChange(policy.Forbidden, "needs the scope secret/"+test.secret, scopedChange(b, "pool/web-*", "secret/other"))
+				m.fork().acceptChange(scopedChange(b, "pool/web-*", "secret/"+test.secret))
+				withSecrets(t, policy.FeatureGuards).acceptChange(scopedChange(b, "pool/web-*"))
 			}
 		})
 	}
@@ -95,88 +95,88 @@ func TestScopedCallersNeedAGrantToSendASecret(t *testing.T) {
 
 func TestPinnedCertificatesNeedNoGrant(t *testing.T) {
 	m := withSecrets(t, policy.FeatureGrants)
-	m.ok(merged(t, "monitors: [{name: pinned, mysql: {user: u, pin: {secret: ca}}}]"))
-	m.accepted(withinScopes(merged(t, "pools: [{name: web-b, monitor: pinned, endpoints: [{name: a, address: 192.0.2.10}]}]"), "pool/web-*"))
+	m.accept(mergeYAML(t, "monitors: [{name: pinned, mysql: {user: u, pin: {secret: ca}}}]"))
+	m.acceptChange(scopedChange(mergeYAML(t, "pools: [{name: web-b, monitor: pinned, endpoints: [{name: a, address: 192.0.2.10}]}]"), "pool/web-*"))
 }
 
 func TestTheBodyOfASignedHookNeedsAGrant(t *testing.T) {
 	m := withSecrets(t, policy.FeatureGrants)
 	hook := func(body string) Body {
-		return merged(t, `pools: [{name: web-b, monitor: roles, endpoints: [{name: a, address: 192.0.2.10}], onDrain: switchover,
+		return mergeYAML(t, `pools: [{name: web-b, monitor: roles, endpoints: [{name: a, address: 192.0.2.10}], onDrain: switchover,
   switchover: {webhook: {url: 'https://x.example', secret: {secret: hook}, body: '`+body+`'}}}]`)
 	}
-	m.ok(hook(`{"pool":"web-b"}`))
-	m.refused(policy.Forbidden, "secret/hook", withinScopes(hook(`{"pool":"orders"}`), "pool/web-*"))
+	m.accept(hook(`{"pool":"web-b"}`))
+	m.rejectChange(policy.Forbidden, "secret/hook", scopedChange(hook(`{"pool":"orders"}`), "pool/web-*"))
 }
 
 func TestRecordsAndServicesCannotRedirectASecret(t *testing.T) {
 	m := withSecrets(t, policy.FeatureGrants)
 	elsewhere := []byte(name("elsewhere.example"))
 	for _, b := range []Body{
-		replaceSet("static.example.com", policy.TypeA, []byte{192, 0, 2, 66}),
-		replaceSet("static.example.com", policy.TypeNS, elsewhere),
+		replaceRRset("static.example.com", policy.TypeA, []byte{192, 0, 2, 66}),
+		replaceRRset("static.example.com", policy.TypeNS, elsewhere),
 		PutZone{zone(t, "example.com", "*.example.com CNAME")},
 		PutZone{zone(t, "static.example.com", "static.example.com AAAA")},
 		Batch{[]Part{{Body: PutZone{zone(t, "example.com")}}, {Body: serviceAt("*.example.com")}}},
 	} {
-		m.refused(policy.Forbidden, "needs the scope secret/db", withinScopes(b, "zone/*", "service/*"))
+		m.rejectChange(policy.Forbidden, "needs the scope secret/db", scopedChange(b, "zone/*", "service/*"))
 	}
-	m.accepted(withinScopes(replaceSet("other.example.com", policy.TypeA, []byte{192, 0, 2, 66}), "zone/*"))
+	m.acceptChange(scopedChange(replaceRRset("other.example.com", policy.TypeA, []byte{192, 0, 2, 66}), "zone/*"))
 }
 
 func TestBindingsHoldOnEveryPath(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGrants).people()
-	moved := merged(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 203.0.113.66}]}]")
-	draft := m.drafted("anna", moved)
+	m := withSecrets(t, policy.FeatureGrants).withEditors()
+	moved := mergeYAML(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 203.0.113.66}]}]")
+	draft := m.createDraft("anna", moved)
 	outside := m.fork()
-	revision := outside.ok(moved).Revision
-	outside.ok(merged(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10}]}]"))
+	revision := outside.accept(moved).Revision
+	outside.accept(mergeYAML(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10}]}]"))
 
 	binding := &policy.SecretBinding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24:8008"}}
-	m.refuse(policy.Conflict, "pool/web-named (probe to static.example.com:8008)", BindSecret{"db", binding})
+	m.reject(policy.Conflict, "pool/web-named (probe to static.example.com:8008)", BindSecret{"db", binding})
 	binding.Destinations = append(binding.Destinations, "*.example.com")
-	m.ok(BindSecret{"db", binding})
-	m.ok(PutSecret{policy.Secret{Name: "db", Sealed: []byte{2}}}) // a new value keeps the binding
+	m.accept(BindSecret{"db", binding})
+	m.accept(PutSecret{policy.Secret{Name: "db", Sealed: []byte{2}}}) // a new value keeps the binding
 	m.s = roundTrip(t, m.s)
 
 	for _, b := range []Body{
-		moved, PublishDraft{draft}, StartCanary{ID: draft, Nodes: []string{"ns1"}, For: policy.MinCanary}.on(m),
-		PutDraft{Title: "again", Body: encoded(t, Batch{[]Part{{Body: moved}}})},
-		merged(t, "monitors: [{name: login, http: {port: 8008, authorization: {secret: db}}, target: {address: 203.0.113.66}}]"),
-		merged(t, "monitors: [{name: login, http: {port: 80, authorization: {secret: db}}}]"),
-		merged(t, "monitors: [{name: web, redis: {role: observe, sentinels: {master: m, addresses: [203.0.113.66], password: {secret: db}}}}]"),
-		merged(t, "notifications: [{name: n, alertmanager: {url: 'https://a.example.com', authorization: {secret: db}}}]"),
-		merged(t, "drillPlans: [{name: p, steps: [{name: s, parallel: [{name: w, wait: 1s}, {name: h, webhook: {url: 'https://a.example.com', secret: {secret: db}}}]}]}]"),
-		merged(t, "secondaryZones: [{name: example.org, primaries: [192.0.2.1], tls: {clientCertificate: {secret: db}}}]"),
-		merged(t, "secondaryZones: [{name: static.example.com, primaries: [203.0.113.66]}]"),
-		replaceSet("static.example.com", policy.TypeA, []byte{203, 0, 113, 66}),
+		moved, PublishDraft{draft}, StartCanary{ID: draft, Nodes: []string{"ns1"}, For: policy.MinCanary}.withSpareNode(m),
+		PutDraft{Title: "again", Body: mustEncodeBody(t, Batch{[]Part{{Body: moved}}})},
+		mergeYAML(t, "monitors: [{name: login, http: {port: 8008, authorization: {secret: db}}, target: {address: 203.0.113.66}}]"),
+		mergeYAML(t, "monitors: [{name: login, http: {port: 80, authorization: {secret: db}}}]"),
+		mergeYAML(t, "monitors: [{name: web, redis: {role: observe, sentinels: {master: m, addresses: [203.0.113.66], password: {secret: db}}}}]"),
+		mergeYAML(t, "notifications: [{name: n, alertmanager: {url: 'https://a.example.com', authorization: {secret: db}}}]"),
+		mergeYAML(t, "drillPlans: [{name: p, steps: [{name: s, parallel: [{name: w, wait: 1s}, {name: h, webhook: {url: 'https://a.example.com', secret: {secret: db}}}]}]}]"),
+		mergeYAML(t, "secondaryZones: [{name: example.org, primaries: [192.0.2.1], tls: {clientCertificate: {secret: db}}}]"),
+		mergeYAML(t, "secondaryZones: [{name: static.example.com, primaries: [203.0.113.66]}]"),
+		replaceRRset("static.example.com", policy.TypeA, []byte{203, 0, 113, 66}),
 	} {
-		m.refuse(policy.Forbidden, "the binding of secret db does not allow", b)
+		m.reject(policy.Forbidden, "the binding of secret db does not allow", b)
 	}
-	outside.ok(BindSecret{"db", binding})
-	outside.refuse(policy.Forbidden, "the binding of secret db", Rollback{Revision: revision})
+	outside.accept(BindSecret{"db", binding})
+	outside.reject(policy.Forbidden, "the binding of secret db", Rollback{Revision: revision})
 
-	m.ok(replaceSet("static.example.com", policy.TypeA, []byte{192, 0, 2, 7}))
-	m.refused(policy.Forbidden, "", withinScopes(BindSecret{Name: "db"}, "secret/db"))
-	m.ok(BindSecret{Name: "db"})
-	m.ok(moved)
+	m.accept(replaceRRset("static.example.com", policy.TypeA, []byte{192, 0, 2, 7}))
+	m.rejectChange(policy.Forbidden, "", scopedChange(BindSecret{Name: "db"}, "secret/db"))
+	m.accept(BindSecret{Name: "db"})
+	m.accept(moved)
 }
 
 func TestOIDCSecretServesOnlyOIDC(t *testing.T) {
 	receiver := func(url string) Body {
-		return merged(t, "notifications: [{name: n, alertmanager: {url: '"+url+"', authorization: {secret: oidc}}}]")
+		return mergeYAML(t, "notifications: [{name: n, alertmanager: {url: '"+url+"', authorization: {secret: oidc}}}]")
 	}
 	m := withSecrets(t, policy.FeatureGrants)
-	m.refuse(policy.Conflict, "must serve nothing else", oidcWith("db"))
-	m.ok(oidcWith("oidc"))
-	m.refuse(policy.Forbidden, "is the OIDC client secret", receiver("https://a.example"))
+	m.reject(policy.Conflict, "must serve nothing else", oidcWith("db"))
+	m.accept(oidcWith("oidc"))
+	m.reject(policy.Forbidden, "is the OIDC client secret", receiver("https://a.example"))
 
 	old := withSecrets(t, policy.FeatureGuards)
-	old.ok(oidcWith("oidc"))
-	old.ok(receiver("https://a.example"))
-	old.level(policy.FeatureGrants).ok(region("new", 1)) // the existing configuration stays valid
-	old.ok(oidcWith("oidc", policy.OIDCRole{Group: "all", Role: policy.RoleViewer}))
-	old.refuse(policy.Forbidden, "is the OIDC client secret", receiver("https://b.example"))
+	old.accept(oidcWith("oidc"))
+	old.accept(receiver("https://a.example"))
+	old.withLevel(policy.FeatureGrants).accept(putRegion("new", 1)) // the existing configuration stays valid
+	old.accept(oidcWith("oidc", policy.OIDCRole{Group: "all", Role: policy.RoleViewer}))
+	old.reject(policy.Forbidden, "is the OIDC client secret", receiver("https://b.example"))
 }
 
 func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
@@ -195,18 +195,18 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 		PutUser{policy.User{Name: "anna", Password: []byte{1}, Role: policy.RoleEditor, Scopes: web}},
 		oidcWith("oidc", policy.OIDCRole{Group: "web", Role: policy.RoleEditor, Limits: web}), PutSession{session},
 	} {
-		m.ok(b)
+		m.accept(b)
 	}
 	early := token("early", "editor", "secret/db")
-	m.refuse(policy.Invalid, `"secret/db"`, early)
+	m.reject(policy.Invalid, `"secret/db"`, early)
 	if err := Proposable(m.s, early); err == nil {
 		t.Error("a secret scope can be proposed below its feature level")
 	}
-	backup := saves(t, m.s, Backup{})
-	restored := founded(t)
-	restored.ok(backup)
+	backup := restoreOf(t, m.s, Backup{})
+	restored := freshCluster(t)
+	restored.accept(backup)
 
-	m.level(policy.FeatureGrants)
+	m.withLevel(policy.FeatureGrants)
 	for _, s := range []*policy.State{m.s, restored.s} {
 		mustList(t, "token", s.Tokens.Ref("web").Scopes, "pool/web-*", "secret/db")
 		mustList(t, "user", s.Users.Ref("anna").Scopes, "pool/web-*", "secret/db")
@@ -216,7 +216,7 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 		mustList(t, "unscoped", s.Tokens.Ref("all").Scopes)
 	}
 	mustList(t, "session", m.s.Sessions.Ref(session.ID).Scopes, "pool/web-*", "secret/db")
-	saves(t, m.s, Backup{}) // the token with 101 scopes is still valid
+	restoreOf(t, m.s, Backup{}) // the token with 101 scopes is still valid
 
 	holders := func(secret string) (names []string) {
 		for _, h := range impact.Holders(m.s, *m.s.Secrets.Ref(secret), nil, m.s.Clock) {
@@ -231,13 +231,13 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 
 func TestRestoreKeepsBindings(t *testing.T) {
 	m := withSecrets(t, policy.FeatureGrants)
-	unbound := saves(t, m.s, Backup{})
-	m.ok(PutSecret{policy.Secret{Name: "hook", Sealed: []byte{2}, Binding: &policy.SecretBinding{Uses: []string{"drill"}}}})
+	unbound := restoreOf(t, m.s, Backup{})
+	m.accept(PutSecret{policy.Secret{Name: "hook", Sealed: []byte{2}, Binding: &policy.SecretBinding{Uses: []string{"drill"}}}})
 	resealed := m.s.Clone()
 	Reseal(resealed, Credentials(resealed))
-	fresh := founded(t)
-	fresh.ok(saves(t, resealed, Backup{}))
-	m.ok(unbound)
+	fresh := freshCluster(t)
+	fresh.accept(restoreOf(t, resealed, Backup{}))
+	m.accept(unbound)
 	if fresh.s.Secrets.Ref("hook").Binding == nil || m.s.Secrets.Ref("hook").Binding == nil {
 		t.Error("a restore lost the binding")
 	}
@@ -245,41 +245,41 @@ func TestRestoreKeepsBindings(t *testing.T) {
 
 func TestSecretOfAHookCannotBeDeleted(t *testing.T) {
 	m := withSecrets(t, policy.FeatureGrants)
-	m.ok(merged(t, "drillPlans: [{name: p, steps: [{name: h, webhook: {url: 'https://a.example', secret: {secret: hook}}}]}]"))
-	m.refuse(policy.Conflict, "drill-plan/p", DeleteSecret{"hook"})
+	m.accept(mergeYAML(t, "drillPlans: [{name: p, steps: [{name: h, webhook: {url: 'https://a.example', secret: {secret: hook}}}]}]"))
+	m.reject(policy.Conflict, "drill-plan/p", DeleteSecret{"hook"})
 }
 
 func TestReviewRulesCoverEveryKind(t *testing.T) {
-	rule := func(kind string) Body { return merged(t, "reviewRules: [{name: r, kinds: ["+kind+"]}]") }
-	signed := secured(t, "example.org").people()
-	signed.refuse(policy.Invalid, `"notification"`, rule("notification"))
-	signed.level(policy.FeatureGrants)
+	rule := func(kind string) Body { return mergeYAML(t, "reviewRules: [{name: r, kinds: ["+kind+"]}]") }
+	signed := securedCluster(t, "example.org").withEditors()
+	signed.reject(policy.Invalid, `"notification"`, rule("notification"))
+	signed.withLevel(policy.FeatureGrants)
 	for _, k := range policy.ObjectKinds {
-		signed.fork().ok(rule(k.ID))
+		signed.fork().accept(rule(k.ID))
 	}
 	for _, test := range []struct {
 		kind string
 		body Body
 	}{
-		{"notification", merged(t, "notifications: [{name: n, webhook: {url: 'https://a.example'}}]")},
-		{"drill-plan", merged(t, "drillPlans: [{name: p, evacuate: [region/us]}]")},
-		{"review-rule", merged(t, "reviewRules: [{name: other, kinds: [pool]}]")},
+		{"notification", mergeYAML(t, "notifications: [{name: n, webhook: {url: 'https://a.example'}}]")},
+		{"drill-plan", mergeYAML(t, "drillPlans: [{name: p, evacuate: [region/us]}]")},
+		{"review-rule", mergeYAML(t, "reviewRules: [{name: other, kinds: [pool]}]")},
 		{"secondary-zone", secondaryOf("example.net", false)},
-		{"zone-transfer", merged(t, "zoneTransfers: [{name: x, zones: [example.com], allow: [192.0.2.1]}]")},
-		{"signing-policy", merged(t, "signingPolicies: [{name: example.com}]")},
+		{"zone-transfer", mergeYAML(t, "zoneTransfers: [{name: x, zones: [example.com], allow: [192.0.2.1]}]")},
+		{"signing-policy", mergeYAML(t, "signingPolicies: [{name: example.com}]")},
 		{"key-rollover", RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)}},
 		{"key-rollover", UnsignZone{Zone: name("example.org")}},
 	} {
 		m := signed.fork()
-		m.ok(rule(test.kind))
-		m.refuse(policy.Unsafe, "review rule", test.body)
-		m.ok(region("free", 1))
+		m.accept(rule(test.kind))
+		m.reject(policy.Unsafe, "review rule", test.body)
+		m.accept(putRegion("free", 1))
 		if batchable[KindOf(test.body)] {
 			test.body = Batch{[]Part{{Body: test.body}}}
 		}
-		id := m.accepted(Change{Actor: "anna", Body: PutDraft{Title: "a change", Body: encoded(t, test.body)}}).Made
-		m.accepted(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
-		m.ok(PublishDraft{id})
+		id := m.acceptChange(Change{Actor: "anna", Body: PutDraft{Title: "a change", Body: mustEncodeBody(t, test.body)}}).Made
+		m.acceptChange(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
+		m.accept(PublishDraft{id})
 	}
 }
 
@@ -291,61 +291,61 @@ func wantWarning(t *testing.T, o policy.Outcome, fragment string) {
 }
 
 func TestOverridingAServiceNeedsItsScope(t *testing.T) {
-	m := started(t).level(policy.FeatureGrants)
-	m.ok(merged(t, "{pools: [{name: pay, endpoints: [{name: a, address: 192.0.2.10}]}], services: [{name: pay.example.com, names: [pay.shop.example.com], steer: {pool: pay}}]}"))
+	m := startCluster(t).withLevel(policy.FeatureGrants)
+	m.accept(mergeYAML(t, "{pools: [{name: pay, endpoints: [{name: a, address: 192.0.2.10}]}], services: [{name: pay.example.com, names: [pay.shop.example.com], steer: {pool: pay}}]}"))
 	elsewhere := []byte(name("elsewhere.example"))
-	delegation := replaceSet("shop.example.com", policy.TypeNS, elsewhere)
+	delegation := replaceRRset("shop.example.com", policy.TypeNS, elsewhere)
 	for _, b := range []Body{
 		delegation, Batch{[]Part{{Body: delegation}}},
-		replaceSet("pay.shop.example.com", policy.TypeNS, elsewhere),
-		replaceSet("shop.example.com", policy.TypeDNAME, elsewhere),
-		replaceSet("pay.shop.example.com", policy.TypeAAAA, netip.MustParseAddr("2001:db8::66").AsSlice()),
+		replaceRRset("pay.shop.example.com", policy.TypeNS, elsewhere),
+		replaceRRset("shop.example.com", policy.TypeDNAME, elsewhere),
+		replaceRRset("pay.shop.example.com", policy.TypeAAAA, netip.MustParseAddr("2001:db8::66").AsSlice()),
 		PutZone{zone(t, "example.com", "shop.example.com NS")},
 		PutZone{zone(t, "shop.example.com", "pay.shop.example.com NS")},
 	} {
-		m.refused(policy.Forbidden, "needs the scope service/pay.shop.example.com", withinScopes(b, "zone/*"))
-		wantWarning(t, m.fork().accepted(withinScopes(b, "zone/*", "service/*.shop.example.com")), "service pay.example.com")
-		wantWarning(t, m.fork().ok(b), "service pay.example.com")
+		m.rejectChange(policy.Forbidden, "needs the scope service/pay.shop.example.com", scopedChange(b, "zone/*"))
+		wantWarning(t, m.fork().acceptChange(scopedChange(b, "zone/*", "service/*.shop.example.com")), "service pay.example.com")
+		wantWarning(t, m.fork().accept(b), "service pay.example.com")
 	}
 	for _, b := range []Body{
-		replaceSet("other.example.com", policy.TypeNS, elsewhere),
-		replaceSet("below.pay.shop.example.com", policy.TypeNS, elsewhere),
-		replaceSet("pay.shop.example.com", policy.TypeTXT, []byte("\x01x")),
+		replaceRRset("other.example.com", policy.TypeNS, elsewhere),
+		replaceRRset("below.pay.shop.example.com", policy.TypeNS, elsewhere),
+		replaceRRset("pay.shop.example.com", policy.TypeTXT, []byte("\x01x")),
 		PutZone{zone(t, "shop.example.com")},
 	} {
-		mustList(t, "warnings", m.fork().accepted(withinScopes(b, "zone/*")).Warnings)
+		mustList(t, "warnings", m.fork().acceptChange(scopedChange(b, "zone/*")).Warnings)
 	}
-	wantWarning(t, m.fork().ok(secondaryOf("shop.example.com", false)), "whose primary can hide it")
+	wantWarning(t, m.fork().accept(secondaryOf("shop.example.com", false)), "whose primary can hide it")
 
 	// Deleting a child zone uncovers its delegation.
-	m.ok(PutZone{zone(t, "shop.example.com")})
-	m.accepted(withinScopes(delegation, "zone/*"))
-	m.refused(policy.Forbidden, "needs the scope", withinScopes(DeleteZone{name("shop.example.com")}, "zone/*"))
-	m.ok(DeleteZone{name("shop.example.com")})
-	m.refused(policy.Forbidden, "needs the scope", withinScopes(replaceSet("shop.example.com", policy.TypeNS, []byte(name("evil.example"))), "zone/*"))
-	wantWarning(t, m.ok(serviceAt("new.shop.example.com")), "hide service new.shop.example.com")
+	m.accept(PutZone{zone(t, "shop.example.com")})
+	m.acceptChange(scopedChange(delegation, "zone/*"))
+	m.rejectChange(policy.Forbidden, "needs the scope", scopedChange(DeleteZone{name("shop.example.com")}, "zone/*"))
+	m.accept(DeleteZone{name("shop.example.com")})
+	m.rejectChange(policy.Forbidden, "needs the scope", scopedChange(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("evil.example"))), "zone/*"))
+	wantWarning(t, m.accept(serviceAt("new.shop.example.com")), "hide service new.shop.example.com")
 }
 
 func TestUpdateCannotHideAService(t *testing.T) {
 	for _, script := range []string{"add pay.shop NS", "add shop NS", "add shop DNAME"} {
-		m := granted(t, "subtree:example.com")
-		m.ok(serviceAt("pay.shop.example.com"))
-		m.fork().ok(m.dynamic(script))
-		m.level(policy.FeatureGrants).ok(m.dynamic("add other NS"))
-		mustEqual(t, script, AnswerTo(m.do(Change{Body: m.dynamic(script)})).Rcode, 5)
+		m := clusterWithGrant(t, "subtree:example.com")
+		m.accept(serviceAt("pay.shop.example.com"))
+		m.fork().accept(m.dynamicUpdate(script))
+		m.withLevel(policy.FeatureGrants).accept(m.dynamicUpdate("add other NS"))
+		mustEqual(t, script, AnswerTo(m.apply(Change{Body: m.dynamicUpdate(script)})).Rcode, 5)
 	}
 }
 
 func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
 	members := []string{"customer.example", "mail.example.com", "shop.example.com", "away.example.com", "deep.away.example.com"}
-	start := func(level int) *machine {
-		m := started(t).level(level).people()
-		m.ok(PutZone{zone(t, "example.com", "away.example.com NS")})
-		m.ok(secondaryOf("catalog.example", true))
+	start := func(level int) *testCluster {
+		m := startCluster(t).withLevel(level).withEditors()
+		m.accept(PutZone{zone(t, "example.com", "away.example.com NS")})
+		m.accept(secondaryOf("catalog.example", true))
 		m.catalogChange(members)
 		return m
 	}
-	awaiting := func(m *machine) (zones []string) {
+	awaiting := func(m *testCluster) (zones []string) {
 		for _, a := range m.fetchedZone("catalog.example").Awaiting {
 			zones = append(zones, a.Zone.String())
 			mustEqual(t, "a held member is fetched", m.s.Fetched.Has(a.Zone.Key()), false)
@@ -353,21 +353,21 @@ func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
 		return zones
 	}
 	old := start(policy.FeatureGuards)
-	old.level(policy.FeatureGrants).catalogChange(members)
+	old.withLevel(policy.FeatureGrants).catalogChange(members)
 	mustList(t, "held among existing members", awaiting(old))
 
 	m := start(policy.FeatureGrants)
 	mustList(t, "held", awaiting(m), "mail.example.com", "shop.example.com")
 	admit := AdmitMember{name("catalog.example"), name("mail.example.com")}
 	reviewed := m.fork()
-	reviewed.ok(merged(t, "reviewRules: [{name: r, kinds: [zone]}]"))
-	reviewed.refuse(policy.Unsafe, "review rule r", admit)
-	m.ok(admit)
-	m.refuse(policy.NotFound, "not waiting", admit)
+	reviewed.accept(mergeYAML(t, "reviewRules: [{name: r, kinds: [zone]}]"))
+	reviewed.reject(policy.Unsafe, "review rule r", admit)
+	m.accept(admit)
+	m.reject(policy.NotFound, "not waiting", admit)
 	m.catalogChange(members)
 	mustList(t, "held after an approval", awaiting(m), "shop.example.com")
 
-	m.ok(replaceSet("shop.example.com", policy.TypeNS, []byte(name("ns.example"))))
+	m.accept(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("ns.example"))))
 	mustEqual(t, "reread after a delegation", m.fetchedZone("catalog.example").Pending, true)
 	m.catalogChange(members)
 	mustEqual(t, "fetched zones", m.s.Fetched.Len(), 1+len(members))
@@ -375,7 +375,7 @@ func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
 
 func TestOIDCEditsAreNotAuditedAtOlderLevels(t *testing.T) {
 	m := withSecrets(t, policy.FeatureGuards)
-	m.ok(oidcWith("oidc"))
+	m.accept(oidcWith("oidc"))
 	e, err := m.s.Audit.Ref(policy.AuditKey(m.s.AuditHead.Seq)).Decode()
 	if err != nil || e.Kind != "oidc.put" || e.Object != "" || len(e.Edits) > 0 {
 		t.Errorf("the entry is %+v (%v)", e, err)

@@ -14,12 +14,12 @@ type PutSignal struct {
 	MaxAge policy.Duration `json:"maxAge,omitempty"` // default policy.DefaultSignalAge
 }
 
-func (b PutSignal) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutSignal) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	v := policy.Signal{
-		Name: b.Name, Status: b.Status, Reason: strings.TrimSpace(d.change.Reason), Actor: d.change.Actor, At: d.Clock, MaxAge: b.MaxAge,
+		Name: b.Name, Status: b.Status, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, At: tx.Clock, MaxAge: b.MaxAge,
 	}
 	if v.MaxAge == 0 {
 		v.MaxAge = policy.DefaultSignalAge
@@ -29,20 +29,20 @@ func (b PutSignal) apply(d *making) error {
 	if err := p.Err("the signal is not valid"); err != nil {
 		return err
 	}
-	if !d.Signals.Has(v.Name) && d.Signals.Len() >= policy.MaxSignals {
+	if !tx.Signals.Has(v.Name) && tx.Signals.Len() >= policy.MaxSignals {
 		return policy.Errorf(policy.Invalid, "the limit of %d signals is reached; delete some", policy.MaxSignals)
 	}
-	d.Signals.Set(v.Name, v)
-	d.outcome.Revision = d.Revision
-	if !d.names(v.Name) {
-		d.warnf("no monitor uses signal %s yet (monitors: [{name: ..., signal: {name: %s}}])", v.Name, v.Name)
+	tx.Signals.Set(v.Name, v)
+	tx.outcome.Revision = tx.Revision
+	if !tx.signalIsUsed(v.Name) {
+		tx.warnf("no monitor uses signal %s yet (monitors: [{name: ..., signal: {name: %s}}])", v.Name, v.Name)
 	}
 	return nil
 }
 
 // signalIsUsed reports whether any monitor uses the signal.
-func (d *making) names(signal string) bool {
-	for _, o := range d.Monitors.All {
+func (tx *txn) signalIsUsed(signal string) bool {
+	for _, o := range tx.Monitors.All {
 		if c := o.Spec.Signal; c != nil && c.Name == signal {
 			return true
 		}
@@ -55,28 +55,28 @@ type DeleteSignal struct {
 	Name string `json:"name"`
 }
 
-func (b DeleteSignal) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b DeleteSignal) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	if !d.Signals.Has(b.Name) {
+	if !tx.Signals.Has(b.Name) {
 		return policy.Errorf(policy.NotFound, "there is no signal %q; list them with meridian get signals", b.Name)
 	}
-	d.Signals.Delete(b.Name)
-	d.outcome.Revision = d.Revision
+	tx.Signals.Delete(b.Name)
+	tx.outcome.Revision = tx.Revision
 	return nil
 }
 
 // markStaleSignals marks the signals that are past their maximum age.
-func (d *making) markStale() {
+func (tx *txn) markStaleSignals() {
 	var old []policy.Signal
-	for _, v := range d.Signals.All {
-		if v.Due() <= d.Clock && !v.Stale {
+	for _, v := range tx.Signals.All {
+		if v.Due() <= tx.Clock && !v.Stale {
 			v.Stale = true
 			old = append(old, v)
 		}
 	}
 	for _, v := range old {
-		d.Signals.Set(v.Name, v)
+		tx.Signals.Set(v.Name, v)
 	}
 }

@@ -12,13 +12,13 @@ import (
 const minute = policy.Duration(time.Minute)
 
 func TestPutSignal(t *testing.T) {
-	m := started(t).level(policy.FeatureHealth)
+	m := startCluster(t).withLevel(policy.FeatureHealth)
 	c := config("us", "eu", "ap")
 	c.Monitors = append(c.Monitors, policy.Monitor{Name: "billing", Signal: &policy.SignalCheck{Name: "billing-ok"}})
-	m.ok(PutConfig{Config: c})
+	m.accept(PutConfig{Config: c})
 	revision, config := m.s.Revision, m.s.ConfigRevision
 	at := func(s int64, reason string, b Body) policy.Outcome {
-		return m.accepted(Change{Clock: s * 1e9, Actor: "pusher", Reason: reason, Body: b})
+		return m.acceptChange(Change{Clock: s * 1e9, Actor: "pusher", Reason: reason, Body: b})
 	}
 	o := at(100, "", PutSignal{"billing-ok", policy.Up, 0})
 	if o.Revision != revision || len(o.Warnings) > 0 {
@@ -33,40 +33,40 @@ func TestPutSignal(t *testing.T) {
 		t.Errorf("a name that no monitor has is answered with %+v", o)
 	}
 	m.s = roundTrip(t, m.s)
-	m.ok(DeleteSignal{"biling-ok"})
-	m.refuse(policy.NotFound, `there is no signal "biling-ok"`, DeleteSignal{"biling-ok"})
-	m.ok(DeleteSignal{"billing-ok"}) // although a monitor uses it
+	m.accept(DeleteSignal{"biling-ok"})
+	m.reject(policy.NotFound, `there is no signal "biling-ok"`, DeleteSignal{"biling-ok"})
+	m.accept(DeleteSignal{"billing-ok"}) // although a monitor uses it
 	mustEqual(t, "the signals", m.s.Signals.Len(), 0)
 	mustEqual(t, "the operators' revision", m.s.Revision, revision)
 	mustEqual(t, "the configuration's revision", m.s.ConfigRevision, config)
 }
 
 func TestPutSignalRefused(t *testing.T) {
-	m := started(t).steering()
+	m := startCluster(t).withSteeringLevel()
 	for _, b := range []Body{PutSignal{"a", policy.Up, 0}, &PutSignal{"a", policy.Up, 0}, DeleteSignal{"a"}} {
-		m.refuse(policy.Conflict, "needs feature level 4", b)
+		m.reject(policy.Conflict, "needs feature level 4", b)
 	}
-	m.level(policy.FeatureHealth)
+	m.withLevel(policy.FeatureHealth)
 	_, o, err := Apply(m.s, m.s.Index+1, Change{Reason: strings.Repeat("x", policy.MaxSignalReason+1), Body: PutSignal{"a b", policy.Unknown, 1}})
 	if err != nil || o.Refused == nil {
 		t.Fatal(o, err)
 	}
-	pointers(t, o, "/name", "/status", "/reason", "/maxAge")
-	m.refuse(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutSignal{"a", policy.Up, policy.MaxSignalAge + 1e9})
+	checkPointers(t, o, "/name", "/status", "/reason", "/maxAge")
+	m.reject(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutSignal{"a", policy.Up, policy.MaxSignalAge + 1e9})
 	s := m.s.Clone()
 	for i := range policy.MaxSignals {
 		name := fmt.Sprintf("s%d", i)
 		s.Signals.Set(name, policy.Signal{Name: name, Status: policy.Up, MaxAge: minute})
 	}
 	m.s = s
-	m.refuse(policy.Invalid, "the limit of 1000 signals is reached", PutSignal{"one-more", policy.Up, 0})
-	m.ok(PutSignal{"s7", policy.Down, 0}) // an existing signal can still be set
+	m.reject(policy.Invalid, "the limit of 1000 signals is reached", PutSignal{"one-more", policy.Up, 0})
+	m.accept(PutSignal{"s7", policy.Down, 0}) // an existing signal can still be set
 }
 
 // An expired signal is marked stale once, and stays until it is set again.
 func TestStaleSignals(t *testing.T) {
-	m := started(t).level(policy.FeatureHealth)
-	at := func(s int64, b Body) { m.accepted(Change{Clock: s * 1e9, Body: b}) }
+	m := startCluster(t).withLevel(policy.FeatureHealth)
+	at := func(s int64, b Body) { m.acceptChange(Change{Clock: s * 1e9, Body: b}) }
 	stale := func() bool { v, _ := m.s.Signals.Get("a"); return v.Stale }
 	at(100, PutSignal{"a", policy.Up, 0})
 	mustEqual(t, "outdated a moment before its time", Outdated(m.s, 160e9-1), false)

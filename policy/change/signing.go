@@ -68,135 +68,135 @@ func (b NoteKeyExport) subject() string   { return "zone/" + b.Zone.String() }
 func (b UnsignZone) subject() string      { return "zone/" + b.Zone.String() }
 
 // signingScopeRule is the scope rule of a change to one zone's signing.
-func signedZone(_, _ *policy.State, b Body) []string { return []string{subject(b)} }
+func signingScopeRule(_, _ *policy.State, b Body) []string { return []string{subject(b)} }
 
-func (b SignZone) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b SignZone) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	key := b.Policy.Name.Key()
-	z, ok := d.Zones.Get(key)
+	z, ok := tx.Zones.Get(key)
 	if !ok {
 		return policy.Errorf(policy.NotFound, "there is no zone %s; import it first", b.Policy.Name)
 	}
-	err := d.putSigningPolicy(b.Policy)
+	err := tx.putSigningPolicy(b.Policy)
 	if err != nil {
 		return err
 	}
-	s := d.SigningOf(key)
+	s := tx.SigningOf(key)
 	first := s == nil || b.Imported && rollover.Supersedes(s, b.Keys)
 	switch {
 	case first && b.Imported:
-		s, err = rollover.Import(z, d.Fetched.Has(key), b.Policy, b.Keys, d.signingNow())
+		s, err = rollover.Import(z, tx.Fetched.Has(key), b.Policy, b.Keys, tx.signingNow())
 	case first:
-		s, err = rollover.Start(z, d.Fetched.Has(key), b.Policy, b.Keys, d.signingNow())
+		s, err = rollover.Start(z, tx.Fetched.Has(key), b.Policy, b.Keys, tx.signingNow())
 	case b.Imported:
-		s, err = rollover.Repair(s, b.Keys, d.signingNow())
+		s, err = rollover.Repair(s, b.Keys, tx.signingNow())
 	default:
-		s = rollover.Stay(s, d.signingNow())
+		s = rollover.Stay(s, tx.signingNow())
 	}
 	if err != nil {
 		return err
 	}
 	if first && len(s.Foreign) > 0 {
-		if len(d.outcome.Warnings) < maxProblems {
-			d.warnf("the zone's other DNSKEY records stay published as foreign keys; when their signer has stopped, run meridian zone key remove-foreign %s all", z.Name)
+		if len(tx.outcome.Warnings) < maxProblems {
+			tx.warnf("the zone's other DNSKEY records stay published as foreign keys; when their signer has stopped, run meridian zone key remove-foreign %s all", z.Name)
 		}
 	}
-	if ttl := d.largestTTL(z); ttl > time.Duration(s.Validity)/2 {
-		d.warnSigning(z.Name, fmt.Sprintf("its largest TTL (%v) is over half the signature validity, so signatures can expire in caches; lower it, or raise validity", ttl))
+	if ttl := tx.largestTTL(z); ttl > time.Duration(s.Validity)/2 {
+		tx.warnSigning(z.Name, fmt.Sprintf("its largest TTL (%v) is over half the signature validity, so signatures can expire in caches; lower it, or raise validity", ttl))
 	}
-	d.reviseSigning(s)
+	tx.reviseSigning(s)
 	return nil
 }
 
-func (b NoteKeyExport) apply(d *making) error { return Admit(d.State, b) }
+func (b NoteKeyExport) apply(tx *txn) error { return Admit(tx.State, b) }
 
 // isEmergency reports whether the rollover goes through rollover.Emergency.
-func (b RollKeys) interrupts(state *policy.State) bool {
+func (b RollKeys) isEmergency(state *policy.State) bool {
 	return state.Feature >= policy.FeatureGuards && b.Request.Emergency && b.Request.Role != policy.KeyZSK
 }
 
 // Order returns the keys that the rollover needs, or the error with which it would be rejected.
 func (b RollKeys) Order(state *policy.State, s *policy.Signing) (rollover.Order, error) {
-	if b.interrupts(state) {
+	if b.isEmergency(state) {
 		return rollover.EmergencyKeys(s, b.Request, b.Damage)
 	}
 	return rollover.NextKeys(s, b.Request)
 }
 
-func (b RollKeys) apply(d *making) error {
-	s, err := d.matchSigned(b.Zone)
+func (b RollKeys) apply(tx *txn) error {
+	s, err := tx.signingIfMatch(b.Zone)
 	if err != nil {
 		return err
 	}
-	if b.interrupts(d.State) {
-		s, err = rollover.Emergency(s, b.Request, b.Damage, b.Keys, d.signingNow())
+	if b.isEmergency(tx.State) {
+		s, err = rollover.Emergency(s, b.Request, b.Damage, b.Keys, tx.signingNow())
 	} else {
-		s, err = rollover.Roll(s, b.Request, b.Keys, d.signingNow())
+		s, err = rollover.Roll(s, b.Request, b.Keys, tx.signingNow())
 	}
 	if err != nil {
 		return err
 	}
 	if p := s.Policy; p.Algorithm != 0 && b.Request.Algorithm != 0 { // or the policy would roll it back
 		p.Algorithm = b.Request.Algorithm
-		if err := d.putSigningPolicy(p); err != nil {
+		if err := tx.putSigningPolicy(p); err != nil {
 			return err
 		}
 	}
-	d.reviseSigning(s)
+	tx.reviseSigning(s)
 	return nil
 }
 
-func (b EditForeignKeys) apply(d *making) error {
-	s, err := d.matchSigned(b.Zone)
+func (b EditForeignKeys) apply(tx *txn) error {
+	s, err := tx.signingIfMatch(b.Zone)
 	if err != nil {
 		return err
 	}
-	if s, err = rollover.AddForeign(s, b.Add, d.signingNow()); err != nil {
+	if s, err = rollover.AddForeign(s, b.Add, tx.signingNow()); err != nil {
 		return err
 	}
-	z, _ := d.Zones.Get(b.Zone.Key())
-	lingering, _ := d.Lingering.Get(b.Zone.Key())
-	if s, err = rollover.RemoveForeign(s, b.Remove, max(int64(d.largestTTL(z)), lingering-d.Clock), d.signingNow()); err != nil {
+	z, _ := tx.Zones.Get(b.Zone.Key())
+	lingering, _ := tx.Lingering.Get(b.Zone.Key())
+	if s, err = rollover.RemoveForeign(s, b.Remove, max(int64(tx.largestTTL(z)), lingering-tx.Clock), tx.signingNow()); err != nil {
 		return err
 	}
-	d.reviseSigning(s)
+	tx.reviseSigning(s)
 	return nil
 }
 
-func (b UnsignZone) apply(d *making) error {
-	z, ok := d.Zones.Get(b.Zone.Key())
+func (b UnsignZone) apply(tx *txn) error {
+	z, ok := tx.Zones.Get(b.Zone.Key())
 	if !ok {
 		return policy.Errorf(policy.NotFound, "there is no zone %s", b.Zone)
 	}
-	if err := d.matchSigningPolicy(b.Zone); err != nil {
+	if err := tx.checkSigningPolicyIfMatch(b.Zone); err != nil {
 		return err
 	}
-	d.outcome.Revision = d.Revision
-	if name := b.Zone.String(); d.SigningPolicies.Has(name) {
-		if err := (DeleteObject{Object: "signingPolicy/" + name}).apply(d); err != nil {
+	tx.outcome.Revision = tx.Revision
+	if name := b.Zone.String(); tx.SigningPolicies.Has(name) {
+		if err := (DeleteObject{Object: "signingPolicy/" + name}).apply(tx); err != nil {
 			return err
 		}
 	}
-	if err := rollover.CheckUnsign(d.State, z); err != nil && !b.Moved {
+	if err := rollover.CheckUnsign(tx.State, z); err != nil && !b.Moved {
 		return err
 	}
-	s := d.SigningOf(b.Zone.Key())
+	s := tx.SigningOf(b.Zone.Key())
 	if s == nil {
 		return nil
 	}
-	d.reviseSigning(rollover.Leave(s, b.Moved, d.signingNow()))
-	if b.Moved || !s.Trusted || d.Fetched.Has(b.Zone.Key()) {
+	tx.reviseSigning(rollover.Leave(s, b.Moved, tx.signingNow()))
+	if b.Moved || !s.Trusted || tx.Fetched.Has(b.Zone.Key()) {
 		return nil
 	}
-	return d.dropKeyRecords(z)
+	return tx.dropKeyRecords(z)
 }
 
 // dropKeyRecords deletes the DNSKEY, CDS and CDNSKEY records that a zone was imported with, which signing has hidden.
 // After unsigning they would be served again, and the next signing would take them for another signer's and publish
 // their DS records.
-func (d *making) dropKeyRecords(old *policy.Zone) error {
+func (tx *txn) dropKeyRecords(old *policy.Zone) error {
 	z := old.Copy()
 	for _, typ := range []uint16{policy.TypeDNSKEY, policy.TypeCDS, policy.TypeCDNSKEY} {
 		if err := z.Set(z.Name, policy.RRset{Type: typ}); err != nil {
@@ -206,19 +206,19 @@ func (d *making) dropKeyRecords(old *policy.Zone) error {
 	if z.Records == old.Records {
 		return nil
 	}
-	d.warnSigning(z.Name, "the DNSKEY, CDS and CDNSKEY records that it moved in with were deleted; remove them from your zone file too")
-	return d.putZone(z)
+	tx.warnSigning(z.Name, "the DNSKEY, CDS and CDNSKEY records that it moved in with were deleted; remove them from your zone file too")
+	return tx.putZone(z)
 }
 
-func (b StepSignings) apply(d *making) error {
+func (b StepSignings) apply(tx *txn) error {
 	for _, f := range b.Zones {
 		key := f.Zone.Key()
-		switch was, is := d.SigningOf(key), f.Next(d.State, d.signingNow()); {
+		switch was, is := tx.SigningOf(key), f.Next(tx.State, tx.signingNow()); {
 		case is != nil:
-			d.putSigning(is)
+			tx.putSigning(is)
 		case was != nil:
-			d.linger(key, time.Duration(rollover.KeysExpire(was, d.Clock)-d.Clock))
-			d.dropSigning(key)
+			tx.noteCachedTTL(key, time.Duration(rollover.KeysExpire(was, tx.Clock)-tx.Clock))
+			tx.dropSigning(key)
 		}
 	}
 	return nil
@@ -258,42 +258,42 @@ func Signed(s *policy.State, zone policy.Name) (*policy.Signing, error) {
 }
 
 // signingIfMatch checks IfMatch against the zone's signing policy, and returns the zone's Signing.
-func (d *making) matchSigned(zone policy.Name) (*policy.Signing, error) {
-	if err := d.matchSigningPolicy(zone); err != nil {
+func (tx *txn) signingIfMatch(zone policy.Name) (*policy.Signing, error) {
+	if err := tx.checkSigningPolicyIfMatch(zone); err != nil {
 		return nil, err
 	}
-	return Signed(d.State, zone)
+	return Signed(tx.State, zone)
 }
 
 // checkSigningPolicyIfMatch is like checkIfMatch for a zone's signing policy.
-func (d *making) matchSigningPolicy(zone policy.Name) error {
-	p, _ := d.base.SigningPolicies.Get(zone.String())
-	return d.match("the signing policy of "+zone.String(), p.Rev)
+func (tx *txn) checkSigningPolicyIfMatch(zone policy.Name) error {
+	p, _ := tx.base.SigningPolicies.Get(zone.String())
+	return tx.checkIfMatch("the signing policy of "+zone.String(), p.Rev)
 }
 
-func (d *making) signingNow() rollover.Now { return rollover.Now{Index: d.Index, Clock: d.Clock} }
+func (tx *txn) signingNow() rollover.Now { return rollover.Now{Index: tx.Index, Clock: tx.Clock} }
 
 // largestTTL returns the largest TTL of the zone's records and steered names.
-func (d *making) largestTTL(z *policy.Zone) time.Duration {
-	return time.Duration(rollover.LargestTTL(z, rollover.SteeredTTLs(d.State))) * time.Second
+func (tx *txn) largestTTL(z *policy.Zone) time.Duration {
+	return time.Duration(rollover.LargestTTL(z, rollover.SteeredTTLs(tx.State))) * time.Second
 }
 
-func (d *making) putSigningPolicy(p policy.SigningPolicy) error {
-	return PutObject{Config: policy.Config{SigningPolicies: []policy.SigningPolicy{p}}}.apply(d)
+func (tx *txn) putSigningPolicy(p policy.SigningPolicy) error {
+	return PutObject{Config: policy.Config{SigningPolicies: []policy.SigningPolicy{p}}}.apply(tx)
 }
 
 // reviseSigning stores an operator's change to a Signing, with a new revision if it differs.
-func (d *making) reviseSigning(s *policy.Signing) {
-	d.outcome.Revision = d.Revision
-	if d.putSigning(s) {
-		d.revise()
+func (tx *txn) reviseSigning(s *policy.Signing) {
+	tx.outcome.Revision = tx.Revision
+	if tx.putSigning(s) {
+		tx.bumpRevision()
 	}
 }
 
 // putSigning stores a Signing in Signings, or in Takeovers if it is on standby, and reports whether it changed.
-func (d *making) putSigning(s *policy.Signing) bool {
-	key, in, out := s.Zone.Key(), d.Signings, d.Takeovers
-	if same(d.SigningOf(key), s) {
+func (tx *txn) putSigning(s *policy.Signing) bool {
+	key, in, out := s.Zone.Key(), tx.Signings, tx.Takeovers
+	if sameJSON(tx.SigningOf(key), s) {
 		return false
 	}
 	if s.Standby {
@@ -304,13 +304,13 @@ func (d *making) putSigning(s *policy.Signing) bool {
 	return true
 }
 
-func (d *making) dropSigning(key string) {
-	d.Signings.Delete(key)
-	d.Takeovers.Delete(key)
+func (tx *txn) dropSigning(key string) {
+	tx.Signings.Delete(key)
+	tx.Takeovers.Delete(key)
 }
 
-func (d *making) warnSigning(zone policy.Name, text string) {
-	if len(d.outcome.Warnings) < maxProblems {
-		d.outcome.Warnings = append(d.outcome.Warnings, "zone "+zone.String()+": "+text)
+func (tx *txn) warnSigning(zone policy.Name, text string) {
+	if len(tx.outcome.Warnings) < maxProblems {
+		tx.outcome.Warnings = append(tx.outcome.Warnings, "zone "+zone.String()+": "+text)
 	}
 }

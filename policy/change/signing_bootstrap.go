@@ -16,25 +16,25 @@ const (
 )
 
 // syncBootstrapRecords keeps the CDS and CDNSKEY copies in signaling zones (RFC 9615) equal to the originals.
-func (d *making) followBootstrap(before *policy.State) error {
-	keys := d.SigningsTouched(before)
-	for _, key := range d.Zones.Touched(before.Zones) {
+func (tx *txn) syncBootstrapRecords(before *policy.State) error {
+	keys := tx.SigningsTouched(before)
+	for _, key := range tx.Zones.Touched(before.Zones) {
 		if strings.HasPrefix(string(policy.NameOfKey(key)), signalLabel) { // new, or edited by hand
-			for key := range d.Zones.All {
+			for key := range tx.Zones.All {
 				keys = append(keys, key)
 			}
-		} else if d.Signings.Has(key) {
+		} else if tx.Signings.Has(key) {
 			keys = append(keys, key)
 		}
 	}
 	for _, key := range keys {
-		hosts := apexHosts(d.State, key)
-		for _, host := range slices.Concat(apexHosts(before, key), hosts) {
+		hosts := apexNameservers(tx.State, key)
+		for _, host := range slices.Concat(apexNameservers(before, key), hosts) {
 			var original policy.Signing
-			if s := d.Signings.Ref(key); s != nil && s.Leaving == "" && slices.Contains(hosts, host) {
+			if s := tx.Signings.Ref(key); s != nil && s.Leaving == "" && slices.Contains(hosts, host) {
 				original = *s
 			}
-			if err := d.copySignals(policy.NameOfKey(key), host, &original); err != nil {
+			if err := tx.copyBootstrapRecords(policy.NameOfKey(key), host, &original); err != nil {
 				return err
 			}
 		}
@@ -43,7 +43,7 @@ func (d *making) followBootstrap(before *policy.State) error {
 }
 
 // apexNameservers returns the names in the NS records at a zone's apex.
-func apexHosts(s *policy.State, key string) (hosts []policy.Name) {
+func apexNameservers(s *policy.State, key string) (hosts []policy.Name) {
 	if z, ok := s.Zones.Get(key); ok {
 		if set := z.Owner(z.Name).Find(policy.TypeNS); set != nil {
 			for _, data := range set.Data {
@@ -56,14 +56,14 @@ func apexHosts(s *policy.State, key string) (hosts []policy.Name) {
 
 // copyBootstrapRecords copies a zone's CDS and CDNSKEY records to the signaling zone of one nameserver, if that zone is
 // hosted here.
-func (d *making) copySignals(zone, host policy.Name, s *policy.Signing) error {
+func (tx *txn) copyBootstrapRecords(zone, host policy.Name, s *policy.Signing) error {
 	name := bootLabel + zone[:len(zone)-1] + signalLabel + host
 	if !name.Valid() || host.Under(zone) { // RFC 9615 section 4.4
 		return nil
 	}
 	key := (signalLabel + host).Key()
-	old, ok := d.Zones.Get(key)
-	if !ok || d.Fetched.Has(key) {
+	old, ok := tx.Zones.Get(key)
+	if !ok || tx.Fetched.Has(key) {
 		return nil
 	}
 	z := old.Copy()
@@ -73,7 +73,7 @@ func (d *making) copySignals(zone, host policy.Name, s *policy.Signing) error {
 		}
 	}
 	if z.Owners.Sum() != old.Owners.Sum() {
-		d.Zones.Set(key, z)
+		tx.Zones.Set(key, z)
 	}
 	return nil
 }

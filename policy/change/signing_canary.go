@@ -11,7 +11,7 @@ import (
 // checkCanarySigning rejects a canary whose keys or DS records would differ between nodes, because rollover steps see
 // only those in the state.
 func checkCanarySigning(s, after *policy.State, v policy.Draft) error {
-	if holdsSigning(v.Body) {
+	if isDNSSECDraft(v.Body) {
 		return policy.Errorf(policy.Unsafe, "a canary cannot roll keys or unsign a zone, because all nodes must agree on its keys; publish the draft without one")
 	}
 	return checkCanaryDS(s, changedDS(s, after))
@@ -34,7 +34,7 @@ func checkCanaryDS(s *policy.State, zones []policy.Name) error {
 func changedDS(s, after *policy.State) (zones []policy.Name) {
 	for _, key := range after.Zones.Touched(s.Zones) {
 		for _, z := range rollover.Family(s, policy.NameOfKey(key)) {
-			if !sameSet(ownDS(s, z.Name), ownDS(after, z.Name)) {
+			if !sameRRset(ownDS(s, z.Name), ownDS(after, z.Name)) {
 				zones = append(zones, z.Name)
 			}
 		}
@@ -68,7 +68,7 @@ func draftedTTLs(s, after *policy.State) map[string]uint32 {
 		}
 	}
 	for _, id := range after.Services.Touched(s.Services) {
-		if is := after.Services.Ref(id); is != nil && !same(s.Services.Ref(id), is) {
+		if is := after.Services.Ref(id); is != nil && !sameJSON(s.Services.Ref(id), is) {
 			for _, name := range is.Spec.Owners() {
 				note(name, uint32(is.Spec.TTLRange().Max))
 			}
@@ -96,14 +96,14 @@ func canaryTTL(s *policy.State, zone policy.Name) (ttl uint32) {
 
 // noteCachedCanaryTTLs records how long resolvers may cache the answers of canaries that have just ended, as for
 // lowered TTLs.
-func (d *making) lingerCanaries(before *policy.State) {
-	for _, id := range d.Drafts.Touched(before.Drafts) {
-		if len(runningTTLs(d.Drafts.Ref(id))) > 0 {
+func (tx *txn) noteCachedCanaryTTLs(before *policy.State) {
+	for _, id := range tx.Drafts.Touched(before.Drafts) {
+		if len(runningTTLs(tx.Drafts.Ref(id))) > 0 {
 			continue
 		}
 		for zone, ttl := range runningTTLs(before.Drafts.Ref(id)) {
-			if key := policy.MustName(zone).Key(); d.Zones.Has(key) {
-				d.linger(key, time.Duration(ttl)*time.Second)
+			if key := policy.MustName(zone).Key(); tx.Zones.Has(key) {
+				tx.noteCachedTTL(key, time.Duration(ttl)*time.Second)
 			}
 		}
 	}

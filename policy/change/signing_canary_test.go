@@ -11,8 +11,8 @@ import (
 )
 
 // canaryOf creates a draft of b, and returns the change that starts its canary on ns1.
-func (m *machine) canaryOf(b Body) StartCanary {
-	return StartCanary{ID: m.drafted("anna", b), Nodes: []string{"ns1"}, For: policy.MaxCanary}.on(m)
+func (m *testCluster) canaryOf(b Body) StartCanary {
+	return StartCanary{ID: m.createDraft("anna", b), Nodes: []string{"ns1"}, For: policy.MaxCanary}.withSpareNode(m)
 }
 
 func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
@@ -26,43 +26,43 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 			ended bool
 			early int // CDS records within the TTL
 		}{{policy.FeatureGuards, false, 0}, {policy.FeatureGuards, true, 0}, {policy.FeatureZones, true, 1}} {
-			m, what := started(t).level(c.level).people(), fmt.Sprint(KindOf(body), c)
+			m, what := startCluster(t).withLevel(c.level).withEditors(), fmt.Sprint(KindOf(body), c)
 			start := m.canaryOf(body)
-			m.ok(start)
+			m.accept(start)
 			if m.s = roundTrip(t, m.s); c.ended {
-				m.ok(CloseDraft{start.ID})
+				m.accept(CloseDraft{start.ID})
 			}
-			m.ok(signWith(apex, 1))
-			m.lookAfter(0, apex)
-			m.lookAfter(59*time.Minute, apex)
+			m.accept(signWith(apex, 1))
+			m.stepSigningAfter(0, apex)
+			m.stepSigningAfter(59*time.Minute, apex)
 			mustEqual(t, what+": CDS records within the TTL", len(m.signing(apex).CDS), c.early)
-			m.lookAfter(10*time.Minute, apex)
+			m.stepSigningAfter(10*time.Minute, apex)
 			mustEqual(t, what+": CDS records after it", len(m.signing(apex).CDS), 1)
 		}
 	}
 }
 
 func TestCanaryServesNoOtherDSRecordsDuringARollover(t *testing.T) {
-	m := secured(t, "example.org").people()
-	m.ok(atChild(policy.TypeNS, []byte(name("ns.example"))))
-	m.ok(PutZone{zone(t, childZone)})
-	m.ok(signWith(childZone, 2))
-	m.reaches(rollover.WaitingForDS, childZone)
-	start := m.canaryOf(atChild(policy.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
-	m.level(policy.FeatureGuards).accepted(Change{Actor: "anna", Body: start})
+	m := securedCluster(t, "example.org").withEditors()
+	m.accept(editAtChild(policy.TypeNS, []byte(name("ns.example"))))
+	m.accept(PutZone{zone(t, childZone)})
+	m.accept(signWith(childZone, 2))
+	m.advanceSigningTo(rollover.WaitingForDS, childZone)
+	start := m.canaryOf(editAtChild(policy.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
+	m.withLevel(policy.FeatureGuards).acceptChange(Change{Actor: "anna", Body: start})
 	var trial Trial
 	served := func(s *policy.State) int {
 		s, _ = trial.Canaried(s, "ns1", s.Clock)
 		return len(ownDS(s, name(childZone)).Data)
 	}
 	mustEqual(t, "DS records at rest", served(m.s), 1)
-	m.ok(RollKeys{Zone: name(childZone), Keys: zoneKeys(3)})
+	m.accept(RollKeys{Zone: name(childZone), Keys: zoneKeys(3)})
 	mustEqual(t, "DS records in a rollover", served(m.s), 0)
 	earlier := m.s.Clone()
 	earlier.Feature = policy.FeatureZones
 	mustEqual(t, "DS records at the level before", served(earlier), 1)
 
-	m.ok(trial.Canary(m.s, *m.s.Drafts.Ref(start.ID), m.s.Clock))
-	m.refuse(policy.Unsafe, "cannot change the DS records", start)
-	m.ok(PublishDraft{start.ID})
+	m.accept(trial.Canary(m.s, *m.s.Drafts.Ref(start.ID), m.s.Clock))
+	m.reject(policy.Unsafe, "cannot change the DS records", start)
+	m.accept(PublishDraft{start.ID})
 }

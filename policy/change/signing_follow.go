@@ -12,53 +12,53 @@ import (
 )
 
 // followSigning updates and checks the DNSSEC state after any change to zones, services or signing policies.
-func (d *making) followSigning(before *policy.State) error {
-	if d.Feature < policy.FeatureZones {
+func (tx *txn) followSigning(before *policy.State) error {
+	if tx.Feature < policy.FeatureZones {
 		return nil
 	}
-	for _, key := range d.Zones.Touched(before.Zones) {
-		if err := d.followSignedZone(before, key); err != nil {
+	for _, key := range tx.Zones.Touched(before.Zones) {
+		if err := tx.followSignedZone(before, key); err != nil {
 			return err
 		}
 	}
-	d.lingerServices(before)
-	d.lingerCanaries(before)
-	for _, name := range d.SigningPolicies.Touched(before.SigningPolicies) {
-		if err := d.followSigningPolicy(policy.MustName(name)); err != nil {
+	tx.noteCachedServiceTTLs(before)
+	tx.noteCachedCanaryTTLs(before)
+	for _, name := range tx.SigningPolicies.Touched(before.SigningPolicies) {
+		if err := tx.followSigningPolicy(policy.MustName(name)); err != nil {
 			return err
 		}
 	}
-	if err := d.checkDelegations(before); err != nil {
+	if err := tx.checkDelegations(before); err != nil {
 		return err
 	}
-	return d.followBootstrap(before)
+	return tx.syncBootstrapRecords(before)
 }
 
 // checkDelegations warns of zones that their signed parent makes invalid, and rejects a change that would break working
 // names.
-func (d *making) checkDelegations(before *policy.State) error {
-	guards := d.Feature >= policy.FeatureGuards && !d.restores && !d.fetches
+func (tx *txn) checkDelegations(before *policy.State) error {
+	guards := tx.Feature >= policy.FeatureGuards && !tx.isRestore && !tx.isTransfer
 	var zones []*policy.Zone
-	for _, key := range d.Zones.Touched(before.Zones) {
+	for _, key := range tx.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
-		if is, ok := d.Zones.Get(key); ok && was != nil {
-			zones = append(zones, rollover.ChangedChildren(d.State, was, is, policy.TypeNS)...)
+		if is, ok := tx.Zones.Get(key); ok && was != nil {
+			zones = append(zones, rollover.ChangedChildren(tx.State, was, is, policy.TypeNS)...)
 		} else if ok || guards && was != nil {
-			zones = append(zones, rollover.Family(d.State, policy.NameOfKey(key))...)
+			zones = append(zones, rollover.Family(tx.State, policy.NameOfKey(key))...)
 		}
 	}
-	for _, name := range d.SigningPolicies.Touched(before.SigningPolicies) {
-		zones = append(zones, rollover.Family(d.State, policy.MustName(name))...)
+	for _, name := range tx.SigningPolicies.Touched(before.SigningPolicies) {
+		zones = append(zones, rollover.Family(tx.State, policy.MustName(name))...)
 	}
-	broken := rollover.BrokenDelegations(d.State, zones)
+	broken := rollover.BrokenDelegations(tx.State, zones)
 	slices.Sort(broken)
-	d.outcome.Warnings = append(d.outcome.Warnings, slices.Compact(broken)...)
+	tx.outcome.Warnings = append(tx.outcome.Warnings, slices.Compact(broken)...)
 	if !guards {
 		return nil
 	}
 	slices.SortFunc(zones, func(a, b *policy.Zone) int { return cmp.Compare(a.Name, b.Name) })
 	for _, z := range zones {
-		if err := rollover.CheckDelegation(before, d.State, z.Name); err != nil {
+		if err := rollover.CheckDelegation(before, tx.State, z.Name); err != nil {
 			return err
 		}
 	}
@@ -66,41 +66,41 @@ func (d *making) checkDelegations(before *policy.State) error {
 }
 
 // followSignedZone updates the DNSSEC state of one zone that was edited, transferred or deleted.
-func (d *making) followSignedZone(before *policy.State, key string) error {
+func (tx *txn) followSignedZone(before *policy.State, key string) error {
 	was, _ := before.Zones.Get(key)
-	is, _ := d.Zones.Get(key)
-	s := d.SigningOf(key)
+	is, _ := tx.Zones.Get(key)
+	s := tx.SigningOf(key)
 	if is == nil {
-		d.Lingering.Delete(key)
+		tx.Lingering.Delete(key)
 		if s == nil {
 			return nil
 		}
-		d.dropSigning(key)
-		return rollover.CheckDelete(s, d.Clock)
+		tx.dropSigning(key)
+		return rollover.CheckDelete(s, tx.Clock)
 	}
 	if was == nil {
 		return nil
 	}
-	d.linger(key, time.Duration(rollover.Lowered(was, is))*time.Second)
-	if !d.Fetched.Has(key) {
-		return d.guardChildren(was, is)
+	tx.noteCachedTTL(key, time.Duration(rollover.Lowered(was, is))*time.Second)
+	if !tx.Fetched.Has(key) {
+		return tx.checkChildDS(was, is)
 	}
 	if s != nil {
-		d.putSigning(rollover.FollowPrimary(s, was, is, d.signingNow()))
+		tx.putSigning(rollover.FollowPrimary(s, was, is, tx.signingNow()))
 	}
 	return nil
 }
 
 // checkChildDS rejects DS records in a zone that would break hosted zones below it. A restore keeps the live records
 // instead.
-func (d *making) guardChildren(was, is *policy.Zone) error {
-	for _, child := range rollover.ChangedChildren(d.State, was, is, policy.TypeDS) {
-		err := rollover.CheckChild(d.State, child, rollover.DSIn(is, child.Name).Data)
-		if err != nil && d.restores {
+func (tx *txn) checkChildDS(was, is *policy.Zone) error {
+	for _, child := range rollover.ChangedChildren(tx.State, was, is, policy.TypeDS) {
+		err := rollover.CheckChild(tx.State, child, rollover.DSIn(is, child.Name).Data)
+		if err != nil && tx.isRestore {
 			is = is.Copy()
 			err = is.Set(child.Name, rollover.DSIn(was, child.Name))
-			d.Zones.Set(is.Name.Key(), is)
-			d.warnSigning(child.Name, "its DS records were kept, because those in the backup are for other keys")
+			tx.Zones.Set(is.Name.Key(), is)
+			tx.warnSigning(child.Name, "its DS records were kept, because those in the backup are for other keys")
 		}
 		if err != nil {
 			return err
@@ -111,9 +111,9 @@ func (d *making) guardChildren(was, is *policy.Zone) error {
 
 // noteCachedServiceTTLs records how long resolvers may cache old answers of services that were deleted, renamed or
 // given a lower TTL.
-func (d *making) lingerServices(before *policy.State) {
-	for _, id := range d.Services.Touched(before.Services) {
-		was, is := before.Services.Ref(id), d.Services.Ref(id)
+func (tx *txn) noteCachedServiceTTLs(before *policy.State) {
+	for _, id := range tx.Services.Touched(before.Services) {
+		was, is := before.Services.Ref(id), tx.Services.Ref(id)
 		if was == nil {
 			continue
 		}
@@ -122,8 +122,8 @@ func (d *making) lingerServices(before *policy.State) {
 			continue
 		}
 		for _, name := range was.Spec.Owners() {
-			if z := d.ZoneFor(name); z != nil {
-				d.linger(z.Name.Key(), time.Duration(ttl)*time.Second)
+			if z := tx.ZoneFor(name); z != nil {
+				tx.noteCachedTTL(z.Name.Key(), time.Duration(ttl)*time.Second)
 			}
 		}
 	}
@@ -131,37 +131,37 @@ func (d *making) lingerServices(before *policy.State) {
 
 // noteCachedTTL records in State.Lingering that resolvers may cache a zone's answers for ttl from now. Unsigned zones
 // need that too: they may be signed next.
-func (d *making) linger(key string, ttl time.Duration) {
-	until := d.Clock + int64(ttl)
-	if old, _ := d.Lingering.Get(key); ttl > 0 && until > old {
-		d.Lingering.Set(key, until)
+func (tx *txn) noteCachedTTL(key string, ttl time.Duration) {
+	until := tx.Clock + int64(ttl)
+	if old, _ := tx.Lingering.Get(key); ttl > 0 && until > old {
+		tx.Lingering.Set(key, until)
 	}
 }
 
 // followSigningPolicy applies a zone's new, changed or deleted signing policy to its Signing, and warns of the
 // consequences.
-func (d *making) followSigningPolicy(zone policy.Name) error {
-	p, s := d.SigningPolicies.Ref(zone.String()), d.SigningOf(zone.Key())
-	z, exists := d.Zones.Get(zone.Key())
+func (tx *txn) followSigningPolicy(zone policy.Name) error {
+	p, s := tx.SigningPolicies.Ref(zone.String()), tx.SigningOf(zone.Key())
+	z, exists := tx.Zones.Get(zone.Key())
 	switch {
 	case p == nil:
 		if s != nil && s.Leaving == "" {
-			d.warnSigning(zone, "it stays signed with its last policy; to turn DNSSEC off, run meridian zone unsign")
+			tx.warnSigning(zone, "it stays signed with its last policy; to turn DNSSEC off, run meridian zone unsign")
 		}
 	case !exists:
-		d.warnSigning(zone, "it does not exist; its signing policy takes effect once it does")
+		tx.warnSigning(zone, "it does not exist; its signing policy takes effect once it does")
 	case s == nil:
 		_, err := rollover.FirstKeys(z, p.Spec)
 		return err
 	default:
 		if s.Leaving != "" {
-			d.warnSigning(zone, "unsigning continues, and this policy then signs it with new keys; to keep the current keys, run meridian zone sign")
+			tx.warnSigning(zone, "unsigning continues, and this policy then signs it with new keys; to keep the current keys, run meridian zone sign")
 		}
-		if !same(s.Policy, p.Spec) {
-			s = rollover.Configure(s, z, p.Spec, d.signingNow())
-			d.putSigning(s)
+		if !sameJSON(s.Policy, p.Spec) {
+			s = rollover.Configure(s, z, p.Spec, tx.signingNow())
+			tx.putSigning(s)
 			if rollover.Outdated(s) {
-				d.warnSigning(zone, "this policy starts a rollover to new keys, which will need a new DS record")
+				tx.warnSigning(zone, "this policy starts a rollover to new keys, which will need a new DS record")
 			}
 			return rollover.CheckPolicy(s, p.Spec)
 		}
@@ -171,7 +171,7 @@ func (d *making) followSigningPolicy(zone policy.Name) error {
 
 // signingTable presents Signings and Takeovers to the audit log: steps and public data, without private keys or routine
 // checks.
-var signings = objects{
+var signingTable = auditTable{
 	prefix: "dnssec/",
 	count:  func(s *policy.State) int { return s.Signings.Len() + s.Takeovers.Len() },
 	touched: func(was, is *policy.State) (names []string) {
@@ -194,7 +194,7 @@ var signings = objects{
 			k.Sealed = nil
 			keys[dnskey.Tag(k.DNSKEY)] = k
 		}
-		return raw(map[string]any{
+		return mustJSON(map[string]any{
 			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
 		})
 	},

@@ -46,25 +46,25 @@ func parentWith(zone string, keys ...byte) *policy.ParentView {
 	return &policy.ParentView{Zone: name(zone).Parent(), Servers: []policy.ParentAnswer{answer}}
 }
 
-func (m *machine) signing(zone string) *policy.Signing { return m.s.SigningOf(name(zone).Key()) }
+func (m *testCluster) signing(zone string) *policy.Signing { return m.s.SigningOf(name(zone).Key()) }
 
 // stepSigningAfter plays one round of the leader's DNSSEC duty after a wait, with all servers up to date.
-func (m *machine) lookAfter(wait time.Duration, zone string, parentKeys ...byte) {
+func (m *testCluster) stepSigningAfter(wait time.Duration, zone string, parentKeys ...byte) {
 	z, _ := m.s.Zones.Get(name(zone).Key())
 	if s := m.signing(zone); s != nil {
 		found := rollover.Findings{
 			Changed: s.Changed, Served: !s.Standby || rollover.SharedBy(s, z),
 			LargestTTL: rollover.LargestTTL(z, rollover.SteeredTTLs(m.s)), Parent: parentWith(zone, parentKeys...),
 		}
-		m.accepted(Change{Clock: m.s.Clock + int64(wait), Body: StepSignings{[]ZoneFindings{{Zone: z.Name, Findings: found}}}})
+		m.acceptChange(Change{Clock: m.s.Clock + int64(wait), Body: StepSignings{[]ZoneFindings{{Zone: z.Name, Findings: found}}}})
 	}
 }
 
 // advanceSigningTo advances a zone's signing as far as it can go, and checks that it is then in the given state.
-func (m *machine) reaches(state, zone string, parentKeys ...byte) {
+func (m *testCluster) advanceSigningTo(state, zone string, parentKeys ...byte) {
 	m.t.Helper()
 	for range 12 {
-		m.lookAfter(time.Hour, zone, parentKeys...)
+		m.stepSigningAfter(time.Hour, zone, parentKeys...)
 	}
 	if got := rollover.Describe(m.signing(zone)); got.State != state {
 		m.t.Fatalf("zone %s is not %s: %+v", zone, state, got)
@@ -72,16 +72,16 @@ func (m *machine) reaches(state, zone string, parentKeys ...byte) {
 }
 
 // securedCluster returns a cluster with a zone that is secure with key 1.
-func secured(t *testing.T, apex string) *machine {
-	m := started(t).level(policy.FeatureZones)
-	m.ok(PutZone{zone(t, apex)})
-	m.ok(signWith(apex, 1))
-	m.reaches(rollover.Secure, apex, 1)
+func securedCluster(t *testing.T, apex string) *testCluster {
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.accept(PutZone{zone(t, apex)})
+	m.accept(signWith(apex, 1))
+	m.advanceSigningTo(rollover.Secure, apex, 1)
 	return m
 }
 
 // withRRset sets an RRset in z, and returns z.
-func withSet(t fataler, z *policy.Zone, owner string, typ uint16, ttl uint32, data ...[]byte) *policy.Zone {
+func withRRset(t testingT, z *policy.Zone, owner string, typ uint16, ttl uint32, data ...[]byte) *policy.Zone {
 	if err := z.Set(name(owner), policy.RRset{Type: typ, TTL: ttl, Data: data}); err != nil {
 		t.Fatalf("%v", err)
 	}
@@ -89,25 +89,25 @@ func withSet(t fataler, z *policy.Zone, owner string, typ uint16, ttl uint32, da
 }
 
 // signedElsewhere returns a zone with the given DNSKEY records and a signature, as from another signer.
-func signedElsewhere(t fataler, apex string, keys ...[]byte) *policy.Zone {
-	z := withSet(t, zone(t, apex), apex, policy.TypeDNSKEY, 300, keys...)
-	return withSet(t, z, apex, policy.TypeRRSIG, 300, make([]byte, 40))
+func signedElsewhere(t testingT, apex string, keys ...[]byte) *policy.Zone {
+	z := withRRset(t, zone(t, apex), apex, policy.TypeDNSKEY, 300, keys...)
+	return withRRset(t, z, apex, policy.TypeRRSIG, 300, make([]byte, 40))
 }
 
 // fillSigningTables puts a row in each DNSSEC table.
-func (m *machine) signings() {
-	m.ok(PutZone{withSet(m.t, zone(m.t, "signed.example"), "old.signed.example", policy.TypeA, 3600, []byte{192, 0, 2, 1})})
-	m.ok(EditZone{Zone: name("signed.example"), Updates: []Update{{Replace, name("old.signed.example"), policy.TypeA, 5, [][]byte{{192, 0, 2, 1}}}}})
-	m.ok(signWith("signed.example", 1))
-	m.lookAfter(0, "signed.example", 1)
-	m.ok(secondaryOf("taken.example", false))
-	m.arrive(signedElsewhere(m.t, "taken.example", keyRecord(9)))
-	m.ok(signWith("taken.example", 2))
+func (m *testCluster) fillSigningTables() {
+	m.accept(PutZone{withRRset(m.t, zone(m.t, "signed.example"), "old.signed.example", policy.TypeA, 3600, []byte{192, 0, 2, 1})})
+	m.accept(EditZone{Zone: name("signed.example"), Updates: []Update{{Replace, name("old.signed.example"), policy.TypeA, 5, [][]byte{{192, 0, 2, 1}}}}})
+	m.accept(signWith("signed.example", 1))
+	m.stepSigningAfter(0, "signed.example", 1)
+	m.accept(secondaryOf("taken.example", false))
+	m.transferIn(signedElsewhere(m.t, "taken.example", keyRecord(9)))
+	m.accept(signWith("taken.example", 2))
 }
 
 func TestSigningSurvivesARestart(t *testing.T) {
-	m := started(t).level(policy.FeatureZones)
-	m.signings()
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.fillSigningTables()
 	s := roundTrip(t, m.s)
 	mustEqual(t, "hash", s.Hash(), m.s.Hash())
 	mustEqual(t, "rows", [3]int{s.Signings.Len(), s.Takeovers.Len(), s.Lingering.Len()}, [3]int{1, 1, 1})
@@ -116,7 +116,7 @@ func TestSigningSurvivesARestart(t *testing.T) {
 func TestSigningCountsLoweredTTLs(t *testing.T) {
 	for what, withTTL := range map[string]func(uint32) Body{
 		"import": func(ttl uint32) Body {
-			return PutZone{withSet(t, zone(t, "example.com"), "a.example.com", policy.TypeA, ttl, []byte{192, 0, 2, 1})}
+			return PutZone{withRRset(t, zone(t, "example.com"), "a.example.com", policy.TypeA, ttl, []byte{192, 0, 2, 1})}
 		},
 		"edit": func(ttl uint32) Body {
 			return EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("a.example.com"), policy.TypeA, ttl, [][]byte{{192, 0, 2, 1}}}}}
@@ -127,127 +127,127 @@ func TestSigningCountsLoweredTTLs(t *testing.T) {
 			return PutConfig{Config: c}
 		},
 	} {
-		m := started(t).level(policy.FeatureZones)
-		m.ok(withTTL(3600))
-		m.ok(withTTL(10))
-		m.ok(signWith("example.com", 1))
-		m.lookAfter(0, "example.com")
-		m.lookAfter(59*time.Minute, "example.com")
+		m := startCluster(t).withLevel(policy.FeatureZones)
+		m.accept(withTTL(3600))
+		m.accept(withTTL(10))
+		m.accept(signWith("example.com", 1))
+		m.stepSigningAfter(0, "example.com")
+		m.stepSigningAfter(59*time.Minute, "example.com")
 		mustEqual(t, what+": CDS records within the old TTL", len(m.signing("example.com").CDS), 0)
-		m.lookAfter(10*time.Minute, "example.com")
+		m.stepSigningAfter(10*time.Minute, "example.com")
 		mustEqual(t, what+": CDS records after it", len(m.signing("example.com").CDS), 1)
 	}
 }
 
 func TestSigningOutlastsRollbackImportAndPrune(t *testing.T) {
-	m := secured(t, "example.org")
+	m := securedCluster(t, "example.org")
 	signedAt := m.s.Revision
-	m.ok(RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)})
-	m.reaches(rollover.Secure, "example.org", 2)
-	want := string(raw(m.signing("example.org")))
+	m.accept(RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)})
+	m.advanceSigningTo(rollover.Secure, "example.org", 2)
+	want := string(mustJSON(m.signing("example.org")))
 	for _, b := range []Body{
 		PutZone{signedElsewhere(t, "example.org", keyRecord(1))}, PutConfig{Config: config("us", "eu", "ap")},
 		Rollback{Revision: signedAt}, Rollback{Revision: signedAt - 1},
 	} {
-		m.ok(b)
-		mustEqual(t, KindOf(b), string(raw(m.signing("example.org"))), want)
+		m.accept(b)
+		mustEqual(t, KindOf(b), string(mustJSON(m.signing("example.org"))), want)
 	}
-	m.refuse(policy.Unsafe, "has a DS record", Rollback{Revision: signedAt - 2})
+	m.reject(policy.Unsafe, "has a DS record", Rollback{Revision: signedAt - 2})
 	old := signWith("example.org", 1)
 	old.Imported = true
-	m.refuse(policy.Unsafe, "already signed", old)
+	m.reject(policy.Unsafe, "already signed", old)
 	sealed := []byte(base64.StdEncoding.EncodeToString(old.Keys[0].Sealed))
 	for _, r := range m.s.Audit.All {
-		if e, err := r.Decode(); err != nil || bytes.Contains(raw(e), sealed) {
-			t.Errorf("the audit holds a sealed key: %s, %v", raw(e), err)
+		if e, err := r.Decode(); err != nil || bytes.Contains(mustJSON(e), sealed) {
+			t.Errorf("the audit holds a sealed key: %s, %v", mustJSON(e), err)
 		}
 	}
 }
 
 func TestSigningGuardsDeletion(t *testing.T) {
 	remove := DeleteZone{name("example.org")}
-	m := secured(t, "example.org")
-	m.refuse(policy.Unsafe, "has a DS record", remove)
-	m.ok(UnsignZone{Zone: remove.Name})
-	m.reaches(rollover.Leaving, "example.org", 1)
-	m.lookAfter(0, "example.org")
-	m.refuse(policy.Unsafe, "may cache", remove)
-	m.reaches(rollover.Unsigned, "example.org")
-	m.ok(remove)
+	m := securedCluster(t, "example.org")
+	m.reject(policy.Unsafe, "has a DS record", remove)
+	m.accept(UnsignZone{Zone: remove.Name})
+	m.advanceSigningTo(rollover.Leaving, "example.org", 1)
+	m.stepSigningAfter(0, "example.org")
+	m.reject(policy.Unsafe, "may cache", remove)
+	m.advanceSigningTo(rollover.Unsigned, "example.org")
+	m.accept(remove)
 
-	m = secured(t, "example.org")
-	m.ok(UnsignZone{Zone: remove.Name, Moved: true})
+	m = securedCluster(t, "example.org")
+	m.accept(UnsignZone{Zone: remove.Name, Moved: true})
 	mustEqual(t, "CDS records of a zone that moved", len(m.signing("example.org").CDS), 0)
-	m.refuse(policy.Unsafe, "still be using", remove)
-	m.reaches(rollover.Leaving, "example.org", 1)
-	m.ok(remove)
+	m.reject(policy.Unsafe, "still be using", remove)
+	m.advanceSigningTo(rollover.Leaving, "example.org", 1)
+	m.accept(remove)
 	mustEqual(t, "signings", m.s.Signings.Len(), 0)
 }
 
 func TestSigningGuardsTheDSInAnOwnParent(t *testing.T) {
 	const child = "sub.example.com"
 	setDS := func(key byte) Body {
-		z := withSet(t, zone(t, "example.com"), child, policy.TypeNS, 60, []byte(name("ns.example")))
-		return PutZone{withSet(t, z, child, policy.TypeDS, 60, dnskey.DS(name(child), keyRecord(key)))}
+		z := withRRset(t, zone(t, "example.com"), child, policy.TypeNS, 60, []byte(name("ns.example")))
+		return PutZone{withRRset(t, z, child, policy.TypeDS, 60, dnskey.DS(name(child), keyRecord(key)))}
 	}
-	m := secured(t, child)
-	before := m.ok(setDS(1)).Revision
-	m.ok(RollKeys{Zone: name(child), Keys: zoneKeys(2)})
-	m.refuse(policy.Unsafe, "would break", setDS(2))
-	m.reaches(rollover.Rolling, child, 1)
-	m.ok(setDS(2))
-	m.reaches(rollover.Secure, child, 2)
-	m.refuse(policy.Unsafe, "would break", Rollback{Revision: before})
+	m := securedCluster(t, child)
+	before := m.accept(setDS(1)).Revision
+	m.accept(RollKeys{Zone: name(child), Keys: zoneKeys(2)})
+	m.reject(policy.Unsafe, "would break", setDS(2))
+	m.advanceSigningTo(rollover.Rolling, child, 1)
+	m.accept(setDS(2))
+	m.advanceSigningTo(rollover.Secure, child, 2)
+	m.reject(policy.Unsafe, "would break", Rollback{Revision: before})
 }
 
 func TestSigningTakesOverASignedSecondary(t *testing.T) {
 	const apex = "example.org"
-	m := started(t).level(policy.FeatureZones)
-	m.ok(secondaryOf(apex, false))
-	m.arrive(signedElsewhere(t, apex, keyRecord(9)))
-	m.ok(signWith(apex, 1))
-	m.reaches(rollover.Signing, apex, 9)
-	m.arrive(signedElsewhere(t, apex, keyRecord(9), keyRecord(1)))
-	m.reaches(rollover.WaitingForDS, apex, 9)
-	m.refuse(policy.Unsafe, "only through these", EditForeignKeys{Zone: name(apex), Remove: foreignKey(9)})
-	m.lookAfter(0, apex, 9, 1)
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.accept(secondaryOf(apex, false))
+	m.transferIn(signedElsewhere(t, apex, keyRecord(9)))
+	m.accept(signWith(apex, 1))
+	m.advanceSigningTo(rollover.Signing, apex, 9)
+	m.transferIn(signedElsewhere(t, apex, keyRecord(9), keyRecord(1)))
+	m.advanceSigningTo(rollover.WaitingForDS, apex, 9)
+	m.reject(policy.Unsafe, "only through these", EditForeignKeys{Zone: name(apex), Remove: foreignKey(9)})
+	m.stepSigningAfter(0, apex, 9, 1)
 	mustEqual(t, "zones signed while the old DS set is cached", m.s.Signings.Len(), 0)
-	m.reaches(rollover.Secure, apex, 9, 1)
-	m.arrive(signedElsewhere(t, apex, keyRecord(9), keyRecord(8), keyRecord(1)))
+	m.advanceSigningTo(rollover.Secure, apex, 9, 1)
+	m.transferIn(signedElsewhere(t, apex, keyRecord(9), keyRecord(8), keyRecord(1)))
 	mustEqual(t, "keys after the primary adds one", len(m.signing(apex).Apex()[0].Data), 3)
 
-	m.ok(EditForeignKeys{Zone: name(apex), Remove: append(foreignKey(9), foreignKey(8)...)})
-	m.reaches(rollover.Secure, apex, 9, 1)
+	m.accept(EditForeignKeys{Zone: name(apex), Remove: append(foreignKey(9), foreignKey(8)...)})
+	m.advanceSigningTo(rollover.Secure, apex, 9, 1)
 	mustEqual(t, "CDS records", len(m.signing(apex).CDS), 1)
 	mustEqual(t, "foreign keys while their DS stands", len(m.signing(apex).Foreign), 2)
-	m.reaches(rollover.Secure, apex, 1)
+	m.advanceSigningTo(rollover.Secure, apex, 1)
 	mustEqual(t, "foreign keys after that", len(m.signing(apex).Foreign), 0)
 }
 
 func TestSigningAcceptsTheKeysThatTheParentTrusts(t *testing.T) {
-	m := started(t).level(policy.FeatureZones)
-	m.ok(signWith("example.com", 1))
-	m.reaches(rollover.WaitingForDS, "example.com", 9)
+	m := startCluster(t).withLevel(policy.FeatureZones)
+	m.accept(signWith("example.com", 1))
+	m.advanceSigningTo(rollover.WaitingForDS, "example.com", 9)
 	mustEqual(t, "DS without key", rollover.Describe(m.signing("example.com")).DSWithoutKey, true)
 	right := signWith("example.com", 9)
 	right.Imported = true
-	m.ok(right)
-	m.reaches(rollover.Secure, "example.com", 9)
+	m.accept(right)
+	m.advanceSigningTo(rollover.Secure, "example.com", 9)
 }
 
 func TestSigningCopiesSignalsForBootstrapping(t *testing.T) {
-	m := secured(t, "example.org")
+	m := securedCluster(t, "example.org")
 	copies := func() *policy.Owner {
 		return zoneNamed(m.s, "_signal.ns.example").Owner(name("_dsboot.example.org._signal.ns.example"))
 	}
-	m.ok(PutZone{zone(t, "_signal.ns.example")})
+	m.accept(PutZone{zone(t, "_signal.ns.example")})
 	mustEqual(t, "copy", string(copies().Find(policy.TypeCDNSKEY).Data[0]), string(keyRecord(1)))
-	m.ok(UnsignZone{Zone: name("example.org")})
+	m.accept(UnsignZone{Zone: name("example.org")})
 	mustEqual(t, "copies after unsign", copies(), nil)
 }
 
 func TestSigningPolicyIsValidated(t *testing.T) {
-	m := secured(t, "example.org")
+	m := securedCluster(t, "example.org")
 	for want, p := range map[string]policy.SigningPolicy{
 		"half the validity": {Validity: policy.Duration(time.Minute), KeyTTL: 31},
 		"must be between":   {Validity: -1},
@@ -256,7 +256,7 @@ func TestSigningPolicyIsValidated(t *testing.T) {
 		"not an IP address": {Parent: &policy.ParentSettings{Servers: []string{"a.example"}}},
 	} {
 		p.Name = name("example.org")
-		m.refuse(policy.Invalid, want, SignZone{Policy: p})
+		m.reject(policy.Invalid, want, SignZone{Policy: p})
 	}
-	m.refuse(policy.Unsafe, "has DS records", SignZone{Policy: policy.SigningPolicy{Name: name("example.org"), Parent: &policy.ParentSettings{None: true}}})
+	m.reject(policy.Unsafe, "has DS records", SignZone{Policy: policy.SigningPolicy{Name: name("example.org"), Parent: &policy.ParentSettings{None: true}}})
 }

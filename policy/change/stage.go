@@ -13,7 +13,7 @@ import (
 // Limits on staged writes. One that is not committed is dropped after an hour.
 const (
 	MaxStaged     = 512 << 20 // bytes, for one staged write and for all together
-	stagedForgets = int64(time.Hour)
+	stagedTimeout = int64(time.Hour)
 )
 
 // StageChunk stores one piece of a write that is too large for one log entry. Chunks must arrive in order.
@@ -46,31 +46,31 @@ func (b *StageChunk) UnmarshalBinary(in []byte) error {
 	return nil
 }
 
-func (b StageChunk) apply(d *making) error {
+func (b StageChunk) apply(tx *txn) error {
 	total, stale := 0, ""
-	for id, s := range d.Staged.All {
+	for id, s := range tx.Staged.All {
 		switch {
 		case id == b.ID && b.Seq == 0: // restarts the write
-		case id != b.ID && stale == "" && d.Clock-s.Clock > stagedForgets:
+		case id != b.ID && stale == "" && tx.Clock-s.Clock > stagedTimeout:
 			stale = id // one per chunk
 		default:
 			total += s.Size
 		}
 	}
 	if stale != "" {
-		d.Staged.Delete(stale)
+		tx.Staged.Delete(stale)
 	}
 	if total+len(b.Data) > MaxStaged {
 		return policy.Errorf(policy.Invalid, "staged writes of %d bytes and %d more are over the limit of %d", total, len(b.Data), MaxStaged)
 	}
-	s, ok := d.Staged.Get(b.ID)
+	s, ok := tx.Staged.Get(b.ID)
 	if b.Seq == 0 {
 		s, ok = policy.Staged{ID: b.ID}, true
 	}
 	if !ok || b.Seq != len(s.Chunks) {
 		return policy.Errorf(policy.Conflict, "chunk %d of the staged write %q came when %d were there; start the write again", b.Seq, b.ID, len(s.Chunks))
 	}
-	d.Staged.Set(b.ID, s.Append(b.Data, d.Clock))
+	tx.Staged.Set(b.ID, s.Append(b.Data, tx.Clock))
 	return nil
 }
 
@@ -81,8 +81,8 @@ type CommitStaged struct {
 	Chunks int    `json:"chunks"`
 }
 
-func (b CommitStaged) apply(d *making) error {
-	s, ok := d.Staged.Get(b.ID)
+func (b CommitStaged) apply(tx *txn) error {
+	s, ok := tx.Staged.Get(b.ID)
 	if !ok || len(s.Chunks) != b.Chunks {
 		return policy.Errorf(policy.Conflict, "the staged write %q is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
 	}
@@ -97,7 +97,7 @@ func (b CommitStaged) apply(d *making) error {
 	if _, nested := c.Body.(*CommitStaged); nested {
 		return policy.Errorf(policy.Invalid, "a staged write that commits a staged write")
 	}
-	d.Staged.Delete(b.ID)
-	*d.staged = c.Body
-	return d.make(c.Body)
+	tx.Staged.Delete(b.ID)
+	*tx.effectiveBody = c.Body
+	return tx.applyScoped(c.Body)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // stage sends a body in chunks of n bytes, and returns the change that commits it.
-func stage(m *machine, id string, b Body, n int) CommitStaged {
+func stage(m *testCluster, id string, b Body, n int) CommitStaged {
 	m.t.Helper()
 	data, err := EncodeBody(b)
 	if err != nil {
@@ -19,7 +19,7 @@ func stage(m *machine, id string, b Body, n int) CommitStaged {
 	}
 	seq := 0
 	for c := range chunks(data, n) {
-		m.ok(StageChunk{id, seq, c})
+		m.accept(StageChunk{id, seq, c})
 		seq++
 	}
 	sum := sha256.Sum256(data)
@@ -27,7 +27,7 @@ func stage(m *machine, id string, b Body, n int) CommitStaged {
 }
 
 func TestStagedWrite(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	var records []string
 	for i := range 200 {
 		records = append(records, fmt.Sprintf("h%d.example.com A", i))
@@ -38,7 +38,7 @@ func TestStagedWrite(t *testing.T) {
 	m.s = roundTrip(t, m.s) // a snapshot in the middle does not lose it
 	mustEqual(t, "the sum of the zones before the commit", m.s.Zones.Sum(), hash)
 	rev := m.s.Revision
-	o := m.accepted(Change{Request: "r", Actor: "alice", Body: commit})
+	o := m.acceptChange(Change{Request: "r", Actor: "alice", Body: commit})
 	got, _ := m.s.Zones.Get(name("example.com").Key())
 	if got.Owners.Sum() != z.Owners.Sum() || got.Rev != rev+1 || o.Revision != rev+1 {
 		t.Fatal("another zone arrived")
@@ -46,48 +46,48 @@ func TestStagedWrite(t *testing.T) {
 	mustEqual(t, "what is staged after the commit", m.s.Staged.Len(), 0)
 	// A retry of the whole write gets the stored outcome, and frees its chunks.
 	commit = stage(m, "s2", PutZone{z}, 100)
-	if o := m.do(Change{Request: "r", Body: commit}); !o.Replayed {
+	if o := m.apply(Change{Request: "r", Body: commit}); !o.Replayed {
 		t.Fatal("done twice")
 	}
 	mustEqual(t, "what is staged after the retry", m.s.Staged.Len(), 0)
 }
 
-func TestStagedEnvelope(t *testing.T) {
-	m := started(t)
+func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
+	m := startCluster(t)
 	z := zone(t, "example.com", "other.example.com A")
-	o := m.refused(policy.Stale, "zone example.com is now at revision", Change{IfMatch: of(uint64(99)), Body: stage(m, "s", PutZone{z}, 64)})
+	o := m.rejectChange(policy.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(uint64(99)), Body: stage(m, "s", PutZone{z}, 64)})
 	mustEqual(t, "what is staged after a refusal", m.s.Staged.Len(), 0)
 	if o.Revision != 0 {
 		t.Fatal("a refusal made a revision")
 	}
 	// The staged change uses the commit's reason and actor.
-	m.refused(policy.Invalid, "a drain needs a reason", Change{Body: stage(m, "s", drain("region/us"), 64)})
-	made := m.accepted(Change{Actor: "alice", Reason: "why", Body: stage(m, "s", drain("region/us"), 64)}).Made
+	m.rejectChange(policy.Invalid, "a drain needs a reason", Change{Body: stage(m, "s", drain("region/us"), 64)})
+	made := m.acceptChange(Change{Actor: "alice", Reason: "why", Body: stage(m, "s", drain("region/us"), 64)}).Made
 	if c, _ := m.s.Controls.Get(made); c.Actor != "alice" || c.Reason != "why" {
 		t.Fatalf("%+v", c)
 	}
 }
 
 func TestStagingRefuses(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	chunk := func(seq int, data string) StageChunk { return StageChunk{"s", seq, []byte(data)} }
-	m.refuse(policy.Conflict, `chunk 1 of the staged write "s" came when 0 were there; start the write again`, chunk(1, "b"))
-	m.ok(chunk(0, "a"))
-	m.ok(chunk(1, "b"))
-	m.refuse(policy.Conflict, "chunk 1 of", chunk(1, "b")) // no chunk counts twice
-	m.refuse(policy.Conflict, "chunk 3 of", chunk(3, "d"))
+	m.reject(policy.Conflict, `chunk 1 of the staged write "s" came when 0 were there; start the write again`, chunk(1, "b"))
+	m.accept(chunk(0, "a"))
+	m.accept(chunk(1, "b"))
+	m.reject(policy.Conflict, "chunk 1 of", chunk(1, "b")) // no chunk counts twice
+	m.reject(policy.Conflict, "chunk 3 of", chunk(3, "d"))
 	sum := sha256.Sum256([]byte("ab"))
-	m.refuse(policy.Conflict, "is not whole: 2 of 3 chunks are there", CommitStaged{"s", sum[:], 3})
+	m.reject(policy.Conflict, "is not whole: 2 of 3 chunks are there", CommitStaged{"s", sum[:], 3})
 	mustEqual(t, "what is staged after a refused commit", m.s.Staged.Len(), 0)
-	m.refuse(policy.Conflict, "is not whole: 0 of 0", CommitStaged{"gone", sum[:], 0})
-	m.ok(chunk(0, "a"))
-	m.ok(chunk(0, "x")) // restarts the write
-	m.refuse(policy.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
+	m.reject(policy.Conflict, "is not whole: 0 of 0", CommitStaged{"gone", sum[:], 0})
+	m.accept(chunk(0, "a"))
+	m.accept(chunk(0, "x")) // restarts the write
+	m.reject(policy.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
 	// A staged write cannot hold a commit.
 	inner := stage(m, "inner", drain("region/us"), 64)
-	m.refused(policy.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(m, "outer", inner, 64)})
+	m.rejectChange(policy.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(m, "outer", inner, 64)})
 	// A staged body that this version cannot decode stops the node, as it would unstaged.
-	m.ok(chunk(0, "nonsense"))
+	m.accept(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))
 	if next, _, err := Apply(m.s, m.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); policy.KindOf(err) != policy.Unsupported || next != m.s {
 		t.Fatalf("%v", err)
@@ -100,7 +100,7 @@ func TestStagingRefuses(t *testing.T) {
 }
 
 func TestStagingBound(t *testing.T) {
-	m := started(t)
+	m := startCluster(t)
 	// The sizes are fake: the limit counts them, and nothing reads the chunks.
 	put := func(id string, size int, clock int64) {
 		m.s = m.s.Clone()
@@ -108,26 +108,26 @@ func TestStagingBound(t *testing.T) {
 	}
 	put("a", MaxStaged-10, 1000)
 	put("b", 5, 1000)
-	m.refuse(policy.Invalid, "are over the limit of 536870912", StageChunk{"c", 0, make([]byte, 6)})
-	m.ok(StageChunk{"c", 0, make([]byte, 5)})
-	m.refuse(policy.Invalid, "over the limit", StageChunk{"c", 1, make([]byte, 1)})
-	m.refuse(policy.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
-	m.ok(StageChunk{"a", 0, make([]byte, 100)}) // restarts the write, and frees its old chunks
+	m.reject(policy.Invalid, "are over the limit of 536870912", StageChunk{"c", 0, make([]byte, 6)})
+	m.accept(StageChunk{"c", 0, make([]byte, 5)})
+	m.reject(policy.Invalid, "over the limit", StageChunk{"c", 1, make([]byte, 1)})
+	m.reject(policy.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
+	m.accept(StageChunk{"a", 0, make([]byte, 100)}) // restarts the write, and frees its old chunks
 	s, _ := m.s.Staged.Get("a")
 	mustEqual(t, "the size of what started anew", s.Size, 100)
 
 	// Each chunk drops one stale write, and the others count in full.
-	m = started(t)
+	m = startCluster(t)
 	hour := int64(time.Hour)
 	put("a", 10, 0)
 	put("b", 10, 0)
 	put("z", MaxStaged-12, 2*hour)
-	m.refused(policy.Invalid, "over the limit", Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("123")}})
-	m.accepted(Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("12")}})
+	m.rejectChange(policy.Invalid, "over the limit", Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("123")}})
+	m.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("12")}})
 	mustList(t, "what is staged", keys(m.s.Staged), "b", "c", "z")
-	m.accepted(Change{Clock: 2 * hour, Body: StageChunk{"c", 1, []byte("12")}})
+	m.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 1, []byte("12")}})
 	mustList(t, "what is staged", keys(m.s.Staged), "c", "z")
-	m.accepted(Change{Clock: 5 * hour, Body: StageChunk{"c", 2, []byte("1")}}) // its own staleness does not matter
+	m.acceptChange(Change{Clock: 5 * hour, Body: StageChunk{"c", 2, []byte("1")}}) // its own staleness does not matter
 	mustList(t, "what is staged", keys(m.s.Staged), "c")
 }
 

@@ -49,24 +49,24 @@ func (b Batch) validSyntax() bool {
 }
 
 // proposerSyntax returns the proposer's result, or "" if it does not count.
-func (d *making) syntax() Syntax {
-	if d.base.Feature < policy.FeatureCodes || d.change == nil {
+func (tx *txn) proposerSyntax() Syntax {
+	if tx.base.Feature < policy.FeatureCodes || tx.change == nil {
 		return ""
 	}
-	return d.change.Syntax
+	return tx.change.Syntax
 }
 
 // dropSyntaxProblems removes the syntax problems from a validation error if the proposer found none.
-func (d *making) trusting(err error) error {
-	if d.syntax() == SyntaxValid {
+func (tx *txn) dropSyntaxProblems(err error) error {
+	if tx.proposerSyntax() == SyntaxValid {
 		return policy.WithoutSyntax(err)
 	}
 	return err
 }
 
 // enforceProposerSyntax makes a change invalid if the proposer found a syntax problem, whatever this node has found.
-func (d *making) heedSyntax(err error) error {
-	if kind := policy.KindOf(err); d.syntax() != SyntaxInvalid || kind == policy.Invalid || kind == policy.Unsupported {
+func (tx *txn) enforceProposerSyntax(err error) error {
+	if kind := policy.KindOf(err); tx.proposerSyntax() != SyntaxInvalid || kind == policy.Invalid || kind == policy.Unsupported {
 		return err
 	}
 	const summary = "a regular expression, URL or cron schedule in this change is not valid"

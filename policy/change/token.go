@@ -15,14 +15,14 @@ type PutToken struct {
 	JoinKey []byte `json:"joinKey,omitempty"`
 }
 
-func (b PutToken) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutToken) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	if err := policy.CheckRole(b.Role); err != nil {
 		return err
 	}
-	if err := policy.CheckScopesAt(d.Feature, b.Role, b.Scopes); err != nil {
+	if err := policy.CheckScopesAt(tx.Feature, b.Role, b.Scopes); err != nil {
 		return err
 	}
 	if err := policy.CheckLabel(b.Name); err != nil {
@@ -37,50 +37,50 @@ func (b PutToken) apply(d *making) error {
 	if b.Token.Joins() != (len(b.JoinKey) > 0) {
 		return policy.Errorf(policy.Invalid, "tokens with the role %s or %s, and no others, have a join key", policy.RoleAdmin, policy.RoleNode)
 	}
-	for id, t := range d.Tokens.All {
+	for id, t := range tx.Tokens.All {
 		if id == b.ID {
 			return policy.Errorf(policy.Conflict, "token %s already exists; create another one", b.ID)
 		}
-		if t.Name == b.Name && !t.Expired(d.Clock) {
+		if t.Name == b.Name && !t.Expired(tx.Clock) {
 			return policy.Errorf(policy.Conflict, "a token named %q already exists (%s); revoke it first, or choose another name", t.Name, t.ID)
 		}
 	}
-	d.forgetTokens()
-	if d.Tokens.Len() >= policy.MaxTokens {
+	tx.pruneTokens()
+	if tx.Tokens.Len() >= policy.MaxTokens {
 		return policy.Errorf(policy.Conflict, "the limit of %d tokens is reached; revoke some", policy.MaxTokens)
 	}
 	t := b.Token
-	t.CreatedAt, t.ExpiresAt = d.Clock, 0
+	t.CreatedAt, t.ExpiresAt = tx.Clock, 0
 	if b.ExpiresIn > 0 {
-		t.ExpiresAt = d.Clock + int64(b.ExpiresIn)
+		t.ExpiresAt = tx.Clock + int64(b.ExpiresIn)
 	}
-	d.revise()
-	d.Tokens.Set(t.ID, t)
-	d.setJoinKey(t.ID, b.JoinKey)
+	tx.bumpRevision()
+	tx.Tokens.Set(t.ID, t)
+	tx.setJoinKey(t.ID, b.JoinKey)
 	return nil
 }
 
 // pruneTokens deletes the tokens that expired long ago.
-func (d *making) forgetTokens() {
+func (tx *txn) pruneTokens() {
 	var gone []string
-	for id, t := range d.Tokens.All {
-		if t.Forgotten(d.Clock) {
+	for id, t := range tx.Tokens.All {
+		if t.Forgotten(tx.Clock) {
 			gone = append(gone, id)
 		}
 	}
 	for _, id := range gone {
-		d.Tokens.Delete(id)
-		d.setJoinKey(id, nil)
+		tx.Tokens.Delete(id)
+		tx.setJoinKey(id, nil)
 	}
 }
 
 // setJoinKey sets a token's join key, or deletes it if key is nil. It copies the map, which earlier states share.
-func (d *making) setJoinKey(id string, key []byte) {
-	if _, ok := d.Cluster.JoinKeys[id]; !ok && key == nil {
+func (tx *txn) setJoinKey(id string, key []byte) {
+	if _, ok := tx.Cluster.JoinKeys[id]; !ok && key == nil {
 		return
 	}
 	keys := map[string][]byte{}
-	for k, v := range d.Cluster.JoinKeys {
+	for k, v := range tx.Cluster.JoinKeys {
 		if k != id {
 			keys[k] = v
 		}
@@ -88,7 +88,7 @@ func (d *making) setJoinKey(id string, key []byte) {
 	if key != nil {
 		keys[id] = key
 	}
-	d.Cluster.JoinKeys = keys
+	tx.Cluster.JoinKeys = keys
 }
 
 // DeleteToken revokes a token. It rejects revoking the last admin token that never expires.
@@ -96,23 +96,23 @@ type DeleteToken struct {
 	ID string `json:"id"`
 }
 
-func (b DeleteToken) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b DeleteToken) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	if !d.Tokens.Has(b.ID) {
+	if !tx.Tokens.Has(b.ID) {
 		return policy.Errorf(policy.NotFound, "there is no token %q", b.ID)
 	}
 	left := false
-	for id, t := range d.Tokens.All {
+	for id, t := range tx.Tokens.All {
 		left = left || id != b.ID && t.Role == policy.RoleAdmin && t.ExpiresAt == 0
 	}
 	if !left {
 		return policy.Errorf(policy.Unsafe, "this is the last admin token that never expires; create another one first")
 	}
-	d.revise()
-	d.Tokens.Delete(b.ID)
-	d.setJoinKey(b.ID, nil)
-	d.endSessions(func(s policy.Session) bool { return s.Token == b.ID })
+	tx.bumpRevision()
+	tx.Tokens.Delete(b.ID)
+	tx.setJoinKey(b.ID, nil)
+	tx.endSessions(func(s policy.Session) bool { return s.Token == b.ID })
 	return nil
 }

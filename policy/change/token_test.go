@@ -10,7 +10,7 @@ import (
 
 // TestTokens covers the validation of tokens, their join keys, and that an admin can always log in.
 func TestTokens(t *testing.T) {
-	m := started(t).level(policy.FeatureAccess)
+	m := startCluster(t).withLevel(policy.FeatureAccess)
 	first := ""
 	for id := range m.s.Tokens.All {
 		first = id
@@ -18,38 +18,38 @@ func TestTokens(t *testing.T) {
 	token := func(id, name, role string) policy.Token {
 		return policy.Token{ID: id, Name: name, Role: role, Hash: bytes.Repeat([]byte(id[:1]), 32)}
 	}
-	m.ok(PutToken{Token: token("a1", "ci", policy.RoleEditor)})
-	m.accepted(Change{Clock: m.s.Clock + 1, Body: PutToken{Token: token("b1", "join", policy.RoleNode), ExpiresIn: policy.Duration(time.Hour), JoinKey: []byte("key")}})
+	m.accept(PutToken{Token: token("a1", "ci", policy.RoleEditor)})
+	m.acceptChange(Change{Clock: m.s.Clock + 1, Body: PutToken{Token: token("b1", "join", policy.RoleNode), ExpiresIn: policy.Duration(time.Hour), JoinKey: []byte("key")}})
 	made, _ := m.s.Tokens.Get("b1")
 	if made.CreatedAt != m.s.Clock || made.ExpiresAt != m.s.Clock+int64(time.Hour) || made.Expired(m.s.Clock) || !made.Expired(made.ExpiresAt) || string(m.s.Cluster.JoinKeys["b1"]) != "key" {
 		t.Errorf("%+v, %v", made, m.s.Cluster.JoinKeys)
 	}
-	m.refuse(policy.Conflict, `"ci" already exists (a1)`, PutToken{Token: token("c1", "ci", policy.RoleViewer)})
-	m.refuse(policy.Conflict, "token a1 already", PutToken{Token: token("a1", "other", policy.RoleViewer)})
-	m.refuse(policy.Invalid, "is not a role", PutToken{Token: token("c1", "other", "king")})
-	m.refuse(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleViewer), JoinKey: []byte("key")})
-	m.refuse(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleAdmin)})
-	m.refuse(policy.Invalid, "hash of 32 bytes", PutToken{Token: policy.Token{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}}})
-	m.refuse(policy.Invalid, "a token's lifetime must be between 1m0s and 87600h0m0s, not 1s", PutToken{Token: token("c1", "other", policy.RoleViewer), ExpiresIn: policy.Duration(time.Second)})
-	m.refuse(policy.Unsafe, "this is the last admin token that never expires; create", DeleteToken{first})
-	m.refuse(policy.NotFound, `no token "x"`, DeleteToken{"x"})
+	m.reject(policy.Conflict, `"ci" already exists (a1)`, PutToken{Token: token("c1", "ci", policy.RoleViewer)})
+	m.reject(policy.Conflict, "token a1 already", PutToken{Token: token("a1", "other", policy.RoleViewer)})
+	m.reject(policy.Invalid, "is not a role", PutToken{Token: token("c1", "other", "king")})
+	m.reject(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleViewer), JoinKey: []byte("key")})
+	m.reject(policy.Invalid, "have a join key", PutToken{Token: token("c1", "other", policy.RoleAdmin)})
+	m.reject(policy.Invalid, "hash of 32 bytes", PutToken{Token: policy.Token{ID: "c1", Name: "other", Role: policy.RoleViewer, Hash: []byte{1}}})
+	m.reject(policy.Invalid, "a token's lifetime must be between 1m0s and 87600h0m0s, not 1s", PutToken{Token: token("c1", "other", policy.RoleViewer), ExpiresIn: policy.Duration(time.Second)})
+	m.reject(policy.Unsafe, "this is the last admin token that never expires; create", DeleteToken{first})
+	m.reject(policy.NotFound, `no token "x"`, DeleteToken{"x"})
 	before := m.s.Cluster.JoinKeys
-	m.ok(DeleteToken{"b1"})
+	m.accept(DeleteToken{"b1"})
 	if m.s.Cluster.JoinKeys["b1"] != nil || before["b1"] == nil {
 		t.Errorf("the join key of a revoked token: %v, and in the state before: %v", m.s.Cluster.JoinKeys, before)
 	}
-	m.ok(PutToken{Token: token("d1", "second", policy.RoleAdmin), JoinKey: []byte("key")})
-	m.ok(DeleteToken{first})
+	m.accept(PutToken{Token: token("d1", "second", policy.RoleAdmin), JoinKey: []byte("key")})
+	m.accept(DeleteToken{first})
 
 	// An expired token frees its name, and is deleted a month later.
-	m.accepted(Change{Clock: m.s.Clock, Body: PutToken{Token: token("e1", "short", policy.RoleViewer), ExpiresIn: policy.Duration(time.Minute)}})
-	m.accepted(Change{Clock: m.s.Clock + int64(2*time.Minute), Body: PutToken{Token: token("f1", "short", policy.RoleViewer)}})
+	m.acceptChange(Change{Clock: m.s.Clock, Body: PutToken{Token: token("e1", "short", policy.RoleViewer), ExpiresIn: policy.Duration(time.Minute)}})
+	m.acceptChange(Change{Clock: m.s.Clock + int64(2*time.Minute), Body: PutToken{Token: token("f1", "short", policy.RoleViewer)}})
 	if !m.s.Tokens.Has("e1") {
 		t.Error("it is forgotten at once")
 	}
-	m.accepted(Change{Clock: m.s.Clock + int64(31*24*time.Hour), Body: PutToken{Token: token("g1", "more", policy.RoleViewer)}})
+	m.acceptChange(Change{Clock: m.s.Clock + int64(31*24*time.Hour), Body: PutToken{Token: token("g1", "more", policy.RoleViewer)}})
 	if m.s.Tokens.Has("e1") {
 		t.Error("it is never forgotten")
 	}
-	started(t).refuse(policy.Conflict, "token.put needs feature level 5 on every node", PutToken{Token: token("a1", "ci", policy.RoleEditor)})
+	startCluster(t).reject(policy.Conflict, "token.put needs feature level 5 on every node", PutToken{Token: token("a1", "ci", policy.RoleEditor)})
 }

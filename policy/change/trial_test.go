@@ -9,21 +9,21 @@ import (
 
 // A Trial's cached result equals a fresh application of the draft after any verdicts, signals and measurements. Any
 // other change recomputes it.
-func TestTrialStands(t *testing.T) {
-	m := started(t).level(policy.FeatureReview).people()
-	m.ok(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
-	m.ok(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "places", Kinds: []string{"place"}}}}})
+func TestTrialCacheMatchesFreshApply(t *testing.T) {
+	m := startCluster(t).withLevel(policy.FeatureReview).withEditors()
+	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
+	m.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "places", Kinds: []string{"place"}}}}})
 	without := m.s.Config()
 	for i, p := range without.Pools {
 		if p.Name == "us" {
 			without.Pools[i].Endpoints = p.Endpoints[:1] // drops the verdicts of us/b
 		}
 	}
-	id := m.drafted("anna", PutConfig{Config: *without, Force: true}, region("sa", 1),
+	id := m.createDraft("anna", PutConfig{Config: *without, Force: true}, putRegion("sa", 1),
 		EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
-	m.ok(StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)})
+	m.accept(StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)})
 	var trial Trial
-	look := func(what string, kept bool) {
+	verify := func(what string, kept bool) {
 		t.Helper()
 		before := trial.after
 		got, err := trial.Canaried(m.s, "ns1", m.s.Clock)
@@ -45,23 +45,23 @@ func TestTrialStands(t *testing.T) {
 			t.Fatalf("after %s the canary has ended", what)
 		}
 	}
-	look("the start", false)
+	verify("the start", false)
 	for _, check := range []string{"us/a@web", "us/b@web", "eu/a@web"} {
-		m.ok(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: policy.Down}}}})
-		look("the verdict on "+check, true)
+		m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: policy.Down}}}})
+		verify("the verdict on "+check, true)
 	}
-	m.ok(PutSignal{Name: "slo", Status: policy.Down, MaxAge: policy.Duration(time.Hour)})
-	m.ok(latency(Measurement{"192.0.2.0/24", "us", 12, 0}))
-	look("a signal and a measurement", true)
-	m.ok(PutControl{Target: "region/ap", Action: policy.Drain})
-	look("a drain", false)
-	m.ok(PutZone{zone(t, "example.net")})
-	look("a zone", false)
+	m.accept(PutSignal{Name: "slo", Status: policy.Down, MaxAge: policy.Duration(time.Hour)})
+	m.accept(latency(Measurement{"192.0.2.0/24", "us", 12, 0}))
+	verify("a signal and a measurement", true)
+	m.accept(PutControl{Target: "region/ap", Action: policy.Drain})
+	verify("a drain", false)
+	m.accept(PutZone{zone(t, "example.net")})
+	verify("a zone", false)
 	if v, ok := trial.after.Verdicts.Get("us/a@web"); !ok || v.Status != policy.Down {
 		t.Fatalf("the verdict is not there: %+v", v)
 	}
 	// A conflicting change is detected although the Trial was cached until then.
-	m.ok(region("sa", 2))
+	m.accept(putRegion("sa", 2))
 	v, _ := m.s.Drafts.Get(id)
 	if _, ok := trial.Canary(m.s, v, m.s.Clock).(EndCanary); !ok {
 		t.Fatal("a draft that fits no more stays in use")

@@ -15,19 +15,19 @@ type PutTSIGKey struct {
 func (PutTSIGKey) level() int        { return policy.FeatureZones }
 func (b PutTSIGKey) subject() string { return tsigPrefix + b.Key.Name.String() }
 
-func (b PutTSIGKey) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutTSIGKey) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	k := b.Key
 	switch {
-	case d.TSIGKeys.Has(k.Name.Key()):
+	case tx.TSIGKeys.Has(k.Name.Key()):
 		return policy.Errorf(policy.Conflict, "TSIG key %s already exists; to change its secret, run: meridian tsig roll %[1]s", k.Name)
-	case d.TSIGKeys.Len() >= policy.MaxTSIGKeys:
+	case tx.TSIGKeys.Len() >= policy.MaxTSIGKeys:
 		return policy.Errorf(policy.Conflict, "the limit of %d TSIG keys is reached; delete some", policy.MaxTSIGKeys)
 	}
-	k.CreatedAt = d.Clock
-	return d.putTSIGKey(k)
+	k.CreatedAt = tx.Clock
+	return tx.putTSIGKey(k)
 }
 
 // EditTSIGKey changes a TSIG key. Fields that are left out stay as they are.
@@ -43,8 +43,8 @@ type EditTSIGKey struct {
 func (EditTSIGKey) level() int        { return policy.FeatureZones }
 func (b EditTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
-func (b EditTSIGKey) apply(d *making) error {
-	k, err := FindTSIGKey(d.State, b.Name)
+func (b EditTSIGKey) apply(tx *txn) error {
+	k, err := FindTSIGKey(tx.State, b.Name)
 	if err != nil {
 		return err
 	}
@@ -64,9 +64,9 @@ func (b EditTSIGKey) apply(d *making) error {
 		if len(k.Previous) > 0 {
 			return policy.Errorf(policy.Conflict, "TSIG key %s already has two valid secrets; once nothing uses the old one, run: meridian tsig retire %[1]s", k.Name)
 		}
-		k.Sealed, k.Previous, k.RolledAt = b.Roll, k.Sealed, d.Clock
+		k.Sealed, k.Previous, k.RolledAt = b.Roll, k.Sealed, tx.Clock
 	}
-	return d.putTSIGKey(k)
+	return tx.putTSIGKey(k)
 }
 
 // DeleteTSIGKey removes a TSIG key that nothing refers to.
@@ -77,18 +77,18 @@ type DeleteTSIGKey struct {
 func (DeleteTSIGKey) level() int        { return policy.FeatureZones }
 func (b DeleteTSIGKey) subject() string { return tsigPrefix + b.Name.String() }
 
-func (b DeleteTSIGKey) apply(d *making) error {
-	if _, err := FindTSIGKey(d.State, b.Name); err != nil {
+func (b DeleteTSIGKey) apply(tx *txn) error {
+	if _, err := FindTSIGKey(tx.State, b.Name); err != nil {
 		return err
 	}
-	if users := TSIGUsers(d.State)[b.Name]; len(users) > 0 {
-		if len(users) > shown {
-			users = append(users[:shown], "and others")
+	if users := TSIGUsers(tx.State)[b.Name]; len(users) > 0 {
+		if len(users) > maxListed {
+			users = append(users[:maxListed], "and others")
 		}
 		return policy.Errorf(policy.Conflict, "TSIG key %s is used by %s; remove it there first", b.Name, strings.Join(users, ", "))
 	}
-	d.revise()
-	d.TSIGKeys.Delete(b.Name.Key())
+	tx.bumpRevision()
+	tx.TSIGKeys.Delete(b.Name.Key())
 	return nil
 }
 
@@ -102,7 +102,7 @@ func FindTSIGKey(s *policy.State, name policy.Name) (policy.TSIGKey, error) {
 }
 
 // putTSIGKey validates and stores a TSIG key, with a new revision if it differs.
-func (d *making) putTSIGKey(k policy.TSIGKey) error {
+func (tx *txn) putTSIGKey(k policy.TSIGKey) error {
 	var p policy.Problems
 	if !k.Name.Valid() || k.Name == policy.Root {
 		p.Add("/name", "a key needs a name")
@@ -122,10 +122,10 @@ func (d *making) putTSIGKey(k policy.TSIGKey) error {
 	if err := p.Err("the TSIG key is not valid"); err != nil {
 		return err
 	}
-	d.warnOfGrants(&k)
-	before := d.TSIGKeys.Sum()
-	if d.TSIGKeys.Set(k.Name.Key(), k); d.TSIGKeys.Sum() != before {
-		d.revise()
+	tx.warnOfGrants(&k)
+	before := tx.TSIGKeys.Sum()
+	if tx.TSIGKeys.Set(k.Name.Key(), k); tx.TSIGKeys.Sum() != before {
+		tx.bumpRevision()
 	}
 	return nil
 }

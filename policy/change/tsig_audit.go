@@ -11,7 +11,7 @@ import (
 const tsigPrefix = "tsig/"
 
 // tsigTable presents TSIG keys to the audit log: by name, and with checksums in place of sealed secrets.
-var tsigObjects = objects{
+var tsigTable = auditTable{
 	prefix: tsigPrefix,
 	touched: func(was, is *policy.State) (names []string) {
 		for _, key := range is.TSIGKeys.Touched(was.TSIGKeys) {
@@ -25,7 +25,7 @@ var tsigObjects = objects{
 		if err != nil || !ok {
 			return nil
 		}
-		return raw(map[string]any{
+		return mustJSON(map[string]any{
 			"name": k.Name, "algorithm": k.Algorithm, "sealed": policy.AuditSum(k.Sealed), "rolling": len(k.Previous) > 0,
 			"grants": zonefile.FormatGrants(k.Grants), "updatesPerMinute": k.UpdateRate(), "skipReview": k.SkipReview,
 		})

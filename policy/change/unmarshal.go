@@ -7,8 +7,8 @@ import (
 )
 
 // unmarshalBody is like json.Unmarshal, with a fast path for PutConfig. Its errors are those of json.Unmarshal.
-func unmarshal(data []byte, into Body) error {
-	if put, ok := into.(*PutConfig); ok && put.read(data) {
+func unmarshalBody(data []byte, into Body) error {
+	if put, ok := into.(*PutConfig); ok && put.unmarshalFast(data) {
 		return nil
 	}
 	return json.Unmarshal(data, into)
@@ -16,7 +16,7 @@ func unmarshal(data []byte, into Body) error {
 
 // unmarshalFast decodes a steering tree that many services share only once, and avoids copying the long lists as they
 // grow. It leaves b unchanged unless it succeeds.
-func (b *PutConfig) read(data []byte) (ok bool) {
+func (b *PutConfig) unmarshalFast(data []byte) (ok bool) {
 	var in struct {
 		PutConfig
 		Config struct {

@@ -43,7 +43,7 @@ type rcode int
 const (
 	formErr  rcode = 1
 	nxDomain rcode = 3
-	denied   rcode = 5
+	refused  rcode = 5
 	yxDomain rcode = 6
 	yxRRset  rcode = 7
 	nxRRset  rcode = 8
@@ -52,7 +52,7 @@ const (
 )
 
 var rcodeNames = []string{
-	formErr: "FORMERR", nxDomain: "NXDOMAIN", denied: "REFUSED", yxDomain: "YXDOMAIN",
+	formErr: "FORMERR", nxDomain: "NXDOMAIN", refused: "REFUSED", yxDomain: "YXDOMAIN",
 	yxRRset: "YXRRSET", nxRRset: "NXRRSET", notAuth: "NOTAUTH", notZone: "NOTZONE",
 }
 
@@ -66,7 +66,7 @@ func AnswerTo(o policy.Outcome) policy.UpdateAnswer {
 	if o.Refused == nil {
 		return policy.UpdateAnswer{Index: o.Index}
 	}
-	a := policy.UpdateAnswer{Index: o.Index, Rcode: int(denied), Reason: o.Refused.Error()}
+	a := policy.UpdateAnswer{Index: o.Index, Rcode: int(refused), Reason: o.Refused.Error()}
 	code := slices.Index(rcodeNames, o.Refused.Code)
 	if o.Unhashed {
 		a.Why = &policy.Reason{Code: string(o.Refused.Kind)}
@@ -93,7 +93,7 @@ const (
 
 // recordUpdateAnswer stores a dynamic update's answer for replays, and drops expired answers. State.Requests is too
 // short for that on a busy cluster.
-func rememberUpdate(s *policy.State, body Body, o policy.Outcome) {
+func recordUpdateAnswer(s *policy.State, body Body, o policy.Outcome) {
 	b, ok := body.(UpdateZone)
 	if decoded, is := body.(*UpdateZone); is {
 		b, ok = *decoded, true
@@ -118,26 +118,26 @@ func rememberUpdate(s *policy.State, body Body, o policy.Outcome) {
 func (UpdateZone) level() int        { return policy.FeatureZones }
 func (b UpdateZone) subject() string { return "zone/" + b.Zone.String() }
 
-func (b UpdateZone) apply(d *making) error {
-	if first, replayed := d.Updates.Get(b.ID); replayed {
+func (b UpdateZone) apply(tx *txn) error {
+	if first, replayed := tx.Updates.Get(b.ID); replayed {
 		if first.Rcode == 0 {
 			return nil
 		}
 		return rcode(first.Rcode).errorf("%s", first.Reason)
 	}
-	if err := b.Granted(d.State); err != nil {
+	if err := b.Granted(tx.State); err != nil {
 		return err
 	}
-	key := d.TSIGKeys.Ref(b.Key.Key())
-	z, _ := d.Zones.Get(b.Zone.Key())
-	d.unreviewed = key.SkipReview
-	u := d.beginUpdate(z, slices.Concat(b.Prerequisites, b.Updates))
+	key := tx.TSIGKeys.Ref(b.Key.Key())
+	z, _ := tx.Zones.Get(b.Zone.Key())
+	tx.skipReview = key.SkipReview
+	u := tx.newZoneUpdater(z, slices.Concat(b.Prerequisites, b.Updates))
 	for _, r := range b.Updates {
-		if err := u.permit(key, r); err != nil {
+		if err := u.authorize(key, r); err != nil {
 			return err
 		}
 	}
-	if err := u.require(b.Prerequisites); err != nil {
+	if err := u.checkPrerequisites(b.Prerequisites); err != nil {
 		return err
 	}
 	for _, r := range b.Updates {
@@ -146,8 +146,8 @@ func (b UpdateZone) apply(d *making) error {
 	if err := u.commit(); err != nil {
 		return err
 	}
-	if d.Revision != d.base.Revision && !d.Editions.Has(z.Name.Key()) { // the serial is managed from now on
-		d.Editions.Set(z.Name.Key(), policy.Edition{Zone: z.Name, Serial: z.Serial()})
+	if tx.Revision != tx.base.Revision && !tx.Editions.Has(z.Name.Key()) { // the serial is managed from now on
+		tx.Editions.Set(z.Name.Key(), policy.Edition{Zone: z.Name, Serial: z.Serial()})
 	}
 	return nil
 }
@@ -156,11 +156,11 @@ func (b UpdateZone) apply(d *making) error {
 func (b UpdateZone) Granted(s *policy.State) error {
 	switch key := s.TSIGKeys.Ref(b.Key.Key()); {
 	case s.Fetched.Has(b.Zone.Key()):
-		return denied.errorf("%s is a secondary zone; send the update to its primary", b.Zone)
+		return refused.errorf("%s is a secondary zone; send the update to its primary", b.Zone)
 	case !s.Zones.Has(b.Zone.Key()):
 		return notAuth.errorf("%s is not a zone here", b.Zone)
 	case key == nil || !grantsIn(key, b.Zone):
-		return denied.errorf("key %s has no grant in zone %s; see meridian tsig list", b.Key, b.Zone)
+		return refused.errorf("key %s has no grant in zone %s; see meridian tsig list", b.Key, b.Zone)
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (r UpdateRecord) String() string { return r.Name.String() + " " + zonefile.
 
 // authorize checks that an edit is well-formed and permitted, before any is applied. Deleting a name needs permission
 // for every type that it has.
-func (u *updating) permit(key *policy.TSIGKey, r UpdateRecord) error {
+func (u *zoneUpdater) authorize(key *policy.TSIGKey, r UpdateRecord) error {
 	if !r.Name.Under(u.zone.Name) {
 		return notZone.errorf("%s is not in zone %s", r.Name, u.zone.Name)
 	}
@@ -200,14 +200,14 @@ func (u *updating) permit(key *policy.TSIGKey, r UpdateRecord) error {
 	steered := u.steered[r.Name]
 	switch {
 	case !key.Allows(r.Name, r.Type):
-		return denied.errorf("key %s has no grant for %s; see meridian tsig list", key.Name, r)
-	case u.generated(r.Name, r.Type):
-		return denied.errorf("%s is managed by DNSSEC signing and cannot be updated", r)
+		return refused.errorf("key %s has no grant for %s; see meridian tsig list", key.Name, r)
+	case u.managedByDNSSEC(r.Name, r.Type):
+		return refused.errorf("%s is managed by DNSSEC signing and cannot be updated", r)
 	case slices.Contains(steered, r.Type), len(steered) > 0 && (r.Type == policy.TypeANY || r.Type == policy.TypeCNAME && r.Class == classIN):
-		return denied.errorf("%s is steered; change its service instead", r)
+		return refused.errorf("%s is steered; change its service instead", r)
 	case r.Type == policy.TypeANY:
-		for _, r.Type = range u.deletable(r.Name) {
-			if err := u.permit(key, r); err != nil {
+		for _, r.Type = range u.deletableTypes(r.Name) {
+			if err := u.authorize(key, r); err != nil {
 				return err
 			}
 		}
@@ -216,7 +216,7 @@ func (u *updating) permit(key *policy.TSIGKey, r UpdateRecord) error {
 }
 
 // checkPrerequisites checks the prerequisites in their order, and those with data last (RFC 2136 section 3.2).
-func (u *updating) require(prerequisites []UpdateRecord) error {
+func (u *zoneUpdater) checkPrerequisites(prerequisites []UpdateRecord) error {
 	wanted := map[string][][]byte{}
 	var sets []UpdateRecord
 	for _, r := range prerequisites {
@@ -231,14 +231,14 @@ func (u *updating) require(prerequisites []UpdateRecord) error {
 				sets = append(sets, r)
 			}
 		default:
-			if err := u.requireExistence(r); err != nil {
+			if err := u.checkExistence(r); err != nil {
 				return err
 			}
 		}
 	}
 	for _, r := range sets {
 		have, want := u.owner(r.Name)[r.Type].data(), wanted[r.String()]
-		if len(without(r.Type, have, want))+len(without(r.Type, want, have)) > 0 {
+		if len(subtractRecords(r.Type, have, want))+len(subtractRecords(r.Type, want, have)) > 0 {
 			return nxRRset.errorf("the records of %s are not the required ones", r)
 		}
 	}
@@ -246,7 +246,7 @@ func (u *updating) require(prerequisites []UpdateRecord) error {
 }
 
 // checkExistence checks a prerequisite that a name or an RRset exists or does not exist.
-func (u *updating) requireExistence(r UpdateRecord) error {
+func (u *zoneUpdater) checkExistence(r UpdateRecord) error {
 	exists, missing, present := u.has(r.Name, r.Type), nxRRset, yxRRset
 	if r.Type == policy.TypeANY {
 		exists, missing, present = len(u.owner(r.Name))+len(u.steered[r.Name]) > 0, nxDomain, yxDomain

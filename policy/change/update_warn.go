@@ -10,7 +10,7 @@ import (
 )
 
 // maxNegativeTTL is the SOA minimum, in seconds, beyond which certificate challenges in a signed zone tend to time out.
-const maxDenial = 300
+const maxNegativeTTL = 300
 
 // SlowDenial returns a warning if a zone is signed and its SOA minimum lets resolvers deny new names for long (RFC
 // 8198). Otherwise it returns "".
@@ -20,61 +20,61 @@ func SlowDenial(s *policy.State, zone policy.Name) string {
 		return ""
 	}
 	minimum := soaField(z.SOA().Data[0], soaMinimum)
-	if minimum <= maxDenial {
+	if minimum <= maxNegativeTTL {
 		return ""
 	}
 	return fmt.Sprintf("zone %s is signed and its SOA minimum is %d s, so resolvers may deny new names such as "+
-		"_acme-challenge for that long; lower it to %d or less", zone, minimum, maxDenial)
+		"_acme-challenge for that long; lower it to %d or less", zone, minimum, maxNegativeTTL)
 }
 
 // warnOfNegativeTTL adds the [SlowDenial] warning when a change signs such a zone, or changes the SOA minimum of a
 // signed one.
-func (d *making) warnOfDenial() {
-	if d.Signings.Len() == 0 {
+func (tx *txn) warnOfNegativeTTL() {
+	if tx.Signings.Len() == 0 {
 		return
 	}
-	keys := slices.Concat(d.Signings.Touched(d.base.Signings), d.Zones.Touched(d.base.Zones))
+	keys := slices.Concat(tx.Signings.Touched(tx.base.Signings), tx.Zones.Touched(tx.base.Zones))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		zone := policy.NameOfKey(key)
-		if text := SlowDenial(d.State, zone); text != SlowDenial(d.base, zone) {
-			d.warnBriefly(text)
+		if text := SlowDenial(tx.State, zone); text != SlowDenial(tx.base, zone) {
+			tx.warnLimited(text)
 		}
 	}
 }
 
 // warnOfGrants warns of anything that would block or delay a TSIG key's updates.
-func (d *making) warnOfGrants(k *policy.TSIGKey) {
-	for name, rule := range d.ReviewRules.All {
+func (tx *txn) warnOfGrants(k *policy.TSIGKey) {
+	for name, rule := range tx.ReviewRules.All {
 		if len(k.Grants) > 0 && !k.SkipReview && slices.Contains(rule.Spec.Kinds, "zone") {
-			d.warnBriefly(fmt.Sprintf("review rule %s refuses this key's updates; to exempt them, run: meridian tsig set %s --skip-review", name, k.Name))
+			tx.warnLimited(fmt.Sprintf("review rule %s refuses this key's updates; to exempt them, run: meridian tsig set %s --skip-review", name, k.Name))
 		}
 	}
 	for i, text := range zonefile.FormatGrants(k.Grants) {
 		name, below := k.Grants[i].Name, false
-		d.Zones.From(name.Key(), func(_ string, z *policy.Zone) bool {
+		tx.Zones.From(name.Key(), func(_ string, z *policy.Zone) bool {
 			below = z.Name.Under(name)
 			return false
 		})
-		if z := d.ZoneFor(name); z == nil && !below {
-			d.warnBriefly(fmt.Sprintf("no zone here holds the grant %q; grants take full names, such as www.example.com", text))
-		} else if z != nil && d.Fetched.Has(z.Name.Key()) {
-			d.warnBriefly(fmt.Sprintf("the grant %q is in the secondary zone %s, which refuses updates", text, z.Name))
+		if z := tx.ZoneFor(name); z == nil && !below {
+			tx.warnLimited(fmt.Sprintf("no zone here holds the grant %q; grants take full names, such as www.example.com", text))
+		} else if z != nil && tx.Fetched.Has(z.Name.Key()) {
+			tx.warnLimited(fmt.Sprintf("the grant %q is in the secondary zone %s, which refuses updates", text, z.Name))
 		}
 	}
-	for _, signing := range d.Signings.Refs {
+	for _, signing := range tx.Signings.Refs {
 		if grantsIn(k, signing.Zone) {
-			d.warnBriefly(SlowDenial(d.State, signing.Zone))
+			tx.warnLimited(SlowDenial(tx.State, signing.Zone))
 		}
 	}
 }
 
 // warnf adds a warning to the outcome.
-func (d *making) warnf(format string, args ...any) { d.outcome.Warn(message.Sprintf(format, args...)) }
+func (tx *txn) warnf(format string, args ...any) { tx.outcome.Warn(message.Sprintf(format, args...)) }
 
 // warnLimited adds a warning to the outcome, unless the text is empty or there are maxProblems warnings already.
-func (d *making) warnBriefly(text string) {
-	if text != "" && len(d.outcome.Warnings) < maxProblems {
-		d.outcome.Warnings = append(d.outcome.Warnings, text)
+func (tx *txn) warnLimited(text string) {
+	if text != "" && len(tx.outcome.Warnings) < maxProblems {
+		tx.outcome.Warnings = append(tx.outcome.Warnings, text)
 	}
 }

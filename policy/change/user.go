@@ -12,34 +12,34 @@ type PutUser struct {
 	policy.User
 }
 
-func (b PutUser) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutUser) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	if err := policy.CheckLabel(b.Name); err != nil {
 		return policy.Errorf(policy.Invalid, "%v", err)
 	}
-	if err := checkPerson(d.Feature, b.Role, b.Scopes); err != nil {
+	if err := checkUserRole(tx.Feature, b.Role, b.Scopes); err != nil {
 		return err
 	}
-	if err := checkSealed(b.Password); err != nil {
+	if err := checkSealedPassword(b.Password); err != nil {
 		return err
 	}
-	if d.Users.Has(b.Name) {
+	if tx.Users.Has(b.Name) {
 		return policy.Errorf(policy.Conflict, "user %q already exists", b.Name)
 	}
-	if d.Users.Len() >= policy.MaxUsers {
+	if tx.Users.Len() >= policy.MaxUsers {
 		return policy.Errorf(policy.Conflict, "the limit of %d users is reached; delete some", policy.MaxUsers)
 	}
 	u := b.User
-	u.CreatedAt, u.PasswordAt, u.CreatedBy = d.Clock, d.Clock, d.change.Actor
-	d.revise()
-	d.Users.Set(u.Name, u)
+	u.CreatedAt, u.PasswordAt, u.CreatedBy = tx.Clock, tx.Clock, tx.change.Actor
+	tx.bumpRevision()
+	tx.Users.Set(u.Name, u)
 	return nil
 }
 
 // checkUserRole validates a user's role and scopes at a feature level.
-func checkPerson(level int, role string, scopes policy.Scopes) error {
+func checkUserRole(level int, role string, scopes policy.Scopes) error {
 	if err := policy.CheckRole(role); err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func checkPerson(level int, role string, scopes policy.Scopes) error {
 }
 
 // checkSealedPassword validates the length of a sealed password.
-func checkSealed(password []byte) error {
+func checkSealedPassword(password []byte) error {
 	if len(password) == 0 || len(password) > 1024 {
 		return policy.Errorf(policy.Invalid, "a sealed password has 1 to 1024 bytes, not %d", len(password))
 	}
@@ -67,16 +67,16 @@ type UpdateUser struct {
 	Keep     string        `json:"keep,omitempty"`     // the session that changed the password, which stays
 }
 
-func (b UpdateUser) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b UpdateUser) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	u, ok := d.Users.Get(b.Name)
+	u, ok := tx.Users.Get(b.Name)
 	if !ok {
 		return policy.Errorf(policy.NotFound, "there is no user %q", b.Name)
 	}
 	if b.Role != "" {
-		if err := checkPerson(d.Feature, b.Role, b.Scopes); err != nil {
+		if err := checkUserRole(tx.Feature, b.Role, b.Scopes); err != nil {
 			return err
 		}
 		u.Role, u.Scopes = b.Role, b.Scopes
@@ -87,15 +87,15 @@ func (b UpdateUser) apply(d *making) error {
 		u.Disabled = *b.Disabled
 	}
 	if b.Password != nil {
-		if err := checkSealed(b.Password); err != nil {
+		if err := checkSealedPassword(b.Password); err != nil {
 			return err
 		}
-		u.Password, u.PasswordAt = b.Password, d.Clock
+		u.Password, u.PasswordAt = b.Password, tx.Clock
 	}
-	d.revise()
-	d.Users.Set(u.Name, u)
+	tx.bumpRevision()
+	tx.Users.Set(u.Name, u)
 	if u.Disabled || b.Password != nil {
-		d.endSessions(func(s policy.Session) bool { return s.User == u.Name && (u.Disabled || s.ID != b.Keep) })
+		tx.endSessions(func(s policy.Session) bool { return s.User == u.Name && (u.Disabled || s.ID != b.Keep) })
 	}
 	return nil
 }
@@ -105,15 +105,15 @@ type DeleteUser struct {
 	Name string `json:"name"`
 }
 
-func (b DeleteUser) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b DeleteUser) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	if !d.Users.Delete(b.Name) {
+	if !tx.Users.Delete(b.Name) {
 		return policy.Errorf(policy.NotFound, "there is no user %q", b.Name)
 	}
-	d.revise()
-	d.endSessions(func(s policy.Session) bool { return s.User == b.Name })
+	tx.bumpRevision()
+	tx.endSessions(func(s policy.Session) bool { return s.User == b.Name })
 	return nil
 }
 
@@ -122,47 +122,47 @@ type PutSession struct {
 	policy.Session
 }
 
-func (b PutSession) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutSession) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	s := b.Session
-	s.CreatedAt, s.SeenAt = d.Clock, d.Clock
-	if len(s.ID) != 64 || d.Sessions.Has(s.ID) {
+	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
+	if len(s.ID) != 64 || tx.Sessions.Has(s.ID) {
 		return policy.Errorf(policy.Invalid, "a session needs a hash of 32 bytes in hex, of its own")
 	}
-	if err := d.CheckSession(s); err != nil {
+	if err := tx.CheckSession(s); err != nil {
 		return err
 	}
-	d.endSessions(func(s policy.Session) bool { return s.Ends(0) <= d.Clock })
+	tx.endSessions(func(s policy.Session) bool { return s.Ends(0) <= tx.Clock })
 	var mine []policy.Session
-	for _, o := range d.Sessions.All {
+	for _, o := range tx.Sessions.All {
 		if o.Actor() == s.Actor() {
 			mine = append(mine, o)
 		}
 	}
 	slices.SortFunc(mine, func(a, b policy.Session) int { return cmp.Or(cmp.Compare(a.SeenAt, b.SeenAt), cmp.Compare(a.ID, b.ID)) })
 	for len(mine) >= policy.MaxSessionsEach {
-		d.Sessions.Delete(mine[0].ID)
+		tx.Sessions.Delete(mine[0].ID)
 		mine = mine[1:]
 	}
-	if d.Sessions.Len() >= policy.MaxSessions {
+	if tx.Sessions.Len() >= policy.MaxSessions {
 		return policy.Errorf(policy.TooMany, "the limit of %d sessions is reached; some will expire within %v", policy.MaxSessions, policy.SessionIdle)
 	}
-	d.Sessions.Set(s.ID, s)
+	tx.Sessions.Set(s.ID, s)
 	return nil
 }
 
 // endSessions deletes the sessions that match.
-func (d *making) endSessions(which func(policy.Session) bool) {
+func (tx *txn) endSessions(match func(policy.Session) bool) {
 	var gone []string
-	for id, s := range d.Sessions.All {
-		if which(s) {
+	for id, s := range tx.Sessions.All {
+		if match(s) {
 			gone = append(gone, id)
 		}
 	}
 	for _, id := range gone {
-		d.Sessions.Delete(id)
+		tx.Sessions.Delete(id)
 	}
 }
 
@@ -171,14 +171,14 @@ type TouchSessions struct {
 	IDs []string `json:"ids"`
 }
 
-func (b TouchSessions) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b TouchSessions) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
 	for _, id := range b.IDs {
-		if s, ok := d.Sessions.Get(id); ok {
-			s.SeenAt = d.Clock
-			d.Sessions.Set(id, s)
+		if s, ok := tx.Sessions.Get(id); ok {
+			s.SeenAt = tx.Clock
+			tx.Sessions.Set(id, s)
 		}
 	}
 	return nil
@@ -189,11 +189,11 @@ type DeleteSession struct {
 	ID string `json:"id"`
 }
 
-func (b DeleteSession) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b DeleteSession) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	d.Sessions.Delete(b.ID)
+	tx.Sessions.Delete(b.ID)
 	return nil
 }
 
@@ -202,26 +202,26 @@ type PutOIDC struct {
 	OIDC *policy.OIDC `json:"oidc"`
 }
 
-func (b PutOIDC) apply(d *making) error {
-	if err := Admit(d.State, b); err != nil {
+func (b PutOIDC) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
 		return err
 	}
-	if err := d.match("the state", d.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err
 	}
-	if b.OIDC == nil && d.Cluster.OIDC == nil {
+	if b.OIDC == nil && tx.Cluster.OIDC == nil {
 		return policy.Errorf(policy.NotFound, "OIDC login is not configured")
 	}
 	if b.OIDC != nil {
-		if err := d.trusting(b.OIDC.CheckAt(d.Feature)); err != nil {
+		if err := tx.dropSyntaxProblems(b.OIDC.CheckAt(tx.Feature)); err != nil {
 			return err
 		}
-		if ref := b.OIDC.ClientSecret; ref != nil && !d.Secrets.Has(ref.Secret) {
+		if ref := b.OIDC.ClientSecret; ref != nil && !tx.Secrets.Has(ref.Secret) {
 			return policy.Errorf(policy.Invalid, "there is no secret %q; create it first: meridian secret set %s", ref.Secret, ref.Secret)
 		}
 	}
-	d.revise()
-	d.Cluster.OIDC = b.OIDC
-	d.endSessions(func(s policy.Session) bool { return s.Subject != "" })
+	tx.bumpRevision()
+	tx.Cluster.OIDC = b.OIDC
+	tx.endSessions(func(s policy.Session) bool { return s.Subject != "" })
 	return nil
 }

@@ -9,16 +9,16 @@ import (
 )
 
 // withDatabases adds a pool of two database servers that both claim to be the primary.
-func (m *machine) databases() *machine {
+func (m *testCluster) withDatabases() *testCluster {
 	m.t.Helper()
-	m.ok(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}}}})
-	m.ok(PutObject{Config: policy.Config{Pools: []policy.Pool{{Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{
+	m.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}}}})
+	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{{Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{
 		{Name: "a", Address: address(1)}, {Name: "b", Address: address(2)},
 	}}}}})
-	m.ok(RecordVerdicts{[]policy.Edge{seen("a", policy.RolePrimary, 1), seen("b", policy.RolePrimary, 2)}})
-	m.accepted(Change{Clock: m.s.Clock + int64(time.Second), Reason: "because", Body: PutControl{Target: "endpoint/db/b", Action: policy.Drain}})
+	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RolePrimary, 1), roleVerdict("b", policy.RolePrimary, 2)}})
+	m.acceptChange(Change{Clock: m.s.Clock + int64(time.Second), Reason: "because", Body: PutControl{Target: "endpoint/db/b", Action: policy.Drain}})
 	if m.s.Feature >= policy.FeatureRoles {
-		m.ok(StepPrimaries{[]string{"db"}, "node/ns1/17"})
+		m.accept(StepPrimaries{[]string{"db"}, "node/ns1/17"})
 	}
 	return m
 }
@@ -26,22 +26,22 @@ func (m *machine) databases() *machine {
 func address(n byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, 80 + n}) }
 
 // roleVerdict returns a verdict that an endpoint of pool db is up with a replication role and term.
-func seen(endpoint, role string, term uint64) policy.Edge {
+func roleVerdict(endpoint, role string, term uint64) policy.Edge {
 	return policy.Edge{Verdict: policy.Verdict{Check: "db/" + endpoint + "@db", Status: policy.Up, Ramp: 100, Standing: &policy.Standing{Role: role, Term: term, Cluster: 1}}}
 }
 
 func TestPrimaryFollowsVerdicts(t *testing.T) {
-	m := started(t).level(policy.FeatureRoles).databases()
+	m := startCluster(t).withLevel(policy.FeatureRoles).withDatabases()
 	primary := func() policy.Primary { p, _ := m.s.Primaries.Get("db"); return p }
 	mustEqual(t, "the primary of two", primary().Endpoint, "b")
-	m.ok(RecordVerdicts{[]policy.Edge{seen("b", "", 0)}})
+	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", "", 0)}})
 	mustEqual(t, "the primary while an obsolete one alone claims to be it", primary().Endpoint, "b")
 	if primary().Lost == 0 {
 		t.Error("nobody says that there is none")
 	}
-	m.ok(DeleteObject{Object: "pool/db"})
+	m.accept(DeleteObject{Object: "pool/db"})
 	mustEqual(t, "primaries of pools that are gone", m.s.Primaries.Len(), 0)
 
-	m = started(t).level(policy.FeatureRestore).databases()
+	m = startCluster(t).withLevel(policy.FeatureRestore).withDatabases()
 	mustEqual(t, "primaries below the level", m.s.Primaries.Len(), 0)
 }

@@ -28,50 +28,50 @@ func (b *PutZone) UnmarshalBinary(data []byte) (err error) {
 	return err
 }
 
-func (b PutZone) apply(d *making) error {
+func (b PutZone) apply(tx *txn) error {
 	if b.Zone == nil {
 		return policy.Errorf(policy.Invalid, "the change contains no zone")
 	}
 	z := b.Zone.Copy()
-	old, existed := d.Zones.Get(z.Name.Key())
-	if err := d.matchZone(z.Name); err != nil {
+	old, existed := tx.Zones.Get(z.Name.Key())
+	if err := tx.checkZoneIfMatch(z.Name); err != nil {
 		return err
 	}
 	soa := z.SOA()
 	if soa == nil || len(soa.Data) != 1 {
 		return policy.Errorf(policy.Invalid, "zone %s needs exactly one SOA record at its apex", z.Name)
 	}
-	if sum := z.Owners.Sum(); existed && (old.Owners.Sum() == sum || edition.Exported(d.State, old).Owners.Sum() == sum) {
-		d.outcome.Revision = old.Rev // the same content: nothing to do
+	if sum := z.Owners.Sum(); existed && (old.Owners.Sum() == sum || edition.Exported(tx.State, old).Owners.Sum() == sum) {
+		tx.outcome.Revision = old.Rev // the same content: nothing to do
 		return nil
 	}
-	if _, err := d.clashes(z, nil); err != nil {
+	if _, err := tx.findServiceConflict(z, nil); err != nil {
 		return err
 	}
-	return d.putZone(z)
+	return tx.putZone(z)
 }
 
 // putZone stores a zone whose records have been validated, unless that would remove the addresses of a flattened
 // endpoint.
-func (d *making) putZone(z *policy.Zone) error {
-	if err := d.keepFlattened(func(after *policy.State) { after.Zones.Set(z.Name.Key(), z) }); err != nil {
+func (tx *txn) putZone(z *policy.Zone) error {
+	if err := tx.checkKeepsFlattened(func(after *policy.State) { after.Zones.Set(z.Name.Key(), z) }); err != nil {
 		return err
 	}
-	z.ID = d.id("zone/" + z.Name.String())
-	z.Rev = d.revise()
-	d.Zones.Set(z.Name.Key(), z)
+	z.ID = tx.assignID("zone/" + z.Name.String())
+	z.Rev = tx.bumpRevision()
+	tx.Zones.Set(z.Name.Key(), z)
 	return nil
 }
 
 // findServiceConflict returns the first steered name that conflicts with the zone's records, and the conflict. If only
 // is not nil, it checks only the names in it.
-func (d *making) clashes(z *policy.Zone, only map[policy.Name]int) (policy.Name, error) {
-	services := d.Services.Refs
+func (tx *txn) findServiceConflict(z *policy.Zone, only map[policy.Name]int) (policy.Name, error) {
+	services := tx.Services.Refs
 	if only != nil {
-		steered := d.SteeredBy(slices.Collect(maps.Keys(only))...)
+		steered := tx.SteeredBy(slices.Collect(maps.Keys(only))...)
 		services = func(yield func(string, *policy.Object[policy.Service]) bool) {
 			for _, id := range slices.Compact(slices.Sorted(maps.Values(steered))) {
-				if !yield(id, d.Services.Ref(id)) {
+				if !yield(id, tx.Services.Ref(id)) {
 					return
 				}
 			}
@@ -79,10 +79,10 @@ func (d *making) clashes(z *policy.Zone, only map[policy.Name]int) (policy.Name,
 	}
 	for _, o := range services {
 		for _, n := range o.Spec.Owners() {
-			if _, ok := only[n]; only != nil && !ok || !n.Under(z.Name) || d.zoneOf(n, z) != z {
+			if _, ok := only[n]; only != nil && !ok || !n.Under(z.Name) || tx.enclosingZone(n, z) != z {
 				continue
 			}
-			if err := d.clash(&o.Spec, n, z); err != nil {
+			if err := tx.checkServiceConflict(&o.Spec, n, z); err != nil {
 				return n, err
 			}
 		}
@@ -91,17 +91,17 @@ func (d *making) clashes(z *policy.Zone, only map[policy.Name]int) (policy.Name,
 }
 
 // enclosingZone returns the zone that a name under z belongs to once z is stored: z, or a deeper zone.
-func (d *making) zoneOf(n policy.Name, z *policy.Zone) *policy.Zone {
-	if cur := d.ZoneFor(n); cur != nil && cur.Name.Labels() > z.Name.Labels() {
+func (tx *txn) enclosingZone(n policy.Name, z *policy.Zone) *policy.Zone {
+	if cur := tx.ZoneFor(n); cur != nil && cur.Name.Labels() > z.Name.Labels() {
 		return cur
 	}
 	return z
 }
 
 // checkServiceConflict rejects a steered name that cannot coexist with the zone's records at that name.
-func (d *making) clash(s *policy.Service, n policy.Name, z *policy.Zone) error {
+func (tx *txn) checkServiceConflict(s *policy.Service, n policy.Name, z *policy.Zone) error {
 	o := z.Owner(n)
-	if d.secondary(z.Name) {
+	if tx.isSecondary(z.Name) {
 		o = new(policy.Owner) // conflicting records are hidden
 	}
 	if o == nil {
@@ -111,16 +111,16 @@ func (d *making) clash(s *policy.Service, n policy.Name, z *policy.Zone) error {
 		return policy.Errorf(policy.Conflict, "%s is a CNAME in zone %s and is also steered by service %s; a CNAME cannot coexist with other records (RFC 2181 section 10.1), so remove one of them", n, z.Name, s.ID())
 	}
 	for k := range policy.AnswerKinds {
-		if o.Find(k.Type()) != nil && d.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.Family() }) {
+		if o.Find(k.Type()) != nil && tx.AnyEndpoint(s, func(e *policy.Endpoint) bool { return e.Has(k) || e.Flattens() && k.Family() }) {
 			return policy.Errorf(policy.Conflict, "%s has %s records in zone %s and is also steered by service %s, which has %s endpoints; remove the records or the service", n, k.TypeName(), z.Name, s.ID(), k)
 		}
 	}
 	switch {
-	case !d.AnyEndpoint(s, (*policy.Endpoint).Alias):
+	case !tx.AnyEndpoint(s, (*policy.Endpoint).Alias):
 	case n == z.Name:
-		return policy.Errorf(policy.Conflict, "%s is a zone apex and cannot be a CNAME (RFC 1034 section 3.6.2), but service %s has an endpoint with a hostname; give it addresses, or set resolve: flatten%s", n, s.ID(), d.flattens())
+		return policy.Errorf(policy.Conflict, "%s is a zone apex and cannot be a CNAME (RFC 1034 section 3.6.2), but service %s has an endpoint with a hostname; give it addresses, or set resolve: flatten%s", n, s.ID(), tx.flattenCaveat())
 	case len(o.RRsets) > 0 && o.Find(policy.TypeNS) == nil: // a delegation wins anyway
-		return policy.Errorf(policy.Conflict, "%s has records in zone %s, but service %s has a hostname endpoint that returns a CNAME, which cannot coexist with them (RFC 2181 section 10.1); give the endpoint addresses, or set resolve: flatten%s", n, z.Name, s.ID(), d.flattens())
+		return policy.Errorf(policy.Conflict, "%s has records in zone %s, but service %s has a hostname endpoint that returns a CNAME, which cannot coexist with them (RFC 2181 section 10.1); give the endpoint addresses, or set resolve: flatten%s", n, z.Name, s.ID(), tx.flattenCaveat())
 	}
 	return nil
 }
@@ -130,46 +130,46 @@ type DeleteZone struct {
 	Name policy.Name `json:"name"`
 }
 
-func (b DeleteZone) apply(d *making) error {
-	if !d.Zones.Has(b.Name.Key()) {
+func (b DeleteZone) apply(tx *txn) error {
+	if !tx.Zones.Has(b.Name.Key()) {
 		return policy.Errorf(policy.NotFound, "there is no zone %s", b.Name)
 	}
-	if err := d.matchZone(b.Name); err != nil {
+	if err := tx.checkZoneIfMatch(b.Name); err != nil {
 		return err
 	}
-	if err := d.keepFlattened(func(after *policy.State) { after.Zones.Delete(b.Name.Key()) }); err != nil {
+	if err := tx.checkKeepsFlattened(func(after *policy.State) { after.Zones.Delete(b.Name.Key()) }); err != nil {
 		return err
 	}
-	d.Zones.Delete(b.Name.Key())
-	for _, o := range d.Services.All {
+	tx.Zones.Delete(b.Name.Key())
+	for _, o := range tx.Services.All {
 		for _, n := range o.Spec.Owners() {
 			if !n.Under(b.Name) {
 				continue
 			}
-			parent := d.ZoneFor(n)
+			parent := tx.ZoneFor(n)
 			if parent == nil {
 				return policy.Errorf(policy.Conflict, "service %s steers %s in zone %s; delete the service first", o.Spec.ID(), n, b.Name)
 			}
-			if err := d.clash(&o.Spec, n, parent); err != nil {
+			if err := tx.checkServiceConflict(&o.Spec, n, parent); err != nil {
 				return err
 			}
 		}
 	}
-	d.revise()
-	d.IDs.Delete("zone/" + b.Name.String())
+	tx.bumpRevision()
+	tx.IDs.Delete("zone/" + b.Name.String())
 	return nil
 }
 
 // checkServices rejects services that are outside every zone, or that conflict with records.
-func (d *making) checkServices(services []policy.Service) error {
+func (tx *txn) checkServices(services []policy.Service) error {
 	var p policy.Problems
 	for i := range services {
 		s := &services[i]
 		for _, n := range s.Owners() {
-			z := d.zoneOrExpected(n)
+			z := tx.zoneOrExpected(n)
 			if z == nil {
 				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE)", n)
-			} else if err := d.clash(s, n, z); err != nil {
+			} else if err := tx.checkServiceConflict(s, n, z); err != nil {
 				p.Add(fmt.Sprintf("/services/%d", i), "%v", err)
 			}
 		}

@@ -12,10 +12,10 @@ func hostnamePool(n, region string) policy.Pool {
 }
 
 // withService returns a cluster with the zone and one service at owner over the pool.
-func withService(t fataler, z *policy.Zone, p policy.Pool, owner string) *machine {
-	m := newMachine(t)
-	m.ok(PutZone{z})
-	m.ok(PutConfig{Config: serviceConfig(p, owner)})
+func withService(t testingT, z *policy.Zone, p policy.Pool, owner string) *testCluster {
+	m := newTestCluster(t)
+	m.accept(PutZone{z})
+	m.accept(PutConfig{Config: serviceConfig(p, owner)})
 	return m
 }
 
@@ -26,29 +26,29 @@ func serviceConfig(p policy.Pool, owner string) policy.Config {
 }
 
 func TestZoneLifeCycle(t *testing.T) {
-	m := newMachine(t)
-	m.refuse(policy.Invalid, "zone example.com needs exactly one SOA record", PutZone{policy.NewZone(name("example.com"))})
-	o := m.ok(PutZone{zone(t, "example.com", "a.example.com A")})
+	m := newTestCluster(t)
+	m.reject(policy.Invalid, "zone example.com needs exactly one SOA record", PutZone{policy.NewZone(name("example.com"))})
+	o := m.accept(PutZone{zone(t, "example.com", "a.example.com A")})
 	z, ok := m.s.Zones.Get(name("example.com").Key())
 	if !ok || z.Rev != o.Revision || z.ID == 0 {
 		t.Fatalf("%+v", z)
 	}
 	id := z.ID
-	m.ok(PutZone{zone(t, "example.com", "b.example.com A")})
+	m.accept(PutZone{zone(t, "example.com", "b.example.com A")})
 	z, _ = m.s.Zones.Get(name("example.com").Key())
 	if z.ID != id || z.Owner(name("a.example.com")) != nil || z.Owner(name("b.example.com")) == nil {
 		t.Fatal("a zone that is put again is replaced, and keeps its id")
 	}
-	m.refuse(policy.NotFound, "no zone example.org", DeleteZone{name("example.org")})
-	m.ok(DeleteZone{name("example.com")})
-	m.ok(PutZone{zone(t, "example.com")})
+	m.reject(policy.NotFound, "no zone example.org", DeleteZone{name("example.org")})
+	m.accept(DeleteZone{name("example.com")})
+	m.accept(PutZone{zone(t, "example.com")})
 	if z, _ = m.s.Zones.Get(name("example.com").Key()); z.ID == id {
 		t.Fatal("another zone has the id of a former one")
 	}
 }
 
 // Each conflict between records and a service is detected both when the zone is put and when the service is put.
-func TestClashes(t *testing.T) {
+func TestRecordAndServiceConflicts(t *testing.T) {
 	v4 := pool("p", "", policy.Endpoint{Name: "a", Address: pool("x", "").Endpoints[0].Address})
 	both := pool("p", "")
 	host := hostnamePool("p", "")
@@ -69,10 +69,10 @@ func TestClashes(t *testing.T) {
 		{"addresses at the apex", both, "example.com", nil, ""},
 		{"a hostname at the apex", host, "example.com", nil, "is a zone apex and cannot be a CNAME"},
 		{"a hostname below", host, "www.example.com", nil, ""},
-		{"TXT beside TXT", records(both, "TXT"), "www.example.com", []string{"www.example.com TXT"}, "www.example.com has TXT records in zone example.com and is also steered by service www.example.com, which has TXT endpoints"},
-		{"TXT beside MX", records(both, "MX"), "www.example.com", []string{"www.example.com TXT"}, ""},
-		{"CNAME beside records", records(both, "MX"), "www.example.com", []string{"www.example.com CNAME"}, "is a CNAME in zone"},
-		{"records at the apex", records(both, "HTTPS"), "example.com", nil, ""},
+		{"TXT beside TXT", withEndpointRecords(both, "TXT"), "www.example.com", []string{"www.example.com TXT"}, "www.example.com has TXT records in zone example.com and is also steered by service www.example.com, which has TXT endpoints"},
+		{"TXT beside MX", withEndpointRecords(both, "MX"), "www.example.com", []string{"www.example.com TXT"}, ""},
+		{"CNAME beside records", withEndpointRecords(both, "MX"), "www.example.com", []string{"www.example.com CNAME"}, "is a CNAME in zone"},
+		{"records at the apex", withEndpointRecords(both, "HTTPS"), "example.com", nil, ""},
 		{"a hostname at an empty non-terminal", host, "www.example.com", []string{"a.www.example.com A"}, ""},
 		{"a wildcard and its own records", v4, "*.example.com", []string{"*.example.com A"}, "has A records"},
 		{"a wildcard beside another name's records", v4, "*.example.com", []string{"www.example.com A"}, ""},
@@ -81,28 +81,28 @@ func TestClashes(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			z := zone(t, "example.com", c.records...)
-			m := newMachine(t)
-			m.ok(PutZone{z})
+			m := newTestCluster(t)
+			m.accept(PutZone{z})
 			if c.fragment == "" {
-				m.ok(PutConfig{Config: serviceConfig(c.p, c.owner)})
+				m.accept(PutConfig{Config: serviceConfig(c.p, c.owner)})
 			} else {
-				m.refuse(policy.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
+				m.reject(policy.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
 			}
 			if c.owner == "example.com" && c.fragment != "" {
 				return // the conflict at the apex does not depend on the records
 			}
 			m = withService(t, zone(t, "example.com"), c.p, c.owner)
 			if c.fragment == "" {
-				m.ok(PutZone{z})
+				m.accept(PutZone{z})
 			} else {
-				m.refuse(policy.Conflict, c.fragment, PutZone{z})
+				m.reject(policy.Conflict, c.fragment, PutZone{z})
 			}
 		})
 	}
 }
 
 // withEndpointRecords returns the pool with a record of the given type on each endpoint.
-func records(p policy.Pool, typ string) policy.Pool {
+func withEndpointRecords(p policy.Pool, typ string) policy.Pool {
 	p.Endpoints = slices.Clone(p.Endpoints)
 	for i := range p.Endpoints {
 		p.Endpoints[i].Records = map[string][]string{typ: {"some"}} // the content is not read
@@ -116,57 +116,57 @@ func flattenPool(target string) policy.Pool {
 }
 
 // A flattened hostname must have addresses when it is configured, and no zone change can remove them.
-func TestFlattenIsKept(t *testing.T) {
-	m := newMachine(t)
-	m.ok(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
+func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
+	m := newTestCluster(t)
+	m.accept(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
 	for target, fragment := range map[string]string{
 		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org, but lb.example.org is not in any hosted zone; flatten uses addresses from hosted zones, so set the endpoint's addresses, or omit resolve to return a CNAME",
 		"none.example.com": "the zone example.com has no none.example.com",
 		"note.example.com": "note.example.com has neither A nor AAAA records",
 		"example.com":      "endpoint/p/lb flattens example.com, which service example.com steers; let that service steer this name too",
 	} {
-		m.refuse(policy.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
+		m.reject(policy.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
 	}
-	m.ok(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
-	m.refuse(policy.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
-	m.refuse(policy.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
-	m.refuse(policy.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
-	m.refuse(policy.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})
-	m.refuse(policy.Conflict, "example.com has A records", PutZone{zone(t, "example.com", "lb.example.com A", "example.com A")})
-	m.ok(PutZone{zone(t, "example.com", "lb.example.com AAAA")})
-	m.ok(PutConfig{Config: serviceConfig(pool("p", ""), "example.com")})
-	m.ok(PutZone{zone(t, "example.com")})
+	m.accept(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
+	m.reject(policy.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
+	m.reject(policy.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
+	m.reject(policy.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
+	m.reject(policy.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})
+	m.reject(policy.Conflict, "example.com has A records", PutZone{zone(t, "example.com", "lb.example.com A", "example.com A")})
+	m.accept(PutZone{zone(t, "example.com", "lb.example.com AAAA")})
+	m.accept(PutConfig{Config: serviceConfig(pool("p", ""), "example.com")})
+	m.accept(PutZone{zone(t, "example.com")})
 }
 
 func TestServiceOutsideEveryZone(t *testing.T) {
-	m := newMachine(t)
-	m.ok(PutZone{zone(t, "example.com")})
-	m.refuse(policy.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
-	m.refuse(policy.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
-	m.ok(PutConfig{Config: serviceConfig(pool("p", ""), "www.example.com")})
-	m.refuse(policy.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
+	m := newTestCluster(t)
+	m.accept(PutZone{zone(t, "example.com")})
+	m.reject(policy.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
+	m.reject(policy.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
+	m.accept(PutConfig{Config: serviceConfig(pool("p", ""), "www.example.com")})
+	m.reject(policy.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
 }
 
 // Creating or deleting a nested zone moves steered names between zones, where they may conflict.
-func TestZonesWithinZones(t *testing.T) {
+func TestNestedZones(t *testing.T) {
 	// A sub-zone whose records conflict.
 	m := withService(t, zone(t, "example.com"), pool("p", ""), "www.sub.example.com")
-	m.refuse(policy.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
-	m.ok(PutZone{zone(t, "sub.example.com")})
+	m.reject(policy.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
+	m.accept(PutZone{zone(t, "sub.example.com")})
 	// The parent's records at the name do not matter while the sub-zone exists, but block its deletion.
-	m.ok(PutZone{zone(t, "example.com", "www.sub.example.com A")})
-	m.refuse(policy.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
-	m.ok(PutZone{zone(t, "example.com")})
-	m.ok(DeleteZone{name("sub.example.com")})
-	m.refuse(policy.Conflict, "delete the service first", DeleteZone{name("example.com")})
+	m.accept(PutZone{zone(t, "example.com", "www.sub.example.com A")})
+	m.reject(policy.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
+	m.accept(PutZone{zone(t, "example.com")})
+	m.accept(DeleteZone{name("sub.example.com")})
+	m.reject(policy.Conflict, "delete the service first", DeleteZone{name("example.com")})
 
 	// A sub-zone that makes a steered name with a hostname an apex.
 	m = withService(t, zone(t, "example.com"), hostnamePool("p", ""), "www.example.com")
-	m.refuse(policy.Conflict, "is a zone apex and cannot be a", PutZone{zone(t, "www.example.com")})
+	m.reject(policy.Conflict, "is a zone apex and cannot be a", PutZone{zone(t, "www.example.com")})
 
 	// A zone in between does not take names from a deeper one.
 	m = withService(t, zone(t, "a.b.example.com"), pool("p", ""), "www.a.b.example.com")
-	m.ok(PutZone{zone(t, "b.example.com", "www.a.b.example.com A")})
+	m.accept(PutZone{zone(t, "b.example.com", "www.a.b.example.com A")})
 	if z := m.s.ZoneFor(name("www.a.b.example.com")); z.Name != name("a.b.example.com") {
 		t.Fatalf("the name is in %s", z.Name)
 	}
