@@ -7,6 +7,10 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/rollover"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // auditTable gives the audit log and rollbacks uniform access to one table of the state.
@@ -158,4 +162,84 @@ func zoneValue(z *policy.Zone) json.RawMessage {
 		return nil
 	}
 	return json.RawMessage("{}")
+}
+
+// oidcTable presents the OIDC settings to the audit log. They contain only the name of the client secret.
+var oidcTable = auditTable{
+	prefix: impact.OIDCObject,
+	touched: func(was, is *policy.State) []string {
+		if is.Feature < policy.FeatureGrants || was.Cluster.OIDC == is.Cluster.OIDC {
+			return nil
+		}
+		return []string{""}
+	},
+	value: func(s *policy.State, _ string) json.RawMessage {
+		if s.Cluster.OIDC == nil {
+			return nil
+		}
+		return mustJSON(s.Cluster.OIDC)
+	},
+}
+
+// auditedSecret returns a secret as the audit log shows it, with a checksum in place of the sealed value.
+func auditedSecret(v policy.Secret) any {
+	shown := map[string]any{"name": v.Name, "sealed": policy.AuditSum(v.Sealed)}
+	if v.Binding != nil {
+		shown["binding"] = v.Binding
+	}
+	return shown
+}
+
+// tsigTable presents TSIG keys to the audit log: by name, and with checksums in place of sealed secrets.
+var tsigTable = auditTable{
+	prefix: tsigPrefix,
+	touched: func(was, is *policy.State) (names []string) {
+		for _, key := range is.TSIGKeys.Touched(was.TSIGKeys) {
+			names = append(names, policy.NameOfKey(key).String())
+		}
+		return names
+	},
+	value: func(s *policy.State, text string) json.RawMessage {
+		name, err := policy.ParseName(text)
+		k, ok := s.TSIGKeys.Get(name.Key())
+		if err != nil || !ok {
+			return nil
+		}
+		return mustJSON(map[string]any{
+			"name": k.Name, "algorithm": k.Algorithm, "sealed": policy.AuditSum(k.Sealed), "rolling": len(k.Previous) > 0,
+			"grants": zonefile.FormatGrants(k.Grants), "updatesPerMinute": k.UpdateRate(), "skipReview": k.SkipReview,
+		})
+	},
+	count: func(s *policy.State) int { return s.TSIGKeys.Len() },
+}
+
+// signingTable presents Signings and Takeovers to the audit log: steps and public data, without private keys or routine
+// checks.
+var signingTable = auditTable{
+	prefix: "dnssec/",
+	count:  func(s *policy.State) int { return s.Signings.Len() + s.Takeovers.Len() },
+	touched: func(was, is *policy.State) (names []string) {
+		for _, key := range is.SigningsTouched(was) {
+			names = append(names, policy.NameOfKey(key).String())
+		}
+		return names
+	},
+	value: func(state *policy.State, name string) json.RawMessage {
+		zone, err := policy.ParseName(name)
+		if err != nil {
+			return nil
+		}
+		s := state.SigningOf(zone.Key())
+		if s == nil {
+			return nil
+		}
+		keys := map[uint16]policy.ZoneKey{}
+		for _, k := range s.Keys {
+			k.Sealed = nil
+			keys[dnskey.Tag(k.DNSKEY)] = k
+		}
+		return mustJSON(map[string]any{
+			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
+		})
+	},
 }

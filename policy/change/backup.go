@@ -262,3 +262,28 @@ func NewRestore(from *policy.State, h backup.Header) (Restore, error) {
 	size, err := writeBackupFile(&b, from, h)
 	return Restore{Of: fmt.Sprintf("%s/%d", h.Cluster, h.Revision), Size: size, Data: b.Bytes()}, err
 }
+
+// NoteBackup records the download of a backup in the audit log, and changes nothing else.
+type NoteBackup struct {
+	Node string `json:"node"` // the label of the node that wrote it
+}
+
+func (NoteBackup) level() int            { return policy.FeatureGrants }
+func (b NoteBackup) subject() string     { return "backup/" + b.Node }
+func (b NoteBackup) apply(tx *txn) error { return Admit(tx.State, b) }
+
+// Describe returns the audit text for a backup download: the caller's reason, if any, and how the backup protects its
+// credentials.
+func (b Backup) Describe(reason string) string {
+	text := "credentials under the cluster's key"
+	if b.Passphrase != "" {
+		text = "credentials under a passphrase"
+	}
+	if b.History {
+		text += ", with history"
+	}
+	if reason == "" {
+		return text
+	}
+	return reason + " (" + text + ")"
+}

@@ -225,3 +225,48 @@ func addChecks(live map[string]bool, pool *policy.Pool) {
 		}
 	}
 }
+
+// validateConfig validates the configuration against itself and the zones. If objects is set, configuration objects
+// have changed, so it also assigns IDs to new ones and drops the data of deleted ones.
+func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
+	if part, ok := tx.validateIncrementally(before); ok && objects {
+		tx.finishIncremental(before, part)
+		tx.ConfigRevision = tx.Revision
+		tx.dropOrphanPrimaries()
+		tx.dropOrphanMeasured(before)
+		tx.dropOrphanNotified()
+		validated.add(tx.State)
+		return nil
+	}
+	whole := tx.Config()
+	if err := tx.dropSyntaxProblems(whole.ValidateAt(tx.Feature)); err != nil {
+		return err
+	}
+	if err := tx.checkServices(whole.Services); err != nil {
+		return err
+	}
+	if err := tx.checkFlattened(); err != nil {
+		return err
+	}
+	if err := tx.checkReviewRules(); err != nil && !tx.isRestore {
+		return err
+	} else if err != nil { // only a warning in a restore: the approvers may come back later
+		tx.warnf("%v", err)
+	}
+	if !objects {
+		return nil
+	}
+	if err := tx.checkSecrets(whole); err != nil {
+		return err
+	}
+	tx.ConfigRevision = tx.Revision
+	if err := tx.updateIDs(whole, force); err != nil {
+		return err
+	}
+	tx.dropOrphanVerdicts()
+	tx.dropOrphanPrimaries()
+	tx.dropOrphanMeasured(before)
+	tx.dropOrphanNotified()
+	validated.add(tx.State)
+	return nil
+}

@@ -99,3 +99,55 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 	}
 	return &policy.Error{Kind: policy.Unsafe, Message: "the drain is refused", Problems: p}
 }
+
+// updatePrimaries determines the current database primaries of the given pools from their verdicts.
+func (tx *txn) updatePrimaries(pools []string) {
+	if tx.Feature < policy.FeatureRoles {
+		return
+	}
+	for _, name := range pools {
+		if o, ok := tx.Pools.Get(name); ok {
+			if tx.HasRouters(&o.Spec) {
+				tx.Primaries.Delete(name)
+				tx.Handovers.Delete(name)
+			} else if p, changed := tx.SettlePrimary(&o.Spec, tx.Clock); changed {
+				tx.Primaries.Set(name, p)
+			}
+		}
+	}
+}
+
+// dropOrphanPrimaries deletes the primaries of pools that were deleted or whose monitors no longer check roles, and
+// updates those of the other pools.
+func (tx *txn) dropOrphanPrimaries() {
+	tx.renamePrimaries()
+	var gone, kept []string
+	for name := range tx.Primaries.All {
+		if o, ok := tx.Pools.Get(name); ok && tx.SeesRoles(&o.Spec) {
+			kept = append(kept, name)
+		} else {
+			gone = append(gone, name)
+		}
+	}
+	for _, name := range gone {
+		tx.Primaries.Delete(name)
+		tx.Handovers.Delete(name)
+		if o, ok := tx.Pools.Get(name); ok {
+			tx.clearReplicationStatus(&o.Spec)
+		}
+	}
+	tx.updatePrimaries(kept)
+}
+
+// clearReplicationStatus clears the observed roles in a pool's verdicts. Otherwise, if its monitors checked roles
+// again, an identical verdict would not count as a change, and the primary would stay unknown.
+func (tx *txn) clearReplicationStatus(pool *policy.Pool) {
+	checks := map[string]bool{}
+	addChecks(checks, pool)
+	for id := range checks {
+		if v, ok := tx.Verdicts.Get(id); ok && v.Standing != nil {
+			v.Standing = nil
+			tx.Verdicts.Set(id, v)
+		}
+	}
+}

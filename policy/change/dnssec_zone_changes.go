@@ -2,12 +2,10 @@ package change
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -167,35 +165,4 @@ func (tx *txn) followSigningPolicy(zone policy.Name) error {
 		}
 	}
 	return nil
-}
-
-// signingTable presents Signings and Takeovers to the audit log: steps and public data, without private keys or routine
-// checks.
-var signingTable = auditTable{
-	prefix: "dnssec/",
-	count:  func(s *policy.State) int { return s.Signings.Len() + s.Takeovers.Len() },
-	touched: func(was, is *policy.State) (names []string) {
-		for _, key := range is.SigningsTouched(was) {
-			names = append(names, policy.NameOfKey(key).String())
-		}
-		return names
-	},
-	value: func(state *policy.State, name string) json.RawMessage {
-		zone, err := policy.ParseName(name)
-		if err != nil {
-			return nil
-		}
-		s := state.SigningOf(zone.Key())
-		if s == nil {
-			return nil
-		}
-		keys := map[uint16]policy.ZoneKey{}
-		for _, k := range s.Keys {
-			k.Sealed = nil
-			keys[dnskey.Tag(k.DNSKEY)] = k
-		}
-		return mustJSON(map[string]any{
-			"state": rollover.StateOf(s), "step": rollover.Step(s), "keys": keys, "foreign": append([]policy.ForeignRecord{}, s.Foreign...),
-		})
-	},
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -66,15 +65,5 @@ func (tx *txn) warnOfGrants(k *policy.TSIGKey) {
 		if grantsIn(k, signing.Zone) {
 			tx.warnLimited(SlowDenial(tx.State, signing.Zone))
 		}
-	}
-}
-
-// warnf adds a warning to the outcome.
-func (tx *txn) warnf(format string, args ...any) { tx.outcome.Warn(message.Sprintf(format, args...)) }
-
-// warnLimited adds a warning to the outcome, unless the text is empty or there are maxProblems warnings already.
-func (tx *txn) warnLimited(text string) {
-	if text != "" && len(tx.outcome.Warnings) < maxProblems {
-		tx.outcome.Warnings = append(tx.outcome.Warnings, text)
 	}
 }

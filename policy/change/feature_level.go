@@ -1,6 +1,10 @@
 package change
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
 
 // objectLevel returns the feature level that the objects in a change need, also within a batch or a draft. Admit checks
 // only whole documents, and cannot be extended because its rejections are part of the state.
@@ -31,4 +35,133 @@ func objectLevel(s *policy.State, b Body) (level int) {
 		return objectLevel(s, body)
 	}
 	return 0
+}
+
+// Admit returns an error if the body needs a feature level that the cluster has not enabled. An older node that finds
+// such a change in its log must stop, so code that proposes for an operator calls [Proposable] first. Only the node
+// that receives the write checks, and not the leader: the level only rises, so a node that lags may reject too much but
+// never too little.
+func Admit(s *policy.State, b Body) error {
+	level := requiredLevel(b)
+	if s.Feature >= level {
+		return nil
+	}
+	for _, m := range s.Members.All {
+		if m.Feature < level {
+			return policy.Errorf(policy.Conflict, "%s needs feature level %d on every node, and node %s is at %d: upgrade it", KindOf(b), level, m.Node, m.Feature)
+		}
+	}
+	return policy.Errorf(policy.Conflict, "%s needs feature level %d, and the cluster is at %d; the leader raises it within seconds: try again", KindOf(b), level, s.Feature)
+}
+
+// Proposable is like [Admit] for the proposing node, but checks more cases and tells the operator how to upgrade.
+// Admit's results and wording cannot change, because they are in the states of running clusters.
+func Proposable(s *policy.State, b Body) error {
+	what, level := KindOf(b), requiredLevel(b)
+	if outside := needsResolution(s, b); outside != "" {
+		what, level = outside, policy.FeatureRoles
+	}
+	if granted := needsGrants(b); granted != "" {
+		what, level = granted, policy.FeatureGrants
+	}
+	if s.Feature < policy.FeatureFailover && objectLevel(s, b) >= policy.FeatureFailover {
+		level = policy.FeatureFailover
+	}
+	if d, ok := b.(PutDraft); ok && s.Feature < policy.FeatureFailover { // an older node could not read its keys
+		if c, err := decodeKinds(d.Body, draftable); err == nil {
+			level = max(level, requiredLevel(c.Body))
+		}
+	}
+	if s.Feature >= level {
+		return nil
+	}
+	if able, behind := s.Able(); able < level {
+		return policy.Errorf(policy.Conflict, "%s needs feature level %d on every node, but %s supports only level %d; upgrade, then run meridian cluster upgrade",
+			what, level, strings.Join(behind, ", "), able)
+	}
+	return policy.Errorf(policy.Conflict, "%s needs feature level %d, but the cluster is at %d; every node supports a higher level, so run meridian cluster upgrade", what, level, s.Feature)
+}
+
+// memberLevel returns the feature level that a member's settings need.
+func memberLevel(m policy.Member) int {
+	if m.Absent {
+		return policy.FeatureRestore
+	}
+	if m.Agent || m.Budget != 0 {
+		return policy.FeatureHealth
+	}
+	return 0
+}
+
+// requiredLevel returns the feature level that a body needs.
+func requiredLevel(b Body) (level int) {
+	switch b := b.(type) {
+	case interface{ level() int }:
+		return b.level()
+	case PutLatency, *PutLatency, PutLoad, *PutLoad, ExpireMeasured, *ExpireMeasured:
+		return policy.FeatureSteering
+	case ResumeEndpoint, *ResumeEndpoint, PutSignal, *PutSignal, DeleteSignal, *DeleteSignal:
+		return policy.FeatureHealth
+	case PutUser, *PutUser, UpdateUser, *UpdateUser, DeleteUser, *DeleteUser, PutSession, *PutSession, TouchSessions, *TouchSessions,
+		DeleteSession, *DeleteSession:
+		return policy.FeatureReview
+	case PutOIDC:
+		if b.OIDC != nil && b.OIDC.TrustEmail {
+			return policy.FeatureRestore
+		}
+		return policy.FeatureReview
+	case *PutOIDC:
+		return requiredLevel(*b)
+	case PutToken:
+		if len(b.Scopes) > 0 {
+			return policy.FeatureReview
+		}
+		return policy.FeatureAccess
+	case *PutToken:
+		return requiredLevel(*b)
+	case DeleteToken, *DeleteToken:
+		return policy.FeatureAccess
+	case Rollback, *Rollback, DeleteObject, *DeleteObject, PutNotified, *PutNotified,
+		ReviewDraft, *ReviewDraft, PublishDraft, *PublishDraft, CloseDraft, *CloseDraft, EndCanary, *EndCanary:
+		return policy.FeatureReview
+	case PutSwitch, *PutSwitch, DeleteSwitch, *DeleteSwitch:
+		return policy.FeatureDrill
+	case StartCanary:
+		level = policy.FeatureReview
+		for _, text := range b.AbortWhen {
+			level = max(level, policy.ConditionFeature(text))
+		}
+	case *StartCanary:
+		return requiredLevel(*b)
+	case StartDrill, *StartDrill, StepDrill, *StepDrill, SettleDrill, *SettleDrill, ApproveDrill, *ApproveDrill, AbortDrill, *AbortDrill,
+		NoteSchedules, *NoteSchedules, PutReport, *PutReport:
+		return policy.FeatureDrill
+	case Restore, *Restore, PutIncidents, *PutIncidents:
+		return policy.FeatureRestore
+	case RecordResolutions, *RecordResolutions, StepPrimaries, *StepPrimaries, FailSwitchover, *FailSwitchover:
+		return policy.FeatureRoles
+	case PutMember:
+		return memberLevel(b.Member)
+	case *PutMember:
+		return memberLevel(b.Member)
+	case PutConfig:
+		return b.Config.Feature()
+	case *PutConfig:
+		return b.Config.Feature()
+	case PutControl:
+		return b.requiredLevel()
+	case *PutControl:
+		return b.requiredLevel()
+	case DeleteControl:
+		if b.Over != 0 {
+			return policy.FeatureDrill
+		}
+	case *DeleteControl:
+		return requiredLevel(*b)
+	case Batch:
+		for i := range b.Parts {
+			level = max(level, requiredLevel(b.Parts[i].Body))
+		}
+	}
+	return level
 }

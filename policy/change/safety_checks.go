@@ -9,34 +9,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// applyChecked applies b as the whole change, updates the state that depends on it, and runs the checks that cover
-// every kind of change, including the safety rules.
-func (tx *txn) applyChecked(b Body) error {
-	if err := tx.checkMayOverride(tx.change.Override); err != nil {
-		return err
-	}
-	before := tx.Clone()
-	if err := tx.applyScoped(b); err != nil {
-		return err
-	}
-	if err := tx.syncSecondaries(before); err != nil {
-		return err
-	}
-	if err := tx.followSigning(before); err != nil {
-		return err
-	}
-	if err := tx.checkSecretUses(before); err != nil {
-		return err
-	}
-	if err := tx.checkRecordOverrides(before); err != nil {
-		return err
-	}
-	tx.refreshAwaitingCatalogs(before)
-	err := tx.checkSafety(before)
-	tx.recordPacedRules(before)
-	return err
-}
-
 // checkSafety checks the result of a change against the safety rules, and its overrides against the rules that it
 // breaks. Every change to what is served must pass through here once it is complete.
 func (tx *txn) checkSafety(before *policy.State) error {

@@ -1,0 +1,88 @@
+package change
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// PutSession starts a login session at the change's clock, and deletes expired sessions.
+type PutSession struct {
+	policy.Session
+}
+
+func (b PutSession) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
+		return err
+	}
+	s := b.Session
+	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
+	if len(s.ID) != 64 || tx.Sessions.Has(s.ID) {
+		return policy.Errorf(policy.Invalid, "a session needs a hash of 32 bytes in hex, of its own")
+	}
+	if err := tx.CheckSession(s); err != nil {
+		return err
+	}
+	tx.endSessions(func(s policy.Session) bool { return s.Ends(0) <= tx.Clock })
+	var mine []policy.Session
+	for _, o := range tx.Sessions.All {
+		if o.Actor() == s.Actor() {
+			mine = append(mine, o)
+		}
+	}
+	slices.SortFunc(mine, func(a, b policy.Session) int { return cmp.Or(cmp.Compare(a.SeenAt, b.SeenAt), cmp.Compare(a.ID, b.ID)) })
+	for len(mine) >= policy.MaxSessionsEach {
+		tx.Sessions.Delete(mine[0].ID)
+		mine = mine[1:]
+	}
+	if tx.Sessions.Len() >= policy.MaxSessions {
+		return policy.Errorf(policy.TooMany, "the limit of %d sessions is reached; some will expire within %v", policy.MaxSessions, policy.SessionIdle)
+	}
+	tx.Sessions.Set(s.ID, s)
+	return nil
+}
+
+// endSessions deletes the sessions that match.
+func (tx *txn) endSessions(match func(policy.Session) bool) {
+	var gone []string
+	for id, s := range tx.Sessions.All {
+		if match(s) {
+			gone = append(gone, id)
+		}
+	}
+	for _, id := range gone {
+		tx.Sessions.Delete(id)
+	}
+}
+
+// TouchSessions records that sessions are in use. Nodes propose it only occasionally for each session.
+type TouchSessions struct {
+	IDs []string `json:"ids"`
+}
+
+func (b TouchSessions) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
+		return err
+	}
+	for _, id := range b.IDs {
+		if s, ok := tx.Sessions.Get(id); ok {
+			s.SeenAt = tx.Clock
+			tx.Sessions.Set(id, s)
+		}
+	}
+	return nil
+}
+
+// DeleteSession ends a session.
+type DeleteSession struct {
+	ID string `json:"id"`
+}
+
+func (b DeleteSession) apply(tx *txn) error {
+	if err := Admit(tx.State, b); err != nil {
+		return err
+	}
+	tx.Sessions.Delete(b.ID)
+	return nil
+}

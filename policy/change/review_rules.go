@@ -1,0 +1,108 @@
+package change
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
+)
+
+// undraftableKeyChanges lists the DNSSEC key changes that no draft can hold. Key-rollover review rules skip them, or
+// they would be forbidden for good.
+var undraftableKeyChanges = map[string]bool{"dnssec.sign": true, "dnssec.foreign": true}
+
+// otherPeople returns "1 other person" or "n other people".
+func otherPeople(n int) message.Text {
+	if n == 1 {
+		return message.Sprintf("1 other person")
+	}
+	return message.Sprintf("%d other people", n)
+}
+
+// checkReviewed rejects a change that a review rule covers, unless it comes from a draft with enough approvals. The
+// rules from before the change apply, and every rule covers changes to itself.
+func (tx *txn) checkReviewed() error {
+	if tx.base.Revision == tx.Revision {
+		return nil
+	}
+	return tx.checkApprovals(tx.State, tx.approvedDraft)
+}
+
+// checkApprovals is like checkReviewed for a given resulting state and draft. The draft may be nil.
+func (tx *txn) checkApprovals(after *policy.State, approved *policy.Draft) error {
+	if tx.base.ReviewRules.Len() == 0 {
+		return nil
+	}
+	list, omitted := auditEdits(tx.base, after)
+	kinds := map[string]string{} // one changed object of each kind
+	rules := map[string]bool{}
+	for _, e := range list {
+		kind, name, _ := strings.Cut(e.Object, "/")
+		kinds[kind] = cmp.Or(kinds[kind], e.Object)
+		if kind == "signing-policy" || kind == "dnssec" && !undraftableKeyChanges[KindOf(*tx.effectiveBody)] {
+			kinds[policy.KeyRollover] = cmp.Or(kinds[policy.KeyRollover], e.Object)
+		}
+		switch kind {
+		case "rrset", "signing-policy", "secondary-zone", "zone-transfer":
+			kind = "zone"
+		case "review-rule":
+			rules[name] = true
+		}
+		if kinds[kind] == "" {
+			kinds[kind] = e.Object
+		}
+	}
+	var overridable policy.Problems
+	for name, o := range tx.base.ReviewRules.All {
+		covered := ""
+		for _, k := range o.Spec.Kinds {
+			if covered == "" {
+				covered = kinds[k]
+			}
+		}
+		if rules[name] {
+			covered = "review-rule/" + name
+		}
+		if covered == "" && omitted == 0 {
+			continue
+		}
+		if covered == "" {
+			covered = fmt.Sprintf("%d objects", omitted) // too many to list, so some may be of the rule's kinds
+		}
+		var have []string
+		if approved != nil {
+			have, _ = tx.State.Approvers(*approved)
+		}
+		if need := o.Spec.Needed(); len(have) < need {
+			if tx.isRestore {
+				if !slices.Contains(tx.change.Override, name) {
+					overridable = append(overridable, policy.Problem{Rule: name}.WithText(message.Sprintf("review rule %q requires %s to approve changes to %s, but a backup cannot be a draft", name, otherPeople(need), covered)))
+				}
+				continue
+			}
+			if approved != nil {
+				return policy.Errorf(policy.Unsafe, "review rule %q requires %s besides %s to approve draft %s; valid approvals so far: %d", name, otherPeople(need), approved.Author, approved.ID, len(have)).WithCode(message.NeedsReview)
+			}
+			return policy.Errorf(policy.Unsafe, "review rule %q requires %s to approve changes to %s; create a draft (meridian draft create)", name, otherPeople(need), covered).WithCode(message.NeedsReview)
+		}
+	}
+	if len(overridable) > 0 {
+		return &policy.Error{Kind: policy.Unsafe, Message: "the restore is refused", Problems: overridable}
+	}
+	return nil
+}
+
+// checkReviewRules rejects a new or changed review rule that requires more approvals than there are other editors.
+func (tx *txn) checkReviewRules() error {
+	n, known := tx.Editors()
+	for name, o := range tx.ReviewRules.All {
+		old, was := tx.base.ReviewRules.Get(name)
+		if known && (!was || old.Spec.Needed() != o.Spec.Needed()) && o.Spec.Needed() > n-1 {
+			return policy.Errorf(policy.Unsafe, "review rule %q requires approval from %s besides the author, but only %d tokens and users can edit the configuration; this would block all changes", name, otherPeople(o.Spec.Needed()), n)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package change
+
+import (
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// PutSecret stores a secret, sealed by the node that received it.
+type PutSecret struct {
+	policy.Secret
+}
+
+func (b PutSecret) apply(tx *txn) error {
+	if err := policy.CheckLabel(b.Name); err != nil {
+		return policy.Errorf(policy.Invalid, "%v", err)
+	}
+	if len(b.Sealed) == 0 || len(b.Sealed) > 64<<10 {
+		return policy.Errorf(policy.Invalid, "secret %q has %d bytes; the allowed range is 1 to 65536", b.Name, len(b.Sealed))
+	}
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
+		return err
+	}
+	var err error
+	if b.Binding, err = tx.bindingFor(b.Secret); err != nil {
+		return err
+	}
+	tx.bumpRevision()
+	tx.Secrets.Set(b.Name, b.Secret)
+	return nil
+}
+
+// DeleteSecret deletes a secret. It is rejected if anything uses the secret.
+type DeleteSecret struct {
+	Name string `json:"name"`
+}
+
+func (b DeleteSecret) apply(tx *txn) error {
+	if !tx.Secrets.Has(b.Name) {
+		return policy.Errorf(policy.NotFound, "there is no secret %q", b.Name)
+	}
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
+		return err
+	}
+	for _, m := range tx.Monitors.All {
+		for _, ref := range m.Spec.Secrets() {
+			if ref.Secret == b.Name {
+				return policy.Errorf(policy.Conflict, "monitor %q uses the secret %q", m.Spec.Name, b.Name)
+			}
+		}
+	}
+	if o := tx.Cluster.OIDC; o != nil && o.ClientSecret != nil && o.ClientSecret.Secret == b.Name {
+		return policy.Errorf(policy.Conflict, "OIDC login uses the secret %q", b.Name)
+	}
+	for _, r := range tx.Receivers.All {
+		for _, ref := range r.Spec.Secrets() {
+			if ref.Secret == b.Name {
+				return policy.Errorf(policy.Conflict, "notification %q uses the secret %q", r.Spec.Name, b.Name)
+			}
+		}
+	}
+	if err := tx.checkSecretUnused(b.Name); err != nil {
+		return err
+	}
+	tx.bumpRevision()
+	tx.Secrets.Delete(b.Name)
+	return nil
+}
