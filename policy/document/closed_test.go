@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// JSON is parsed piece by piece, and equal trees once. It gives the values, mistakes and positions that YAML gives.
+// JSON is parsed lazily, and equal steering trees only once. It gives the same values, errors and positions as YAML.
 func TestJSONIsReadAsYAMLIs(t *testing.T) {
 	for _, branch := range []string{`{"pool": "a"}`, `{"to": {"pool": "é]}\"\\"}}`, `{"pol": [{}]}`, `{"pool": "a", "to": {"pool": "b"}}`} {
 		service := func(last string) string {

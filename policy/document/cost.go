@@ -8,10 +8,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Estimates of what a node allocates, at its peak, to take in a document.
+// Estimates of a node's peak allocation while it reads and applies a document.
 const (
 	nodeCost    = int64(unsafe.Sizeof(yaml.Node{})) + 48 // with its text and its parent's pointer
-	itemCost    = 128                                    // of an item of a list or mapping, for indexes and errors
+	itemCost    = 128                                    // per item of a list or mapping, for indexes and errors
 	mapSlots    = 4                                      // items that even the smallest map costs
 	valueCopies = 4                                      // decoded here and from the log, merged, and compiled
 )
@@ -19,13 +19,13 @@ const (
 // maxYAMLNodes bounds countYAML. A valid document of MaxSize stays below it.
 const maxYAMLNodes = MaxSize / 2
 
-// meter passes costs on, and keeps the first reason to stop reading.
+// meter charges estimated memory use to a budget, and keeps the first reason to stop reading.
 type meter struct {
 	charge func(bytes int64) error // may be nil
 	err    error
 }
 
-// reserve reports whether reading may go on with n more bytes.
+// reserve charges n bytes, and reports whether reading may continue.
 func (m *meter) reserve(n int64) bool {
 	if m.err == nil && m.charge != nil {
 		m.err = m.charge(n)
@@ -33,12 +33,12 @@ func (m *meter) reserve(n int64) bool {
 	return m.err == nil
 }
 
-// items is like reserve, for the n items of a list or mapping.
+// reserveItems is like reserve, for the n items of a list or mapping.
 func (m *meter) items(n int, t reflect.Type) bool {
 	return m.count(n) && m.reserve(int64(n)*(itemCost+valueCopies*int64(t.Size())))
 }
 
-// count reports whether a list or mapping may have n items.
+// allowCount reports whether a list or mapping may have n items.
 func (m *meter) count(n int) bool {
 	if m.err == nil && n > MaxItems {
 		m.err = fmt.Errorf("a list or mapping has more than %d items; apply the document in parts", MaxItems)
@@ -46,7 +46,8 @@ func (m *meter) count(n int) bool {
 	return m.err == nil
 }
 
-// yaml is like reserve, for the tree of a YAML text. The library builds the whole tree before it returns any of it.
+// reserveYAML is like reserve, for the tree of a YAML text. The library builds the whole tree before it returns any of
+// it.
 func (m *meter) yaml(text []byte) bool {
 	n := countYAML(text)
 	if n > maxYAMLNodes {

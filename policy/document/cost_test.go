@@ -40,6 +40,7 @@ func TestReadingStopsAtTheBudget(t *testing.T) {
 	}
 }
 
+// numbered concatenates format n times, with the numbers from 0.
 func numbered(n int, format string) string {
 	var b strings.Builder
 	for i := range n {
@@ -73,7 +74,7 @@ func TestCollectStopsAndShortens(t *testing.T) {
 	}
 }
 
-// FuzzCountYAML checks that no text makes many more nodes than were charged for.
+// FuzzCountYAML checks that no text produces many more nodes than were charged for.
 func FuzzCountYAML(f *testing.F) {
 	for _, item := range []string{"a,", "a: b,", `"a":b,`, "[],", "? ,", "{a},", "&a ,"} {
 		f.Add("[" + strings.Repeat(item, 20) + "]")

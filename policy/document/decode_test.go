@@ -15,7 +15,7 @@ import (
 
 func ptr[T any](v T) *T { return &v }
 
-// problems are the lines of an error, as an operator sees them.
+// problemLines returns the problems of an error as an operator sees them.
 func problems(t *testing.T, err error) []string {
 	t.Helper()
 	var e *policy.Error
@@ -32,6 +32,7 @@ func problems(t *testing.T, err error) []string {
 	return lines
 }
 
+// designConfig returns the configuration in testdata/design.yaml.
 func designConfig() *policy.Config {
 	addr := netip.MustParseAddr
 	return &policy.Config{
@@ -316,7 +317,7 @@ func TestDecodeReadsDurationsInEitherForm(t *testing.T) {
 	}
 }
 
-// The node's own configuration file has structs of other kinds.
+// nodeFile has the kinds of field that a node's own configuration file uses.
 type nodeFile struct {
 	Node string `json:"node"`
 	DNS  struct {

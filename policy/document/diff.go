@@ -22,20 +22,19 @@ const (
 type Edit struct {
 	Op     string `json:"op"`     // Add, Remove or Change
 	Object string `json:"object"` // "region/us-east", "monitor/web", "pool/web-eu", "service/www.example.com", "safety-rule/keep-one"
-	// Field is the way to what differs, "" for the whole object. Elements of a
-	// list are found by their name, branches by their pool or else their kind:
-	// endpoints[a].weight, steer.nearest[web-eu].bias, endpoints[b].labels["a.b"].
+	// Field is the path to the difference, or "" for the whole object. List elements are identified by their name, and
+	// branches by their pool or else their kind: endpoints[a].weight, steer.nearest[web-eu].bias,
+	// endpoints[b].labels["a.b"].
 	Field string `json:"field,omitempty"`
-	// Old and New are JSON, "" for what is not there. When the elements of a
-	// list have changed places, they are the elements' names in either order.
+	// Old and New are JSON, or "" for an absent value. If a list was reordered, they hold its elements' names in the
+	// old and the new order.
 	Old string `json:"old,omitempty"`
 	New string `json:"new,omitempty"`
 }
 
-// Diff is what differs from one configuration to another, object by object: by
-// kind, then by name, whatever their places in the document. An object that is
-// in only one of them is one edit. There is none when both say the same. Each
-// name is expected once; Validate sees to that. Nil is an empty configuration.
+// Diff returns the differences between two configurations, sorted by kind and then by name, whatever the order in the
+// document. An object that is in only one of them is one edit. Names must be unique, which Validate ensures. Nil is an
+// empty configuration.
 func Diff(old, new *policy.Config) []Edit {
 	old, new = canonical(old), canonical(new)
 	var d differ
@@ -51,19 +50,21 @@ func Diff(old, new *policy.Config) []Edit {
 	return d.edits
 }
 
-// DiffObject is what differs in one object from before to after, by its JSON; nil is an object that is not there.
+// DiffObject returns the differences between two versions of one object, given as JSON. Nil means that the object does
+// not exist.
 func DiffObject(object string, old, new json.RawMessage) []Edit {
 	d := differ{object: object}
 	d.compare("", old, new)
 	return d.edits
 }
 
+// differ collects the edits between JSON values.
 type differ struct {
 	object string
 	edits  []Edit
 }
 
-// told is the kinds in the order in which differences are told: notifications come before the rules of reviews.
+// diffKinds lists the object kinds in the order of Diff's output, in which notifications come before review rules.
 var told = func() []policy.ObjectKind {
 	list := slices.Clone(policy.ObjectKinds)
 	place := func(name string) int {
@@ -75,6 +76,7 @@ var told = func() []policy.ObjectKind {
 	return slices.Insert(list, place("reviewRule"), moved)
 }()
 
+// byName returns the JSON of a configuration's objects of one kind, by name.
 func byName(k policy.ObjectKind, c *policy.Config) map[string]json.RawMessage {
 	m := map[string]json.RawMessage{}
 	for name, o := range k.In(c) {
@@ -83,7 +85,7 @@ func byName(k policy.ObjectKind, c *policy.Config) map[string]json.RawMessage {
 	return m
 }
 
-// compare notes what differs between two values; nil is a value that is not there.
+// compare records the differences between two JSON values. Nil is an absent value.
 func (d *differ) compare(field string, old, new json.RawMessage) {
 	switch {
 	case bytes.Equal(old, new):
@@ -111,12 +113,13 @@ func (d *differ) note(op, field string, old, new json.RawMessage) {
 	d.edits = append(d.edits, Edit{op, d.object, field, string(old), string(new)})
 }
 
-// member is a key of an object with its value, or an element of a list by its name.
+// member is a key of a JSON object with its value, or a list element with its name.
 type member struct {
 	key   string
 	value json.RawMessage
 }
 
+// compareMembers compares the members of two objects or lists by key. path returns the field of a key.
 func (d *differ) members(old, new []member, path func(string) string) {
 	is := make(map[string]json.RawMessage, len(new))
 	for _, m := range new {
@@ -133,8 +136,8 @@ func (d *differ) members(old, new []member, path func(string) string) {
 	}
 }
 
-// order notes when the elements that both lists have changed places: a
-// failover goes by it.
+// compareOrder records an edit if the elements that both lists have are in a different order, which matters to a
+// failover.
 func (d *differ) order(field string, old, new []member) {
 	a, b := common(old, new), common(new, old)
 	if !slices.Equal(a, b) {
@@ -142,7 +145,7 @@ func (d *differ) order(field string, old, new []member) {
 	}
 }
 
-// common are the keys of list that other has too, in list's order.
+// commonKeys returns the keys of list that other has too, in list's order.
 func common(list, other []member) []string {
 	has := make(map[string]bool, len(other))
 	for _, m := range other {
@@ -157,13 +160,13 @@ func common(list, other []member) []string {
 	return keys
 }
 
-// objectMembers are the members of a JSON object in their order.
+// objectMembers returns the members of a JSON object in their order.
 func objectMembers(raw json.RawMessage) []member {
 	dec := json.NewDecoder(bytes.NewReader(raw))
 	var list []member
 	dec.Token()
 	for dec.More() {
-		key, _ := dec.Token() // our own encoding: it is valid
+		key, _ := dec.Token() // valid, because this package encoded it
 		var v json.RawMessage
 		if dec.Decode(&v) != nil {
 			break
@@ -173,8 +176,7 @@ func objectMembers(raw json.RawMessage) []member {
 	return list
 }
 
-// listMembers are the elements of a JSON list with their names; not ok when
-// it is not a list of things with a name.
+// listMembers returns the elements of a JSON list with their names. ok is false if some element has no name.
 func listMembers(raw json.RawMessage) (list []member, ok bool) {
 	var items []json.RawMessage
 	if json.Unmarshal(raw, &items) != nil {
@@ -195,7 +197,7 @@ func listMembers(raw json.RawMessage) (list []member, ok bool) {
 	return list, true
 }
 
-// nameOf is what an element of a list goes by: an endpoint's name, a branch's pool, or its kind.
+// nameOf returns the name that identifies a list element: an endpoint's name, or a branch's pool, template or kind.
 func nameOf(item json.RawMessage) string {
 	if item[0] != '{' {
 		return ""
@@ -219,7 +221,7 @@ func nameOf(item json.RawMessage) string {
 
 var plainKey = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
 
-// dotted is the field of a key in what is at field.
+// fieldPath returns the path of a key within field.
 func dotted(field, key string) string {
 	switch {
 	case !plainKey.MatchString(key):
@@ -230,8 +232,8 @@ func dotted(field, key string) string {
 	return field + "." + key
 }
 
-// rawJSON is a value's JSON. It is nil when there is none, which no noun that
-// was read from a document is: only a float that is not a number has none.
+// rawJSON returns a value's JSON, or nil if it has none. That happens only for NaN or infinity, which no document can
+// contain.
 func rawJSON(v any) json.RawMessage {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// editLines formats edits, one per line.
 func lines(edits []Edit) []string {
 	var s []string
 	for _, e := range edits {
@@ -85,7 +86,7 @@ func TestDiffTakesBothFormsOfABranchForTheSame(t *testing.T) {
 	}
 }
 
-// uniqueNames leaves out of a configuration what has the name of an earlier object.
+// uniqueNames returns a configuration without the objects that repeat an earlier name.
 func uniqueNames(c *policy.Config) *policy.Config {
 	unique := new(policy.Config)
 	for _, k := range policy.ObjectKinds {
@@ -110,7 +111,7 @@ func TestDiffIsEmptyExactlyForTheSameConfiguration(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := uniqueNames(genConfig.Draw(t, "a"))
 		b := uniqueNames(genConfig.Draw(t, "b"))
-		if rapid.Bool().Draw(t, "near") { // the same but for one part
+		if rapid.Bool().Draw(t, "near") { // differs only in its pools
 			near := *a
 			near.Pools = b.Pools
 			b = &near
@@ -156,7 +157,7 @@ func TestMergeReplacesByName(t *testing.T) {
 	}
 }
 
-// The dumb oracle is a map: over's object if it has one, or else base's.
+// The oracle is a map that has over's object if there is one, and otherwise base's.
 func TestMergeIsAMapUpdate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		base, over := uniqueNames(genConfig.Draw(t, "base")), uniqueNames(genConfig.Draw(t, "over"))

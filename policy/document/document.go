@@ -1,18 +1,14 @@
-// Package document is the configuration document: the text, YAML or JSON, that
-// an operator writes and `meridian get config` prints, to and from policy.Config.
+// Package document converts between policy.Config and the configuration document: the YAML or JSON text that an
+// operator writes and `meridian get config` prints. Start with [Decode], [Encode] and [Diff].
 //
-// Reading is strict, because what is misread here is steered by afterwards: an
-// unknown or repeated key, a value of the wrong type, an anchor, a second
-// document is a mistake with a line and a column, and all mistakes come at once.
-// YAML is read by its plain part only: what looks like a string is one (no, on
-// and yes are not truth values), whole numbers are decimal, and nothing is
-// shared, merged or tagged. Writing is canonical: the same configuration is
-// always the same bytes.
+// Decoding is strict, because a misread value would steer traffic. An unknown or repeated key, a value of the wrong
+// type, an anchor or a second document is an error with a line and a column, and all errors are reported at once. Only
+// plain YAML is accepted: no, on and yes are strings, whole numbers are decimal, and there are no aliases, merge keys
+// or tags. Encoding is canonical: the same configuration always gives the same bytes.
 //
-// The package parses text and compares values. What a configuration means, and
-// whether it is valid, is policy.Config.Validate's business; Locate then finds
-// the lines of what that found. Only the data of records that endpoints carry is
-// read here already, by policy/zonefile.
+// The package must not know the cluster's state or what a configuration means. policy.Config.Validate checks that, and
+// [Locate] then finds the lines of its problems. Only the data of endpoints' records is parsed here already, with
+// policy/zonefile.
 package document
 
 import (
@@ -25,30 +21,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// Bounds on a document.
+// Limits on a document.
 const (
-	MaxSize     = 32 << 20  // bytes of a document: some 400,000 endpoints
-	MaxDepth    = 64        // mappings and lists within each other
-	MaxProblems = 100       // mistakes that are reported one by one
-	MaxItems    = 1_000_000 // of one list or mapping
+	MaxSize     = 32 << 20  // bytes; about 400,000 endpoints
+	MaxDepth    = 64        // levels of nested mappings and lists
+	MaxProblems = 100       // errors that are reported individually
+	MaxItems    = 1_000_000 // in one list or mapping
 
-	maxCounted = 1000 // further mistakes, after which reading stops
-	maxAZs     = 256  // of a region; each endpoint is looked up in them
+	maxCounted = 1000 // further errors, after which reading stops
+	maxAZs     = 256  // per region; each endpoint is looked up in them
 )
 
-// Decode reads a configuration document, YAML or JSON. The file's name only
-// stands in the mistakes. A document that is empty, or whose every key is
-// without a value, is refused: a template that produced nothing would
-// otherwise delete everything. An explicit {} is an empty configuration.
+// Decode parses a configuration document in YAML or JSON. The file name is used only in errors. It rejects a document
+// that is empty or whose keys all lack values, because a template that produced nothing would otherwise delete
+// everything. An explicit {} is an empty configuration.
 //
-// A branch's "to" is taken apart: its keys stand beside the branch's others,
-// as policy.Branch says. Empty lists stay as written. Services may share their branches.
+// The keys under a branch's "to" are moved beside the branch's other keys, as policy.Branch describes. Empty lists stay
+// as written. Services may share their branches.
 //
-// The error is a *policy.Error of kind Invalid with a Problem for each mistake.
+// The error is a *policy.Error of kind Invalid with a Problem for each error in the text.
 func Decode(data []byte, file string) (*policy.Config, error) { return DecodeWithin(data, file, nil) }
 
-// DecodeWithin is like Decode, but first gives charge, if set, an estimate of the memory that each part will take.
-// An error from charge ends the reading, and becomes the last mistake.
+// DecodeWithin is like Decode, but first passes charge, if set, an estimate of the memory that each part will take. An
+// error from charge stops the reading, and becomes the last problem.
 func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*policy.Config, error) {
 	r := newReader(file)
 	r.json.charge = charge
@@ -70,11 +65,10 @@ func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*po
 	return c, nil
 }
 
-// CheckObjects reads the records of endpoints, as everybody will who compiles
-// them, and writes them, and those that monitors want, as a master file has them (zonefile.ValueText). It is done here, where text comes in: what is in the log must not
-// depend on how a version of this program reads texts. URLs of receivers, too: one with a credential in it must
-// not get into the log. Decode does it by itself; who reads a configuration, or an
-// object of one, with DecodeInto has to ask for it.
+// CheckObjects parses the records of endpoints, as the compiler will, and rewrites them and monitors' expected DNS
+// answers in master-file form (zonefile.ValueText). That happens on input so that the log does not depend on how any
+// version parses text. It also checks receivers' URLs, because one with a credential must not reach the log. Decode
+// calls it. Callers that read a configuration or an object with DecodeInto must call it themselves.
 func CheckObjects(c *policy.Config) error {
 	return unreadable(policy.Collect(func(p *policy.Problems) { checkObjects(c, p) }))
 }
@@ -94,7 +88,7 @@ func checkObjects(c *policy.Config, p *policy.Problems) {
 			few := *e
 			few.Records = make(map[string][]string, len(e.Records))
 			for typ, texts := range e.Records {
-				few.Records[typ] = texts[:min(len(texts), policy.MaxRecords+1)] // Validate refuses more
+				few.Records[typ] = texts[:min(len(texts), policy.MaxRecords+1)] // Validate rejects more
 				zonefile.PlainValues(typ, few.Records[typ])
 			}
 			_, problems := zonefile.Records(&few)
@@ -119,12 +113,11 @@ func checkObjects(c *policy.Config, p *policy.Problems) {
 	}
 }
 
-// DecodeInto reads a document into what into points to, as strictly as Decode.
-// It goes by json tags (embedded structs are inlined) and leaves alone what the
-// document does not mention, so defaults may be there before. Types that
-// implement encoding.TextUnmarshaler get the text of a scalar, and Keyed ones say themselves which keys they have; otherwise it
-// reads bools, numbers, strings, []byte (base64), structs, slices, maps with
-// string keys, and pointers to these. After an error, into may be half written.
+// DecodeInto parses a document into the value that into points to, as strictly as Decode. It uses json tags, inlines
+// embedded structs, and leaves alone the fields that the document does not mention, so they can hold defaults. Types
+// that implement encoding.TextUnmarshaler get the text of a scalar, and [Keyed] types list their own keys. Otherwise it
+// reads bools, numbers, strings, []byte (base64), structs, slices, maps with string keys, and pointers to these. After
+// an error, into may be partly written.
 func DecodeInto(data []byte, file string, into any) error {
 	return DecodeIntoWithin(data, file, into, nil)
 }
@@ -148,7 +141,7 @@ func DecodeIntoWithin(data []byte, file string, into any, charge func(bytes int6
 	return r.err()
 }
 
-// hollow says whether a document has no value at all.
+// hasNoValues reports whether a document is null, or has keys that all lack values.
 func hollow(root *yaml.Node) bool {
 	if root.Kind != yaml.MappingNode {
 		return isNull(root)

@@ -17,21 +17,19 @@ import (
 // Format is the notation of a document.
 type Format int
 
-// The notations.
+// The supported formats.
 const (
 	YAML Format = iota
 	JSON
 )
 
-// Encode writes a configuration in its canonical form, ending in a line feed:
-// keys in the order of the structs, lists in the order they have, a branch's
-// child beside its other keys. The same configuration gives the same bytes,
-// and what Decode has read, it reads again from here. A nil configuration is
-// an empty one.
+// Encode returns a configuration in canonical form, ending in a line feed: keys in struct order, lists in their given
+// order, and a branch's child inline with its other keys. The same configuration gives the same bytes, and Decode reads
+// them back. A nil configuration is an empty one.
 func Encode(c *policy.Config, f Format) ([]byte, error) { return EncodeValue(canonical(c), f) }
 
-// EncodeValue writes any value by its json tags in the same form: one object
-// of a configuration, or a list of them. It fails when encoding/json does.
+// EncodeValue is like Encode for any value with json tags, such as one object of a configuration or a list of them. It
+// fails when encoding/json does.
 func EncodeValue(v any, f Format) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -60,8 +58,8 @@ func EncodeValue(v any, f Format) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// canonical is a copy of a configuration with its branches in the form that
-// policy.Branch calls canonical, and with lists where their keys are always written.
+// canonical returns a copy of a configuration with its branches in policy.Branch's canonical form, and with empty lists
+// for keys that are always written.
 func canonical(c *policy.Config) *policy.Config {
 	if c == nil {
 		return new(policy.Config)
@@ -85,6 +83,7 @@ func canonical(c *policy.Config) *policy.Config {
 	return &d
 }
 
+// canonicalSteering returns a copy of a steering tree with each branch's "to" inlined.
 func canonicalSteering(s policy.Steering) policy.Steering {
 	for _, list := range []*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo} {
 		*list = slices.Clone(*list)
@@ -111,12 +110,11 @@ func canonicalResort(r *policy.LastResort) *policy.LastResort {
 	return &policy.LastResort{Steering: canonicalSteering(r.Steering)}
 }
 
-// width is how long a line is before its flow mapping is broken up.
+// maxLineWidth is the longest line on which a mapping or list is written in flow style.
 const width = 100
 
-// layOut chooses how each value is written: lists of scalars, and mappings with
-// nothing longer in them, stay on one line. The value would begin at a column
-// on one line, and at indent as a block.
+// chooseStyle chooses the YAML style of a value and its children. Short lists of scalars, and mappings that hold
+// nothing longer, stay on one line. The value would start at column in flow style, and at indent in block style.
 func layOut(n *yaml.Node, column, indent int) {
 	if n.Kind == yaml.ScalarNode {
 		if n.Tag == "!!str" && bare(n.Value) {
@@ -138,8 +136,8 @@ func layOut(n *yaml.Node, column, indent int) {
 	}
 }
 
-// flat is the length of a value on one line; not ok when it has a list of
-// lists or mappings in it, which are read better below each other.
+// flowWidth returns the length of a value on one line. ok is false if it contains a list of lists or mappings, which
+// reads better in block style.
 func flat(n *yaml.Node) (long int, ok bool) {
 	if n.Kind == yaml.ScalarNode {
 		long = utf8.RuneCountInString(n.Value)
@@ -163,11 +161,11 @@ func flat(n *yaml.Node) (long int, ok bool) {
 
 var (
 	bareText = regexp.MustCompile(`^[A-Za-z0-9_/][A-Za-z0-9_./-]*$`)
-	// What older readers of YAML take for a truth value or nothing.
+	// Words that older YAML parsers read as a boolean or null.
 	oldWords = []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
 )
 
-// bare says whether a text can stand without quotes and be a text to every reader.
+// needsNoQuotes reports whether every YAML parser reads s as a string without quotes.
 func bare(s string) bool {
 	if !bareText.MatchString(s) || slices.Contains(oldWords, strings.ToLower(s)) {
 		return false

@@ -118,12 +118,13 @@ func TestEncodeLeavesItsArgumentAlone(t *testing.T) {
 	}
 }
 
+// configWithTo returns a configuration whose branches use the "to" form.
 func withTo() *policy.Config {
 	return &policy.Config{Pools: []policy.Pool{{Name: "p"}}, Services: []policy.Service{{Name: policy.MustName("a"), Steer: policy.Steering{
 		Failover: []policy.Branch{{To: &policy.Steering{Weighted: []policy.Branch{{To: &policy.Steering{Pool: "p"}, Weight: ptr(0)}}}}}}}}}
 }
 
-// genText has what YAML could trip over more often than chance would.
+// genText generates strings, biased towards those that YAML could misread.
 func genText() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.SampledFrom([]string{"", "a", "no", "true", "1", "0x1F", "1e3", "~", "null", "2001-01-01", "{service}", "a: b", "- a", "#", " x ", "a\nb\n", "\t", "'", "\"", "&a", "*a", "!a", "%", "@", "<<", "=", "\u0085", "\u2028", "\ufeff", "\x00", "\x7f", "😀"}),
@@ -144,7 +145,7 @@ func genName() *rapid.Generator[policy.Name] {
 		var wire []byte
 		for _, l := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 1, 12), 0, 4).Draw(t, "labels") {
 			wire = append(append(wire, byte(len(l))), bytes.ToLower(l)...)
-			if !policy.Name(string(wire) + "\x00").Valid() { // ToLower takes invalid UTF-8 for longer text
+			if !policy.Name(string(wire) + "\x00").Valid() { // ToLower lengthens invalid UTF-8
 				return policy.Root
 			}
 		}
@@ -154,7 +155,7 @@ func genName() *rapid.Generator[policy.Name] {
 
 func genPtr[T any](g *rapid.Generator[T]) *rapid.Generator[*T] { return rapid.Ptr(g, true) }
 
-// list never gives an empty list: as a value it is the same as none.
+// genList generates lists, with nil in place of an empty list, since the two encode alike.
 func list[T any](g *rapid.Generator[T], most int) *rapid.Generator[[]T] {
 	return rapid.Custom(func(t *rapid.T) []T {
 		if l := rapid.SliceOfN(g, 0, most).Draw(t, "list"); len(l) > 0 {
@@ -282,8 +283,8 @@ func TestWhatIsWrittenIsReadAgain(t *testing.T) {
 	})
 }
 
-// FuzzDecode: whatever is read is written and read again as the same, in both
-// notations, and every mistake in what is not read has a message.
+// FuzzDecode checks that any accepted document survives encoding and decoding in both formats, and that every problem
+// of a rejected one has a message.
 func FuzzDecode(f *testing.F) {
 	design, err := os.ReadFile("testdata/design.yaml")
 	if err != nil {

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// field is a key of a struct: its name in the document and the way to it.
+// field is a struct field: its key in the document, and its index path.
 type field struct {
 	name string
 	path []int
 }
 
-// of finds the field in a struct, and makes the embedded structs on the way.
+// in returns the field of the struct v, and allocates embedded structs on the way.
 func (f field) of(v reflect.Value) reflect.Value {
 	for _, i := range f.path {
 		if v.Kind() == reflect.Pointer {
@@ -26,8 +26,8 @@ func (f field) of(v reflect.Value) reflect.Value {
 	return v
 }
 
-// fields are the keys of a struct type, in its order, as encoding/json names
-// them. A key of the struct itself hides one of a struct embedded in it.
+// fields returns the fields of a struct type in order, named as by encoding/json. A struct's own field hides one of an
+// embedded struct.
 func (r *reader) fields(t reflect.Type) []field {
 	if fs, ok := r.types[t]; ok {
 		return fs
@@ -71,6 +71,7 @@ func (r *reader) fields(t reflect.Type) []field {
 	return fs
 }
 
+// fieldNames joins the keys of the fields with commas.
 func names(fields []field) string {
 	s := make([]string, len(fields))
 	for i, f := range fields {
@@ -79,7 +80,7 @@ func names(fields []field) string {
 	return strings.Join(s, ", ")
 }
 
-// suggest names the known key that an unknown one was probably meant to be, or all of them.
+// suggestKey returns advice for an unknown key: the closest known key, or a list of all.
 func suggest(key string, fields []field) string {
 	best, least := "", 1+len(key)/4
 	for _, f := range fields {
@@ -93,16 +94,16 @@ func suggest(key string, fields []field) string {
 	return "valid keys are " + names(fields)
 }
 
-// fold takes away what tells naming styles apart: min_available is minAvailable.
+// foldKey removes case, hyphens and underscores, so that min_available equals minAvailable.
 func fold(s string) string {
 	if len(s) > 64 {
-		s = s[:64] // no key of ours is as long; it bounds the work
+		s = s[:64] // no known key is this long; it bounds the work
 	}
 	return strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(s))
 }
 
-// distance is the number of characters to put in, take out, replace, or swap
-// with their neighbour to get from a to b (optimal string alignment).
+// editDistance returns the number of insertions, deletions, substitutions and adjacent swaps that turn a into b
+// (optimal string alignment).
 func distance(a, b string) int {
 	var before []int
 	last := make([]int, len(b)+1)

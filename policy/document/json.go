@@ -9,25 +9,26 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// jsonTree reads JSON that is known to be valid into the tree that YAML is read into. It finds the tokens itself:
+// jsonParser parses JSON that is known to be valid into a tree of yaml.Nodes. It finds the tokens itself, because
 // json.Decoder.Token is several times slower.
 type jsonTree struct {
 	meter        // once it has an error, the tree is incomplete
 	data         []byte
-	at           int // where line and column stand
+	at           int // offset of line and column in data
 	line, column int
 	spare        []yaml.Node  // allocated together, so that they leave no holes between the objects that stay
-	free         []*yaml.Node // of values that have been read
+	free         []*yaml.Node // nodes of decoded values, for reuse
 
-	// closed are the lists and mappings that have no Content yet. If it is nil, all are parsed at once.
+	// unparsed holds the lists and mappings whose Content has not been parsed yet. If it is nil, all are parsed at
+	// once.
 	closed map[*yaml.Node]span
 }
 
-// span is where a value stands in the text, and how deep: the root is at 1.
+// span is a value's range in the text, and its depth. The root is at depth 1.
 type span struct{ from, to, depth int }
 
-// closedDepth is how deep values are left closed: the lists of a document, their objects, and the parts of those.
-// The whole tree of a document would take thirty times the memory of its text.
+// lazyDepth is the depth down to which values are parsed lazily: the lists of a document, their objects, and the parts
+// of those. The whole tree of a document would take thirty times the memory of its text.
 const closedDepth = 4
 
 func parseJSON(data []byte) *yaml.Node { return new(jsonTree).parse(data) }
@@ -37,12 +38,13 @@ func (t *jsonTree) parse(data []byte) *yaml.Node {
 	return t.next(1)
 }
 
-// open gives a closed node its content.
+// expand parses the content of an unparsed node.
 func (t *jsonTree) open(n *yaml.Node, at span) {
 	t.at, t.line, t.column = at.from, n.Line, n.Column
 	t.fill(n, at.depth)
 }
 
+// parseChildren parses the content of the list or mapping at the current position into n.
 func (t *jsonTree) fill(n *yaml.Node, depth int) {
 	t.take(1)
 	perItem := 1
@@ -54,7 +56,7 @@ func (t *jsonTree) fill(n *yaml.Node, depth int) {
 	}
 }
 
-// release takes the content of a node back, to use its memory again.
+// release frees the content of a node for reuse.
 func (t *jsonTree) release(n *yaml.Node) {
 	for _, child := range n.Content {
 		if child.Kind != yaml.ScalarNode {
@@ -86,7 +88,7 @@ func (t *jsonTree) skip() {
 	}
 }
 
-// next is the next value, or nil at a closing bracket and after an error.
+// next parses the next value. It returns nil at a closing bracket and after an error.
 func (t *jsonTree) next(depth int) *yaml.Node {
 	if t.err != nil {
 		return nil
@@ -127,6 +129,7 @@ func (t *jsonTree) next(depth int) *yaml.Node {
 	return n
 }
 
+// newNode returns a scalar node at the current position, reusing a released one if possible.
 func (t *jsonTree) node() *yaml.Node {
 	if last := len(t.free) - 1; last >= 0 {
 		n := t.free[last]
@@ -144,7 +147,7 @@ func (t *jsonTree) node() *yaml.Node {
 	return n
 }
 
-// word takes a number, true, false or null.
+// readLiteral consumes a number, true, false or null.
 func (t *jsonTree) word() string {
 	n := bytes.IndexAny(t.data[t.at:], " \t\r\n,]}")
 	if n < 0 {
@@ -153,7 +156,7 @@ func (t *jsonTree) word() string {
 	return string(t.take(n))
 }
 
-// text takes a string.
+// readString consumes a string, and returns it unquoted.
 func (t *jsonTree) text() string {
 	n, escaped := 1, false
 	for ; t.data[t.at+n] != '"'; n++ {
@@ -170,7 +173,7 @@ func (t *jsonTree) text() string {
 	return s
 }
 
-// take moves on by n bytes, and returns them.
+// advance consumes n bytes, and returns them.
 func (t *jsonTree) take(n int) []byte {
 	taken := t.data[t.at : t.at+n]
 	t.at += n

@@ -11,15 +11,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Locate fills in the file, line and column of mistakes that only say where
-// they are by a JSON pointer, as those of policy.Config.Validate do, by looking
-// the pointers up in the text the configuration was read from. A pointer to
-// what the text does not have (a missing name) gives the place of what should
-// have it. Mistakes that have a line keep it.
+// Locate fills in the file, line and column of problems that have only a JSON pointer, such as those of
+// policy.Config.Validate, by looking the pointers up in the configuration's text. A pointer to something absent, such
+// as a missing name, gives the position of the value that should contain it. Problems that have a line keep it.
 //
-// The result is a copy of the *policy.Error in err; any other error, and nil,
-// comes back as it is. The pointers must be of that very text: those of a
-// merged configuration are not.
+// The result is a copy of the *policy.Error in err. Any other error, and nil, is returned as is. The pointers must
+// refer to this very text, and those of a merged configuration do not.
 func Locate(data []byte, file string, err error) error {
 	var e *policy.Error
 	if !errors.As(err, &e) {
@@ -46,7 +43,7 @@ func Locate(data []byte, file string, err error) error {
 	return &found
 }
 
-// lookup is a mistake, with the tokens of its pointer that have not been followed yet.
+// lookup is a problem, with the tokens of its pointer that have not been followed yet.
 type lookup struct {
 	problem *policy.Problem
 	tokens  []string
@@ -54,8 +51,8 @@ type lookup struct {
 
 var unescape = strings.NewReplacer("~1", "/", "~0", "~")
 
-// locate follows pointers from n as far as the text has them. A mistake is shown at its value if that is a scalar or
-// an element of a list, and otherwise at its key, which stands before a block. Of JSON, only one path is parsed at a time.
+// locate follows pointers from n as far as the text has them. A problem is placed at its value if that is a scalar or a
+// list element, and otherwise at its key, which precedes a block. In JSON, only one path is parsed at a time.
 func (t *jsonTree) locate(n *yaml.Node, wanted []lookup) {
 	byToken := map[string][]lookup{}
 	for _, w := range wanted {
@@ -83,8 +80,8 @@ func (t *jsonTree) locate(n *yaml.Node, wanted []lookup) {
 	}
 }
 
-// child is the member of a mapping, or the element of a list, that a token of
-// a pointer means. What a branch has under "to" counts as its own.
+// child returns the member of a mapping, or the element of a list, that a pointer's token refers to. The keys under a
+// branch's "to" count as its own.
 func (t *jsonTree) child(n *yaml.Node, token string) (key, value *yaml.Node) {
 	switch n.Kind {
 	case yaml.SequenceNode:

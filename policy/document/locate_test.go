@@ -30,7 +30,7 @@ services:
 	}
 	got := problems(t, Locate([]byte(text), "f", c.Validate()))
 	for _, want := range []string{
-		`f:2:5: /pools/0/name: `, // is not there, so the pool's own place
+		`f:2:5: /pools/0/name: `, // absent, so the position of the pool
 		`f:2:55: /pools/0/endpoints/0/region: there is no region "nowhere"`,
 		`f:7:17: /services/0/steer/nearest/0/pool: there is no pool "gone"`,
 		`f:10:24: /services/0/steer/nearest/1/failover/0/pool: there is no pool "away"`,

@@ -2,11 +2,9 @@ package document
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// Merge is base with the objects of over put in: one replaces the object of
-// its kind and name whole, and the others of base stay. Each list is in order of
-// names, as policy.State.Config gives it. The result shares the objects' parts
-// with both, which nobody changes; nil is an empty configuration. An object that
-// over has twice is there twice: Validate then says so.
+// Merge returns base with the objects of over added. Each replaces the whole object of the same kind and name. Each
+// list is sorted by name, as in policy.State.Config. The result shares data with both arguments, which must not be
+// modified. Nil is an empty configuration. An object that over has twice stays duplicated, for Validate to report.
 func Merge(base, over *policy.Config) *policy.Config {
 	base, over = canonical(base), canonical(over)
 	merged := new(policy.Config)

@@ -16,11 +16,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// parseText makes the tree of a text; nil when there is nothing in it. JSON
-// has a reader of its own: nearly every JSON text is YAML too, but not those
-// with characters outside the basic plane escaped, or with very long keys.
+// parseText parses a text into a tree, which is nil if the text is empty. JSON has its own parser: nearly every JSON
+// text is YAML too, but not one with escaped characters outside the basic plane, or with very long keys.
 func parseText(data []byte) (*yaml.Node, *policy.Problem) { return parseWith(data, new(jsonTree)) }
 
+// parseWith is like parseText, but uses the given parser and its memory budget.
 func parseWith(data []byte, tree *jsonTree) (*yaml.Node, *policy.Problem) {
 	if len(data) > MaxSize {
 		return nil, &policy.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}
@@ -38,7 +38,8 @@ func parseWith(data []byte, tree *jsonTree) (*yaml.Node, *policy.Problem) {
 	return nil, &policy.Problem{Message: tree.err.Error()}
 }
 
-// checkText finds what YAML does not allow in a text (YAML 1.2 section 5.1). The YAML scanner would refuse it too, without saying where.
+// checkText finds characters that YAML does not allow (YAML 1.2 section 5.1). The YAML scanner would reject them too,
+// but without a position.
 func checkText(data []byte) *policy.Problem {
 	line, column := 1, 1
 	for i := 0; i < len(data); {
@@ -61,7 +62,7 @@ func checkText(data []byte) *policy.Problem {
 	return nil
 }
 
-// Tree reads a text as YAML or JSON, and leaves what is in it to the caller; nil when there is nothing. The error is a
+// Tree parses YAML or JSON into a tree without interpreting it. The tree is nil if the text is empty. The error is a
 // *policy.Error of kind Invalid with the line.
 func Tree(data []byte, file string) (*yaml.Node, error) {
 	root, p := parseText(data)
@@ -72,9 +73,10 @@ func Tree(data []byte, file string) (*yaml.Node, error) {
 	return nil, policy.Problems{*p}.Err("the file cannot be read")
 }
 
-// noBreak is the space that comes with what is copied from pages. To YAML it is a letter.
+// noBreakSpace often comes with text copied from web pages. YAML treats it as a letter.
 const noBreak = "\u00a0"
 
+// parseYAML is like scanYAML, but blames a syntax error on a no-break space if there is one near or after it.
 func parseYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	root, p := scanYAML(data)
 	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreak)) {
@@ -90,6 +92,7 @@ func parseYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	return root, p
 }
 
+// scanYAML parses a text that must hold at most one YAML document.
 func scanYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	lines := &lineReader{rest: data}
 	dec := yaml.NewDecoder(lines)
@@ -107,9 +110,8 @@ func scanYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	return doc.Content[0], nil
 }
 
-// lineReader hands out a line at a time, so that after a syntax error it is
-// known how far the scanner had come. The scanner itself names only the line
-// where the block began, which may be hundreds of lines before the mistake.
+// lineReader returns one line at a time, so that the scanner's position is known after a syntax error. The scanner
+// itself reports only the line where the block began, which may be hundreds of lines earlier.
 type lineReader struct {
 	rest  []byte
 	given int
@@ -136,7 +138,8 @@ var (
 	unknownAnchor = regexp.MustCompile(`^unknown anchor '(.*)' referenced$`)
 )
 
-// syntaxProblem says what is wrong with a text that is not YAML, and on which line.
+// syntaxProblem turns a YAML library error into a problem with a line and advice. reached is the number of lines that
+// the scanner had read.
 func syntaxProblem(err error, reached int, data []byte) *policy.Problem {
 	m := yamlError.FindStringSubmatch(err.Error())
 	if m == nil {

@@ -26,19 +26,19 @@ var (
 	secretType = reflect.TypeFor[policy.SecretRef]()
 )
 
-// reader walks a tree and a Go value side by side, and collects mistakes.
+// decoder walks a parsed tree and a Go value side by side, and collects problems.
 type reader struct {
 	file     string
 	problems policy.Problems
-	more     int // mistakes beyond MaxProblems
+	more     int // problems beyond MaxProblems
 	types    map[reflect.Type][]field
 	manners  map[reflect.Type]manner
 	json     jsonTree
 	names    zonefile.Cost
-	trees    map[string]policy.Steering // the long ones that were read without a mistake, by their text
+	trees    map[string]policy.Steering // long steering trees that decoded without errors, by their text
 }
 
-// manner is how a type wants to be read.
+// typeTraits records whether a type implements encoding.TextUnmarshaler and Keyed.
 type manner struct{ text, keyed bool }
 
 func (r *reader) mannerOf(t reflect.Type) manner {
@@ -57,7 +57,7 @@ func newReader(file string) *reader {
 	}
 }
 
-// parse makes the tree; not ok when the text is no document at all.
+// parse parses the text. If that fails, it records the problem and returns false.
 func (r *reader) parse(data []byte) (root *yaml.Node, ok bool) {
 	root, p := parseWith(data, &r.json)
 	if p != nil {
@@ -67,6 +67,7 @@ func (r *reader) parse(data []byte) (root *yaml.Node, ok bool) {
 	return root, p == nil
 }
 
+// err returns the collected problems as an error, or nil.
 func (r *reader) err() error {
 	switch {
 	case r.json.err != nil:
@@ -77,7 +78,7 @@ func (r *reader) err() error {
 	return unreadable(r.problems)
 }
 
-// unreadable returns the refusal of a document with these problems, or nil if there are none.
+// unreadable returns the error for a document with these problems, or nil if there are none.
 func unreadable(problems policy.Problems) error {
 	if len(problems) == 0 {
 		return nil
@@ -85,7 +86,7 @@ func unreadable(problems policy.Problems) error {
 	return policy.NewError(policy.Invalid, message.Raw("the document cannot be read"), problems...).WithCode(message.Unreadable)
 }
 
-// add notes a mistake at a node, or about the whole document.
+// addProblem records a problem at a node, or about the whole document if n is nil.
 func (r *reader) add(n *yaml.Node, at, format string, args ...any) {
 	if len(r.problems) >= MaxProblems {
 		if r.more++; r.more > maxCounted && r.json.err == nil {
@@ -100,7 +101,7 @@ func (r *reader) add(n *yaml.Node, at, format string, args ...any) {
 	r.problems = append(r.problems, p)
 }
 
-// value reads n into v. The key is the node of its key in a mapping, if it has one.
+// decodeValue decodes n into v. key is the node of its key in a mapping, if it has one.
 func (r *reader) value(n, key *yaml.Node, at string, v reflect.Value, depth int) {
 	if r.json.err != nil || !r.plain(n, at, depth) {
 		return
@@ -148,7 +149,8 @@ func (r *reader) value(n, key *yaml.Node, at string, v reflect.Value, depth int)
 	}
 }
 
-// closed is value for a node of JSON that has yet to be parsed. A steering tree that many services have is read once.
+// decodeUnparsed is like decodeValue for a JSON node that has yet to be parsed. A steering tree that many services have
+// is decoded once.
 func (r *reader) closed(n, key *yaml.Node, at string, v reflect.Value, where span) {
 	delete(r.json.closed, n)
 	text := r.json.data[where.from:where.to]
@@ -167,12 +169,12 @@ func (r *reader) closed(n, key *yaml.Node, at string, v reflect.Value, where spa
 	}
 }
 
-// long says whether a type that reads itself from a word has a form as a mapping too.
+// hasMappingForm reports whether a type that unmarshals itself from text can also be written as a mapping.
 func (r *reader) long(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && len(r.fields(t)) > 0
 }
 
-// plain refuses what is not plain YAML, and what is nested too deep.
+// checkPlain rejects aliases, anchors, tags and too deep nesting, and reports whether n is acceptable.
 func (r *reader) plain(n *yaml.Node, at string, depth int) bool {
 	switch {
 	case n.Kind == yaml.AliasNode:
@@ -189,8 +191,8 @@ func (r *reader) plain(n *yaml.Node, at string, depth int) bool {
 	return false
 }
 
-// null reads a key without a value. Only a list or mapping may be left empty
-// so: a heading whose entries are all commented out.
+// decodeNull handles a key without a value. That is allowed only for a list or mapping, such as a heading whose entries
+// are all commented out.
 func (r *reader) null(n, key *yaml.Node, at string, v reflect.Value, isText bool) {
 	switch {
 	case key == nil:
@@ -201,7 +203,7 @@ func (r *reader) null(n, key *yaml.Node, at string, v reflect.Value, isText bool
 }
 
 func (r *reader) structure(n *yaml.Node, at string, v reflect.Value, depth int) {
-	if v.Type() == secretType && n.Kind != yaml.MappingNode { // which may be the credential itself: it is not shown
+	if v.Type() == secretType && n.Kind != yaml.MappingNode { // the value may be the credential itself, so it is not shown
 		r.add(n, at, "credentials do not belong in the document: use {secret: NAME}, and store the value with: meridian secret set NAME")
 		return
 	}
@@ -212,10 +214,10 @@ func (r *reader) structure(n *yaml.Node, at string, v reflect.Value, depth int) 
 	}
 }
 
-// Keyed is a value whose keys are in no struct type.
+// Keyed is a value that lists its own keys, instead of having struct fields for them.
 type Keyed interface {
 	Keys() []string
-	// Under points to what the value of a key is read into.
+	// Under returns a pointer to the destination for a key's value.
 	Under(key string) any
 }
 
@@ -227,7 +229,7 @@ func (r *reader) keyed(n *yaml.Node, at string, v Keyed, depth int) {
 	r.keys(n, at, fields, depth, func(i int) reflect.Value { return reflect.ValueOf(v.Under(fields[i].name)).Elem() })
 }
 
-// keys reads a mapping, each value into what of gives for the field of its key.
+// decodeFields decodes a mapping. dest returns the destination for the value of field i.
 func (r *reader) keys(n *yaml.Node, at string, fields []field, depth int, of func(i int) reflect.Value) {
 	if n.Kind != yaml.MappingNode {
 		r.add(n, at, "expected a mapping (with keys %s), not %s", names(fields), describe(n))
@@ -244,13 +246,13 @@ func (r *reader) keys(n *yaml.Node, at string, fields []field, depth int, of fun
 	})
 }
 
-// takeApart moves what a branch has under "to" beside its other keys.
+// inlineTo moves the keys under a branch's "to" beside its other keys.
 func (r *reader) takeApart(b *policy.Branch, n *yaml.Node, at string) {
 	if b.To == nil {
 		return
 	}
 	given := map[string]*yaml.Node{}
-	new(reader).members(n, at, func(key, _ *yaml.Node) { given[key.Value] = key }) // its mistakes are noted already
+	new(reader).members(n, at, func(key, _ *yaml.Node) { given[key.Value] = key }) // its problems are already recorded
 	to := given["to"]
 	if to == nil {
 		return
@@ -311,7 +313,8 @@ func (r *reader) mapping(n *yaml.Node, at string, v reflect.Value, depth int) {
 	v.Set(m)
 }
 
-// members goes through the pairs of a mapping whose keys are text and stand there once.
+// forEachMember calls each for the pairs of a mapping, and records a problem instead for keys that are repeated or not
+// text.
 func (r *reader) members(n *yaml.Node, at string, each func(key, value *yaml.Node)) {
 	seen := make(map[string]int, len(n.Content)/2)
 	for i := 0; i+1 < len(n.Content) && r.json.err == nil; i += 2 {
@@ -347,8 +350,8 @@ func (r *reader) bytes(n *yaml.Node, at string, v reflect.Value) {
 	v.SetBytes(b)
 }
 
-// escape is a JSON pointer's reference token (RFC 6901 section 3). It cuts a very long key, which would otherwise be
-// copied for every value below it.
+// escapePointerToken returns a key as a JSON pointer's reference token (RFC 6901 section 3). It truncates a very long
+// key, which would otherwise be copied for every value below it.
 func escape(key string) string {
 	const longest = 256
 	if len(key) > longest {

@@ -19,8 +19,8 @@ var (
 	jsonNumber  = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?$`)
 )
 
-// text reads a scalar into a type that reads itself. A number may stand
-// without quotes for a type that is not made of text (a duration, a TTL).
+// decodeText decodes a scalar into an encoding.TextUnmarshaler. An unquoted number is allowed for a type that is not a
+// string, such as a duration or a TTL.
 func (r *reader) text(n *yaml.Node, at string, v reflect.Value) {
 	switch {
 	case n.Kind != yaml.ScalarNode:
@@ -46,7 +46,7 @@ func (r *reader) text(n *yaml.Node, at string, v reflect.Value) {
 
 func numeric(n *yaml.Node) bool { return n.Tag == "!!int" || n.Tag == "!!float" }
 
-// scalar reads a bool, a number or a string.
+// decodeScalar decodes a bool, a number or a string.
 func (r *reader) scalar(n *yaml.Node, at string, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:
@@ -83,8 +83,7 @@ func (r *reader) scalar(n *yaml.Node, at string, v reflect.Value) {
 	}
 }
 
-// whole reads a whole number in decimal. YAML has 0x10, 010, 1_000 and 0o17
-// as well, and its versions disagree on them, so they are refused.
+// decodeInteger decodes a decimal integer. It rejects 0x10, 010, 1_000 and 0o17, on which YAML versions disagree.
 func (r *reader) whole(n *yaml.Node, at string, bits int, set func(string, int) error) {
 	switch {
 	case !numeric(n):
@@ -111,7 +110,7 @@ func (r *reader) float(n *yaml.Node, at string, v reflect.Value) {
 	v.SetFloat(f)
 }
 
-// unquote is the advice for a value that is right but for its quotes.
+// unquoteAdvice returns the advice to remove the quotes, if n is quoted and would otherwise be right.
 func unquote(n *yaml.Node, right bool) string {
 	if right && n.Style&(yaml.DoubleQuotedStyle|yaml.SingleQuotedStyle) != 0 {
 		return "; remove the quotes"
@@ -119,7 +118,7 @@ func unquote(n *yaml.Node, right bool) string {
 	return ""
 }
 
-// describe says what a node is, for a message.
+// describeNode describes a node's type and value, for a message.
 func describe(n *yaml.Node) string {
 	switch {
 	case n.Kind == yaml.MappingNode:
@@ -136,7 +135,7 @@ func describe(n *yaml.Node) string {
 	return fmt.Sprintf("the text %q", clip(n.Value))
 }
 
-// clip keeps a value in a message short.
+// clip shortens a value for a message.
 func clip(s string) string {
 	const most = 60
 	if len(s) <= most {

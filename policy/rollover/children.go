@@ -12,7 +12,7 @@ import (
 // maxBroken is how many broken delegations are reported at once.
 const maxBroken = 10
 
-// OwnParent is a zone's parent if this cluster is its primary, and otherwise nil.
+// OwnParent returns a zone's parent if this cluster is the parent's primary, and otherwise nil.
 func OwnParent(s *policy.State, zone policy.Name) *policy.Zone {
 	if parent := servedParent(s, zone); parent != nil && !s.Fetched.Has(parent.Name.Key()) {
 		return parent
@@ -20,7 +20,7 @@ func OwnParent(s *policy.State, zone policy.Name) *policy.Zone {
 	return nil
 }
 
-// servedParent is a zone's parent if this cluster serves it, and otherwise nil.
+// servedParent returns a zone's parent if this cluster serves it, and otherwise nil.
 func servedParent(s *policy.State, zone policy.Name) *policy.Zone {
 	parent := s.ZoneFor(zone.Parent())
 	if parent == nil {
@@ -34,6 +34,7 @@ func servedParent(s *policy.State, zone policy.Name) *policy.Zone {
 	return parent
 }
 
+// rrsetAt returns the RRset of a name and type in z. It may be empty.
 func setAt(z *policy.Zone, name policy.Name, typ uint16) policy.RRset {
 	if o := z.Owner(name); o != nil && o.Find(typ) != nil {
 		return *o.Find(typ)
@@ -41,16 +42,17 @@ func setAt(z *policy.Zone, name policy.Name, typ uint16) policy.RRset {
 	return policy.RRset{Type: typ}
 }
 
+// delegated reports whether z has NS records at the name.
 func delegated(z *policy.Zone, name policy.Name) bool {
 	return len(setAt(z, name, policy.TypeNS).Data) > 0
 }
 
-// DSIn is a child's DS set in its parent zone. It may be empty.
+// DSIn returns a child's DS RRset in its parent zone. It may be empty.
 func DSIn(parent *policy.Zone, child policy.Name) policy.RRset {
 	return setAt(parent, child, policy.TypeDS)
 }
 
-// Family lists the cluster's zones at or below a name, in order.
+// Family returns the cluster's zones at or below a name, in order.
 func Family(s *policy.State, top policy.Name) (zones []*policy.Zone) {
 	apex := top.Key()
 	s.Zones.From(apex, func(key string, z *policy.Zone) bool {
@@ -63,7 +65,8 @@ func Family(s *policy.State, top policy.Name) (zones []*policy.Zone) {
 	return zones
 }
 
-// ChangedChildren lists, in order, the cluster's zones whose DS or NS records differ between two versions of a parent.
+// ChangedChildren returns, in order, the cluster's zones whose records of type typ (DS or NS) differ between two
+// versions of a parent.
 func ChangedChildren(s *policy.State, was, is *policy.Zone, typ uint16) (children []*policy.Zone) {
 	keys, related := is.Owners.Since(was.Owners)
 	if !related {
@@ -80,11 +83,12 @@ func ChangedChildren(s *policy.State, was, is *policy.Zone, typ uint16) (childre
 	})
 }
 
+// answersSigned reports whether a zone is served with signatures, Meridian's or its primary's.
 func answersSigned(s *policy.State, z *policy.Zone) bool {
 	return s.Signings.Has(z.Name.Key()) || s.Presigned(z)
 }
 
-// signedParent is servedParent if that is signed, or about to be.
+// signedParent is like servedParent, but returns nil unless the parent is signed or about to be.
 func signedParent(s *policy.State, zone policy.Name) *policy.Zone {
 	if parent := servedParent(s, zone); parent != nil && (answersSigned(s, parent) || s.SigningPolicies.Has(parent.Name.String())) {
 		return parent
@@ -109,7 +113,7 @@ func BrokenDelegations(s *policy.State, zones []*policy.Zone) (list []string) {
 	return list
 }
 
-// CheckChild refuses DS records in one of the cluster's zones that would break another.
+// CheckChild rejects a DS RRset, in one of the cluster's zones, that would break the hosted child zone.
 func CheckChild(s *policy.State, child *policy.Zone, set [][]byte) error {
 	if signing := s.Signings.Ref(child.Name.Key()); signing != nil {
 		return CheckDS(signing, set)
@@ -120,7 +124,7 @@ func CheckChild(s *policy.State, child *policy.Zone, set [][]byte) error {
 	return nil
 }
 
-// CheckDS refuses DS records that would break a signed zone.
+// CheckDS rejects a DS RRset that would break a signed zone.
 func CheckDS(s *policy.Signing, set [][]byte) error {
 	if len(set) == 0 || s.Leaving == stepHandOver || shared(s) {
 		return nil

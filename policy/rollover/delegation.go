@@ -2,8 +2,8 @@ package rollover
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// CheckDelegation refuses a change after which validators reject names that worked before, because a zone's signed
-// parent has no NS records for it. BrokenDelegations warns of the harmless cases.
+// CheckDelegation rejects a change after which validators would reject names that worked before, because a zone's
+// signed parent has no NS records for it. BrokenDelegations warns of the harmless cases.
 func CheckDelegation(before, after *policy.State, zone policy.Name) error {
 	parent := signedParent(after, zone)
 	if parent == nil || delegated(parent, zone) || !mayBeValidated(before, parent.Name) {
@@ -21,7 +21,7 @@ func CheckDelegation(before, after *policy.State, zone policy.Name) error {
 	return nil
 }
 
-// mayBeValidated says whether resolvers may have a DS record or a trust anchor for a zone.
+// mayBeValidated reports whether resolvers may have a DS record or a trust anchor for a zone.
 func mayBeValidated(state *policy.State, zone policy.Name) bool {
 	s := state.Signings.Ref(zone.Key())
 	switch {
@@ -34,7 +34,7 @@ func mayBeValidated(state *policy.State, zone policy.Name) bool {
 	return hasDS(s) || s.Imported || s.Trusted || Step(s) != stepSign
 }
 
-// alreadyBroken says whether a zone, or one above it, has a broken delegation.
+// alreadyBroken reports whether a zone, or one above it, has a broken delegation.
 func alreadyBroken(s *policy.State, z *policy.Zone) bool {
 	var chain []*policy.Zone
 	for ; z != nil; z = servedParent(s, z.Name) {
@@ -43,7 +43,7 @@ func alreadyBroken(s *policy.State, z *policy.Zone) bool {
 	return len(BrokenDelegations(s, chain)) > 0
 }
 
-// answersUnder says whether a zone's records or services answer at or below a name, also through a wildcard.
+// answersUnder reports whether a zone's records or services answer at or below a name, also through a wildcard.
 func answersUnder(s *policy.State, z *policy.Zone, top policy.Name) bool {
 	steered := map[policy.Name]bool{} // with empty non-terminals
 	for _, o := range s.Services.Refs {

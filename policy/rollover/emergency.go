@@ -11,7 +11,8 @@ import (
 // Damage lists the sealed private keys that cannot be decrypted. It stops matching a key once an import repairs that.
 type Damage [][]byte
 
-// FindDamage tries a zone's KSKs. It finds nothing if another key fails too: a new KSK would not help then.
+// FindDamage returns the zone's KSKs that open cannot unseal. It returns nil if another key fails too, because a new
+// KSK would not help then.
 func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte, error)) (d Damage) {
 	for _, k := range s.Keys {
 		switch _, err := open(k.SealName(), k.Sealed); {
@@ -25,11 +26,12 @@ func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte
 	return d
 }
 
+// includes reports whether k is one of the damaged keys.
 func (d Damage) hits(k policy.ZoneKey) bool {
 	return slices.ContainsFunc(d, func(sealed []byte) bool { return bytes.Equal(sealed, k.Sealed) })
 }
 
-// EmergencyKeys is NextKeys for a lost KSK. Unlike other rollovers, this one may interrupt another.
+// EmergencyKeys is like NextKeys for a lost KSK. Unlike other rollovers, this one may interrupt another.
 func EmergencyKeys(s *policy.Signing, r Request, d Damage) (Order, error) {
 	split := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyKSK })
 	if why := uninterruptible(s, d); why != "" && split {
@@ -43,7 +45,8 @@ func EmergencyKeys(s *policy.Signing, r Request, d Damage) (Order, error) {
 // InEmergency reports whether a lost KSK is being replaced.
 func InEmergency(s *policy.Signing) bool { return slices.Contains(s.Steps, stepReplaceKSK) }
 
-// uninterruptible says why an emergency cannot begin, and what to do. The result is a format for the zone's name.
+// whyUninterruptible returns why an emergency rollover cannot begin and what to do, or "" if it can. The result is a
+// format string that takes the zone's name.
 func uninterruptible(s *policy.Signing, d Damage) string {
 	const (
 		status = " (see meridian zone status %[1]s)"
@@ -66,8 +69,8 @@ func uninterruptible(s *policy.Signing, d Damage) string {
 	return ""
 }
 
-// Emergency replaces every KSK by the one that EmergencyKeys ordered (RFC 7583 section 3.3.2).
-// A ZSK rollover that it interrupts goes on afterwards.
+// Emergency begins replacing every KSK with the one that EmergencyKeys specified (RFC 7583 section 3.3.2). A ZSK
+// rollover that it interrupts continues afterwards.
 func Emergency(was *policy.Signing, r Request, d Damage, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
 	order, err := EmergencyKeys(was, r, d)
 	if err := cmp.Or(err, order.check(keys)); err != nil {

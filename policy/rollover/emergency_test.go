@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// emergency begins an emergency KSK rollover.
 func (w *world) emergency(d Damage) error {
 	r := Request{Emergency: true}
 	order, err := EmergencyKeys(w.signing, r, d)

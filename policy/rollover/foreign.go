@@ -18,21 +18,24 @@ const (
 // keySizes are the lengths of public keys, for the algorithms that fix them.
 var keySizes = map[policy.Algorithm]int{dnskey.ECDSAP256: 64, dnskey.Ed25519: 32}
 
+// isKept reports whether a foreign record has not been removed.
 func kept(r policy.ForeignRecord) bool { return r.DropAt == 0 }
 
-// shared says whether another provider signs the zone too.
+// isMultiSigner reports whether another provider signs the zone too.
 func shared(s *policy.Signing) bool { return slices.ContainsFunc(s.Foreign, kept) }
 
-// delegates says whether the parent should have a DS record for a foreign record.
+// needsDS reports whether the parent should have a DS record for a foreign record.
 func delegates(r policy.ForeignRecord) bool {
 	return kept(r) && (r.Type != policy.TypeDNSKEY || entryPoint(r.Data))
 }
 
+// foreignDSUnknown reports whether the zone has another signer whose DS record cannot be derived from the foreign
+// records.
 func foreignDSUnknown(s *policy.Signing) bool {
 	return shared(s) && !slices.ContainsFunc(s.Foreign, delegates)
 }
 
-// Identify is the key tag and algorithm of a foreign record.
+// Identify returns the key tag and algorithm of a foreign record.
 func Identify(r policy.ForeignRecord) (uint16, policy.Algorithm) {
 	if r.Type == policy.TypeCDS {
 		return binary.BigEndian.Uint16(r.Data), policy.Algorithm(r.Data[dsAlgorithmAt])
@@ -40,7 +43,7 @@ func Identify(r policy.ForeignRecord) (uint16, policy.Algorithm) {
 	return dnskey.Tag(r.Data), AlgorithmOf(r.Data)
 }
 
-// sameKey says whether two records of any type stand for one key.
+// sameKey reports whether two DNSKEY, CDNSKEY or CDS records refer to the same key.
 func sameKey(zone policy.Name, a, b policy.ForeignRecord) bool {
 	switch {
 	case (a.Type == policy.TypeCDS) == (b.Type == policy.TypeCDS):
@@ -51,7 +54,7 @@ func sameKey(zone policy.Name, a, b policy.ForeignRecord) bool {
 	return refersTo(zone, b.Data, a.Data)
 }
 
-// ofForeign matches the DS records of the selected foreign records.
+// matchesForeign returns a function that reports whether a DS record belongs to one of the selected foreign records.
 func ofForeign(s *policy.Signing, selected func(policy.ForeignRecord) bool) func(ds []byte) bool {
 	return func(ds []byte) bool {
 		return slices.ContainsFunc(s.Foreign, func(r policy.ForeignRecord) bool {
@@ -62,13 +65,14 @@ func ofForeign(s *policy.Signing, selected func(policy.ForeignRecord) bool) func
 
 func removed(r policy.ForeignRecord) bool { return !kept(r) }
 
+// isOwnKey reports whether a record refers to one of the zone's own keys.
 func own(s *policy.Signing, r policy.ForeignRecord) bool {
 	return slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool {
 		return sameKey(s.Zone, r, policy.ForeignRecord{Type: policy.TypeDNSKEY, Data: k.DNSKEY})
 	})
 }
 
-// zoneKeys are the DNSKEY records that a zone came with.
+// existingKeys returns the DNSKEY records in the zone's own data, as imported or transferred.
 func zoneKeys(z *policy.Zone) (list []policy.ForeignRecord) {
 	if set := z.Owner(z.Name).Find(policy.TypeDNSKEY); set != nil {
 		for _, data := range set.Data {
@@ -80,7 +84,7 @@ func zoneKeys(z *policy.Zone) (list []policy.ForeignRecord) {
 	return list
 }
 
-// checkRecords refuses malformed records, such as those that were cut short when they were copied.
+// checkRecords rejects malformed foreign records, such as those that were cut short when they were copied.
 func checkRecords(records []policy.ForeignRecord) error {
 	for _, r := range records {
 		size := len(r.Data) - headerSize
@@ -128,8 +132,9 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now Now) (*
 	return s, nil
 }
 
-// RemoveForeign withdraws another signer's keys from the CDS records. They stay in the DNSKEY set for cached, which is
-// how long that signer's answers may be kept, and until the parent has dropped their DS records.
+// RemoveForeign withdraws another signer's keys from the CDS records. They stay in the DNSKEY set until the parent has
+// dropped their DS records, and at least for cached, the nanoseconds for which resolvers may cache that signer's
+// answers.
 func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached int64, now Now) (*policy.Signing, error) {
 	if err := checkRecords(records); err != nil {
 		return nil, err
@@ -155,8 +160,8 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 	return s, nil
 }
 
-// Withdrawn lists the tags of all foreign keys that are on their way out after RemoveForeign. It is empty if that
-// would be refused, or change nothing. was may be nil.
+// Withdrawn returns the tags of all foreign keys that would be pending removal after RemoveForeign. It returns nil if
+// that call would fail or change nothing. was may be nil.
 func Withdrawn(was *policy.Signing, records []policy.ForeignRecord) (tags []uint16) {
 	if was == nil {
 		return nil
@@ -173,7 +178,7 @@ func Withdrawn(was *policy.Signing, records []policy.ForeignRecord) (tags []uint
 	return tags
 }
 
-// dropForeign forgets the removed records that nobody needs any longer.
+// dropForeign deletes the removed foreign records that no resolver needs any longer.
 func dropForeign(s *policy.Signing, now Now) {
 	if !known(s) || anyDS(s, ofForeign(s, removed)) || now.Clock < s.Parent.Settles {
 		return
@@ -208,6 +213,7 @@ func FollowPrimary(s *policy.Signing, was, is *policy.Zone, now Now) *policy.Sig
 	return s
 }
 
+// keysOnlyIn returns the DNSKEY records that z has and other lacks.
 func keysOnlyIn(z, other *policy.Zone) []policy.ForeignRecord {
 	return slices.DeleteFunc(zoneKeys(z), func(r policy.ForeignRecord) bool { return hasKey(zoneKeys(other), r.Data) })
 }
@@ -216,7 +222,7 @@ func hasKey(records []policy.ForeignRecord, key []byte) bool {
 	return slices.ContainsFunc(records, func(r policy.ForeignRecord) bool { return bytes.Equal(r.Data, key) })
 }
 
-// ToShare is the keys that other signers must publish before the current step can end.
+// ToShare returns the keys that other signers must publish before the current step can end.
 func ToShare(s *policy.Signing) (keys [][]byte) {
 	replacesZSK := Step(s) == stepPublish && slices.Contains(s.Steps, stepSwitchSignatures)
 	if !(s.Standby && s.Leaving == "" || replacesZSK && shared(s)) {
@@ -230,7 +236,7 @@ func ToShare(s *policy.Signing) (keys [][]byte) {
 	return keys
 }
 
-// SharedBy says whether a zone, as its primary sends it, has the keys of ToShare or is not signed.
+// SharedBy reports whether a zone, as its primary sends it, has the keys of ToShare or is not signed.
 func SharedBy(s *policy.Signing, z *policy.Zone) bool {
 	theirs := zoneKeys(z)
 	return len(theirs) == 0 || !slices.ContainsFunc(ToShare(s), func(key []byte) bool { return !hasKey(theirs, key) })

@@ -13,25 +13,26 @@ import (
 // MaxKeys is how many keys can be imported for a zone.
 const MaxKeys = 8
 
-// anchors says whether a key is one that DS records refer to.
+// isAnchor reports whether DS records refer to a key, that is, whether it is a KSK or a combined key.
 func anchors(k policy.ZoneKey) bool { return k.Role != policy.KeyZSK }
 
-// current says whether the parent should end up with a key's DS record.
+// isCurrentAnchor reports whether the parent should end up with a key's DS record.
 func current(k policy.ZoneKey) bool { return anchors(k) && !k.Retiring }
 
 func retiring(k policy.ZoneKey) bool { return k.Retiring }
 
 func offered(k policy.ZoneKey) bool { return k.Offered }
 
-// AlgorithmOf is the algorithm of a DNSKEY record.
+// AlgorithmOf returns the algorithm in DNSKEY RDATA.
 func AlgorithmOf(key []byte) policy.Algorithm { return policy.Algorithm(key[keyAlgorithmAt]) }
 
-// entryPoint says whether a DNSKEY record has the SEP flag.
+// hasSEPFlag reports whether DNSKEY RDATA has the secure entry point flag.
 func entryPoint(key []byte) bool { return key[1]&1 == 1 }
 
-// Algorithm is the algorithm of a zone's newest key.
+// Algorithm returns the algorithm of a zone's newest key.
 func Algorithm(s *policy.Signing) policy.Algorithm { return AlgorithmOf(s.Keys[len(s.Keys)-1].DNSKEY) }
 
+// algorithms returns the sorted, distinct algorithms of the keys.
 func algorithms(keys []policy.ZoneKey) (list []policy.Algorithm) {
 	for _, k := range keys {
 		list = append(list, AlgorithmOf(k.DNSKEY))
@@ -40,7 +41,7 @@ func algorithms(keys []policy.ZoneKey) (list []policy.Algorithm) {
 	return slices.Compact(list)
 }
 
-// scheme says whether a zone's newest keys are combined or split.
+// keyScheme returns policy.KeysCombined or policy.KeysSplit, according to the zone's newest key.
 func scheme(s *policy.Signing) string {
 	if s.Keys[len(s.Keys)-1].Role == policy.KeyCombined {
 		return policy.KeysCombined
@@ -48,6 +49,7 @@ func scheme(s *policy.Signing) string {
 	return policy.KeysSplit
 }
 
+// rolesOf returns the roles of the keys that a key scheme needs.
 func rolesOf(scheme string) []policy.KeyRole {
 	if scheme == policy.KeysSplit {
 		return []policy.KeyRole{policy.KeyKSK, policy.KeyZSK}
@@ -55,16 +57,16 @@ func rolesOf(scheme string) []policy.KeyRole {
 	return []policy.KeyRole{policy.KeyCombined}
 }
 
-// Order says which keys to make.
+// Order specifies the keys to generate: one of the algorithm for each role.
 type Order struct {
 	Algorithm policy.Algorithm
 	Roles     []policy.KeyRole
 	taken     []uint16 // key tags that the zone has already
 }
 
-// KeyMaker has the randomness and the cluster key that this package lacks.
+// KeyMaker supplies the randomness and the cluster key that this package lacks.
 type KeyMaker interface {
-	// GenerateKey makes a DNSSEC key pair.
+	// GenerateKey generates a DNSSEC key pair.
 	GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error)
 	Seal(name string, value []byte) ([]byte, error)
 }
@@ -93,7 +95,7 @@ func (o Order) Make(maker KeyMaker) (keys []policy.ZoneKey, _ error) {
 	return keys, nil
 }
 
-// Seal turns a key pair into a key without a role.
+// Seal returns a zone key, without a role, that holds the pair with its private half sealed.
 func Seal(pair dnskey.Pair, maker KeyMaker) (key policy.ZoneKey, err error) {
 	sum := sha256.Sum256(pair.DNSKEY)
 	key = policy.ZoneKey{ID: hex.EncodeToString(sum[:8]), DNSKEY: pair.DNSKEY}
@@ -101,7 +103,7 @@ func Seal(pair dnskey.Pair, maker KeyMaker) (key policy.ZoneKey, err error) {
 	return key, err
 }
 
-// check refuses keys that were made for another order, because the zone changed meanwhile.
+// check rejects keys that do not match the specification, because the zone changed while they were generated.
 func (o Order) check(keys []policy.ZoneKey) error {
 	ordered := func(k policy.ZoneKey, role policy.KeyRole) bool {
 		return k.Role == role && len(k.DNSKEY) > headerSize && AlgorithmOf(k.DNSKEY) == o.Algorithm
@@ -112,7 +114,7 @@ func (o Order) check(keys []policy.ZoneKey) error {
 	return nil
 }
 
-// FirstKeys is the order for an unsigned zone. A zone that came with DNSKEY records keeps their algorithm.
+// FirstKeys specifies the keys for an unsigned zone. A zone that came with DNSKEY records keeps their algorithm.
 func FirstKeys(z *policy.Zone, p policy.SigningPolicy) (Order, error) {
 	o := Order{Algorithm: p.Algorithm, Roles: rolesOf(p.Keys)}
 	for _, r := range zoneKeys(z) {
@@ -147,11 +149,12 @@ func assignRoles(keys []policy.ZoneKey) error {
 	return nil
 }
 
-// find is the position of one of a zone's own keys, or -1.
+// keyIndex returns the index of the key with the given DNSKEY RDATA, or -1.
 func find(keys []policy.ZoneKey, record []byte) int {
 	return slices.IndexFunc(keys, func(k policy.ZoneKey) bool { return slices.Equal(k.DNSKEY, record) })
 }
 
+// addKeys adds the keys that the zone does not have yet. They are not yet published or signing.
 func addKeys(s *policy.Signing, keys []policy.ZoneKey, now Now) {
 	for _, k := range keys {
 		if find(s.Keys, k.DNSKEY) < 0 {

@@ -12,13 +12,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// keySet has one bit for each key that a world has made.
+// keySet has one bit for each key that a simulation has generated.
 type keySet uint64
 
 // keyAnswer is a DNSKEY set and the keys that sign it.
 type keyAnswer struct{ published, signers keySet }
 
-// cache holds every answer that some resolver may have, and when it expires.
+// cache holds every answer that some resolver may have cached, with its expiry.
 type cache[T comparable] map[T]int64
 
 func (c cache[T]) add(answer T, now int64, ttl uint32) {
@@ -26,7 +26,7 @@ func (c cache[T]) add(answer T, now int64, ttl uint32) {
 	maps.DeleteFunc(c, func(_ T, until int64) bool { return until < now })
 }
 
-// world is a zone with a lagging nameserver, two lagging parent servers, and all possible resolvers.
+// simulation models a zone with a lagging nameserver, two lagging parent servers, and all possible resolvers.
 type world struct {
 	*testing.T
 	random *rand.Rand
@@ -61,6 +61,7 @@ func (w *world) GenerateKey(algorithm uint8, flags uint16) (_, record []byte, _ 
 
 func (w *world) Seal(_ string, value []byte) ([]byte, error) { return value, nil }
 
+// mustSet stores the next Signing, or fails the test on an error.
 func (w *world) must(s *policy.Signing, err error) {
 	w.Helper()
 	if err != nil {
@@ -91,6 +92,7 @@ func (w *world) roll(r Request) error {
 	return err
 }
 
+// keysWhere returns the generated keys that match.
 func (w *world) where(is func(record []byte) bool) (set keySet) {
 	for i, record := range w.made {
 		if is(record) {
@@ -100,7 +102,7 @@ func (w *world) where(is func(record []byte) bool) (set keySet) {
 	return set
 }
 
-// answer lets resolvers cache what a nameserver serves.
+// answer lets resolvers cache the answers of a nameserver that has s.
 func (w *world) answer(s *policy.Signing) {
 	if s == nil {
 		s = &policy.Signing{KeyTTL: w.zoneTTL}
@@ -113,7 +115,7 @@ func (w *world) answer(s *policy.Signing) {
 	w.signatures.add(those(func(k policy.ZoneKey) bool { return k.SignsZone }), w.now.Clock, w.zoneTTL)
 }
 
-// tick is one second, in which servers may catch up and the leader may look.
+// tick simulates one second, in which servers may catch up and the leader checks the zone.
 func (w *world) tick() {
 	w.now.Clock += int64(time.Second)
 	if w.oneIn(4) {
@@ -125,7 +127,7 @@ func (w *world) tick() {
 		p := &w.parents[i]
 		if status := Describe(w.signing); w.oneIn(2+10*i) && (len(status.DS) > 0 || status.State == Leaving) {
 			p.DS = status.DS
-			w.look(0) // a DS record that comes and goes between two looks cannot be known
+			w.look(0) // a DS record that comes and goes between two checks cannot be known
 		}
 		w.ds.add(w.where(func(record []byte) bool {
 			return slices.ContainsFunc(p.DS, func(ds []byte) bool { return refersTo(w.zone.Name, ds, record) })
@@ -135,7 +137,7 @@ func (w *world) tick() {
 	w.validate()
 }
 
-// look is a look of the leader, in which some of the parent's servers fail to answer.
+// leaderCheck simulates one check by the leader, in which some of the parent's servers fail to answer.
 func (w *world) look(failures int) {
 	s := w.signing
 	if s == nil {
@@ -155,6 +157,7 @@ func (w *world) look(failures int) {
 	}
 }
 
+// noteCachedTTL records that resolvers may cache the zone's answers for ttl from now.
 func (w *world) linger(ttl uint32) { w.lingering = max(w.lingering, w.now.Clock+seconds(ttl)) }
 
 // validate tries every mix of cached answers, as strictly as RFC 4035 section 2.2 allows.
@@ -176,7 +179,7 @@ func (w *world) validate() {
 	}
 }
 
-// meddle does something that an operator might, at any moment.
+// randomOperation does something that an operator might do at any moment.
 func (w *world) meddle() {
 	p := policy.SigningPolicy{KeyTTL: policy.Seconds(w.ttl()), Margin: 1, Keys: pick(w, "", "", policy.KeysSplit, policy.KeysSplit, policy.KeysCombined)}
 	switch s := w.signing; {
@@ -194,12 +197,12 @@ func (w *world) meddle() {
 	case w.oneIn(4):
 		w.parents[w.random.IntN(2)].TTL = w.ttl()
 		w.look(0)
-	default: // many of these are refused
+	default: // many of these are rejected
 		_ = w.roll(pick(w, Request{}, Request{Role: policy.KeyKSK}, Request{Role: policy.KeyZSK}, Request{Emergency: true}, Request{Algorithm: pick[policy.Algorithm](w, 8, 13, 15)}))
 	}
 }
 
-// until runs the world undisturbed until it is in one of the states.
+// runUntil runs the simulation without operations until the zone is in one of the states.
 func (w *world) until(states ...string) {
 	w.Helper()
 	for i := 0; !slices.Contains(states, StateOf(w.signing)); i++ {

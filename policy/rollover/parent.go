@@ -21,9 +21,10 @@ const (
 	headerSize     = 4
 )
 
+// digests maps DS digest types to their hash functions.
 var digests = map[byte]func() hash.Hash{1: sha1.New, 2: sha256.New, 4: sha512.New384}
 
-// refersTo says whether a DS record is that of a key.
+// refersTo reports whether a DS record is the digest of a key.
 func refersTo(zone policy.Name, ds, key []byte) bool {
 	if len(ds) <= headerSize || digests[ds[dsDigestTypeAt]] == nil {
 		return false
@@ -36,7 +37,7 @@ func refersTo(zone policy.Name, ds, key []byte) bool {
 	return bytes.Equal(ds[headerSize:], h.Sum(nil))
 }
 
-// heard merges fresh answers into the view of the parent. A server that fails keeps its last good answer.
+// mergeParentView merges fresh answers into the view of the parent. A server that fails keeps its last good answer.
 func heard(s *policy.Signing, fresh policy.ParentView, clock int64) policy.ParentView {
 	old := s.Parent
 	view := policy.ParentView{Zone: fresh.Zone, Problem: fresh.Problem, Since: old.Since, Settles: old.Settles}
@@ -62,7 +63,7 @@ func heard(s *policy.Signing, fresh policy.ParentView, clock int64) policy.Paren
 	return view
 }
 
-// distinct lists the different answers that a resolver can get from the parent.
+// distinctAnswers returns the different answers that a resolver can get from the parent.
 func distinct(view policy.ParentView) (list []string) {
 	for _, a := range view.Servers {
 		list = append(list, fmt.Sprintf("%x %d", a.DS, a.TTL))
@@ -71,7 +72,7 @@ func distinct(view policy.ParentView) (list []string) {
 	return slices.Compact(list)
 }
 
-// parentSettles is when no resolver depends on the parent's earlier DS records.
+// parentCacheExpiry returns the time from which no resolver depends on the parent's earlier DS records.
 func parentSettles(s *policy.Signing) int64 {
 	if s.Leaving == stepRemoveDS && s.Parent.Settles != 0 { // resolvers trust a validated DNSKEY set for its own TTL
 		return KeysExpire(s, s.Parent.Settles)
@@ -79,35 +80,37 @@ func parentSettles(s *policy.Signing) int64 {
 	return s.Parent.Settles
 }
 
-// known says whether every server of the parent answered the last check.
+// parentKnown reports whether every server of the parent answered the last check.
 func known(s *policy.Signing) bool {
 	failed := func(a policy.ParentAnswer) bool { return a.Error != "" }
 	return s.Parent.Since != 0 && s.Parent.Problem == "" && !slices.ContainsFunc(s.Parent.Servers, failed)
 }
 
-// anyDS says whether any server of the parent has a matching DS record.
+// anyDS reports whether any server of the parent has a matching DS record.
 func anyDS(s *policy.Signing, match func(ds []byte) bool) bool {
 	return slices.ContainsFunc(s.Parent.Servers, func(a policy.ParentAnswer) bool { return slices.ContainsFunc(a.DS, match) })
 }
 
-// ofKeys matches the DS records of the selected keys.
+// matchesKeys returns a function that reports whether a DS record belongs to one of the selected keys.
 func ofKeys(s *policy.Signing, selected func(policy.ZoneKey) bool) func(ds []byte) bool {
 	return func(ds []byte) bool {
 		return slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return selected(k) && refersTo(s.Zone, ds, k.DNSKEY) })
 	}
 }
 
+// anyParentHas reports whether any server of the parent has a DS record for one of the selected keys.
 func anyHas(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
 	return anyDS(s, ofKeys(s, selected))
 }
 
-// allHave says whether each server of the parent has a DS record for one of the selected keys.
+// allParentsHave reports whether each server of the parent has a DS record for one of the selected keys.
 func allHave(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
 	lacks := func(a policy.ParentAnswer) bool { return !slices.ContainsFunc(usable(a.DS), ofKeys(s, selected)) }
 	return len(s.Parent.Servers) > 0 && !slices.ContainsFunc(s.Parent.Servers, lacks)
 }
 
-// usable leaves out SHA-1 digests if there are stronger ones, as validators do (RFC 4509 section 3).
+// usableDS returns the DS records without SHA-1 digests if there are stronger ones, as validators do (RFC 4509 section
+// 3).
 func usable(set [][]byte) [][]byte {
 	weak := func(ds []byte) bool { return len(ds) < headerSize || ds[dsDigestTypeAt] == 1 }
 	if strong := slices.DeleteFunc(slices.Clone(set), weak); len(strong) > 0 {
@@ -116,17 +119,22 @@ func usable(set [][]byte) [][]byte {
 	return set
 }
 
+// hasDS reports whether any server of the parent has any DS record for the zone.
 func hasDS(s *policy.Signing) bool { return anyDS(s, func([]byte) bool { return true }) }
 
+// parentless reports whether the policy declares that the zone has no parent, and no DS record contradicts that.
 func parentless(s *policy.Signing) bool { return s.Policy.ParentOrDefault().None && !hasDS(s) }
 
+// dsGone reports whether every server of the parent is known to have no DS record.
 func dsGone(s *policy.Signing) bool { return known(s) && !hasDS(s) }
 
+// dsAdded reports whether the parent is known to have the DS record of a current key, or the zone needs none.
 func dsAdded(s *policy.Signing) bool {
 	return known(s) && (allHave(s, current) || parentless(s) || s.Standby && !hasDS(s))
 }
 
-// dsSwitched also waits for unknown DS records of a retiring algorithm: strict validators want signatures for those.
+// dsSwitched reports whether the parent has the new DS record and no old one. It also waits for unknown DS records of a
+// retiring algorithm, because strict validators want signatures for those.
 func dsSwitched(s *policy.Signing) bool {
 	obsolete := func(ds []byte) bool {
 		algorithm := policy.Algorithm(ds[dsAlgorithmAt])
@@ -135,12 +143,12 @@ func dsSwitched(s *policy.Signing) bool {
 	return dsAdded(s) && !anyHas(s, retiring) && !anyDS(s, obsolete)
 }
 
-// exposed says whether a DS record for the zone's own keys may have reached the parent at any time.
+// mayHaveDS reports whether a DS record for the zone's own keys may have reached the parent at any time.
 func exposed(s *policy.Signing) bool {
 	return s.Imported || s.Trusted || slices.ContainsFunc(s.Keys, offered)
 }
 
-// wanted is the DS records that the parent should have, and the keys of those whose key is known.
+// wantedDS returns the DS records that the parent should have, and the DNSKEY RDATA of those whose key is known.
 func wanted(s *policy.Signing) (ds, keys [][]byte) {
 	for _, k := range s.Keys {
 		if k.Offered {
@@ -167,7 +175,8 @@ func wanted(s *policy.Signing) (ds, keys [][]byte) {
 	return sorted(ds), sorted(keys)
 }
 
-// signals is the CDS and CDNSKEY records. A parent replaces its DS records by them, so they are complete or absent.
+// cdsRecords returns the CDS and CDNSKEY records to serve. A parent replaces its DS records with them, so they are
+// complete or absent.
 func signals(s *policy.Signing) (cds, cdnskey [][]byte) {
 	switch {
 	case s.Leaving == stepRemoveDS && !shared(s) && exposed(s): // RFC 8078 section 4
@@ -181,6 +190,7 @@ func signals(s *policy.Signing) (cds, cdnskey [][]byte) {
 	return cds, cdnskey
 }
 
+// sortedUnique sorts records in place and removes duplicates.
 func sorted(records [][]byte) [][]byte {
 	slices.SortFunc(records, bytes.Compare)
 	return slices.CompactFunc(records, bytes.Equal)

@@ -8,14 +8,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 )
 
-// Request asks for a rollover.
+// Request holds the options of a key rollover.
 type Request struct {
 	Role      policy.KeyRole   `json:"role,omitempty"`      // KeyKSK or KeyZSK; default all keys
 	Algorithm policy.Algorithm `json:"algorithm,omitempty"` // default the policy's
 	Emergency bool             `json:"emergency,omitempty"` // the KSK is lost, so it signs no new DNSKEY set
 }
 
-// NextKeys is the order for a rollover, or the reason why it cannot begin.
+// NextKeys specifies the keys for a rollover, or returns why it cannot begin.
 func NextKeys(s *policy.Signing, r Request) (Order, error) {
 	target := cmp.Or(s.Policy.Keys, scheme(s))
 	o := Order{Algorithm: cmp.Or(r.Algorithm, s.Policy.Algorithm, Algorithm(s)), Roles: rolesOf(target)}
@@ -49,7 +49,7 @@ func NextKeys(s *policy.Signing, r Request) (Order, error) {
 	return o, nil
 }
 
-// Roll begins a rollover to the keys that NextKeys ordered.
+// Roll begins a rollover to the keys that NextKeys specified.
 func Roll(was *policy.Signing, r Request, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
 	order, err := NextKeys(was, r)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
@@ -80,12 +80,12 @@ func Roll(was *policy.Signing, r Request, keys []policy.ZoneKey, now Now) (*poli
 	return s, nil
 }
 
-// Outdated says whether the policy asks for another algorithm or key scheme than the zone has.
+// Outdated reports whether the policy asks for another algorithm or key scheme than the zone has.
 func Outdated(s *policy.Signing) bool {
 	return cmp.Or(s.Policy.Algorithm, Algorithm(s)) != Algorithm(s) || cmp.Or(s.Policy.Keys, scheme(s)) != scheme(s)
 }
 
-// RollsAt is when a key's lifetime ends, or 0 if it has none.
+// RollsAt returns when a key's lifetime ends, or 0 if it has none.
 func RollsAt(s *policy.Signing, k policy.ZoneKey) int64 {
 	lifetime := s.Policy.ZSKLifetime
 	if anchors(k) {
@@ -97,7 +97,8 @@ func RollsAt(s *policy.Signing, k policy.ZoneKey) int64 {
 	return k.Created + int64(lifetime)
 }
 
-// Due is the next rollover that the policy asks for, and its time. That is 0 if there is none, or if it cannot begin.
+// Due returns the next rollover that the policy asks for, and its time. The time is 0 if there is none, or if it cannot
+// begin.
 func Due(s *policy.Signing) (r Request, at int64) {
 	if Step(s) != "" {
 		return r, 0

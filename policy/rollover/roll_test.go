@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 )
 
+// secureSimulation returns a simulation whose zone is secure under the policy.
 func secure(t *testing.T, p policy.SigningPolicy) *world {
 	w := newWorld(t, 1)
 	w.sign(p)
@@ -16,6 +17,7 @@ func secure(t *testing.T, p policy.SigningPolicy) *world {
 	return w
 }
 
+// checkRollRejected fails the test unless the rollover is rejected with an error that contains want.
 func (w *world) refuses(r Request, want string) {
 	w.Helper()
 	if err := w.roll(r); err == nil || !strings.Contains(err.Error(), want) {

@@ -14,7 +14,7 @@ const (
 	maxIntervalSecure  = time.Hour
 )
 
-// NextLook is when the leader should look at a zone again, if it looked at clock.
+// NextLook returns when the leader should check a zone again, if it last did so at clock.
 func NextLook(s *policy.Signing, clock int64) int64 {
 	limit := maxIntervalWaiting
 	if StateOf(s) == Secure && !slices.ContainsFunc(s.Foreign, removed) {

@@ -11,7 +11,8 @@ import (
 
 const maxDefaultKeyTTL = 3600
 
-// Start signs a zone with the keys that FirstKeys ordered. secondary says that the zone comes from another primary.
+// Start begins signing a zone with the keys that FirstKeys specified. secondary is set if the zone comes from another
+// primary.
 func Start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
 	order, err := FirstKeys(z, p)
 	if err := cmp.Or(err, order.check(keys)); err != nil {
@@ -40,6 +41,7 @@ func Import(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []polic
 	return s, nil
 }
 
+// newSigning returns a zone's first Signing. A secondary zone that arrives signed starts on standby.
 func start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
 	s := &policy.Signing{Zone: z.Name, Steps: []policy.SigningStep{stepSign}}
 	addKeys(s, keys, now)
@@ -55,8 +57,8 @@ func start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy
 	return AddForeign(s, existing, now)
 }
 
-// Supersedes says whether imported keys can take the place of a zone's own, because the parent trusts only them.
-// That happens when a zone that is moving in was first signed with new keys by mistake.
+// Supersedes reports whether imported keys can replace a zone's own, because the parent trusts only them. That happens
+// when a zone that is moving in was first signed with new keys by mistake.
 func Supersedes(s *policy.Signing, keys []policy.ZoneKey) bool {
 	with := clone(s)
 	with.Keys = slices.DeleteFunc(slices.Clone(keys), func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= headerSize })
@@ -80,7 +82,7 @@ func Repair(was *policy.Signing, keys []policy.ZoneKey, now Now) (*policy.Signin
 	return s, nil
 }
 
-// Configure puts a policy in force. A different algorithm or key scheme makes a rollover Due.
+// Configure applies a signing policy. A different algorithm or key scheme makes a rollover [Due].
 func Configure(was *policy.Signing, z *policy.Zone, p policy.SigningPolicy, now Now) *policy.Signing {
 	s := clone(was)
 	s.Policy, s.Denial, s.Validity = p, cmp.Or(p.Denial, policy.DenialNSEC), cmp.Or(p.Validity, policy.DefaultValidity)
@@ -93,7 +95,8 @@ func Configure(was *policy.Signing, z *policy.Zone, p policy.SigningPolicy, now 
 	return s
 }
 
-// Leave begins to end signing. If the zone has moved to another provider its DS records stay, and so do its signatures.
+// Leave begins unsigning a zone. If the zone has moved to another provider, its DS records stay, and so do its
+// signatures.
 func Leave(was *policy.Signing, moved bool, now Now) *policy.Signing {
 	if moved && !was.Standby {
 		return setLeaving(was, stepHandOver, now)
@@ -101,12 +104,13 @@ func Leave(was *policy.Signing, moved bool, now Now) *policy.Signing {
 	return setLeaving(was, stepRemoveDS, now)
 }
 
-// HandingOver says whether a zone is leaving because it was said to have moved.
+// HandingOver reports whether a zone is being unsigned because it has moved to another provider.
 func HandingOver(s *policy.Signing) bool { return s.Leaving == stepHandOver }
 
 // Stay cancels Leave, and resumes the step that it interrupted.
 func Stay(was *policy.Signing, now Now) *policy.Signing { return setLeaving(was, "", now) }
 
+// setLeaving returns a copy of was with the given unsigning step, or with none if step is empty.
 func setLeaving(was *policy.Signing, step policy.SigningStep, now Now) *policy.Signing {
 	s := clone(was)
 	if s.Leaving != step {
@@ -116,7 +120,7 @@ func setLeaving(was *policy.Signing, step policy.SigningStep, now Now) *policy.S
 	return s
 }
 
-// Restored adapts a Signing from a backup to a cluster that never had it: the current step waits again.
+// Restored adapts a Signing from a backup to a cluster that never had it. The current step starts its wait again.
 func Restored(was *policy.Signing, now Now) *policy.Signing {
 	s := clone(was)
 	s.Parent.Since, s.Imported = 0, true
@@ -124,7 +128,7 @@ func Restored(was *policy.Signing, now Now) *policy.Signing {
 	return s
 }
 
-// CheckDelete refuses to destroy keys that resolvers may still need.
+// CheckDelete rejects deleting a signed zone whose keys resolvers may still need.
 func CheckDelete(s *policy.Signing, clock int64) error {
 	var why string
 	switch {
@@ -148,7 +152,7 @@ func CheckDelete(s *policy.Signing, clock int64) error {
 	return policy.Errorf(policy.Unsafe, "cannot delete signed zone %[1]s: %[2]s; "+advice, s.Zone, why)
 }
 
-// CheckPolicy refuses a policy that would hide the parent's DS records from the safety checks.
+// CheckPolicy rejects a policy that would hide the parent's DS records from the safety checks.
 func CheckPolicy(s *policy.Signing, p policy.SigningPolicy) error {
 	if p.ParentOrDefault().None && hasDS(s) {
 		return policy.Errorf(policy.Unsafe, "zone %s cannot be declared to have no parent: its parent has DS records for it", s.Zone)
@@ -156,7 +160,7 @@ func CheckPolicy(s *policy.Signing, p policy.SigningPolicy) error {
 	return nil
 }
 
-// CheckUnsign refuses to stop signing a zone that has services, and would then be served with its primary's signatures.
+// CheckUnsign rejects unsigning a zone that has services and would then be served with its primary's signatures.
 func CheckUnsign(state *policy.State, z *policy.Zone) error {
 	if !state.Fetched.Has(z.Name.Key()) || !z.Signed() {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The states of a zone.
+// The DNSSEC states of a zone.
 const (
 	Unsigned     = "unsigned"
 	Signing      = "signing"
@@ -25,14 +25,14 @@ type Status struct {
 	Step    policy.SigningStep
 	Waiting string   // completes "waiting for"
 	Until   int64    // when that ends; 0 if it depends on others
-	Action  string   // what the operator must do
-	DS      [][]byte // what the parent should have; none while that would be unsafe
+	Action  string   // the operator's next task, if any
+	DS      [][]byte // the records that the parent should have; none while that would be unsafe
 
 	DSWithoutKey bool // a server of the parent has DS records, and none leads to a key: the zone is bogus
-	KeyWithoutDS bool // a DS record is given out, and some server of the parent lacks it
+	KeyWithoutDS bool // a DS record is offered, and some server of the parent lacks it
 }
 
-// WaitText is Waiting with its end, if that is known.
+// WaitText returns Waiting, followed by its end time if that is known.
 func (s Status) WaitText() string {
 	if s.Until == 0 {
 		return s.Waiting
@@ -42,7 +42,7 @@ func (s Status) WaitText() string {
 
 func timeText(clock int64) string { return time.Unix(0, clock).UTC().Format("2006-01-02 15:04:05Z") }
 
-// StateOf is the state of a zone. Its Signing may be nil.
+// StateOf returns the DNSSEC state of a zone. Its Signing may be nil.
 func StateOf(s *policy.Signing) string {
 	switch {
 	case s == nil:
@@ -61,7 +61,7 @@ func StateOf(s *policy.Signing) string {
 	return WaitingForDS
 }
 
-// Describe says where a zone stands. Its Signing may be nil.
+// Describe returns the Status of a zone. Its Signing may be nil.
 func Describe(s *policy.Signing) Status {
 	if s == nil {
 		return Status{State: Unsigned}
@@ -75,6 +75,7 @@ func Describe(s *policy.Signing) Status {
 	return status
 }
 
+// isBogus reports whether a server of the parent has DS records of which none matches a key in use.
 func bogus(s *policy.Signing) bool {
 	if s.Leaving == stepHandOver || foreignDSUnknown(s) {
 		return false
@@ -85,6 +86,7 @@ func bogus(s *policy.Signing) bool {
 	})
 }
 
+// waitingFor returns Status.Waiting and Status.Until.
 func waiting(s *policy.Signing) (what string, until int64) {
 	step := steps[Step(s)]
 	needsParent := step.parent != nil && !step.parent(s) || Step(s) == "" && !allHave(s, current) && !parentless(s)
@@ -111,6 +113,7 @@ func waiting(s *policy.Signing) (what string, until int64) {
 	return "", 0
 }
 
+// operatorAction returns Status.Action: the operator's next task, or "".
 func action(s *policy.Signing, status Status) string {
 	var text string
 	switch step := status.Step; {
@@ -141,12 +144,12 @@ func action(s *policy.Signing, status Status) string {
 	return fmt.Sprintf(text, s.Zone)
 }
 
-// AtParent says whether every server of the parent has a key's DS record.
+// AtParent reports whether every server of the parent has a key's DS record.
 func AtParent(s *policy.Signing, key policy.ZoneKey) bool {
 	return allHave(s, func(k policy.ZoneKey) bool { return k.ID == key.ID })
 }
 
-// Warnings lists what is wrong with the signing of a zone, beyond Status.Action.
+// Warnings returns the problems with a zone's signing, beyond Status.Action.
 func Warnings(state *policy.State, z *policy.Zone) (list []string) {
 	list = BrokenDelegations(state, Family(state, z.Name))
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The steps. Their names are stored.
+// The steps. Their names are stored in the state.
 const (
 	stepSign             policy.SigningStep = "sign"
 	stepShare            policy.SigningStep = "share-keys"
@@ -25,12 +25,12 @@ const (
 	stepHandOver         policy.SigningStep = "hand-over"
 )
 
-// step is what a step does, and what it waits for.
+// stepSpec defines a step's effect on the keys, and the conditions that it waits for.
 type step struct {
 	change func(*policy.ZoneKey)      // applied to each key when the step begins
 	zone   bool                       // wait for the zone's largest TTL, not just that of its keys
 	parent func(*policy.Signing) bool // whether the parent has done its part; nil if it has none
-	shown  string                     // what servers must answer with
+	shown  string                     // describes, for the status, what servers must answer with
 }
 
 var steps = map[policy.SigningStep]step{
@@ -73,16 +73,16 @@ type Now struct {
 	Clock int64
 }
 
-// Findings is what the leader has found out about a zone.
+// Findings holds the leader's observations of a zone.
 type Findings struct {
-	Changed    uint64             `json:"changed,omitempty"`    // Signing.Changed when it looked
+	Changed    uint64             `json:"changed,omitempty"`    // Signing.Changed at the time of the check
 	Served     bool               `json:"served,omitempty"`     // every server answers with that change
 	Behind     []string           `json:"behind,omitempty"`     // otherwise, those that do not
 	LargestTTL uint32             `json:"largestTTL,omitempty"` // in the zone, if Served
 	Parent     *policy.ParentView `json:"parent,omitempty"`     // nil unless the parent was just asked
 }
 
-// Step is the current step, or "" for a zone at rest.
+// Step returns the current step, or "" for a zone at rest.
 func Step(s *policy.Signing) policy.SigningStep {
 	if s.Leaving == "" && len(s.Steps) > 0 {
 		return s.Steps[0]
@@ -90,7 +90,7 @@ func Step(s *policy.Signing) policy.SigningStep {
 	return s.Leaving
 }
 
-// Advance takes in findings, and moves to the next step if that is safe. It returns nil when signing has ended.
+// Advance records findings, and moves to the next step if that is safe. It returns nil when signing has ended.
 // lingering is the zone's entry in State.Lingering.
 func Advance(was *policy.Signing, f Findings, lingering int64, now Now) *policy.Signing {
 	if f.Changed != was.Changed {
@@ -127,10 +127,11 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now Now) *policy.
 	return s
 }
 
-// Spreading says whether the current step waits for servers to answer with it.
+// Spreading reports whether the current step is still waiting for all servers to answer with its records.
 func Spreading(s *policy.Signing) bool { return Step(s) != "" && s.Wait.Until == 0 }
 
-// finished says whether nobody can depend on what was served before the current step.
+// stepFinished reports whether no resolver can depend on the records from before the current step. asked is set if the
+// parent was just checked.
 func finished(s *policy.Signing, asked bool, clock int64) bool {
 	switch name := Step(s); {
 	case name == stepHandOver: // it ends when the zone is deleted
@@ -145,7 +146,7 @@ func finished(s *policy.Signing, asked bool, clock int64) bool {
 	return s.Wait.Over
 }
 
-// begin starts the first of s.Steps, if there is one.
+// beginStep starts the first of s.Steps, if there is one.
 func begin(s *policy.Signing, now Now) {
 	switch Step(s) {
 	case stepRemove:
@@ -161,19 +162,20 @@ func begin(s *policy.Signing, now Now) {
 	restart(s, now)
 }
 
-// restart makes the current step wait from the beginning.
+// restartWait makes the current step wait from the beginning.
 func restart(s *policy.Signing, now Now) {
 	s.Wait = policy.SigningWait{Began: now.Clock}
 	publish(s, now)
 }
 
-// publish notes that the served records have changed.
+// markChanged records that the served records have changed, and recomputes the CDS and CDNSKEY records.
 func publish(s *policy.Signing, now Now) {
 	s.Changed = now.Index
 	s.CDS, s.CDNSKEY = signals(s)
 }
 
-// offer gives out the first DS records. Of several imported keys, those that the parent already has are enough.
+// offerFirstDS marks the keys whose DS records are offered to the parent first. Of several imported keys, those that
+// the parent already has are enough.
 func offer(s *policy.Signing) {
 	chosen := anyHas(s, anchors)
 	for i, k := range s.Keys {
@@ -182,7 +184,7 @@ func offer(s *policy.Signing) {
 	}
 }
 
-// cacheTime is how long the answers from before the current step may be cached, once no server gives them.
+// cacheTime returns how long the answers from before the current step may stay cached once no server gives them.
 func cacheTime(s *policy.Signing, largestTTL uint32, lingering, clock int64) int64 {
 	wait := KeysExpire(s, clock) - clock
 	if steps[Step(s)].zone {
@@ -191,7 +193,7 @@ func cacheTime(s *policy.Signing, largestTTL uint32, lingering, clock int64) int
 	return withMargin(s, wait)
 }
 
-// KeysExpire is when the DNSKEY sets that were given out up to a time have left caches.
+// KeysExpire returns when the DNSKEY sets that were served up to clock have expired from caches.
 func KeysExpire(s *policy.Signing, clock int64) int64 {
 	return max(s.KeysLinger, clock+seconds(max(s.KeyTTL, s.FormerKeyTTL)))
 }
@@ -199,10 +201,12 @@ func KeysExpire(s *policy.Signing, clock int64) int64 {
 // minMargin covers resolvers that cache everything for a few seconds, whatever its TTL.
 const minMargin = 5 * time.Second
 
+// withMargin adds the policy's safety margin to a wait. The default is 10%, and at least minMargin.
 func withMargin(s *policy.Signing, wait int64) int64 {
 	return wait + cmp.Or(int64(s.Policy.Margin), max(wait/10, int64(minMargin)))
 }
 
+// ttlNanos converts a TTL to nanoseconds.
 func seconds(ttl uint32) int64 { return int64(ttl) * int64(time.Second) }
 
 func clone(s *policy.Signing) *policy.Signing {

@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// LargestTTL is the longest that any answer from a zone may be cached. It reads the whole zone.
-// steered is the result of SteeredTTLs.
+// LargestTTL returns the longest time that any answer from a zone may be cached. It reads the whole zone. steered is
+// the result of SteeredTTLs.
 func LargestTTL(z *policy.Zone, steered map[policy.Name]uint32) uint32 {
 	largest := steered[z.Name]
 	for _, o := range z.Owners.All {
@@ -16,7 +16,8 @@ func LargestTTL(z *policy.Zone, steered map[policy.Name]uint32) uint32 {
 	return largest
 }
 
-// largestAt counts an SOA record's minimum too, because some servers use it uncapped for negative answers.
+// largestTTLAt returns the largest TTL at a name. It counts an SOA record's minimum too, because some servers use it
+// uncapped for negative answers.
 func largestAt(o *policy.Owner) (ttl uint32) {
 	if o == nil {
 		return 0
@@ -31,7 +32,7 @@ func largestAt(o *policy.Owner) (ttl uint32) {
 	return ttl
 }
 
-// SteeredTTLs is the largest TTL of a service in each zone.
+// SteeredTTLs returns the largest TTL of a service in each zone.
 func SteeredTTLs(s *policy.State) map[policy.Name]uint32 {
 	largest := map[policy.Name]uint32{}
 	for _, o := range s.Services.Refs {
@@ -44,8 +45,8 @@ func SteeredTTLs(s *policy.State) map[policy.Name]uint32 {
 	return largest
 }
 
-// Lowered is a zone's former largest TTL if an edit lowered it, and otherwise 0.
-// Nodes differ in whether they know the edited names, so that is only a shortcut to the same result.
+// Lowered returns a zone's former largest TTL if an edit lowered it, and otherwise 0. Nodes differ in whether they know
+// the edited names, so those are only a shortcut to the same result.
 func Lowered(was, is *policy.Zone) (ttl uint32) {
 	keys, related := is.Owners.Since(was.Owners)
 	if !related {

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// empty tells of the services that would serve what is drained, and did not before.
+// emptiedServices describes the services that the change leaves with only drained endpoints for some kind of answer.
 func (l look) empty() (list []message.Text) {
 	for id, o := range l.suspects() {
 		former, ok := l.before(&o.Spec)
@@ -41,11 +41,12 @@ func (l look) empty() (list []message.Text) {
 	return list
 }
 
-// suspects goes through the services that may have lost what no control takes out, in order: of thousands one change moves few.
+// affectedServices iterates in order over the services that may have lost undrained endpoints. One change usually
+// affects few of thousands.
 func (l look) suspects() services {
 	was, is := l.was.State, l.is.State
 	if was.Regions.Sum() != is.Regions.Sum() || was.Templates.Sum() != is.Templates.Sum() ||
-		was.Zones.Sum() != is.Zones.Sum() || was.Resolutions.Sum() != is.Resolutions.Sum() { // from which host names of endpoints are answered
+		was.Zones.Sum() != is.Zones.Sum() || was.Resolutions.Sum() != is.Resolutions.Sum() { // endpoints' hostnames are resolved from these
 		return is.Services.Refs
 	}
 	ids := is.Services.Touched(was.Services)

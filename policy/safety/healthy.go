@@ -10,12 +10,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// measured is the health of endpoints as answers go by it, controls aside.
+// healthView gives the health of endpoints as it is used for answers, before controls.
 type measured struct {
 	state   *policy.State
-	down    map[string]bool   // checks that this node alone holds to be down
+	down    map[string]bool   // checks that only this node considers down
 	domains map[string]string // failure domains that count as down
-	// served counts endpoints that wait only for a flap penalty as up, because clients get them when nothing else works.
+	// ignorePenalty counts endpoints that wait only for a flap penalty as up, because clients get them when nothing
+	// else works.
 	served bool
 }
 
@@ -23,6 +24,7 @@ func newMeasured(s *policy.State, down map[string]bool) measured {
 	return measured{state: s, down: down, domains: health.Domains(s, down)}
 }
 
+// endpointHealth returns an endpoint's health. An endpoint in a failed failure domain counts as down.
 func (m measured) of(pool *policy.Pool, e *policy.Endpoint) policy.Health {
 	h := m.state.Health(pool, e, m.down)
 	if m.served && h.Status == policy.Down && steer.AwaitsPenalty(m.state, pool, e, &h) {
@@ -35,7 +37,7 @@ func (m measured) of(pool *policy.Pool, e *policy.Endpoint) policy.Health {
 	return h
 }
 
-// healthyPrefix begins measure.of where only healthy endpoints count.
+// healthyPrefix starts the key of a measure that counts only healthy endpoints.
 const healthyPrefix = "healthy "
 
 // healthyMeasures measures a rule's minimum over the endpoints that are neither drained nor down.

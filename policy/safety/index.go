@@ -11,37 +11,38 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// index says where the endpoints of each distinct steering tree are, so that a drain need not look at every pool.
-// It never changes. It serves later states too: the pools and services that have changed since are looked at directly.
+// index records where the endpoints of each distinct steering tree are, so that checking a drain need not visit every
+// pool. It is immutable, and also works for later states: pools and services that have changed since are checked
+// directly.
 type index struct {
 	services  *policy.Tree[policy.Object[policy.Service]]
 	pools     *policy.Tree[policy.Object[policy.Pool]]
-	templates uint64 // sum of their table
+	templates uint64 // checksum of the templates table
 
-	// sites has one endpoint for each combination of region, availability zone and labels.
-	// Only a control that names a pool, an endpoint or a service tells the endpoints of a site apart.
+	// sites has one endpoint for each combination of region, availability zone and labels. Only a control that names a
+	// pool, an endpoint or a service distinguishes the endpoints of a site.
 	sites  []policy.Endpoint
 	trees  [][]string // the services that share each steering tree
 	shapes []shape
-	uses   []use // in order of pools
+	uses   []use // sorted by pool
 }
 
-// shape is what trees have in common whose pools have the same answers, weights and capacities at the same sites.
+// shape groups the steering trees whose pools have the same answer kinds, weights and capacities at the same sites.
 type shape struct {
 	trees  []int32
 	stakes []stake
-	fences bool // a branch keeps its clients
+	fences bool // a fenced branch keeps its clients
 }
 
-// stake is the endpoints that a pool has at a site.
+// siteEndpoints summarizes the endpoints that a pool has at one site.
 type stake struct {
 	site  int32
 	kinds uint16 // a bit for each policy.AnswerKind
 }
 
-// use says that a tree has a pool.
+// poolUse records that a steering tree uses a pool.
 type use struct {
-	pool uint32 // poolSum
+	pool uint32 // from poolHash
 	tree int32
 }
 
@@ -49,18 +50,19 @@ func byPool(a, b use) int { return cmp.Compare(a.pool, b.pool) }
 
 var poolSeed = maphash.MakeSeed()
 
-// poolSum stands for a pool's name. When two names share one, a tree is looked at needlessly.
+// poolHash returns a hash of a pool's name. A collision only causes a tree to be checked needlessly.
 func poolSum(name string) uint32 { return uint32(maphash.String(poolSeed, name)) }
 
-// latest is the index that was made last. It is only a shortcut: every index gives the same refusals.
+// cachedIndex is the most recently built index. It is only an optimization: every index gives the same results.
 var latest atomic.Pointer[index]
 
 // Prepare builds the index for the next drain ahead of time.
 func Prepare(s *policy.State) { indexOf(s) }
 
-// outdatedAt limits how stale an index gets: it is rebuilt after one change per outdatedAt services.
+// servicesPerChange limits how stale an index gets: it is rebuilt after more than one change per this many services.
 const outdatedAt = 100
 
+// indexOf returns an index that works for s. It rebuilds the cached one if that is too stale.
 func indexOf(s *policy.State) *index {
 	x := latest.Load()
 	if x == nil || x.templates != s.Templates.Sum() ||
@@ -71,11 +73,11 @@ func indexOf(s *policy.State) *index {
 	return x
 }
 
-// recentTrees bounds the memory for finding equal trees. One that is forgotten is only listed twice.
+// maxRecentTrees bounds the memory for finding equal trees. A tree that is forgotten is only listed twice.
 const recentTrees = 1 << 14
 
 func newIndex(s *policy.State) *index {
-	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // s may still be in the making
+	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // copied, because s may still be modified
 	trees, sites, shapes := map[policy.SteeringID]int32{}, map[[3]string]int32{}, map[string]int{}
 	for id, o := range s.Services.Refs {
 		key := o.Spec.SteeringID()
@@ -103,7 +105,7 @@ func newIndex(s *policy.State) *index {
 	return x
 }
 
-// shapeOf finds a service's shape and spells it out. It adds the sites that are new.
+// shapeOf returns a service's shape and a key that identifies it. It adds any new sites to the index.
 func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]string]int32) (sh shape, text []byte) {
 	sh.fences = s.Fences(&svc.Steer)
 	text = fmt.Append(text, sh.fences)
@@ -132,7 +134,7 @@ func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]strin
 	return sh, text
 }
 
-// endpointsOf goes through the endpoints of a service, each once.
+// endpointsOf iterates over the endpoints of a service, each once.
 func endpointsOf(s *policy.State, svc *policy.Service) func(yield func(*policy.Pool, *policy.Endpoint) bool) {
 	return func(yield func(*policy.Pool, *policy.Endpoint) bool) {
 		seen := map[string]bool{}
@@ -151,6 +153,7 @@ func endpointsOf(s *policy.State, svc *policy.Service) func(yield func(*policy.P
 	}
 }
 
+// kindsOf returns a bit set of the policy.AnswerKinds that an endpoint has.
 func kindsOf(s *policy.State, e *policy.Endpoint) (kinds uint16) {
 	for k := range policy.AnswerKinds {
 		if s.Has(e, k) {
@@ -160,8 +163,8 @@ func kindsOf(s *policy.State, e *policy.Endpoint) (kinds uint16) {
 	return kinds
 }
 
-// losers lists the services that controls leave without an endpoint for some kind of answer, as a whole or in a
-// fenced branch. It may list others too.
+// possiblyEmpty returns the services that controls leave without an endpoint for some kind of answer, as a whole or in
+// a fenced branch. It may return others too.
 func (x *index) losers(s *policy.State) []string {
 	isOut := steer.Out(s, "")
 	siteOut := make([]bool, len(x.sites))
@@ -191,7 +194,7 @@ func (x *index) losers(s *policy.State) []string {
 	})
 }
 
-// below lists the services that controls leave with less than a floor. It may list others too.
+// possiblyBelow returns the services that controls leave with less than a rule's minimum. It may return others too.
 func (x *index) below(s *policy.State, floor *policy.AtLeast) []string {
 	isOut := steer.Out(s, "")
 	return x.matching(s, func(id string, _ *shape) bool {
@@ -201,7 +204,7 @@ func (x *index) below(s *policy.State, floor *policy.AtLeast) []string {
 	})
 }
 
-// matching lists the services that pass a test and those that are exceptions, in any order. One service is tested for
+// matching returns, in any order, the services that pass a test and those that are exceptions. It tests one service for
 // each shape. A tree with a pool that is an exception is tested by itself, with a nil shape.
 func (x *index) matching(s *policy.State, test func(id string, sh *shape) bool) []string {
 	ids, unsure := x.exceptions(s)
@@ -231,7 +234,8 @@ func (x *index) matching(s *policy.State, test func(id string, sh *shape) bool) 
 	return ids
 }
 
-// exceptions are the services and pools (by poolSum) that the index cannot speak for in a state.
+// exceptions returns the services and pools (by poolHash) that the index does not describe in s, and that must be
+// checked directly.
 func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32]bool) {
 	services, pools = s.Services.Touched(x.services), map[uint32]bool{}
 	for _, name := range s.Pools.Touched(x.pools) {

@@ -11,7 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// An index finds every service that controls leave empty or below a floor, however much the state has changed since it was built.
+// An index finds every service that controls leave empty or below a minimum, however much the state has changed since
+// it was built.
 func TestIndexMissesNoLoser(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }

@@ -10,20 +10,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// measure is how far a state is from what one clause of a rule asks for.
+// measure is how well a state meets one clause of a safety rule.
 type measure struct {
-	of    string       // what is measured, the same in every state
-	short float64      // by how much too little is left, or too much is drained; 0: the clause is kept
-	spare float64      // how much more may go
-	text  message.Text // what is wanted, and what there is
+	of    string       // identifies the measured quantity across states
+	short float64      // by how much the clause is missed; 0 if it is met
+	spare float64      // how much more can be drained
+	text  message.Text // describes the requirement and the actual value
 	about *policy.Service
 }
 
-// left tells of what would be left too little of, or less than there was: "wants 2 undrained regions ...".
+// limitBreaches describes the atLeast, atMost and neverTogether clauses that the change breaks, or breaks further than
+// before.
 func (l look) left(rule *policy.SafetyRule) (texts []message.Text) {
-	var now, formerly []string // the services that may be below the rule's floor
+	var now, formerly []string // the services that may be below the rule's minimum
 	if rule.CountsHealth() && !rule.Overall {
-		// The index knows nothing of health.
+		// The index does not cover health.
 		for id, o := range l.is.Services.Refs {
 			if rule.Guards(&o.Spec) {
 				now = append(now, id)
@@ -58,10 +59,10 @@ func (l look) left(rule *policy.SafetyRule) (texts []message.Text) {
 	return texts
 }
 
-// services goes through some services of a state, in order of their ids.
+// serviceSeq iterates over some services of a state, in order of their IDs.
 type services = iter.Seq2[string, *policy.Object[policy.Service]]
 
-// services are those of the ids that exist, each once.
+// services iterates over the services with the given IDs that exist, each once.
 func (s side) services(ids []string) services {
 	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 	return func(yield func(string, *policy.Object[policy.Service]) bool) {
@@ -73,7 +74,7 @@ func (s side) services(ids []string) services {
 	}
 }
 
-// former is what was measured before of what a measure is of: of a service that is renamed, the service that it was.
+// formerKey returns the key that a measure had before the change. It differs if the service was renamed.
 func (l look) former(m measure) string {
 	if m.about != nil {
 		id, _ := l.before(m.about)
@@ -84,8 +85,8 @@ func (l look) former(m measure) string {
 	return m.of
 }
 
-// measures are those of the clauses about what is left and what is drained. A floor for each service is measured
-// for the given ones.
+// measures evaluates a rule's atLeast, atMost and neverTogether clauses. A per-service minimum is evaluated only for
+// the given services.
 func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
 	if rule.CountsHealth() {
 		list = s.healthyMeasures(rule, of)
@@ -130,7 +131,7 @@ func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
 	return list
 }
 
-// guarded is the one service that a rule names, or nil.
+// guardedService returns the one service that a rule names, or nil.
 func (s side) guarded(rule *policy.SafetyRule) *policy.Service {
 	if rule.Service != "" {
 		for _, o := range s.Services.Refs {
@@ -142,6 +143,7 @@ func (s side) guarded(rule *policy.SafetyRule) *policy.Service {
 	return nil
 }
 
+// ofService returns " of service NAME" for a message, or "" if svc is nil.
 func ofService(svc *policy.Service) string {
 	if svc == nil {
 		return ""
@@ -149,6 +151,8 @@ func ofService(svc *policy.Service) string {
 	return " of service " + svc.ID()
 }
 
+// atLeastMeasures returns a measure for each minimum that is set in a, given what remains undrained. subject names the
+// measured services in messages.
 func atLeast(a *policy.AtLeast, r steer.Reach, whose string, svc *policy.Service) (list []measure) {
 	for _, c := range []struct {
 		what string
@@ -178,7 +182,8 @@ func atLeast(a *policy.AtLeast, r steer.Reach, whose string, svc *policy.Service
 	return list
 }
 
-// unit is the thing of a kind that an endpoint is in.
+// domainOf returns the ID of the pool, region, provider or availability zone that an endpoint is in, according to kind,
+// or "".
 func (s side) unit(kind string, p *policy.Pool, e *policy.Endpoint) string {
 	name := e.RegionOr(p)
 	region := s.Region(name)
@@ -196,9 +201,10 @@ func (s side) unit(kind string, p *policy.Pool, e *policy.Endpoint) string {
 	return ""
 }
 
-// drained are the things, in order, of which every endpoint is drained; those of one service where that is not nil.
+// fullyDrained returns the sorted IDs of the groups in which every endpoint is drained. in returns an endpoint's
+// groups. If svc is not nil, only its endpoints count.
 func (s side) drained(svc *policy.Service, in func(*policy.Pool, *policy.Endpoint) []string) (list []string) {
-	whole := map[string]bool{} // false: some endpoint of it is not drained
+	whole := map[string]bool{} // false if some endpoint of the group is not drained
 	service := ""
 	if svc != nil {
 		service = svc.ID()

@@ -9,12 +9,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// moves are the controls that a change puts in force, lifts, or makes others.
+// controlChanges lists the controls that a change puts in force, lifts or modifies.
 type moves struct {
 	put, lifted, other []policy.Control
-	further            []policy.Control // of other: those that take more out than before
+	further            []policy.Control // the modified controls that remove more traffic than before
 }
 
+// diffControls compares the active controls of two states.
 func movesOf(before, after *policy.State) (m moves) {
 	if before.Controls.Sum() == after.Controls.Sum() {
 		return m
@@ -29,7 +30,7 @@ func movesOf(before, after *policy.State) (m moves) {
 		case !c.Acts():
 		case !was || old.Target != c.Target || old.Action != c.Action:
 			m.put = append(m.put, c)
-		case c.Phase == policy.Returning && old.Phase != policy.Returning && c.Problem == "": // lifted by and by: it is not asked again at its end
+		case c.Phase == policy.Returning && old.Phase != policy.Returning && c.Problem == "": // a gradual lift counts now, and not again when it ends
 			m.lifted = append(m.lifted, c)
 		case !reflect.DeepEqual(old.Decision(), c.Decision()):
 			m.other = append(m.other, c)
@@ -46,7 +47,7 @@ func movesOf(before, after *policy.State) (m moves) {
 	return m
 }
 
-// what a change is, for whoever is refused.
+// noun returns the word for the change in a rejection: "control", "drain", "lift", "step" or "configuration".
 func (m moves) what() string {
 	switch {
 	case slices.ContainsFunc(m.put, func(c policy.Control) bool { return c.Action != policy.Drain }):
@@ -61,7 +62,8 @@ func (m moves) what() string {
 	return "configuration"
 }
 
-// who is bound by rules about what is left: all on whose behalf controls are, and the operator who configures.
+// actorKinds returns on whose behalf the change acts, for a rule's appliesTo: the sources of its controls, and the
+// operator if it changes the configuration.
 func (m moves) who(configured bool) (list []string) {
 	if configured {
 		list = append(list, policy.ForOperator)
@@ -74,6 +76,7 @@ func (m moves) who(configured bool) (list []string) {
 	return list
 }
 
+// actorKind returns the appliesTo value for a control's source.
 func behalf(c policy.Control) string {
 	switch c.Source {
 	case policy.ByDrill:
@@ -84,12 +87,13 @@ func behalf(c policy.Control) string {
 	return policy.ForOperator
 }
 
-// free says whether lifting a control waits for nothing: it ends when it was said to, and a drill gives back what it took.
+// liftIsExempt reports whether lifting a control is exempt from gates and pacing, because it has expired or is not an
+// operator's.
 func free(c policy.Control, now int64) bool {
 	return c.ExpiresAt != 0 && c.ExpiresAt <= now || c.Source != policy.ByOperator
 }
 
-// moved tells of controls that may not change now.
+// timingBreaches describes the gate, minBetween and freeze clauses that forbid the change's controls at this time.
 func (l look) moved(rule *policy.SafetyRule) (texts []message.Text) {
 	if rule.Gate == "" && rule.MinBetween == 0 && len(rule.Freeze) == 0 {
 		return nil
@@ -126,7 +130,7 @@ func (l look) moved(rule *policy.SafetyRule) (texts []message.Text) {
 	return texts
 }
 
-// about are the controls that a rule about changes of controls is about.
+// coveredControls returns the controls in list that a rule's gate, minBetween and freeze clauses apply to.
 func (l look) about(rule *policy.SafetyRule, s *policy.State, list []policy.Control) (found []policy.Control) {
 	var svc *policy.Service
 	if rule.Service != "" {
@@ -142,7 +146,8 @@ func (l look) about(rule *policy.SafetyRule, s *policy.State, list []policy.Cont
 	return found
 }
 
-// touches says whether a target has an endpoint that is a service's, and in one of some others; nil is any.
+// targetOverlaps reports whether a target covers an endpoint that belongs to svc and lies in one of the other targets.
+// A nil svc or empty others matches any endpoint.
 func touches(s *policy.State, target string, svc *policy.Service, others []string) bool {
 	if svc == nil && len(others) == 0 {
 		return true
@@ -151,7 +156,7 @@ func touches(s *policy.State, target string, svc *policy.Service, others []strin
 	if err != nil {
 		return false
 	}
-	if t.Kind == "service" { // of no other service's endpoints
+	if t.Kind == "service" { // covers no other service's endpoints
 		o, ok := s.Services.Get(t.Name)
 		if !ok || svc != nil && svc.ID() != t.Name {
 			return false
@@ -190,7 +195,7 @@ func touches(s *policy.State, target string, svc *policy.Service, others []strin
 	return false
 }
 
-// Paced are the rules with a time between changes that a change counts for, in order.
+// Paced returns the sorted names of the minBetween rules for which the change counts as a change of controls.
 func Paced(before, after *policy.State) (rules []string) {
 	m := movesOf(before, after)
 	if len(m.put)+len(m.lifted) == 0 {
@@ -205,10 +210,10 @@ func Paced(before, after *policy.State) (rules []string) {
 	return rules
 }
 
-// untilText is the first whole second that is not before a time of State's clock.
+// untilText formats a time on the state's clock, rounded up to a whole second.
 func untilText(at int64) string { return clockText(at + int64(time.Second) - 1) }
 
-// clockText is a time of State's clock, as people read it.
+// clockText formats a time on the state's clock in UTC.
 func clockText(at int64) string {
 	return time.Unix(0, at).UTC().Format("2006-01-02 15:04:05 UTC")
 }

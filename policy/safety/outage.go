@@ -10,18 +10,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// PrimaryGrace is how long a writers' name may be without a primary before that is an outage. Promotions take less.
+// PrimaryGrace is how long a service for database writers may be without a primary before that counts as an outage.
+// Promotions take less.
 const PrimaryGrace = 30 * time.Second
 
 // An Outage is a service that has no working, undrained endpoint for some or all of its clients.
 // An endpoint works unless it is known to be down.
 type Outage struct {
 	Service string
-	Kind    string // "IPv6", say, if other kinds of answer still work
+	Kind    string // such as "IPv6", if other kinds of answer still work
 	Fenced  bool   // it affects only the clients of a fenced branch
 	Resort  bool   // the clients get a working last resort
 
-	// Pool is set if the service is a writers' name whose pool has had no primary since Since.
+	// Pool is set if the service is for database writers and its pool has had no primary since Since.
 	Pool  string
 	Since int64
 
@@ -30,10 +31,10 @@ type Outage struct {
 	GaveWay  bool              // drains have given way, so the clients get a working endpoint after all
 }
 
-// Due reports whether operators should hear of the outage at a time of the state's clock.
+// Due reports whether operators should be told of the outage at the time now on the state's clock.
 func (o *Outage) Due(now int64) bool { return o.Pool == "" || now-o.Since >= int64(PrimaryGrace) }
 
-// Summary says what is wrong.
+// Summary describes the outage in one clause.
 func (o *Outage) Summary() string {
 	if o.Pool != "" {
 		return fmt.Sprintf("service %s takes no writes: pool %s has had no primary since %s", o.Service, o.Pool, clockText(o.Since))
@@ -55,7 +56,7 @@ func (o *Outage) Summary() string {
 	return text
 }
 
-// String says what is wrong, and which control to lift.
+// String describes the outage, and names the control to lift, if any.
 func (o *Outage) String() string {
 	if len(o.Holding) == 0 {
 		return o.Summary()
@@ -67,7 +68,7 @@ func (o *Outage) String() string {
 	return o.Summary() + "; " + Remedy(o.Holding[0])
 }
 
-// Remedy says that a control keeps working endpoints out, and how to lift it.
+// Remedy returns the advice that a control keeps working endpoints out of service, with the command that lifts it.
 func Remedy(c *policy.Control) string {
 	if c.Action == policy.Drain {
 		return fmt.Sprintf("%s has healthy endpoints but is drained (to use them: meridian undrain %s)", c.Target, c.Target)
@@ -84,8 +85,8 @@ type cachedOutages struct {
 	list []Outage
 }
 
-// Outages returns a state's outages, at most one for each service, in order of services. The caller must not modify them.
-// down names the checks that this node alone holds to be down.
+// Outages returns a state's outages, at most one for each service, in order of services. The caller must not modify
+// them. down holds the checks that only this node considers down.
 func Outages(s *policy.State, down map[string]bool) []Outage {
 	sums := [...]uint64{s.Controls.Sum(), s.Pools.Sum(), s.Services.Sum(), s.Templates.Sum(), s.Regions.Sum(), s.Providers.Sum(),
 		s.Monitors.Sum(), s.Verdicts.Sum(), s.Primaries.Sum(), s.Resolutions.Sum() ^ s.Zones.Sum()}
@@ -110,6 +111,7 @@ func OutagesAfter(s *policy.State, down map[string]bool, control string) []Outag
 	return Outages(s, down)
 }
 
+// anyFailure reports whether any verdict is down or any pool has lost its primary.
 func anyFailure(s *policy.State) bool {
 	for _, p := range s.Primaries.Refs {
 		if p.Lost != 0 {
@@ -124,6 +126,7 @@ func anyFailure(s *policy.State) bool {
 	return false
 }
 
+// findOutages computes Outages without the cache.
 func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 	world := newMeasured(s, down)
 	world.served = true

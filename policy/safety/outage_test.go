@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// monitored is base with a monitor on every pool. The named pools are down, and the others up.
+// monitoredState returns baseState with a monitor on every pool. The named pools are down, and the others up.
 func monitored(down ...string) *policy.State {
 	s := base()
 	s.Monitors.Set("m", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 80}}})
@@ -28,6 +28,7 @@ func monitored(down ...string) *policy.State {
 	return s
 }
 
+// withSteering replaces the steering of www.example.com in s, and returns s.
 func steered(s *policy.State, tree policy.Steering, resort *policy.LastResort) *policy.State {
 	s.Services.Set("www.example.com", policy.Object[policy.Service]{Spec: policy.Service{Name: policy.MustName("www.example.com"), Steer: tree, LastResort: resort}})
 	return s

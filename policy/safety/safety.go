@@ -1,5 +1,8 @@
-// Package safety says whether a change may happen: it reads the state before and after, and refuses what would
-// hurt. Health counts only for rules that ask for it. The package also finds the services that have no working endpoint.
+// Package safety decides whether a change is safe. It compares the states before and after, and rejects a change that
+// leaves a service with only drained endpoints or breaks a safety rule. Health counts only for rules that ask for it.
+// The package also reports the status of the rules, and the services that have no working endpoint ([Outages]).
+//
+// Start with [Check]. The package must not know the kinds of change, Raft or the wall clock: it sees only states.
 package safety
 
 import (
@@ -12,45 +15,45 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// For is on whose behalf, and when, a change is made.
+// For holds the context of a safety check: who makes the change, when, and with which overrides.
 type For struct {
 	Actor string
-	// Override names the safety rules that the change may break. It has to name exactly those that it does break,
-	// but for the ones that are Spent: those were broken, by name, by another part of it.
+	// Override names the safety rules that the change may break. It must name exactly those that it does break, except
+	// for those in Spent, which another part of the change has already broken.
 	Override []string
 	Spent    map[string]bool
-	// Planned is when controls take effect that are looked at ahead of their time, by State's clock. What cannot be known
-	// yet then is looked at when it has come: switches, and the time between changes.
+	// Planned is the start time, on the state's clock, of planned controls that are checked in advance. Gates and
+	// minBetween cannot be known yet, and are checked at that time.
 	Planned int64
-	// Served says that no service loses all that is undrained: it was looked at before.
+	// Served skips the check for emptied services, which the caller has already made.
 	Served bool
-	// Alone says that this is about one node that is cut off: only what stays to serve counts.
+	// Alone skips gates, minBetween and freezes, as for a node that is cut off. Only what remains in service counts.
 	Alone bool
 }
 
-// Check refuses a change, of whatever kind, that leaves a service with nothing undrained of a kind of answer where it had
-// something (docs/design.md, "Never empty"), or that breaks a safety rule, or breaks it further than it was. The rules are those
-// of the state after. A refusal has a problem for each broken rule, with what would satisfy it.
+// Check rejects a change that leaves a service with no undrained endpoint for a kind of answer that it had
+// (docs/design.md, "Never empty"), or that breaks a safety rule, or breaks it further than before. The rules are those
+// of the state after. The error has a problem for each broken rule, with a remedy.
 func Check(before, after *policy.State, by For) error { return Look(before, after, by).Refusal(by) }
 
 // Breach is a safety rule that a change breaks.
 type Breach struct {
 	Rule string
-	Text string // what it wants, what would be, and what would satisfy it
+	Text string // the requirement, the actual value and a remedy
 
-	text message.Text // Text, as it was formatted
+	text message.Text // Text, with its format and arguments
 }
 
-// Found is what is wrong with a change.
+// Found holds the safety problems of a change.
 type Found struct {
-	Empty    []string       // services that would have nothing undrained left: this cannot be overridden
+	Empty    []string       // describes services left with no undrained endpoint; cannot be overridden
 	Breaches []Breach       // in order of rules
-	empty    []message.Text // Empty, as it was formatted
+	empty    []message.Text // Empty, with formats and arguments
 	what     string
 	rules    *policy.Tree[policy.Object[policy.SafetyRule]]
 }
 
-// Look finds all that is wrong with a change, whatever it overrides.
+// Look returns all safety problems of a change, ignoring its overrides.
 func Look(before, after *policy.State, by For) Found {
 	l := look{was: newSide(before), is: newSide(after), by: by, moves: movesOf(before, after), gone: goneOf(before, after)}
 	// An edit may reset verdicts, so only a control has to wait for them.
@@ -84,13 +87,15 @@ func Look(before, after *policy.State, by For) Found {
 	return f
 }
 
-// configured says whether anything differs that configuration says about services and what they consist of.
+// configChanged reports whether the services, their pools, templates or regions, or the safety rules differ between two
+// states.
 func configured(before, after *policy.State) bool {
 	return before.Pools.Sum() != after.Pools.Sum() || before.Services.Sum() != after.Services.Sum() || before.Templates.Sum() != after.Templates.Sum() ||
 		before.Regions.Sum() != after.Regions.Sum() || before.SafetyRules.Sum() != after.SafetyRules.Sum()
 }
 
-// Refusal is nil if nothing is wrong, or all of it is overridden.
+// Refusal returns the error that rejects the change, or nil if there are no problems or all are overridden. An override
+// of a rule that is not broken is an error too.
 func (f Found) Refusal(by For) error {
 	var p policy.Problems
 	for _, text := range f.Empty {
@@ -117,7 +122,8 @@ func (f Found) Refusal(by For) error {
 	return p.Err("the override is refused")
 }
 
-// formatted finds the Text of a string in an exported field, which a caller may have set.
+// textFor returns the message.Text among the candidates that renders as s, or s as raw text. A caller may have changed
+// the exported field that s comes from.
 func formatted(s string, among ...message.Text) message.Text {
 	if i := slices.IndexFunc(among, func(t message.Text) bool { return t.String() == s }); i >= 0 {
 		return among[i]
@@ -125,7 +131,7 @@ func formatted(s string, among ...message.Text) message.Text {
 	return message.Raw(s)
 }
 
-// look is a change that is looked at.
+// checker evaluates one change, from the states before and after it.
 type look struct {
 	was, is side
 	by      For
@@ -133,17 +139,17 @@ type look struct {
 	gone    map[policy.Name]string
 }
 
-// side is a state, with what was found out about it.
+// stateView is a state with cached results about it.
 type side struct {
 	*policy.State
-	lefts map[string]steer.Left // by service
+	lefts map[string]steer.Left // by service ID
 	// needsVerdict keeps monitored endpoints from counting as healthy until they have a verdict.
 	needsVerdict bool
 }
 
 func newSide(s *policy.State) side { return side{State: s, lefts: map[string]steer.Left{}} }
 
-// left is what no control drains of a service.
+// undrainedOf returns the endpoints of a service that no control drains.
 func (s side) left(id string) (l steer.Left, ok bool) {
 	if l, ok := s.lefts[id]; ok {
 		return l, true
@@ -156,7 +162,8 @@ func (s side) left(id string) (l steer.Left, ok bool) {
 	return l, ok
 }
 
-// before is the id of what a service was: its own, or that of one that answered a name of its and is gone, as where it is renamed.
+// formerID returns the ID that a service had before the change: its own, or that of a deleted service that had one of
+// its names, as after a rename.
 func (l look) before(svc *policy.Service) (id string, ok bool) {
 	if id = svc.ID(); l.was.Services.Has(id) {
 		return id, true
@@ -169,7 +176,7 @@ func (l look) before(svc *policy.Service) (id string, ok bool) {
 	return "", false
 }
 
-// goneOf are the services that there are no more, by each of their names.
+// deletedServices maps each name of the deleted services to the service's ID.
 func goneOf(before, after *policy.State) map[policy.Name]string {
 	if before.Services.Sum() == after.Services.Sum() {
 		return nil
@@ -185,9 +192,10 @@ func goneOf(before, after *policy.State) map[policy.Name]string {
 	return gone
 }
 
-// most is how many things a text names.
+// maxListed is how many items a message lists.
 const most = 4
 
+// summarize joins the first maxListed items and counts the rest, or returns "none".
 func some(list []string) string {
 	if len(list) == 0 {
 		return "none"
@@ -198,7 +206,8 @@ func some(list []string) string {
 	return strings.Join(list, ", ")
 }
 
-// liftable is what may be lifted first, of what was in force before: lead, then "lift the drain c17 of region/us first".
+// liftAdvice returns lead followed by advice such as "lift the drain c17 of region/us first", for the matching controls
+// that were already in force. It is empty if there are none.
 func (l look) liftable(lead string, which func(policy.Control) bool) message.Text {
 	var list []string
 	first := int64(0)
@@ -220,5 +229,5 @@ func (l look) liftable(lead string, which func(policy.Control) bool) message.Tex
 	return message.Sprintf("%s lift %s first", lead, some(list))
 }
 
-// takesOut says whether a control is of the kind that takes clients away.
+// removesTraffic reports whether a control's action takes clients away from its target.
 func takesOut(c policy.Control) bool { return c.Action != policy.ForceUp }

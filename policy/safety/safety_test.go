@@ -15,7 +15,7 @@ var (
 	v6a      = netip.MustParseAddr("2001:db8::1")
 )
 
-// base has a service on three regions; IPv6 is only in eu and ap.
+// baseState returns a state with a service in three regions. Only eu and ap have IPv6.
 func base() *policy.State {
 	s := policy.NewState()
 	pool := func(name, region string, endpoints ...policy.Endpoint) policy.Branch {
@@ -32,6 +32,7 @@ func base() *policy.State {
 	return s
 }
 
+// drain returns a copy of s with the targets drained.
 func drain(s *policy.State, targets ...string) *policy.State {
 	s = s.Clone()
 	for _, t := range targets {
@@ -40,7 +41,7 @@ func drain(s *policy.State, targets ...string) *policy.State {
 	return s
 }
 
-// records has an endpoint ("POOL/NAME") carry a type.
+// withRecordType returns a copy of s in which the endpoint "POOL/NAME" has a record of the type.
 func records(s *policy.State, id, typ string) *policy.State {
 	s = s.Clone()
 	pool, name, _ := strings.Cut(id, "/")
@@ -55,6 +56,7 @@ func records(s *policy.State, id, typ string) *policy.State {
 	return s
 }
 
+// withRule returns a copy of s with the safety rule.
 func rule(s *policy.State, r policy.SafetyRule) *policy.State {
 	s = s.Clone()
 	s.SafetyRules.Set(r.Name, policy.Object[policy.SafetyRule]{Spec: r})
@@ -70,7 +72,7 @@ func TestDrain(t *testing.T) {
 		name    string
 		before  *policy.State
 		targets []string
-		refused []string // fragments of the refusal; none: allowed
+		refused []string // fragments of the rejection; nil if allowed
 	}{
 		{"one region of three", base(), []string{"region/us"}, nil},
 		{"the last but one", drain(base(), "region/us"), []string{"region/eu"}, nil},
@@ -117,7 +119,7 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// TestDrainIgnoresHealth: draining a dead region is always allowed while an undrained member remains.
+// Draining a dead region is always allowed while an undrained endpoint remains.
 func TestDrainIgnoresHealth(t *testing.T) {
 	s := base()
 	for name, o := range s.Pools.All {
@@ -137,7 +139,7 @@ func TestDrainIgnoresHealth(t *testing.T) {
 	}
 }
 
-// So many services are looked at by several processors. It is the same, and in the same order.
+// Of 10,000 services, a drain checks only those that it may empty, in order.
 func TestDrainOfManyServices(t *testing.T) {
 	s := base()
 	var want []string

@@ -9,25 +9,25 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// The states of a safety rule, the worst last but one.
+// The states of a safety rule.
 const (
 	Satisfied = "satisfied"
-	AtLimit   = "at-limit"  // kept, and nothing of what it is about may be taken out now
-	Unhealthy = "unhealthy" // controls keep it, and with what is down it is not
-	Acting    = "acting"    // it decides what is served where nothing is available
-	Broken    = "broken"    // by an override, or it was broken before there was the rule
+	AtLimit   = "at-limit"  // met, but nothing more that it covers can be taken out now
+	Unhealthy = "unhealthy" // met by the controls, but not when endpoints that are down count too
+	Acting    = "acting"    // it decides the answers where nothing is available
+	Broken    = "broken"    // by an override, or since before the rule existed
 )
 
-// Standing is how a safety rule stands.
+// Standing is the current status of a safety rule.
 type Standing struct {
 	Rule  string
 	State string
-	Wants []string // what it asks for
-	Says  []string // why State is what it is
+	Wants []string // the rule's requirements
+	Says  []string // the reasons for State
 }
 
-// Standings are those of all rules, in order of names, at a time of State's clock. up says whether an endpoint is up, by its pool
-// and name, and acting what rules for automation do, by their names.
+// Standings returns the status of all rules, in order of names, at the time now on the state's clock. up reports
+// whether an endpoint is up. acting holds the current effects of rules for automation, by rule name.
 func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, acting map[string][]steer.Kept) []Standing {
 	list := []Standing{}
 	at := newSide(s)
@@ -68,7 +68,7 @@ func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, 
 	return list
 }
 
-// ill tells of what is short when what is down counts as drained.
+// unhealthyShortfalls describes the minimums of a rule that are missed when endpoints that are down count as drained.
 func (s side) ill(rule *policy.SafetyRule, up func(pool, endpoint string) bool) (texts []string) {
 	out := steer.Out(s.State, "")
 	in := func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) && up(p.Name, e.Name) }
@@ -98,7 +98,7 @@ func (s side) ill(rule *policy.SafetyRule, up func(pool, endpoint string) bool) 
 	return texts
 }
 
-// closed tells why controls may not change now.
+// reportTimingLimits calls report for each gate, minBetween or freeze clause that blocks changes to controls now.
 func closed(rule *policy.SafetyRule, s *policy.State, now int64, say func(state, format string, args ...any)) {
 	if rule.Gate != "" {
 		if sw, _ := s.Switches.Get(rule.Gate); !sw.On {

@@ -7,9 +7,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// supply is what a branch has to offer. The sets have a bit for each policy.AnswerKind.
+// availability summarizes the endpoints under a steering branch. The sets have a bit for each policy.AnswerKind.
 type supply struct {
-	has       uint16 // endpoints
+	has       uint16 // all endpoints
 	addressed uint16 // endpoints other than aliases
 	undrained uint16
 	working   uint16 // working and undrained
@@ -20,9 +20,10 @@ type supply struct {
 
 	general bool   // some pool is not for writers
 	vacant  string // a pool that gets writers and has no primary
-	pinned  bool   // the branch follows one pool's primary, whatever becomes of it
+	pinned  bool   // the branch follows one pool's primary, whatever its state
 }
 
+// add merges b into a.
 func (a *supply) add(b supply) {
 	a.has, a.addressed, a.undrained = a.has|b.has, a.addressed|b.addressed, a.undrained|b.undrained
 	a.working, a.held, a.yielding = a.working|b.working, a.held|b.held, a.yielding|b.yielding
@@ -51,7 +52,7 @@ func (a *supply) failing() uint16 {
 	return a.addressed &^ served // a failed alias does not make a family's absence an outage
 }
 
-// survey finds outages under one set of controls.
+// outageFinder finds outages under one set of controls.
 type survey struct {
 	measured
 	forces policy.Forces
@@ -61,6 +62,7 @@ type survey struct {
 	resort supply // of the current service: its last resorts
 }
 
+// service returns the outage of a service, if it has one.
 func (v *survey) service(svc *policy.Service) (o Outage, ok bool) {
 	v.fence, v.resort = supply{}, supply{}
 	all := v.branch(&svc.Steer, 1)
@@ -90,6 +92,7 @@ func (v *survey) service(svc *policy.Service) (o Outage, ok bool) {
 	return o, true
 }
 
+// addLastResort adds a last resort's endpoints to those of the current service's last resorts.
 func (v *survey) lastResort(r *policy.LastResort, depth int) {
 	if r != nil && r.Mode == "" {
 		fence := v.fence
@@ -98,6 +101,7 @@ func (v *survey) lastResort(r *policy.LastResort, depth int) {
 	}
 }
 
+// branch returns the availability of a steering tree, and notes its last resorts and its first failing fenced branch.
 func (v *survey) branch(t *policy.Steering, depth int) (all supply) {
 	if t == nil || depth > policy.MaxDepth {
 		return all
@@ -123,7 +127,8 @@ func (v *survey) branch(t *policy.Steering, depth int) (all supply) {
 	return all
 }
 
-// leaf is the supply of a pool. Writers stay with its primary even while that is drained.
+// leaf returns the availability of a branch that names a pool. Writers stay with its primary even while that is
+// drained.
 func (v *survey) leaf(t *policy.Steering) supply {
 	o := v.state.Pools.Ref(t.Pool)
 	if o == nil {
@@ -143,6 +148,7 @@ func (v *survey) leaf(t *policy.Steering) supply {
 	return writers
 }
 
+// wantsPrimary reports whether any monitor of the pool requires the primary role.
 func (v *survey) wantsPrimary(pool *policy.Pool) bool {
 	for i := range pool.Endpoints {
 		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
@@ -155,6 +161,7 @@ func (v *survey) wantsPrimary(pool *policy.Pool) bool {
 	return false
 }
 
+// pool returns the availability of a pool's endpoints, which it caches.
 func (v *survey) pool(pool *policy.Pool) supply {
 	all, ok := v.pools[pool.Name]
 	if ok {
