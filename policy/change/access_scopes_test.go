@@ -11,26 +11,26 @@ import (
 // Every kind of change has a scope rule, and each rule is tested with a change inside and one outside the scopes. A new
 // kind fails here until it has both.
 func TestEveryKindHasScopeRule(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
-	first := m.s.Revision
-	m.accept(PutZone{zone(t, "example.org")})
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	first := cl.s.Revision
+	cl.accept(PutZone{zone(t, "example.org")})
 	conf := config("us", "eu", "ap")
 	conf.Monitors = append(conf.Monitors, policy.Monitor{Name: "told", Signal: &policy.SignalCheck{Name: "us-ok"}, Resume: policy.Manual}, policy.Monitor{Name: "told-eu", Signal: &policy.SignalCheck{Name: "eu-ok"}, Resume: policy.Manual})
 	conf.Pools[0].Monitor, conf.Pools[1].Monitor = "told", "told-eu"
-	m.accept(PutConfig{Config: conf})
-	m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@told", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "eu/a@told-eu", Status: policy.Down}}}})
-	drained := m.accept(PutControl{Target: "region/eu", Action: policy.Drain}).Made
-	mine := m.accept(PutControl{Target: "endpoint/us/a", Action: policy.Drain}).Made
+	cl.accept(PutConfig{Config: conf})
+	cl.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@told", Status: policy.Down}}, {Verdict: policy.Verdict{Check: "eu/a@told-eu", Status: policy.Down}}}})
+	drained := cl.accept(PutControl{Target: "region/eu", Action: policy.Drain}).Made
+	mine := cl.accept(PutControl{Target: "endpoint/us/a", Action: policy.Drain}).Made
 
 	other := config("us", "eu", "ap").Services[0]
 	other.Name, other.Names = name("api.example.com"), nil
-	m.accept(PutObject{Config: policy.Config{Services: []policy.Service{other}}})
-	us, _ := m.s.Pools.Get("us")
+	cl.accept(PutObject{Config: policy.Config{Services: []policy.Service{other}}})
+	us, _ := cl.s.Pools.Get("us")
 	us.Spec.MinAvailable.Count = 1
-	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{us.Spec}}}) // the scoped caller may roll this back
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{us.Spec}}}) // the scoped caller may roll this back
 	scopes := policy.Scopes{"zone/example.com", "service/www.example.com", "region/us", "pool/us"}
 	with := func(change func(*policy.Config)) policy.Config {
-		c := *m.s.Config()
+		c := *cl.s.Config()
 		c.Pools, c.Services, c.Regions = slices.Clone(c.Pools), slices.Clone(c.Services), slices.Clone(c.Regions)
 		change(&c)
 		return c
@@ -66,7 +66,7 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 			}},
 		"object.put":        {[]Body{PutObject{Config: policy.Config{Pools: []policy.Pool{*poolAt(&usPool, "us")}}}}, []Body{PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "new"}}}}}},
 		"object.delete":     {nil, []Body{DeleteObject{Object: "service/api.example.com"}}},
-		"revision.rollback": {[]Body{Rollback{Revision: m.s.Revision - 1}}, []Body{Rollback{Revision: first}}},
+		"revision.rollback": {[]Body{Rollback{Revision: cl.s.Revision - 1}}, []Body{Rollback{Revision: first}}},
 		"control.put":       {[]Body{PutControl{Target: "endpoint/us/b", Action: policy.Drain}, PutControl{Target: "pool/us", Action: policy.Drain}}, []Body{PutControl{Target: "region/eu", Action: policy.Drain}, PutControl{Target: "provider/aws", Action: policy.Drain, StartsIn: 1}, PutControl{Target: "endpoint/eu/a", Action: policy.Drain}}},
 		"control.delete":    {[]Body{DeleteControl{ID: mine}}, []Body{DeleteControl{ID: drained}}},
 		"verdict.resume":    {[]Body{ResumeEndpoint{"endpoint/us/a"}}, []Body{ResumeEndpoint{"endpoint/eu/a"}}},
@@ -79,41 +79,41 @@ func TestEveryKindHasScopeRule(t *testing.T) {
 		"secret.put": {nil, []Body{PutSecret{policy.Secret{Name: "x", Sealed: []byte{1}}}}},
 		"token.put":  {nil, []Body{PutToken{Token: policy.Token{ID: "t2", Name: "x", Hash: make([]byte, 32), Role: policy.RoleEditor}}}},
 	}
-	m.accept(PutSignal{Name: "us-ok", Status: policy.Up})
-	m.accept(PutSignal{Name: "eu-ok", Status: policy.Up})
+	cl.accept(PutSignal{Name: "us-ok", Status: policy.Up})
+	cl.accept(PutSignal{Name: "eu-ok", Status: policy.Up})
 	for _, k := range kinds {
 		rule, ok := scopeRules[k.name]
 		if !ok {
-			t.Errorf("%s has no rule in reach (scope.go): what objects is it about?", k.name)
+			t.Errorf("%s has no rule in scopeRules (access_scopes.go): what objects is it about?", k.name)
 			continue
 		}
 		c, tested := cases[k.name]
 		if !tested && k.name[:6] != "stage." { // staging has its own test
-			if objects := rule(m.s, m.s, k.empty()); len(objects) != 1 || objects[0] != k.name {
+			if objects := rule(cl.s, cl.s, k.empty()); len(objects) != 1 || objects[0] != k.name {
 				t.Errorf("%s has a rule and no test of it", k.name)
 			}
 		}
 		for _, b := range c.within {
-			fresh := &testCluster{t: t, s: m.s, index: m.index}
+			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
 			fresh.acceptChange(Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
-			fresh = &testCluster{t: t, s: m.s, index: m.index}
+			fresh = &testCluster{t: t, s: cl.s, index: cl.index}
 			fresh.rejectChange(policy.Forbidden, "ci may change only region/none; ask", Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/none"}, Body: b})
 		}
 		for _, b := range c.beyond {
-			fresh := &testCluster{t: t, s: m.s, index: m.index}
+			fresh := &testCluster{t: t, s: cl.s, index: cl.index}
 			fresh.rejectChange(policy.Forbidden, "ci may change only zone/example.com, service/www.example.com", Change{Actor: "ci", Reason: "because", Scopes: scopes, Body: b})
 		}
 	}
 	for name := range scopeRules {
 		if !slices.ContainsFunc(kinds, func(k kind) bool { return k.name == name }) {
-			t.Errorf("reach has %q, which is no kind", name)
+			t.Errorf("scopeRules has %q, which is no kind", name)
 		}
 	}
 }
 
 // Scopes apply to the body of a staged write.
 func TestScopesHoldForStagedChanges(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
 	for _, c := range []struct {
 		zone string
 		want bool
@@ -123,39 +123,39 @@ func TestScopesHoldForStagedChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		sum := sha256.Sum256(body)
-		m.accept(StageChunk{ID: "s", Data: body})
+		cl.accept(StageChunk{ID: "s", Data: body})
 		commit := Change{Actor: "ci", Scopes: policy.Scopes{"zone/example.com"}, Body: CommitStaged{"s", sum[:], 1}}
 		if c.want {
-			m.acceptChange(commit)
+			cl.acceptChange(commit)
 		} else {
-			m.rejectChange(policy.Forbidden, "this would change zone/example.org", commit)
+			cl.rejectChange(policy.Forbidden, "this would change zone/example.org", commit)
 		}
 	}
 }
 
 // Scopes are checked against the state that the change is applied to, not the one that the caller saw.
 func TestScopesAreCheckedOnApply(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
 	drain := Change{Actor: "ci", Reason: "because", Scopes: policy.Scopes{"region/us"}, Body: PutControl{Target: "endpoint/us/a", Action: policy.Drain}}
-	(&testCluster{t: t, s: m.s, index: m.index}).acceptChange(drain)
-	moved := *m.s.Config()
+	(&testCluster{t: t, s: cl.s, index: cl.index}).acceptChange(drain)
+	moved := *cl.s.Config()
 	moved.Pools = slices.Clone(moved.Pools)
 	for i := range moved.Pools {
 		if moved.Pools[i].Name == "us" {
 			moved.Pools[i].Region = "eu"
 		}
 	}
-	m.accept(PutConfig{Config: moved})
-	m.rejectChange(policy.Forbidden, "this would change endpoint/us/a", drain)
-	m.rejectChange(policy.Forbidden, "this would change endpoint/us/a", Change{Actor: "ci", Reason: "because", Scopes: drain.Scopes, Body: Batch{[]Part{{Body: drain.Body}}}})
+	cl.accept(PutConfig{Config: moved})
+	cl.rejectChange(policy.Forbidden, "this would change endpoint/us/a", drain)
+	cl.rejectChange(policy.Forbidden, "this would change endpoint/us/a", Change{Actor: "ci", Reason: "because", Scopes: drain.Scopes, Body: Batch{[]Part{{Body: drain.Body}}}})
 }
 
 func TestScopesOfTokens(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureReview - 1)
+	cl := startCluster(t).withLevel(policy.FeatureReview - 1)
 	tok := policy.Token{ID: "a1", Name: "ci", Role: policy.RoleEditor, Hash: make([]byte, 32), Scopes: policy.Scopes{"zone/example.com"}}
-	m.reject(policy.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
-	m.withLevel(policy.FeatureReview).accept(PutToken{Token: tok})
+	cl.reject(policy.Conflict, "token.put needs feature level 6", PutToken{Token: tok})
+	cl.withLevel(policy.FeatureReview).accept(PutToken{Token: tok})
 	tok.ID, tok.Name, tok.Scopes = "b1", "other", policy.Scopes{"monitor/x"}
-	m.reject(policy.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
-	roundTrip(t, m.s)
+	cl.reject(policy.Invalid, "not a valid scope; use zone/NAME", PutToken{Token: tok})
+	roundTrip(t, cl.s)
 }

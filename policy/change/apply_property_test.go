@@ -291,31 +291,31 @@ func checkInvariants(t *rapid.T, before, s *policy.State, c Change, o policy.Out
 func TestReplayIsDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	rapid.Check(t, func(t *rapid.T) {
-		m := startCluster(t)
+		cl := startCluster(t)
 		if level := rapid.SampledFrom([]int{1, policy.FeatureSteering, policy.FeatureHealth}).Draw(t, "level in force"); level > 1 {
-			m.withLevel(level)
+			cl.withLevel(level)
 		}
-		start := m.s
-		base, first := m.index, m.s.Hash()
+		start := cl.s
+		base, first := cl.index, cl.s.Hash()
 		var log [][]byte
 		var hashes []uint64
 		var states []*policy.State
 		for range rapid.IntRange(1, 25).Draw(t, "changes") {
-			c := drawChange(t, m.s)
-			before := m.s
-			o := m.apply(c)
+			c := drawChange(t, cl.s)
+			before := cl.s
+			o := cl.apply(c)
 			switch {
 			case o.Replayed:
-				m.checkUnchanged(before, CommitStaged{})
+				cl.checkUnchanged(before, CommitStaged{})
 			case o.Refused != nil:
-				m.checkUnchanged(before, c.Body)
+				cl.checkUnchanged(before, c.Body)
 			}
-			checkInvariants(t, before, m.s, c, o)
+			checkInvariants(t, before, cl.s, c, o)
 			b, err := Encode(c)
 			if err != nil {
 				t.Fatal(err)
 			}
-			log, hashes, states = append(log, b), append(hashes, m.s.Hash()), append(states, m.s)
+			log, hashes, states = append(log, b), append(hashes, cl.s.Hash()), append(states, cl.s)
 		}
 		replay := func(s *policy.State, from int) error {
 			for i := from; i < len(log); i++ {
@@ -356,7 +356,7 @@ func TestReplayIsDeterministic(t *testing.T) {
 		if start.Hash() != first {
 			t.Fatal("the state before the log changed")
 		}
-		roundTrip(t, m.s)
+		roundTrip(t, cl.s)
 	})
 }
 
@@ -428,7 +428,7 @@ func TestReadStateDamage(t *testing.T) {
 	whole := bytes.Clone(b.Bytes())
 	for n := 0; n < len(whole); n += 7 {
 		if _, err := ReadState(bytes.NewReader(whole[:n])); err == nil {
-			t.Fatalf("%d of %d octets pass for a state", n, len(whole))
+			t.Fatalf("%d of %d bytes pass for a state", n, len(whole))
 		}
 	}
 	for i := 0; i < len(whole); i += 5 {
@@ -437,7 +437,7 @@ func TestReadStateDamage(t *testing.T) {
 		if got, err := ReadState(bytes.NewReader(bad)); err == nil {
 			b.Reset()
 			if err := WriteState(&b, got); err != nil || !bytes.Equal(b.Bytes(), whole) {
-				t.Fatalf("a flip at octet %d passes for another state: %q", i, whole[max(0, i-20):i+5])
+				t.Fatalf("a flip at byte %d passes for another state: %q", i, whole[max(0, i-20):i+5])
 			}
 		}
 	}

@@ -9,40 +9,40 @@ import (
 )
 
 func TestInitOnce(t *testing.T) {
-	m := startCluster(t)
-	if m.s.Cluster.ID != "c" || m.s.Feature != 1 || m.s.Epoch != 1 || m.s.Members.Len() != 1 || m.s.Tokens.Len() != 1 {
-		t.Fatalf("%+v", m.s.Header)
+	cl := startCluster(t)
+	if cl.s.Cluster.ID != "c" || cl.s.Feature != 1 || cl.s.Epoch != 1 || cl.s.Members.Len() != 1 || cl.s.Tokens.Len() != 1 {
+		t.Fatalf("%+v", cl.s.Header)
 	}
-	m.reject(policy.Conflict, "the cluster exists already, with id c", InitCluster{Cluster: policy.Cluster{ID: "other"}})
-	if m.s.Cluster.ID != "c" {
+	cl.reject(policy.Conflict, "the cluster exists already, with id c", InitCluster{Cluster: policy.Cluster{ID: "other"}})
+	if cl.s.Cluster.ID != "c" {
 		t.Fatal("the cluster has another id")
 	}
 }
 
 func TestFeatureLevel(t *testing.T) {
-	m := startCluster(t)
-	m.accept(RaiseFeature{1})
-	m.accept(RaiseFeature{0}) // a lower level has no effect
-	mustEqual(t, "the feature level", m.s.Feature, 1)
-	m.accept(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
-	m.reject(policy.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
+	cl := startCluster(t)
+	cl.accept(RaiseFeature{1})
+	cl.accept(RaiseFeature{0}) // a lower level has no effect
+	mustEqual(t, "the feature level", cl.s.Feature, 1)
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
+	cl.reject(policy.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
 	// A level above this version's must stop the node, which cannot know what it means.
-	before := m.s
-	if _, _, err := Apply(m.s, m.index+1, Change{Body: &RaiseFeature{policy.FeatureLevel + 1}}); policy.KindOf(err) != policy.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
+	before := cl.s
+	if _, _, err := Apply(cl.s, cl.index+1, Change{Body: &RaiseFeature{policy.FeatureLevel + 1}}); policy.KindOf(err) != policy.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Fatalf("%v", err)
 	}
-	if m.s != before {
+	if cl.s != before {
 		t.Fatal("another state")
 	}
 }
 
 func TestMembers(t *testing.T) {
-	m := startCluster(t)
-	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2"}})
-	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
-	m.reject(policy.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
-	m.accept(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
-	m.reject(policy.Conflict, "ns4 already uses 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: policy.FeatureLevel}})
+	cl := startCluster(t)
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2"}})
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
+	cl.reject(policy.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
+	cl.accept(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
+	cl.reject(policy.Conflict, "ns4 already uses 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: policy.FeatureLevel}})
 	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: policy.FeatureLevel}
 	for want, spoil := range map[string]func(*policy.Member){
 		"label":            func(a *policy.Member) { a.Node = "a\nb" },
@@ -53,96 +53,96 @@ func TestMembers(t *testing.T) {
 	} {
 		bad := agent
 		spoil(&bad)
-		m.reject(policy.Invalid, want, PutMember{bad})
+		cl.reject(policy.Invalid, want, PutMember{bad})
 	}
 	agent.Absent = true
-	m.accept(PutMember{agent})
-	m.reject(policy.Invalid, "only agents are left out", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
-	m.accept(DeleteMember{ID: "m4"})
-	m.reject(policy.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
-	m.accept(DeleteMember{"m2"})
-	m.reject(policy.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
-	m.reject(policy.Conflict, "member m2 was removed from the cluster", PutMember{policy.Member{ID: "m2", Node: "ns2"}})
-	m.accept(PutMember{policy.Member{ID: "m3", Node: "ns2"}})
+	cl.accept(PutMember{agent})
+	cl.reject(policy.Invalid, "only agents are left out", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
+	cl.accept(DeleteMember{ID: "m4"})
+	cl.reject(policy.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
+	cl.accept(DeleteMember{"m2"})
+	cl.reject(policy.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
+	cl.reject(policy.Conflict, "member m2 was removed from the cluster", PutMember{policy.Member{ID: "m2", Node: "ns2"}})
+	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns2"}})
 }
 
 func TestRequestIsAppliedOnce(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	drain := Change{Request: "r1", Reason: "x", Body: PutControl{Target: "region/us", Action: policy.Drain}}
-	first := m.acceptChange(drain)
-	again := m.apply(drain)
-	if !again.Replayed || again.Made != first.Made || again.Index != first.Index || m.s.Controls.Len() != 1 {
-		t.Fatalf("the retry gives %+v; there are %d controls", again, m.s.Controls.Len())
+	first := cl.acceptChange(drain)
+	again := cl.apply(drain)
+	if !again.Replayed || again.Made != first.Made || again.Index != first.Index || cl.s.Controls.Len() != 1 {
+		t.Fatalf("the retry gives %+v; there are %d controls", again, cl.s.Controls.Len())
 	}
 	// A rejection is stored like any other outcome.
 	gone := Change{Request: "r2", Body: DeleteControl{ID: "c999"}}
-	m.rejectChange(policy.NotFound, "no control", gone)
-	if o := m.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != policy.NotFound {
+	cl.rejectChange(policy.NotFound, "no control", gone)
+	if o := cl.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != policy.NotFound {
 		t.Fatalf("%+v", o)
 	}
 	// Without a request ID, each change is applied.
 	drain.Request = ""
-	m.acceptChange(drain)
-	m.acceptChange(drain)
-	mustEqual(t, "the number of controls", m.s.Controls.Len(), 3)
-	if m.s.Requests.Len() != 2 {
-		t.Fatalf("%d requests are kept", m.s.Requests.Len())
+	cl.acceptChange(drain)
+	cl.acceptChange(drain)
+	mustEqual(t, "the number of controls", cl.s.Controls.Len(), 3)
+	if cl.s.Requests.Len() != 2 {
+		t.Fatalf("%d requests are kept", cl.s.Requests.Len())
 	}
 	// A retry works on a restored state as well.
-	m.s = roundTrip(t, m.s)
-	if o := m.apply(gone); !o.Replayed {
+	cl.s = roundTrip(t, cl.s)
+	if o := cl.apply(gone); !o.Replayed {
 		t.Fatal("a restored state does not know the request")
 	}
 }
 
 func TestRequestsBounded(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	for i := range MaxRequests + 10 {
-		m.index++
-		next, _, err := Apply(m.s, m.index, Change{Request: fmt.Sprintf("q%d", i), Body: &ExpireControls{}})
+		cl.index++
+		next, _, err := Apply(cl.s, cl.index, Change{Request: fmt.Sprintf("q%d", i), Body: &ExpireControls{}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.s = next
+		cl.s = next
 	}
-	if m.s.Requests.Len() != MaxRequests || m.s.RequestLog.Len() != MaxRequests {
-		t.Fatalf("%d requests and %d in the log; %d are the most", m.s.Requests.Len(), m.s.RequestLog.Len(), MaxRequests)
+	if cl.s.Requests.Len() != MaxRequests || cl.s.RequestLog.Len() != MaxRequests {
+		t.Fatalf("%d requests and %d in the log; %d are the most", cl.s.Requests.Len(), cl.s.RequestLog.Len(), MaxRequests)
 	}
-	if m.s.Requests.Has("q9") || !m.s.Requests.Has("q10") {
+	if cl.s.Requests.Has("q9") || !cl.s.Requests.Has("q10") {
 		t.Fatal("not the oldest were forgotten")
 	}
 }
 
 // The table of 8192 outcomes must not hold 8192 long lists of problems.
 func TestStoredRejectionIsTruncated(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	c := config("us", "eu", "ap")
 	for i := range 100 {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i), Provider: "no good"})
 	}
 	bad := Change{Request: "r", Body: PutConfig{Config: c}}
-	o := m.rejectChange(policy.Invalid, "no good", bad)
+	o := cl.rejectChange(policy.Invalid, "no good", bad)
 	mustEqual(t, "the number of mistakes told at once", len(o.Refused.Problems), 100)
-	kept := m.apply(bad).Refused
+	kept := cl.apply(bad).Refused
 	mustEqual(t, "the number of mistakes kept", len(kept.Problems), maxProblems)
 	mustEqual(t, "the last of them", kept.Problems[maxProblems-1].Message, "and 81 more")
 }
 
 func TestClockNeverGoesBack(t *testing.T) {
-	m := startCluster(t)
-	m.acceptChange(Change{Clock: 5000, Body: ExpireControls{}})
-	m.acceptChange(Change{Clock: 3000, Body: ExpireControls{}})
-	mustEqual(t, "the clock", m.s.Clock, 5000)
-	m.rejectChange(policy.NotFound, "", Change{Clock: 7000, Body: DeleteControl{ID: "c"}})
-	mustEqual(t, "the clock after a refusal", m.s.Clock, 7000)
+	cl := startCluster(t)
+	cl.acceptChange(Change{Clock: 5000, Body: ExpireControls{}})
+	cl.acceptChange(Change{Clock: 3000, Body: ExpireControls{}})
+	mustEqual(t, "the clock", cl.s.Clock, 5000)
+	cl.rejectChange(policy.NotFound, "", Change{Clock: 7000, Body: DeleteControl{ID: "c"}})
+	mustEqual(t, "the clock after a refusal", cl.s.Clock, 7000)
 }
 
 // Apply itself checks IfMatch, so that a delayed write loses against one that came in between (I-03).
 func TestIfMatch(t *testing.T) {
-	m := startCluster(t)
-	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte{1}}})
-	control := m.accept(PutControl{Target: "region/us", Action: policy.Drain}).Made
-	z := func() uint64 { o, _ := m.s.Zones.Get(name("example.com").Key()); return o.Rev }
+	cl := startCluster(t)
+	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte{1}}})
+	control := cl.accept(PutControl{Target: "region/us", Action: policy.Drain}).Made
+	z := func() uint64 { o, _ := cl.s.Zones.Get(name("example.com").Key()); return o.Rev }
 	changed := zone(t, "example.com", "static.example.com A", "more.example.com A")
 	other := config("us", "eu", "ap")
 	other.Services[0].TTL = &policy.TTL{Min: 7, Max: 7}
@@ -151,94 +151,94 @@ func TestIfMatch(t *testing.T) {
 		current func() uint64
 	}{
 		{PutZone{changed}, z},
-		{PutConfig{Config: other}, func() uint64 { return m.s.ConfigRevision }},
-		{PutControl{Target: "region/eu", Action: policy.Drain}, func() uint64 { return m.s.Revision }},
-		{DeleteControl{ID: control}, func() uint64 { return m.s.Revision }},
-		{PutSecret{policy.Secret{Name: "s", Sealed: []byte{2}}}, func() uint64 { return m.s.Revision }},
-		{DeleteSecret{"s"}, func() uint64 { return m.s.Revision }},
+		{PutConfig{Config: other}, func() uint64 { return cl.s.ConfigRevision }},
+		{PutControl{Target: "region/eu", Action: policy.Drain}, func() uint64 { return cl.s.Revision }},
+		{DeleteControl{ID: control}, func() uint64 { return cl.s.Revision }},
+		{PutSecret{policy.Secret{Name: "s", Sealed: []byte{2}}}, func() uint64 { return cl.s.Revision }},
+		{DeleteSecret{"s"}, func() uint64 { return cl.s.Revision }},
 		{PutZone{zone(t, "example.org")}, func() uint64 { return 0 }}, // create only
-		{PutZone{zone(t, "example.org", "a.example.org A")}, func() uint64 { o, _ := m.s.Zones.Get(name("example.org").Key()); return o.Rev }},
-		{DeleteZone{name("example.org")}, func() uint64 { o, _ := m.s.Zones.Get(name("example.org").Key()); return o.Rev }},
+		{PutZone{zone(t, "example.org", "a.example.org A")}, func() uint64 { o, _ := cl.s.Zones.Get(name("example.org").Key()); return o.Rev }},
+		{DeleteZone{name("example.org")}, func() uint64 { o, _ := cl.s.Zones.Get(name("example.org").Key()); return o.Rev }},
 	} {
 		rev := c.current()
 		for _, wrong := range []uint64{rev + 1, rev - 1} {
-			o := m.rejectChange(policy.Stale, fmt.Sprintf("is now at revision %d, but this change is based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
+			o := cl.rejectChange(policy.Stale, fmt.Sprintf("is now at revision %d, but this change is based on %d", rev, wrong), Change{Reason: "x", IfMatch: &wrong, Body: c.body})
 			if o.Revision != 0 {
 				t.Fatal("a refusal made a revision")
 			}
 		}
-		o := m.acceptChange(Change{Reason: "x", IfMatch: &rev, Body: c.body})
-		if o.Revision != m.s.Revision {
-			t.Fatalf("%s says revision %d; the state is at %d", KindOf(c.body), o.Revision, m.s.Revision)
+		o := cl.acceptChange(Change{Reason: "x", IfMatch: &rev, Body: c.body})
+		if o.Revision != cl.s.Revision {
+			t.Fatalf("%s says revision %d; the state is at %d", KindOf(c.body), o.Revision, cl.s.Revision)
 		}
 	}
 	// An existing zone fails a create-only write.
-	m.rejectChange(policy.Stale, "", Change{IfMatch: ptr(uint64(0)), Body: PutZone{changed}})
+	cl.rejectChange(policy.Stale, "", Change{IfMatch: ptr(uint64(0)), Body: PutZone{changed}})
 }
 
 // The configuration has its own revision, which verdicts and zones do not raise. Unchanged objects keep their
 // revisions.
 func TestRevisions(t *testing.T) {
-	m := startCluster(t)
-	rev, conf := m.s.Revision, m.s.ConfigRevision
-	m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Up, Ramp: 100}}}})
-	m.accept(ExpireControls{})
-	if m.s.Revision != rev || m.s.ConfigRevision != conf {
+	cl := startCluster(t)
+	rev, conf := cl.s.Revision, cl.s.ConfigRevision
+	cl.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: "us/a@web", Status: policy.Up, Ramp: 100}}}})
+	cl.accept(ExpireControls{})
+	if cl.s.Revision != rev || cl.s.ConfigRevision != conf {
 		t.Fatal("a verdict raised the revision")
 	}
-	m.accept(PutZone{zone(t, "example.com", "static.example.com A")})
-	if m.s.Revision != rev+1 || m.s.ConfigRevision != conf {
-		t.Fatalf("a zone took the revision to %d and the configuration's to %d", m.s.Revision, m.s.ConfigRevision)
+	cl.accept(PutZone{zone(t, "example.com", "static.example.com A")})
+	if cl.s.Revision != rev+1 || cl.s.ConfigRevision != conf {
+		t.Fatalf("a zone took the revision to %d and the configuration's to %d", cl.s.Revision, cl.s.ConfigRevision)
 	}
-	if o := m.accept(PutZone{zone(t, "example.com", "static.example.com A")}); o.Revision != rev+1 || m.s.Revision != rev+1 {
+	if o := cl.accept(PutZone{zone(t, "example.com", "static.example.com A")}); o.Revision != rev+1 || cl.s.Revision != rev+1 {
 		t.Fatal("the same zone again is another revision")
 	}
-	if o := m.accept(PutConfig{Config: config("us", "eu", "ap")}); o.Revision != conf || m.s.Revision != rev+1 {
+	if o := cl.accept(PutConfig{Config: config("us", "eu", "ap")}); o.Revision != conf || cl.s.Revision != rev+1 {
 		t.Fatal("the same configuration again is another revision")
 	}
 	c := config("us", "eu", "ap")
 	c.Pools[1].MinAvailable.Count = 2
-	m.accept(PutConfig{Config: c})
-	us, _ := m.s.Pools.Get("us")
-	eu, _ := m.s.Pools.Get("eu")
-	if m.s.ConfigRevision != rev+2 || eu.Rev != rev+2 || us.Rev != conf {
-		t.Fatalf("the configuration is at %d, the pool that changed at %d, another at %d", m.s.ConfigRevision, eu.Rev, us.Rev)
+	cl.accept(PutConfig{Config: c})
+	us, _ := cl.s.Pools.Get("us")
+	eu, _ := cl.s.Pools.Get("eu")
+	if cl.s.ConfigRevision != rev+2 || eu.Rev != rev+2 || us.Rev != conf {
+		t.Fatalf("the configuration is at %d, the pool that changed at %d, another at %d", cl.s.ConfigRevision, eu.Rev, us.Rev)
 	}
 }
 
 func TestSecrets(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	c := config("us", "eu", "ap")
 	c.Monitors[0].HTTP.Authorization = &policy.SecretRef{Secret: "token"}
-	m.reject(policy.Invalid, `/monitors/0/http/authorization/secret: there is no secret "token"`, PutConfig{Config: c})
-	m.reject(policy.Invalid, "a name is missing", PutSecret{})
-	m.reject(policy.Invalid, "has 0 bytes; the allowed range is 1 to 65536", PutSecret{policy.Secret{Name: "token"}})
-	m.reject(policy.Invalid, "has 65537 bytes; the allowed range is", PutSecret{policy.Secret{Name: "token", Sealed: make([]byte, 65537)}})
-	m.accept(PutSecret{policy.Secret{Name: "token", Sealed: []byte{1}}})
-	m.accept(PutConfig{Config: c})
-	m.reject(policy.Conflict, `monitor "web" uses the secret "token"`, DeleteSecret{"token"})
-	m.accept(PutConfig{Config: config("us", "eu", "ap")})
-	m.accept(DeleteSecret{"token"})
-	m.reject(policy.NotFound, `no secret "token"`, DeleteSecret{"token"})
+	cl.reject(policy.Invalid, `/monitors/0/http/authorization/secret: there is no secret "token"`, PutConfig{Config: c})
+	cl.reject(policy.Invalid, "a name is missing", PutSecret{})
+	cl.reject(policy.Invalid, "has 0 bytes; the allowed range is 1 to 65536", PutSecret{policy.Secret{Name: "token"}})
+	cl.reject(policy.Invalid, "has 65537 bytes; the allowed range is", PutSecret{policy.Secret{Name: "token", Sealed: make([]byte, 65537)}})
+	cl.accept(PutSecret{policy.Secret{Name: "token", Sealed: []byte{1}}})
+	cl.accept(PutConfig{Config: c})
+	cl.reject(policy.Conflict, `monitor "web" uses the secret "token"`, DeleteSecret{"token"})
+	cl.accept(PutConfig{Config: config("us", "eu", "ap")})
+	cl.accept(DeleteSecret{"token"})
+	cl.reject(policy.NotFound, `no secret "token"`, DeleteSecret{"token"})
 }
 
 func TestVerdicts(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	up := func(check string) policy.Edge {
 		return policy.Edge{Verdict: policy.Verdict{Check: check, Status: policy.Up, Ramp: 100}}
 	}
-	m.accept(RecordVerdicts{[]policy.Edge{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
-	mustList(t, "the verdicts", keys(m.s.Verdicts), "eu/b@web", "us/a@web")
+	cl.accept(RecordVerdicts{[]policy.Edge{up("us/a@web"), up("us/gone@web"), up("gone/a@web"), up("us/a@other"), up("eu/b@web")}})
+	mustList(t, "the verdicts", keys(cl.s.Verdicts), "eu/b@web", "us/a@web")
 	// An edited monitor keeps its last verdict, and a deleted check loses it.
 	c := config("us", "ap")
 	c.Monitors[0].HTTP.Path = "/other"
-	m.accept(PutConfig{Config: c})
-	mustList(t, "the verdicts after an edit", keys(m.s.Verdicts), "us/a@web")
+	cl.accept(PutConfig{Config: c})
+	mustList(t, "the verdicts after an edit", keys(cl.s.Verdicts), "us/a@web")
 	c.Pools[0].Monitor = ""
-	m.accept(PutConfig{Config: c})
-	mustList(t, "the verdicts without a monitor", keys(m.s.Verdicts))
-	m.accept(RecordVerdicts{[]policy.Edge{up("us/a@")}})
-	mustList(t, "the verdicts of what nothing checks", keys(m.s.Verdicts))
+	cl.accept(PutConfig{Config: c})
+	mustList(t, "the verdicts without a monitor", keys(cl.s.Verdicts))
+	cl.accept(RecordVerdicts{[]policy.Edge{up("us/a@")}})
+	mustList(t, "the verdicts of what nothing checks", keys(cl.s.Verdicts))
 }
 
 func TestUnknownChanges(t *testing.T) {
@@ -284,9 +284,9 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 		t.Error("no body is written down")
 	}
 	// Applied without encoding, as in a dry run, such a change is only rejected.
-	m := startCluster(t)
+	cl := startCluster(t)
 	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &policy.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
-		if _, o, err := Apply(m.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != policy.Invalid {
+		if _, o, err := Apply(cl.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != policy.Invalid {
 			t.Errorf("%s: %+v, %v", KindOf(b), o, err)
 		}
 	}

@@ -64,32 +64,32 @@ func configText(t testingT, s *policy.State) string {
 // After any sequence of changes, every revision has an audit entry and can be restored byte for byte.
 func TestEveryRevisionCanBeReached(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := startCluster(t).withLevel(policy.FeatureReview)
-		at := map[uint64]string{m.s.Revision: configText(t, m.s)}
-		since := m.s.Revision
+		cl := startCluster(t).withLevel(policy.FeatureReview)
+		at := map[uint64]string{cl.s.Revision: configText(t, cl.s)}
+		since := cl.s.Revision
 		for range rapid.IntRange(1, 30).Draw(t, "changes") {
-			before := m.s
-			c := drawChange(t, m.s)
-			o := m.apply(c)
-			entries, _ := auditEntries(t, m.s)
+			before := cl.s
+			c := drawChange(t, cl.s)
+			o := cl.apply(c)
+			entries, _ := auditEntries(t, cl.s)
 			newest := policy.AuditEntry{}
 			if len(entries) > 0 {
 				newest = entries[len(entries)-1]
 			}
-			if m.s.Revision != before.Revision && (newest.Revision != m.s.Revision || newest.Index != m.s.Index || newest.Actor != c.Actor || newest.Reason != c.Reason) {
-				t.Fatalf("%s made revision %d, and the newest entry is %+v", KindOf(c.Body), m.s.Revision, newest)
+			if cl.s.Revision != before.Revision && (newest.Revision != cl.s.Revision || newest.Index != cl.s.Index || newest.Actor != c.Actor || newest.Reason != c.Reason) {
+				t.Fatalf("%s made revision %d, and the newest entry is %+v", KindOf(c.Body), cl.s.Revision, newest)
 			}
-			if o.Refused != nil && !o.Replayed && !unaudited[KindOf(c.Body)] && newest.Refused != o.Stored(m.s.Feature).Refused.Error() && KindOf(c.Body) != "stage.commit" {
+			if o.Refused != nil && !o.Replayed && !unaudited[KindOf(c.Body)] && newest.Refused != o.Stored(cl.s.Feature).Refused.Error() && KindOf(c.Body) != "stage.commit" {
 				t.Fatalf("%s is refused, %v, and the newest entry is %+v", KindOf(c.Body), o.Refused, newest)
 			}
-			at[m.s.Revision] = configText(t, m.s)
+			at[cl.s.Revision] = configText(t, cl.s)
 		}
-		_, records := auditEntries(t, m.s)
+		_, records := auditEntries(t, cl.s)
 		if err := verifyAuditChain(records); err != nil {
 			t.Fatalf("%v", err)
 		}
-		for rev := since; rev <= m.s.Revision; rev++ {
-			s, err := At(m.s, rev)
+		for rev := since; rev <= cl.s.Revision; rev++ {
+			s, err := At(cl.s, rev)
 			if err != nil {
 				t.Fatalf("revision %d: %v", rev, err)
 			}
@@ -97,14 +97,14 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 				t.Fatalf("revision %d is\n%s\nwant\n%s", rev, got, at[rev])
 			}
 		}
-		back := rapid.Uint64Range(since, m.s.Revision).Draw(t, "back to")
-		before := m.s
-		if o := m.apply(Change{Actor: "a", Body: Rollback{back, true}}); o.Refused == nil && configText(t, m.s) != at[back] {
-			t.Fatalf("the rollback to %d gives\n%s\nwant\n%s", back, configText(t, m.s), at[back])
-		} else if o.Refused != nil && configText(t, m.s) != configText(t, before) {
+		back := rapid.Uint64Range(since, cl.s.Revision).Draw(t, "back to")
+		before := cl.s
+		if o := cl.apply(Change{Actor: "a", Body: Rollback{back, true}}); o.Refused == nil && configText(t, cl.s) != at[back] {
+			t.Fatalf("the rollback to %d gives\n%s\nwant\n%s", back, configText(t, cl.s), at[back])
+		} else if o.Refused != nil && configText(t, cl.s) != configText(t, before) {
 			t.Fatalf("the rollback to %d is refused and changed something", back)
 		} else if o.Refused == nil && at[back] != configText(t, before) {
-			again, err := At(m.s, before.Revision)
+			again, err := At(cl.s, before.Revision)
 			if err != nil || configText(t, again) != configText(t, before) {
 				t.Fatalf("the rollback cannot be rolled back: %v", err)
 			}
@@ -113,18 +113,18 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 }
 
 func TestAuditRecordsChanges(t *testing.T) {
-	m := startCluster(t)
-	m.accept(PutZone{zone(t, "example.com")})
-	if m.s.AuditHead != nil || m.s.Audit.Len() > 0 {
+	cl := startCluster(t)
+	cl.accept(PutZone{zone(t, "example.com")})
+	if cl.s.AuditHead != nil || cl.s.Audit.Len() > 0 {
 		t.Fatal("there is an audit before every node knows it")
 	}
-	m.withLevel(policy.FeatureReview)
-	m.acceptChange(Change{Actor: "alice", From: "192.0.2.7", Request: "r1", Reason: "why not", Body: PutConfig{Config: config("us", "eu")}})
-	m.reject(policy.NotFound, "no zone", DeleteZone{name("other.example.")})
-	m.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	m.accept(PutSecret{policy.Secret{Name: "key", Sealed: []byte("sealed")}})
-	entries, records := auditEntries(t, m.s)
+	cl.withLevel(policy.FeatureReview)
+	cl.acceptChange(Change{Actor: "alice", From: "192.0.2.7", Request: "r1", Reason: "why not", Body: PutConfig{Config: config("us", "eu")}})
+	cl.reject(policy.NotFound, "no zone", DeleteZone{name("other.example.")})
+	cl.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	cl.accept(PutSecret{policy.Secret{Name: "key", Sealed: []byte("sealed")}})
+	entries, records := auditEntries(t, cl.s)
 	var lines []string
 	for _, e := range entries {
 		line := fmt.Sprintf("%d %s %s %s", e.Seq, e.Kind, e.Object, e.Refused)
@@ -137,7 +137,7 @@ func TestAuditRecordsChanges(t *testing.T) {
 		"1 config.put   region/ap pool/ap service/www.example.com",
 		"2 zone.delete zone/other.example there is no zone other.example",
 		"3 zone.edit zone/example.com  rrset/new.example.com/1",
-		"4 control.put region/us  control/c"+fmt.Sprint(m.index-1),
+		"4 control.put region/us  control/c"+fmt.Sprint(cl.index-1),
 		"5 secret.put secret/key  secret/key")
 	if e := entries[0]; e.Actor != "alice" || e.From != "192.0.2.7" || e.Request != "r1" || e.Reason != "why not" || e.Revision == 0 {
 		t.Fatalf("%+v", e)
@@ -147,7 +147,7 @@ func TestAuditRecordsChanges(t *testing.T) {
 			t.Fatalf("the audit holds a secret: %s", r.Entry)
 		}
 	}
-	if got := roundTrip(t, m.s); got.Hash() != m.s.Hash() || got.AuditHead.Hash != m.s.AuditHead.Hash {
+	if got := roundTrip(t, cl.s); got.Hash() != cl.s.Hash() || got.AuditHead.Hash != cl.s.AuditHead.Hash {
 		t.Fatal("the audit does not survive being written and read")
 	}
 	// A flipped byte or a removed entry is detected and located (S-20).
@@ -164,47 +164,47 @@ func TestAuditRecordsChanges(t *testing.T) {
 }
 
 func TestRollbackIsRefused(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureReview)
-	start := m.s.Revision
-	m.accept(PutZone{zone(t, "example.net")})
-	zoned := m.s.Revision
+	cl := startCluster(t).withLevel(policy.FeatureReview)
+	start := cl.s.Revision
+	cl.accept(PutZone{zone(t, "example.net")})
+	zoned := cl.s.Revision
 	conf := config("us", "eu")
 	conf.Services[0].Name = name("www.example.net")
-	m.accept(PutConfig{Config: conf})
-	rev := m.s.Revision
-	m.reject(policy.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
-	m.reject(policy.NotFound, "the oldest available is", Rollback{Revision: 0})
-	o := m.accept(Rollback{Revision: rev})
-	if m.s.Revision != rev || len(o.Warnings) == 0 {
-		t.Fatalf("a rollback to what is made revision %d: %+v", m.s.Revision, o)
+	cl.accept(PutConfig{Config: conf})
+	rev := cl.s.Revision
+	cl.reject(policy.NotFound, "there is no revision 99 yet", Rollback{Revision: 99})
+	cl.reject(policy.NotFound, "the oldest available is", Rollback{Revision: 0})
+	o := cl.accept(Rollback{Revision: rev})
+	if cl.s.Revision != rev || len(o.Warnings) == 0 {
+		t.Fatalf("a rollback to what is made revision %d: %+v", cl.s.Revision, o)
 	}
 	// The limit on deletions applies to a rollback.
 	var many policy.Config
 	for i := range 30 {
 		many.Regions = append(many.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
-	m.accept(PutConfig{Config: many, Merge: true})
-	m.reject(policy.Unsafe, "at once requires force", Rollback{Revision: rev})
-	m.accept(Rollback{Revision: rev, Force: true})
+	cl.accept(PutConfig{Config: many, Merge: true})
+	cl.reject(policy.Unsafe, "at once requires force", Rollback{Revision: rev})
+	cl.accept(Rollback{Revision: rev, Force: true})
 	// A rollback deletes and restores a zone together with its services, although the zone cannot be deleted alone.
-	m.reject(policy.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
-	m.accept(Rollback{Revision: start})
-	if m.s.Services.Has("www.example.net") || m.s.Zones.Has(name("example.net").Key()) {
+	cl.reject(policy.Conflict, "service www.example.net steers", DeleteZone{name("example.net")})
+	cl.accept(Rollback{Revision: start})
+	if cl.s.Services.Has("www.example.net") || cl.s.Zones.Has(name("example.net").Key()) {
 		t.Fatal("the service or its zone is there still")
 	}
-	m.accept(Rollback{Revision: rev})
-	if !m.s.Services.Has("www.example.net") || !m.s.Zones.Has(name("example.net").Key()) {
+	cl.accept(Rollback{Revision: rev})
+	if !cl.s.Services.Has("www.example.net") || !cl.s.Zones.Has(name("example.net").Key()) {
 		t.Fatal("the service or its zone is not there again")
 	}
-	m.accept(Rollback{Revision: zoned})
-	m.rejectChange(policy.Stale, "based on 3", Change{Actor: "a", IfMatch: ptr(uint64(3)), Body: Rollback{Revision: start}})
+	cl.accept(Rollback{Revision: zoned})
+	cl.rejectChange(policy.Stale, "based on 3", Change{Actor: "a", IfMatch: ptr(uint64(3)), Body: Rollback{Revision: start}})
 }
 
 // A change too large for the audit log gives a warning, and no rollback can go past it.
 func TestAuditOmitsOversizedChange(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureReview)
-	m.accept(PutZone{zone(t, "example.com")})
-	rev := m.s.Revision
+	cl := startCluster(t).withLevel(policy.FeatureReview)
+	cl.accept(PutZone{zone(t, "example.com")})
+	rev := cl.s.Revision
 	big := func(fill byte) *policy.Zone {
 		z := zone(t, "example.com")
 		for i := range 400 {
@@ -214,25 +214,25 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 		}
 		return z
 	}
-	m.accept(PutZone{big(1)}) // a new zone takes only its names
-	if s, err := At(m.s, rev); err != nil || s.Zones.Len() != 1 {
+	cl.accept(PutZone{big(1)}) // a new zone takes only its names
+	if s, err := At(cl.s, rev); err != nil || s.Zones.Len() != 1 {
 		t.Fatalf("%v", err)
 	}
-	if o := m.accept(PutZone{big(2)}); len(o.Warnings) == 0 {
+	if o := cl.accept(PutZone{big(2)}); len(o.Warnings) == 0 {
 		t.Error("nobody is told that there is no way back")
 	}
-	cut := m.s.Revision
-	m.reject(policy.NotFound, "the oldest available is", Rollback{Revision: rev})
-	m.accept(Rollback{Revision: m.s.Revision})
+	cut := cl.s.Revision
+	cl.reject(policy.NotFound, "the oldest available is", Rollback{Revision: rev})
+	cl.accept(Rollback{Revision: cl.s.Revision})
 	// The limit stays when older entries expire.
 	for range policy.MaxAudit {
-		m.s = m.s.Clone()
-		m.s.Record(policy.AuditEntry{Kind: "told"})
-		if m.s.AuditHead.First > 2 {
+		cl.s = cl.s.Clone()
+		cl.s.Record(policy.AuditEntry{Kind: "told"})
+		if cl.s.AuditHead.First > 2 {
 			break
 		}
 	}
-	mustEqual(t, "the oldest revision", m.s.AuditHead.Since, cut)
+	mustEqual(t, "the oldest revision", cl.s.AuditHead.Since, cut)
 }
 
 // Each table of the state is audited, or is listed here as exempt.
@@ -245,6 +245,6 @@ func TestEveryTableIsAudited(t *testing.T) {
 		}
 	}
 	if -shown != len(auditTables)-1 { // the OIDC settings are not a table
-		t.Errorf("State has %d tables beside %v, and %d are audited: put the new one into objectTables, or here", -shown, leave, len(auditTables))
+		t.Errorf("State has %d tables beside %v, and %d are audited: put the new one into auditTables, or here", -shown, leave, len(auditTables))
 	}
 }

@@ -8,32 +8,32 @@ import (
 )
 
 func TestBatchIsOneChange(t *testing.T) {
-	m := withRecords(t)
-	before := m.s.Revision
+	cl := withRecords(t)
+	before := cl.s.Revision
 	a := rdata(t, policy.TypeA, "192.0.2.9")
-	o := m.accept(Batch{[]Part{
+	o := cl.accept(Batch{[]Part{
 		{nil, "", PutZone{zone(t, "example.net", "www.example.net A")}},
-		{ptr(m.zone().Rev), "", EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("x.example.com"), policy.TypeA, 5, a}}}},
-		{ptr(m.zone().Rev), "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{RRsetExists, name("x.example.com"), policy.TypeA, nil}}, Updates: []Update{{Add, name("y.example.com"), policy.TypeA, 5, a}}}},
-		{ptr(m.s.ConfigRevision), "", PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}, Merge: true}},
+		{ptr(cl.zone().Rev), "", EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("x.example.com"), policy.TypeA, 5, a}}}},
+		{ptr(cl.zone().Rev), "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{RRsetExists, name("x.example.com"), policy.TypeA, nil}}, Updates: []Update{{Add, name("y.example.com"), policy.TypeA, 5, a}}}},
+		{ptr(cl.s.ConfigRevision), "", PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "sa"}}}, Merge: true}},
 		{nil, "", PutControl{Target: "region/us", Action: policy.Drain}},
 		{nil, "of its own", PutControl{Target: "region/eu", Action: policy.Drain}},
 	}})
-	mustEqual(t, "the revision", m.s.Revision, before+1)
+	mustEqual(t, "the revision", cl.s.Revision, before+1)
 	mustEqual(t, "the outcome's", o.Revision, before+1)
-	mustEqual(t, "the zone's", m.zone().Rev, before+1)
-	mustEqual(t, "the configuration's", m.s.ConfigRevision, before+1)
-	region, _ := m.s.Regions.Get("sa")
+	mustEqual(t, "the zone's", cl.zone().Rev, before+1)
+	mustEqual(t, "the configuration's", cl.s.ConfigRevision, before+1)
+	region, _ := cl.s.Regions.Get("sa")
 	mustEqual(t, "the region's", region.Rev, before+1)
-	mustList(t, "what was made", keys(m.s.Controls), "c"+itoa(o.Index), "c"+itoa(o.Index)+"-2")
+	mustList(t, "what was made", keys(cl.s.Controls), "c"+itoa(o.Index), "c"+itoa(o.Index)+"-2")
 	mustEqual(t, "the ids", o.Made, "c"+itoa(o.Index)+" c"+itoa(o.Index)+"-2")
 	for id, want := range map[string]string{"c" + itoa(o.Index): "because", "c" + itoa(o.Index) + "-2": "of its own"} {
-		c, _ := m.s.Controls.Get(id)
+		c, _ := cl.s.Controls.Get(id)
 		mustEqual(t, "the reason of "+id, c.Reason, want)
 	}
 	// IfMatch is checked for each part and for the batch as a whole.
-	m.reject(policy.Stale, "change 1 of 1 (zone.delete) was refused, so nothing was changed: zone example.net is now at revision", Batch{[]Part{{ptr(before), "", DeleteZone{name("example.net")}}}})
-	m.rejectChange(policy.Stale, "the state is now at revision", Change{IfMatch: ptr(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
+	cl.reject(policy.Stale, "change 1 of 1 (zone.delete) was refused, so nothing was changed: zone example.net is now at revision", Batch{[]Part{{ptr(before), "", DeleteZone{name("example.net")}}}})
+	cl.rejectChange(policy.Stale, "the state is now at revision", Change{IfMatch: ptr(before), Reason: "r", Body: Batch{[]Part{{nil, "", DeleteZone{name("example.net")}}}}})
 }
 
 func itoa(n uint64) string { return strconv.FormatUint(n, 10) }
@@ -53,21 +53,21 @@ func TestBatchIsRejectedAtomically(t *testing.T) {
 		{policy.Invalid, "/changes/1/regions/0/name", Part{nil, "", PutConfig{Config: policy.Config{Regions: []policy.Region{{}}}, Merge: true}}},
 		{policy.NotFound, "/changes/1", Part{nil, "", PutControl{Target: "region/mars", Action: policy.Drain}}},
 	} {
-		m := withRecords(t)
-		o := m.reject(c.kind, "change 2 of 2 (", Batch{[]Part{good, c.part}})
+		cl := withRecords(t)
+		o := cl.reject(c.kind, "change 2 of 2 (", Batch{[]Part{good, c.part}})
 		if p := o.Refused.Problems; len(p) == 0 || p[0].Pointer != c.pointer {
 			t.Errorf("%+v, want it at %s", p, c.pointer)
 		}
 	}
-	m := withRecords(t)
-	m.reject(policy.Invalid, "there are no changes", Batch{})
+	cl := withRecords(t)
+	cl.reject(policy.Invalid, "there are no changes", Batch{})
 	many := Batch{Parts: make([]Part, MaxParts+1)}
 	for i := range many.Parts {
 		many.Parts[i] = edit()
 	}
-	m.reject(policy.Invalid, "10001 changes; the limit is 10000 per request", many)
+	cl.reject(policy.Invalid, "10001 changes; the limit is 10000 per request", many)
 	for _, b := range []Body{Batch{}, CommitStaged{}, PutSecret{}, ExpireControls{}, RaiseFeature{}} {
-		_, o, err := Apply(m.s, m.index+1, Change{Body: Batch{[]Part{{nil, "", b}}}})
+		_, o, err := Apply(cl.s, cl.index+1, Change{Body: Batch{[]Part{{nil, "", b}}}})
 		if err != nil || o.Refused == nil || o.Refused.Kind != policy.Invalid {
 			t.Errorf("%s in a batch: %v, %v", KindOf(b), o.Refused, err)
 		}

@@ -10,28 +10,28 @@ import (
 // A Trial's cached result equals a fresh application of the draft after any verdicts, signals and measurements. Any
 // other change recomputes it.
 func TestTrialCacheMatchesFreshApply(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureReview).withEditors()
-	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
-	m.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "places", Kinds: []string{"place"}}}}})
-	without := m.s.Config()
+	cl := startCluster(t).withLevel(policy.FeatureReview).withEditors()
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
+	cl.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "places", Kinds: []string{"place"}}}}})
+	without := cl.s.Config()
 	for i, p := range without.Pools {
 		if p.Name == "us" {
 			without.Pools[i].Endpoints = p.Endpoints[:1] // drops the verdicts of us/b
 		}
 	}
-	id := m.createDraft("anna", PutConfig{Config: *without, Force: true}, putRegion("sa", 1),
+	id := cl.createDraft("anna", PutConfig{Config: *without, Force: true}, putRegion("sa", 1),
 		EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("new.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, 1}}}}})
-	m.accept(StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)})
+	cl.accept(StartCanary{ID: id, Nodes: []string{"ns1"}, For: policy.Duration(time.Minute)})
 	var trial Trial
 	verify := func(what string, kept bool) {
 		t.Helper()
 		before := trial.after
-		got, err := trial.Canaried(m.s, "ns1", m.s.Clock)
+		got, err := trial.Canaried(cl.s, "ns1", cl.s.Clock)
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, _ := m.s.Drafts.Get(id)
-		want, err := Drafted(m.s, v)
+		v, _ := cl.s.Drafts.Get(id)
+		want, err := Drafted(cl.s, v)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -41,29 +41,29 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 		if before != nil && (trial.after == before) != kept {
 			t.Fatalf("after %s: the trial is kept: %v", what, !kept)
 		}
-		if (&Trial{}).Canary(m.s, v, m.s.Clock) != nil || trial.Canary(m.s, v, m.s.Clock) != nil {
+		if (&Trial{}).Canary(cl.s, v, cl.s.Clock) != nil || trial.Canary(cl.s, v, cl.s.Clock) != nil {
 			t.Fatalf("after %s the canary has ended", what)
 		}
 	}
 	verify("the start", false)
 	for _, check := range []string{"us/a@web", "us/b@web", "eu/a@web"} {
-		m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: policy.Down}}}})
+		cl.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: policy.Down}}}})
 		verify("the verdict on "+check, true)
 	}
-	m.accept(PutSignal{Name: "slo", Status: policy.Down, MaxAge: policy.Duration(time.Hour)})
-	m.accept(latency(Measurement{"192.0.2.0/24", "us", 12, 0}))
+	cl.accept(PutSignal{Name: "slo", Status: policy.Down, MaxAge: policy.Duration(time.Hour)})
+	cl.accept(latency(Measurement{"192.0.2.0/24", "us", 12, 0}))
 	verify("a signal and a measurement", true)
-	m.accept(PutControl{Target: "region/ap", Action: policy.Drain})
+	cl.accept(PutControl{Target: "region/ap", Action: policy.Drain})
 	verify("a drain", false)
-	m.accept(PutZone{zone(t, "example.net")})
+	cl.accept(PutZone{zone(t, "example.net")})
 	verify("a zone", false)
 	if v, ok := trial.after.Verdicts.Get("us/a@web"); !ok || v.Status != policy.Down {
 		t.Fatalf("the verdict is not there: %+v", v)
 	}
 	// A conflicting change is detected although the Trial was cached until then.
-	m.accept(putRegion("sa", 2))
-	v, _ := m.s.Drafts.Get(id)
-	if _, ok := trial.Canary(m.s, v, m.s.Clock).(EndCanary); !ok {
+	cl.accept(putRegion("sa", 2))
+	v, _ := cl.s.Drafts.Get(id)
+	if _, ok := trial.Canary(cl.s, v, cl.s.Clock).(EndCanary); !ok {
 		t.Fatal("a draft that fits no more stays in use")
 	}
 }

@@ -10,12 +10,12 @@ import (
 // A recovered cluster has the survivor's data, one node and the agents. Its index and revision are beyond any that the
 // lost nodes may have used.
 func TestRecoverCluster(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
-	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
-	m.accept(PutMember{policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: policy.FeatureLevel, Agent: true}})
-	m.accept(PutMember{policy.Member{ID: "m3", Node: "ns3", Feature: policy.FeatureLevel}})
-	m.accept(DeleteMember{"m3"})
-	before := m.s
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
+	cl.accept(PutMember{policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: policy.FeatureLevel, Agent: true}})
+	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3", Feature: policy.FeatureLevel}})
+	cl.accept(DeleteMember{"m3"})
+	before := cl.s
 	now := before.Clock + int64(90*time.Minute)
 	body := RecoverCluster{policy.Member{ID: "m4", Node: "ns1", Feature: policy.FeatureLevel, Voter: true}}
 	s, o, err := Apply(before, RecoveredIndex(before, now), Change{Actor: "node/ns1", Body: body})

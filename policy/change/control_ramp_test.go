@@ -18,14 +18,14 @@ func rampCluster(t testingT) *testCluster {
 func seconds(n int64) int64 { return n * int64(time.Second) }
 
 // acceptAt is like accept, at the given second of the state's clock.
-func (m *testCluster) acceptAt(second int64, b Body) policy.Outcome {
-	m.t.Helper()
-	return m.acceptChange(Change{Actor: "test", Reason: "because", Clock: seconds(second), Body: b})
+func (cl *testCluster) acceptAt(second int64, b Body) policy.Outcome {
+	cl.t.Helper()
+	return cl.acceptChange(Change{Actor: "test", Reason: "because", Clock: seconds(second), Body: b})
 }
 
 // controlStatus returns a control's phase and the percentage that it keeps, or "gone".
-func (m *testCluster) controlStatus(id string) string {
-	c, ok := m.s.Controls.Get(id)
+func (cl *testCluster) controlStatus(id string) string {
+	c, ok := cl.s.Controls.Get(id)
 	if !ok {
 		return "gone"
 	}
@@ -34,76 +34,76 @@ func (m *testCluster) controlStatus(id string) string {
 
 // A ramp takes each step once, however often it is proposed, and is in force after the last.
 func TestRampSteps(t *testing.T) {
-	m := rampCluster(t)
-	id := m.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 20, 0}, Every: policy.Duration(time.Minute)}}).Made
+	cl := rampCluster(t)
+	id := cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 20, 0}, Every: policy.Duration(time.Minute)}}).Made
 	for _, step := range []struct {
 		second int64
 		due    bool
 		is     string
 	}{{1000, false, "ramping 50"}, {1059, false, "ramping 50"}, {1060, true, "ramping 20"}, {1061, false, "ramping 20"}, {1500, true, " 0"}, {9999, false, " 0"}} {
-		mustEqual(t, fmt.Sprint("a step is due at ", step.second), Unsteady(m.s, seconds(step.second)), step.due)
+		mustEqual(t, fmt.Sprint("a step is due at ", step.second), Unsteady(cl.s, seconds(step.second)), step.due)
 		for range 3 { // as two leaders might
-			m.acceptAt(step.second, ExpireControls{})
-			mustEqual(t, fmt.Sprint("at ", step.second), m.controlStatus(id), step.is)
+			cl.acceptAt(step.second, ExpireControls{})
+			mustEqual(t, fmt.Sprint("at ", step.second), cl.controlStatus(id), step.is)
 		}
 	}
-	if c, _ := m.s.Controls.Get(id); c.Moved == 0 || c.Moved >= m.index {
+	if c, _ := cl.s.Controls.Get(id); c.Moved == 0 || c.Moved >= cl.index {
 		t.Errorf("the last step is of index %d", c.Moved)
 	}
-	roundTrip(t, m.s)
-	m.acceptAt(10000, DeleteControl{ID: id, Over: policy.Duration(90 * time.Second)})
-	mustEqual(t, "on its way back", m.controlStatus(id), "returning 10")
+	roundTrip(t, cl.s)
+	cl.acceptAt(10000, DeleteControl{ID: id, Over: policy.Duration(90 * time.Second)})
+	mustEqual(t, "on its way back", cl.controlStatus(id), "returning 10")
 	for range 8 {
-		m.acceptAt(m.s.Clock/int64(time.Second)+10, ExpireControls{})
+		cl.acceptAt(cl.s.Clock/int64(time.Second)+10, ExpireControls{})
 	}
-	mustEqual(t, "before it is back", m.controlStatus(id), "returning 90")
-	m.acceptAt(m.s.Clock/int64(time.Second)+10, ExpireControls{})
-	mustEqual(t, "back", m.controlStatus(id), "gone")
+	mustEqual(t, "before it is back", cl.controlStatus(id), "returning 90")
+	cl.acceptAt(cl.s.Clock/int64(time.Second)+10, ExpireControls{})
+	mustEqual(t, "back", cl.controlStatus(id), "gone")
 }
 
 // A ramp pauses with a reason before an unsafe step, and continues once the step is safe.
 func TestRampWaitsForSafety(t *testing.T) {
-	m := rampCluster(t)
+	cl := rampCluster(t)
 	c := config("us", "eu")
-	m.accept(PutConfig{Config: c})
-	id := m.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 0}, Every: policy.Duration(time.Minute)}}).Made
-	other := m.acceptAt(1010, PutControl{Target: "region/eu", Action: policy.Drain}).Made
-	m.acceptAt(1060, ExpireControls{})
-	mustEqual(t, "refused", m.controlStatus(id), "paused 50")
-	if c, _ := m.s.Controls.Get(id); c.Problem == "" {
+	cl.accept(PutConfig{Config: c})
+	id := cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{50, 0}, Every: policy.Duration(time.Minute)}}).Made
+	other := cl.acceptAt(1010, PutControl{Target: "region/eu", Action: policy.Drain}).Made
+	cl.acceptAt(1060, ExpireControls{})
+	mustEqual(t, "refused", cl.controlStatus(id), "paused 50")
+	if c, _ := cl.s.Controls.Get(id); c.Problem == "" {
 		t.Error("nobody says why")
 	}
-	mustEqual(t, "it is tried all the time", Unsteady(m.s, seconds(1061)), false)
-	m.acceptAt(1100, DeleteControl{ID: other})
-	m.acceptAt(1120, ExpireControls{})
-	mustEqual(t, "allowed", m.controlStatus(id), " 0")
+	mustEqual(t, "it is tried all the time", Unsteady(cl.s, seconds(1061)), false)
+	cl.acceptAt(1100, DeleteControl{ID: other})
+	cl.acceptAt(1120, ExpireControls{})
+	mustEqual(t, "allowed", cl.controlStatus(id), " 0")
 	// A ramp whose final step would be unsafe does not start.
-	m.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Hour)}})
-	m.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: ptr(0)})
-	m.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
+	cl.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Hour)}})
+	cl.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.Share, Share: ptr(0)})
+	cl.reject(policy.Unsafe, "would have no undrained", PutControl{Target: "region/eu", Action: policy.ForceDown})
 }
 
 // A force-up that overrides a drain is neither lifted nor expired while that drain would be unsafe.
 func TestUnsafeLiftIsRejected(t *testing.T) {
-	m := rampCluster(t)
-	m.accept(PutConfig{Config: config("us", "eu")})
-	m.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain})
-	up := m.acceptAt(1001, PutControl{Target: "region/us", Action: policy.ForceUp, ExpiresIn: policy.Duration(time.Minute)})
+	cl := rampCluster(t)
+	cl.accept(PutConfig{Config: config("us", "eu")})
+	cl.acceptAt(1000, PutControl{Target: "region/us", Action: policy.Drain})
+	up := cl.acceptAt(1001, PutControl{Target: "region/us", Action: policy.ForceUp, ExpiresIn: policy.Duration(time.Minute)})
 	mustEqual(t, "warnings", len(up.Warnings), 1)
-	eu := m.acceptAt(1002, PutControl{Target: "region/eu", Action: policy.Drain}).Made
-	m.reject(policy.Unsafe, "the lift is refused", DeleteControl{ID: up.Made})
-	m.acceptAt(1061, ExpireControls{})
-	c, ok := m.s.Controls.Get(up.Made)
+	eu := cl.acceptAt(1002, PutControl{Target: "region/eu", Action: policy.Drain}).Made
+	cl.reject(policy.Unsafe, "the lift is refused", DeleteControl{ID: up.Made})
+	cl.acceptAt(1061, ExpireControls{})
+	c, ok := cl.s.Controls.Get(up.Made)
 	if !ok || c.Problem == "" || c.ExpiresAt != seconds(1061)+int64(time.Minute) {
 		t.Fatalf("after its time it is %+v", c)
 	}
-	m.acceptAt(1062, DeleteControl{ID: eu})
-	m.acceptAt(1121, ExpireControls{})
-	mustEqual(t, "when it may end", m.controlStatus(up.Made), "gone")
+	cl.acceptAt(1062, DeleteControl{ID: eu})
+	cl.acceptAt(1121, ExpireControls{})
+	mustEqual(t, "when it may end", cl.controlStatus(up.Made), "gone")
 }
 
 func TestControlsRefused(t *testing.T) {
-	m := rampCluster(t)
+	cl := rampCluster(t)
 	ramp := func(steps ...int) *policy.RampPlan {
 		return &policy.RampPlan{Steps: steps, Every: policy.Duration(time.Minute)}
 	}
@@ -124,9 +124,9 @@ func TestControlsRefused(t *testing.T) {
 		{"changes nothing; remove", PutControl{Target: "region/us", Action: policy.Share, Share: ptr(100), Ramp: ramp(50)}},
 		{"the ramp is not valid", PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Over: policy.Duration(time.Minute), PauseWhen: []string{"load:pool/us>90"}}}},
 	} {
-		m.reject(policy.Invalid, c.fragment, c.b)
+		cl.reject(policy.Invalid, c.fragment, c.b)
 	}
-	m.reject(policy.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
+	cl.reject(policy.NotFound, "there are service/www.example.com", PutControl{Target: "service/mars.example.com", Action: policy.ForceDown})
 }
 
 // The newer control features need policy.FeatureDrill, and plain drains do not.
@@ -145,18 +145,18 @@ func TestControlLevels(t *testing.T) {
 // A scoped caller can control a label only if all its endpoints are in scope, and a service only with that service's
 // scope.
 func TestControlScopes(t *testing.T) {
-	m := rampCluster(t)
+	cl := rampCluster(t)
 	c := config("us", "eu")
 	c.Pools[0].Endpoints[0].Labels = map[string]string{"tier": "gold"}
-	m.accept(PutConfig{Config: c})
+	cl.accept(PutConfig{Config: c})
 	try := func(target string, scopes ...string) policy.Outcome {
-		return m.apply(Change{Actor: "ci", Reason: "x", Scopes: scopes, Body: PutControl{Target: target, Action: policy.ForceUp}})
+		return cl.apply(Change{Actor: "ci", Reason: "x", Scopes: scopes, Body: PutControl{Target: target, Action: policy.ForceUp}})
 	}
 	if o := try("label/tier=gold", "pool/us"); o.Refused != nil {
 		t.Errorf("all of the label is theirs: %v", o.Refused)
 	}
 	c.Pools[1].Endpoints[0].Labels = map[string]string{"tier": "gold"}
-	m.accept(PutConfig{Config: c})
+	cl.accept(PutConfig{Config: c})
 	if o := try("label/tier=gold", "pool/us"); o.Refused == nil || o.Refused.Kind != policy.Forbidden {
 		t.Errorf("not all of the label is theirs: %v", o.Refused)
 	}

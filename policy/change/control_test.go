@@ -13,9 +13,9 @@ import (
 func drain(target string) PutControl { return PutControl{Target: target, Action: policy.Drain} }
 
 func TestDrain(t *testing.T) {
-	m := startCluster(t)
-	o := m.acceptChange(Change{Actor: "alice", Reason: "maintenance", Clock: 5000, Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Second)}})
-	c, ok := m.s.Controls.Get(o.Made)
+	cl := startCluster(t)
+	o := cl.acceptChange(Change{Actor: "alice", Reason: "maintenance", Clock: 5000, Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Second)}})
+	c, ok := cl.s.Controls.Get(o.Made)
 	if !ok || !reflect.DeepEqual(c, policy.Control{ID: o.Made, Target: "region/us", Action: policy.Drain, Reason: "maintenance", Actor: "alice", CreatedAt: 5000, ExpiresAt: 5000 + int64(time.Second)}) {
 		t.Fatalf("%+v", c)
 	}
@@ -39,129 +39,129 @@ func TestDrain(t *testing.T) {
 		{policy.NotFound, "no control \"c0\"", Change{Body: DeleteControl{ID: "c0"}}},
 		{policy.NotFound, "no control \"\"", Change{Body: DeleteControl{}}}, // I-05
 	} {
-		m.rejectChange(c.kind, c.fragment, c.change)
+		cl.rejectChange(c.kind, c.fragment, c.change)
 	}
 	conf := config("us", "eu", "ap")
 	conf.Regions = append(conf.Regions, policy.Region{Name: "empty"})
-	m.accept(PutConfig{Config: conf})
-	m.reject(policy.NotFound, "region/empty has no endpoints", drain("region/empty"))
-	m.accept(DeleteControl{ID: o.Made})
-	mustEqual(t, "the number of controls", m.s.Controls.Len(), 0)
+	cl.accept(PutConfig{Config: conf})
+	cl.reject(policy.NotFound, "region/empty has no endpoints", drain("region/empty"))
+	cl.accept(DeleteControl{ID: o.Made})
+	mustEqual(t, "the number of controls", cl.s.Controls.Len(), 0)
 }
 
 // A drain that would leave a service only drained endpoints of an address family is rejected.
 func TestDrainRules(t *testing.T) {
-	m := startCluster(t)
-	m.accept(drain("region/us"))
-	m.accept(drain("region/us")) // drained already: nothing gets worse
-	m.accept(drain("pool/us"))
-	m.accept(drain("region/eu"))
-	o := m.reject(policy.Unsafe, "service www.example.com would have no undrained IPv4 endpoint left", drain("region/ap"))
+	cl := startCluster(t)
+	cl.accept(drain("region/us"))
+	cl.accept(drain("region/us")) // drained already: nothing gets worse
+	cl.accept(drain("pool/us"))
+	cl.accept(drain("region/eu"))
+	o := cl.reject(policy.Unsafe, "service www.example.com would have no undrained IPv4 endpoint left", drain("region/ap"))
 	mustEqual(t, "the number of reasons", len(o.Refused.Problems), 2) // and IPv6
-	m.reject(policy.Unsafe, "no undrained IPv6 endpoint left", drain("endpoint/ap/b"))
-	m.accept(drain("endpoint/ap/a")) // IPv4 and IPv6 are left in b
-	m.reject(policy.Unsafe, "IPv4", drain("provider/aws"))
+	cl.reject(policy.Unsafe, "no undrained IPv6 endpoint left", drain("endpoint/ap/b"))
+	cl.accept(drain("endpoint/ap/a")) // IPv4 and IPv6 are left in b
+	cl.reject(policy.Unsafe, "IPv4", drain("provider/aws"))
 
 	// Health plays no part: a dead region may be drained while an undrained member remains.
-	m = startCluster(t)
+	cl = startCluster(t)
 	var edges []policy.Edge
-	for _, c := range m.s.Checks() {
+	for _, c := range cl.s.Checks() {
 		edges = append(edges, policy.Edge{Verdict: policy.Verdict{Check: c.ID, Status: policy.Down, Ramp: 100}})
 	}
-	m.accept(RecordVerdicts{edges})
-	m.accept(drain("region/us"))
+	cl.accept(RecordVerdicts{edges})
+	cl.accept(drain("region/us"))
 
 	// A service with one address family does not need the other.
-	m = startCluster(t)
+	cl = startCluster(t)
 	c := config("us", "eu", "ap")
 	for i := range c.Pools {
 		c.Pools[i].Endpoints = []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}
 	}
-	m.accept(PutConfig{Config: c})
-	m.accept(drain("region/us"))
-	m.accept(drain("region/eu"))
-	m.reject(policy.Unsafe, "IPv4", drain("region/ap"))
+	cl.accept(PutConfig{Config: c})
+	cl.accept(drain("region/us"))
+	cl.accept(drain("region/eu"))
+	cl.reject(policy.Unsafe, "IPv4", drain("region/ap"))
 }
 
 func TestDrainSafetyRule(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	c := config("us", "eu", "ap")
 	c.SafetyRules = []policy.SafetyRule{{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}}
-	m.accept(PutConfig{Config: c})
-	first := m.accept(drain("region/us")).Made
-	m.reject(policy.Unsafe, `safety rule "keep-two" requires 2 undrained regions for service www.example.com; 1 would be left (ap)`, drain("region/eu"))
-	m.accept(DeleteControl{ID: first})
-	m.accept(drain("region/eu"))
+	cl.accept(PutConfig{Config: c})
+	first := cl.accept(drain("region/us")).Made
+	cl.reject(policy.Unsafe, `safety rule "keep-two" requires 2 undrained regions for service www.example.com; 1 would be left (ap)`, drain("region/eu"))
+	cl.accept(DeleteControl{ID: first})
+	cl.accept(drain("region/eu"))
 }
 
 func TestExpiry(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	at := func(seconds int64) int64 { return seconds * int64(time.Second) }
-	m.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(10 * time.Second)}})
-	m.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "endpoint/eu/a", Action: policy.Drain, ExpiresIn: policy.Duration(20 * time.Second)}})
-	forever := m.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "endpoint/eu/b", Action: policy.Drain}}).Made
-	rev := m.s.Revision
+	cl.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(10 * time.Second)}})
+	cl.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "endpoint/eu/a", Action: policy.Drain, ExpiresIn: policy.Duration(20 * time.Second)}})
+	forever := cl.acceptChange(Change{Clock: at(100), Reason: "x", Body: PutControl{Target: "endpoint/eu/b", Action: policy.Drain}}).Made
+	rev := cl.s.Revision
 	// Passing time alone lifts nothing: expiry is a change of its own.
-	m.acceptChange(Change{Clock: at(111), Body: PutMember{policy.Member{ID: "m2", Node: "n2"}}})
-	mustEqual(t, "the number of controls", m.s.Controls.Len(), 3)
-	mustEqual(t, "something is overdue", Overdue(m.s, m.s.Clock), true)
-	mustEqual(t, "something was overdue before", Overdue(m.s, at(109)), false)
-	m.acceptChange(Change{Clock: at(112), Body: ExpireControls{}})
-	mustEqual(t, "the number of controls after the first expiry", m.s.Controls.Len(), 2)
-	mustEqual(t, "the revision", m.s.Revision, rev+1)
-	m.acceptChange(Change{Clock: at(112), Body: ExpireControls{}})
-	mustEqual(t, "the revision after an expiry of nothing", m.s.Revision, rev+1)
-	m.acceptChange(Change{Clock: at(120), Body: ExpireControls{}}) // exactly its time
-	mustList(t, "the controls", keys(m.s.Controls), forever)
-	m.acceptChange(Change{Clock: at(1 << 30), Body: ExpireControls{}})
-	mustList(t, "the controls", keys(m.s.Controls), forever)
+	cl.acceptChange(Change{Clock: at(111), Body: PutMember{policy.Member{ID: "m2", Node: "n2"}}})
+	mustEqual(t, "the number of controls", cl.s.Controls.Len(), 3)
+	mustEqual(t, "something is overdue", Overdue(cl.s, cl.s.Clock), true)
+	mustEqual(t, "something was overdue before", Overdue(cl.s, at(109)), false)
+	cl.acceptChange(Change{Clock: at(112), Body: ExpireControls{}})
+	mustEqual(t, "the number of controls after the first expiry", cl.s.Controls.Len(), 2)
+	mustEqual(t, "the revision", cl.s.Revision, rev+1)
+	cl.acceptChange(Change{Clock: at(112), Body: ExpireControls{}})
+	mustEqual(t, "the revision after an expiry of nothing", cl.s.Revision, rev+1)
+	cl.acceptChange(Change{Clock: at(120), Body: ExpireControls{}}) // exactly its time
+	mustList(t, "the controls", keys(cl.s.Controls), forever)
+	cl.acceptChange(Change{Clock: at(1 << 30), Body: ExpireControls{}})
+	mustList(t, "the controls", keys(cl.s.Controls), forever)
 }
 
 // A planned drain has no effect, then lowers TTLs, then drains, then ends. If it is unsafe at its start time, it is
 // rejected with a reason.
 func TestPlannedDrain(t *testing.T) {
-	m := startCluster(t)
-	m.s.Feature = policy.FeatureHealth
+	cl := startCluster(t)
+	cl.s.Feature = policy.FeatureHealth
 	at := func(seconds int64) int64 { return seconds * int64(time.Second) }
-	o, _ := m.s.Services.Get("www.example.com")
+	o, _ := cl.s.Services.Get("www.example.com")
 	o.Spec.TTL = &policy.TTL{Max: 60, Min: 5}
-	m.accept(PutConfig{Config: policy.Config{Services: []policy.Service{o.Spec}}, Merge: true})
+	cl.accept(PutConfig{Config: policy.Config{Services: []policy.Service{o.Spec}}, Merge: true})
 	plan := func(target string, in, lasts int64) string {
-		return m.acceptChange(Change{Clock: at(1000), Reason: "x", Body: PutControl{Target: target, Action: policy.Drain, ExpiresIn: policy.Duration(at(lasts)), StartsIn: policy.Duration(at(in))}}).Made
+		return cl.acceptChange(Change{Clock: at(1000), Reason: "x", Body: PutControl{Target: target, Action: policy.Drain, ExpiresIn: policy.Duration(at(lasts)), StartsIn: policy.Duration(at(in))}}).Made
 	}
 	id := plan("endpoint/eu/a", 100, 50)
 	soon := plan("endpoint/eu/b", 30, 0)
 	phase := func(id string) string {
-		c, ok := m.s.Controls.Get(id)
+		c, ok := cl.s.Controls.Get(id)
 		if !ok {
 			return "gone"
 		}
 		return string(c.Phase)
 	}
 	mustEqual(t, "what starts within the longest TTL", phase(soon), "near")
-	m.accept(DeleteControl{ID: soon})
+	cl.accept(DeleteControl{ID: soon})
 	for _, step := range []struct {
 		second int64
 		phase  string
 		due    bool
 	}{{1000, "planned", false}, {1039, "planned", false}, {1040, "near", true}, {1099, "near", false}, {1100, "", true}, {1149, "", false}, {1150, "gone", true}} {
-		mustEqual(t, fmt.Sprint("overdue at ", step.second), Overdue(m.s, at(step.second)), step.due)
-		m.acceptChange(Change{Clock: at(step.second), Body: ExpireControls{}})
+		mustEqual(t, fmt.Sprint("overdue at ", step.second), Overdue(cl.s, at(step.second)), step.due)
+		cl.acceptChange(Change{Clock: at(step.second), Body: ExpireControls{}})
 		mustEqual(t, fmt.Sprint("the phase at ", step.second), phase(id), step.phase)
-		eu, _ := m.s.Pools.Get("eu")
-		mustEqual(t, fmt.Sprint("drained at ", step.second), m.s.Forces("").On(&eu.Spec, &eu.Spec.Endpoints[0]).Drained != "", step.phase == "")
+		eu, _ := cl.s.Pools.Get("eu")
+		mustEqual(t, fmt.Sprint("drained at ", step.second), cl.s.Forces("").On(&eu.Spec, &eu.Spec.Endpoints[0]).Drained != "", step.phase == "")
 	}
-	m.s.Clock = at(1000)
+	cl.s.Clock = at(1000)
 	last := plan("region/us", 10, 0)
-	for pool := range m.s.Pools.All {
+	for pool := range cl.s.Pools.All {
 		if pool != "us" {
-			m.accept(drain("pool/" + pool))
+			cl.accept(drain("pool/" + pool))
 		}
 	}
-	m.acceptChange(Change{Clock: at(1010), Body: ExpireControls{}})
-	c, _ := m.s.Controls.Get(last)
+	cl.acceptChange(Change{Clock: at(1010), Body: ExpireControls{}})
+	c, _ := cl.s.Controls.Get(last)
 	if c.Phase != policy.Refused || !strings.Contains(c.Problem, "no undrained") {
 		t.Errorf("a drain of the last region came into force: %+v", c)
 	}
-	m.reject(policy.Invalid, "startsIn must be between 0 and 2160h0m0s, not -1s", PutControl{Target: "region/us", Action: policy.Drain, StartsIn: -1e9})
+	cl.reject(policy.Invalid, "startsIn must be between 0 and 2160h0m0s, not -1s", PutControl{Target: "region/us", Action: policy.Drain, StartsIn: -1e9})
 }

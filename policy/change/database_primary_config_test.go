@@ -11,14 +11,14 @@ import (
 // waits.
 func TestPoolEditedInSwitchover(t *testing.T) {
 	for phase, after := range map[string]time.Duration{policy.HandoverLowering: 0, policy.HandoverSwitching: 31 * time.Second} {
-		m := databaseCluster(t, policy.DrainSwitchover)
-		m.accept(PutControl{Target: "region/us", Action: policy.Drain})
-		mustEqual(t, "the phase before", m.stepPrimaries(t, after, "one").Phase, phase)
-		o, _ := m.s.Pools.Get("db")
+		cl := databaseCluster(t, policy.DrainSwitchover)
+		cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
+		mustEqual(t, "the phase before", cl.stepPrimaries(t, after, "one").Phase, phase)
+		o, _ := cl.s.Pools.Get("db")
 		pool := o.Spec
 		pool.OnDrain, pool.Switchover = "", nil
-		m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
-		h := m.stepPrimaries(t, 2*time.Minute, "two")
+		cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+		h := cl.stepPrimaries(t, 2*time.Minute, "two")
 		mustEqual(t, "what becomes of "+phase, h.Phase+h.To+h.Call+h.Problem, policy.HandoverWaiting)
 	}
 }
@@ -26,38 +26,38 @@ func TestPoolEditedInSwitchover(t *testing.T) {
 // Turning role checks off and on clears the old roles, even without a verdict in between, so that an identical verdict
 // counts as a change.
 func TestPrimaryAfterRolesAreBack(t *testing.T) {
-	m := databaseCluster(t, "")
-	m.accept(DeleteObject{Object: "service/db.example.com"})
-	o, _ := m.s.Monitors.Get("db")
+	cl := databaseCluster(t, "")
+	cl.accept(DeleteObject{Object: "service/db.example.com"})
+	o, _ := cl.s.Monitors.Get("db")
 	plain := o.Spec
 	plain.Postgres = &policy.DatabaseCheck{User: "u"}
-	m.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{plain}}})
-	mustEqual(t, "primaries without roles", m.s.Primaries.Len(), 0)
-	m.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{o.Spec}}})
-	if v, _ := m.s.Verdicts.Get("db/a@db"); v.Standing != nil {
+	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{plain}}})
+	mustEqual(t, "primaries without roles", cl.s.Primaries.Len(), 0)
+	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{o.Spec}}})
+	if v, _ := cl.s.Verdicts.Get("db/a@db"); v.Standing != nil {
 		t.Error("no look makes a difference to the verdict, and the primary stays unknown")
 	}
 }
 
 // After the monitor is replaced, the primary stays although the new monitor sees a rival first.
 func TestPrimaryUnderAnotherMonitor(t *testing.T) {
-	m := databaseCluster(t, "")
-	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", policy.RolePrimary, 1)}})
-	o, _ := m.s.Monitors.Get("db")
+	cl := databaseCluster(t, "")
+	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", policy.RolePrimary, 1)}})
+	o, _ := cl.s.Monitors.Get("db")
 	o.Spec.Name = "other"
-	m.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{o.Spec}}})
-	p, _ := m.s.Pools.Get("db")
+	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{o.Spec}}})
+	p, _ := cl.s.Pools.Get("db")
 	p.Spec.Monitor = "other"
-	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{p.Spec}}})
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{p.Spec}}})
 	for _, endpoint := range []string{"b", "a"} {
-		is, _ := m.s.Primaries.Get("db")
+		is, _ := cl.s.Primaries.Get("db")
 		if is.Endpoint != "a" || is.Lost != 0 {
 			t.Fatalf("before %s is seen the primary is %q, lost at %d", endpoint, is.Endpoint, is.Lost)
 		}
 		e := roleVerdict(endpoint, policy.RolePrimary, 1)
 		e.Check = "db/" + endpoint + "@other"
-		m.accept(RecordVerdicts{[]policy.Edge{e}})
+		cl.accept(RecordVerdicts{[]policy.Edge{e}})
 	}
-	is, _ := m.s.Primaries.Get("db")
+	is, _ := cl.s.Primaries.Get("db")
 	mustEqual(t, "the primary in the end", is.Endpoint, "a")
 }

@@ -11,66 +11,66 @@ import (
 
 // databaseCluster returns a cluster with a pool of three database servers in three regions. The first is the primary.
 func databaseCluster(t *testing.T, onDrain string) *testCluster {
-	m := startCluster(t).withLevel(policy.FeatureRoles)
+	cl := startCluster(t).withLevel(policy.FeatureRoles)
 	pool := policy.Pool{Name: "db", Monitor: "db", OnDrain: onDrain, Endpoints: []policy.Endpoint{
 		{Name: "a", Address: address(1), Region: "us"}, {Name: "b", Address: address(2), Region: "eu"}, {Name: "c", Address: address(3), Region: "ap"},
 	}}
 	if onDrain == policy.DrainSwitchover {
 		pool.Switchover = &policy.Switchover{Webhook: &policy.DrillWebhook{URL: "https://ops.example.com/promote"}}
 	}
-	m.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RoleObserve}}}}})
-	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
-	m.accept(PutObject{Config: policy.Config{Services: []policy.Service{{Name: name("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "db", Role: policy.RolePrimary}}}}})
-	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RolePrimary, 1), roleVerdict("b", policy.RoleReplica, 1), roleVerdict("c", policy.RoleReplica, 1)}})
-	return m
+	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RoleObserve}}}}})
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+	cl.accept(PutObject{Config: policy.Config{Services: []policy.Service{{Name: name("db.example.com"), TTL: &policy.TTL{Max: 30, Min: 5}, Steer: policy.Steering{Pool: "db", Role: policy.RolePrimary}}}}})
+	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RolePrimary, 1), roleVerdict("b", policy.RoleReplica, 1), roleVerdict("c", policy.RoleReplica, 1)}})
+	return cl
 }
 
 // stepPrimaries does the leader's due work on primaries, at the given time after the last change, and returns the
 // handover of pool db.
-func (m *testCluster) stepPrimaries(t *testing.T, after time.Duration, call string) (h policy.Handover) {
+func (cl *testCluster) stepPrimaries(t *testing.T, after time.Duration, call string) (h policy.Handover) {
 	t.Helper()
-	now := m.s.Clock + int64(after)
+	now := cl.s.Clock + int64(after)
 	for range 5 {
-		pools := m.s.Restless(now)
+		pools := cl.s.Restless(now)
 		if len(pools) == 0 {
-			h, _ = m.s.Handovers.Get("db")
+			h, _ = cl.s.Handovers.Get("db")
 			return h
 		}
-		m.acceptChange(Change{Clock: now, Body: StepPrimaries{pools, call}})
+		cl.acceptChange(Change{Clock: now, Body: StepPrimaries{pools, call}})
 	}
-	t.Fatalf("the leader never comes to an end: %v", m.s.Restless(now))
+	t.Fatalf("the leader never comes to an end: %v", cl.s.Restless(now))
 	return h
 }
 
 func TestSwitchover(t *testing.T) {
-	m := databaseCluster(t, policy.DrainSwitchover)
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	h, _ := m.s.Handovers.Get("db")
+	cl := databaseCluster(t, policy.DrainSwitchover)
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	h, _ := cl.s.Handovers.Get("db")
 	mustEqual(t, "the phase at once", h.Phase, policy.HandoverLowering)
-	h = m.stepPrimaries(t, 30*time.Second, "two")
+	h = cl.stepPrimaries(t, 30*time.Second, "two")
 	mustEqual(t, "within the TTL", h.Phase, policy.HandoverLowering)
-	h = m.stepPrimaries(t, 31*time.Second, "three")
+	h = cl.stepPrimaries(t, 31*time.Second, "three")
 	mustEqual(t, "then", h.Phase+" to "+h.To+" by "+h.Call, policy.HandoverSwitching+" to b by three")
-	h = m.stepPrimaries(t, 10*time.Second, "four")
+	h = cl.stepPrimaries(t, 10*time.Second, "four")
 	mustEqual(t, "who calls, when another leads", h.Call, "three")
-	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RoleReplica, 1), roleVerdict("b", policy.RolePrimary, 2)}})
-	m.stepPrimaries(t, 0, "five")
-	mustEqual(t, "handovers when another one is the primary", m.s.Handovers.Len(), 0)
+	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RoleReplica, 1), roleVerdict("b", policy.RolePrimary, 2)}})
+	cl.stepPrimaries(t, 0, "five")
+	mustEqual(t, "handovers when another one is the primary", cl.s.Handovers.Len(), 0)
 
-	m.reject(policy.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
+	cl.reject(policy.Unsafe, "b is the primary of pool db, and no replica can take over: a is drained, c is on another timeline", PutControl{Target: "region/eu", Action: policy.Drain})
 }
 
 // Renaming a server or its pool does not send writers to a replica.
 func TestRenamedPrimary(t *testing.T) {
-	m := databaseCluster(t, "")
-	o, _ := m.s.Pools.Get("db")
+	cl := databaseCluster(t, "")
+	o, _ := cl.s.Pools.Get("db")
 	pool := o.Spec
 	pool.Endpoints = []policy.Endpoint{{Name: "pg3", Address: address(3), Region: "ap"}, {Name: "pg2", Address: address(2), Region: "eu"}, {Name: "pg1", Address: address(1), Region: "us"}}
-	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
-	is, _ := m.s.Primaries.Get("db")
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+	is, _ := cl.s.Primaries.Get("db")
 	mustEqual(t, "the primary under another name", is.Endpoint, "pg1")
 
-	doc := m.s.Config()
+	doc := cl.s.Config()
 	for i := range doc.Pools {
 		if doc.Pools[i].Name == "db" {
 			doc.Pools[i].Name = "orders"
@@ -81,56 +81,56 @@ func TestRenamedPrimary(t *testing.T) {
 			doc.Services[i].Steer.Pool = "orders"
 		}
 	}
-	m.accept(PutConfig{Config: *doc})
-	is, _ = m.s.Primaries.Get("orders")
+	cl.accept(PutConfig{Config: *doc})
+	is, _ = cl.s.Primaries.Get("orders")
 	mustEqual(t, "the primary of a pool with another name", is.Endpoint, "pg1")
-	mustEqual(t, "the primaries that are left", m.s.Primaries.Len(), 1)
+	mustEqual(t, "the primaries that are left", cl.s.Primaries.Len(), 1)
 }
 
 func TestSwitchoverThatFails(t *testing.T) {
-	m := databaseCluster(t, policy.DrainSwitchover)
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	m.stepPrimaries(t, 0, "one")
-	m.stepPrimaries(t, 31*time.Second, "one")
-	m.accept(FailSwitchover{"db", "another", "no matter"})
-	m.accept(FailSwitchover{"db", "one", "status 503"})
-	h := m.stepPrimaries(t, time.Minute, "two")
+	cl := databaseCluster(t, policy.DrainSwitchover)
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	cl.stepPrimaries(t, 0, "one")
+	cl.stepPrimaries(t, 31*time.Second, "one")
+	cl.accept(FailSwitchover{"db", "another", "no matter"})
+	cl.accept(FailSwitchover{"db", "one", "status 503"})
+	h := cl.stepPrimaries(t, time.Minute, "two")
 	mustEqual(t, "what becomes of it", h.Phase+": "+h.Problem, "waiting: status 503")
-	h = m.stepPrimaries(t, 5*time.Minute, "two")
+	h = cl.stepPrimaries(t, 5*time.Minute, "two")
 	if !h.Told {
 		t.Error("nobody is told that it waits")
 	}
-	m.accept(DeleteControl{ID: h.Control})
-	mustEqual(t, "handovers after the drain", m.s.Handovers.Len(), 0)
+	cl.accept(DeleteControl{ID: h.Control})
+	mustEqual(t, "handovers after the drain", cl.s.Handovers.Len(), 0)
 }
 
 func TestDrainOfAPrimary(t *testing.T) {
-	m := databaseCluster(t, policy.DrainRefuse)
-	m.reject(policy.Unsafe, "a is the primary of pool db, which has onDrain: refuse", PutControl{Target: "region/us", Action: policy.Drain})
-	m.accept(PutControl{Target: "region/eu", Action: policy.Drain}) // a replica
+	cl := databaseCluster(t, policy.DrainRefuse)
+	cl.reject(policy.Unsafe, "a is the primary of pool db, which has onDrain: refuse", PutControl{Target: "region/us", Action: policy.Drain})
+	cl.accept(PutControl{Target: "region/eu", Action: policy.Drain}) // a replica
 
-	m = databaseCluster(t, "")
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	h := m.stepPrimaries(t, 0, "one")
+	cl = databaseCluster(t, "")
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	h := cl.stepPrimaries(t, 0, "one")
 	mustEqual(t, "what becomes of it", h.Phase, policy.HandoverWaiting)
-	mustEqual(t, "what the operator is told", strings.Join(m.s.WritersStay(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
-	mustEqual(t, "what is said of another control", len(m.s.WritersStay("c0")), 0)
+	mustEqual(t, "what the operator is told", strings.Join(cl.s.WritersStay(h.Control), ", "), "writes to pool db keep going to its primary a until you promote another server")
+	mustEqual(t, "what is said of another control", len(cl.s.WritersStay("c0")), 0)
 }
 
 // Two primaries raise an alarm at once if nothing shows which is right, and otherwise only if the conflict lasts.
 func TestAlarmOfTwoPrimaries(t *testing.T) {
 	for term, want := range map[uint64]string{1: "at once", 2: "after 30 s"} {
-		m := databaseCluster(t, "")
-		m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", policy.RolePrimary, term)}})
-		is, _ := m.s.Primaries.Get("db")
+		cl := databaseCluster(t, "")
+		cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", policy.RolePrimary, term)}})
+		is, _ := cl.s.Primaries.Get("db")
 		got := "at once"
 		if !is.Alarmed {
-			m.stepPrimaries(t, 29*time.Second, "one")
-			if is, _ = m.s.Primaries.Get("db"); is.Alarmed {
+			cl.stepPrimaries(t, 29*time.Second, "one")
+			if is, _ = cl.s.Primaries.Get("db"); is.Alarmed {
 				t.Error("it is told too early")
 			}
-			m.stepPrimaries(t, 30*time.Second, "one")
-			if is, _ = m.s.Primaries.Get("db"); is.Alarmed {
+			cl.stepPrimaries(t, 30*time.Second, "one")
+			if is, _ = cl.s.Primaries.Get("db"); is.Alarmed {
 				got = "after 30 s"
 			}
 		}

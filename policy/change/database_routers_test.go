@@ -8,14 +8,14 @@ import (
 
 // Before FeatureFailover, routers were stored as competing primaries.
 func TestRoutersHaveNoPrimary(t *testing.T) {
-	m := databaseCluster(t, "")
+	cl := databaseCluster(t, "")
 	var edges []policy.Edge
 	for _, name := range []string{"a", "b", "c"} {
 		edge := roleVerdict(name, "", 0)
 		edge.Verdict.Standing = &policy.Standing{Router: true}
 		edges = append(edges, edge)
 	}
-	mustEqual(t, "primaries before", m.s.Primaries.Len(), 1)
-	m.withLevel(policy.FeatureFailover).accept(RecordVerdicts{edges})
-	mustEqual(t, "primaries", m.s.Primaries.Len(), 0)
+	mustEqual(t, "primaries before", cl.s.Primaries.Len(), 1)
+	cl.withLevel(policy.FeatureFailover).accept(RecordVerdicts{edges})
+	mustEqual(t, "primaries", cl.s.Primaries.Len(), 0)
 }

@@ -9,18 +9,18 @@ import (
 )
 
 // withDatabases adds a pool of two database servers that both claim to be the primary.
-func (m *testCluster) withDatabases() *testCluster {
-	m.t.Helper()
-	m.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}}}})
-	m.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{{Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{
+func (cl *testCluster) withDatabases() *testCluster {
+	cl.t.Helper()
+	cl.accept(PutObject{Config: policy.Config{Monitors: []policy.Monitor{{Name: "db", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}}}})
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{{Name: "db", Monitor: "db", Endpoints: []policy.Endpoint{
 		{Name: "a", Address: address(1)}, {Name: "b", Address: address(2)},
 	}}}}})
-	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RolePrimary, 1), roleVerdict("b", policy.RolePrimary, 2)}})
-	m.acceptChange(Change{Clock: m.s.Clock + int64(time.Second), Reason: "because", Body: PutControl{Target: "endpoint/db/b", Action: policy.Drain}})
-	if m.s.Feature >= policy.FeatureRoles {
-		m.accept(StepPrimaries{[]string{"db"}, "node/ns1/17"})
+	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("a", policy.RolePrimary, 1), roleVerdict("b", policy.RolePrimary, 2)}})
+	cl.acceptChange(Change{Clock: cl.s.Clock + int64(time.Second), Reason: "because", Body: PutControl{Target: "endpoint/db/b", Action: policy.Drain}})
+	if cl.s.Feature >= policy.FeatureRoles {
+		cl.accept(StepPrimaries{[]string{"db"}, "node/ns1/17"})
 	}
-	return m
+	return cl
 }
 
 func address(n byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, 80 + n}) }
@@ -31,17 +31,17 @@ func roleVerdict(endpoint, role string, term uint64) policy.Edge {
 }
 
 func TestPrimaryFollowsVerdicts(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureRoles).withDatabases()
-	primary := func() policy.Primary { p, _ := m.s.Primaries.Get("db"); return p }
+	cl := startCluster(t).withLevel(policy.FeatureRoles).withDatabases()
+	primary := func() policy.Primary { p, _ := cl.s.Primaries.Get("db"); return p }
 	mustEqual(t, "the primary of two", primary().Endpoint, "b")
-	m.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", "", 0)}})
+	cl.accept(RecordVerdicts{[]policy.Edge{roleVerdict("b", "", 0)}})
 	mustEqual(t, "the primary while an obsolete one alone claims to be it", primary().Endpoint, "b")
 	if primary().Lost == 0 {
 		t.Error("nobody says that there is none")
 	}
-	m.accept(DeleteObject{Object: "pool/db"})
-	mustEqual(t, "primaries of pools that are gone", m.s.Primaries.Len(), 0)
+	cl.accept(DeleteObject{Object: "pool/db"})
+	mustEqual(t, "primaries of pools that are gone", cl.s.Primaries.Len(), 0)
 
-	m = startCluster(t).withLevel(policy.FeatureRestore).withDatabases()
-	mustEqual(t, "primaries below the level", m.s.Primaries.Len(), 0)
+	cl = startCluster(t).withLevel(policy.FeatureRestore).withDatabases()
+	mustEqual(t, "primaries below the level", cl.s.Primaries.Len(), 0)
 }

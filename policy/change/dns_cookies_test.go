@@ -13,10 +13,10 @@ func cookieKeyOf(id string) policy.CookieKey {
 // A rollover goes through learn, sign and forget. A node never signs with a key that the states one step before and
 // after cannot verify.
 func TestRollCookies(t *testing.T) {
-	m := startCluster(t)
-	revision, config := m.s.Revision, m.s.ConfigRevision
-	m.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 10})
-	before := m.s.Cluster.Cookies
+	cl := startCluster(t)
+	revision, config := cl.s.Revision, cl.s.ConfigRevision
+	cl.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 10})
+	before := cl.s.Cluster.Cookies
 	mustEqual(t, "the first key signs: it", before.Signing, "a")
 	for i, step := range []struct {
 		body    RollCookies
@@ -30,9 +30,9 @@ func TestRollCookies(t *testing.T) {
 		{RollCookies{Step: policy.CookieSign, From: "b", Due: 60}, "c", []string{"b", "c"}},
 		{RollCookies{Step: policy.CookieForget, From: "c", Due: 70}, "c", []string{"c"}},
 	} {
-		was := m.s.Cluster.Cookies
-		m.accept(step.body)
-		now := m.s.Cluster.Cookies
+		was := cl.s.Cluster.Cookies
+		cl.accept(step.body)
+		now := cl.s.Cluster.Cookies
 		var ids []string
 		for _, k := range now.Keys {
 			ids = append(ids, k.ID)
@@ -49,21 +49,21 @@ func TestRollCookies(t *testing.T) {
 				t.Errorf("step %d: a node at %+v makes cookies that one at %+v refuses", i, pair[0], pair[1])
 			}
 		}
-		m.reject(policy.Conflict, "another leader has taken this step", step.body) // a second time
-		m.s = roundTrip(t, m.s)
+		cl.reject(policy.Conflict, "another leader has taken this step", step.body) // a second time
+		cl.s = roundTrip(t, cl.s)
 	}
-	mustEqual(t, "the operators' revision", m.s.Revision, revision)
-	mustEqual(t, "the configuration's revision", m.s.ConfigRevision, config)
+	mustEqual(t, "the operators' revision", cl.s.Revision, revision)
+	mustEqual(t, "the configuration's revision", cl.s.ConfigRevision, config)
 }
 
 func TestRollCookiesRefused(t *testing.T) {
-	m := startCluster(t)
-	m.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: policy.CookieSign})
-	m.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: "nonsense"})
-	m.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, policy.CookieKey{Sealed: []byte{1}}, "", 1})
-	m.reject(policy.Invalid, `"a" has 0`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
-	m.reject(policy.Invalid, `"a" has 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})
-	m.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 1})
-	m.reject(policy.Conflict, `with key "a" signing`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
-	m.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, cookieKeyOf("a"), "a", 1})
+	cl := startCluster(t)
+	cl.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: policy.CookieSign})
+	cl.reject(policy.Conflict, `is at "learn"`, RollCookies{Step: "nonsense"})
+	cl.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, policy.CookieKey{Sealed: []byte{1}}, "", 1})
+	cl.reject(policy.Invalid, `"a" has 0`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a"}, "", 1})
+	cl.reject(policy.Invalid, `"a" has 1025`, RollCookies{policy.CookieLearn, policy.CookieKey{ID: "a", Sealed: make([]byte, 1025)}, "", 1})
+	cl.accept(RollCookies{policy.CookieLearn, cookieKeyOf("a"), "", 1})
+	cl.reject(policy.Conflict, `with key "a" signing`, RollCookies{policy.CookieLearn, cookieKeyOf("b"), "", 1})
+	cl.reject(policy.Invalid, "needs an id of its own", RollCookies{policy.CookieLearn, cookieKeyOf("a"), "a", 1})
 }

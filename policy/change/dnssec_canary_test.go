@@ -26,43 +26,43 @@ func TestSigningCountsTheTTLsOfACanary(t *testing.T) {
 			ended bool
 			early int // CDS records within the TTL
 		}{{policy.FeatureGuards, false, 0}, {policy.FeatureGuards, true, 0}, {policy.FeatureZones, true, 1}} {
-			m, what := startCluster(t).withLevel(c.level).withEditors(), fmt.Sprint(KindOf(body), c)
-			start := m.canaryOf(body)
-			m.accept(start)
-			if m.s = roundTrip(t, m.s); c.ended {
-				m.accept(CloseDraft{start.ID})
+			cl, what := startCluster(t).withLevel(c.level).withEditors(), fmt.Sprint(KindOf(body), c)
+			start := cl.canaryOf(body)
+			cl.accept(start)
+			if cl.s = roundTrip(t, cl.s); c.ended {
+				cl.accept(CloseDraft{start.ID})
 			}
-			m.accept(signWith(apex, 1))
-			m.stepSigningAfter(0, apex)
-			m.stepSigningAfter(59*time.Minute, apex)
-			mustEqual(t, what+": CDS records within the TTL", len(m.signing(apex).CDS), c.early)
-			m.stepSigningAfter(10*time.Minute, apex)
-			mustEqual(t, what+": CDS records after it", len(m.signing(apex).CDS), 1)
+			cl.accept(signWith(apex, 1))
+			cl.stepSigningAfter(0, apex)
+			cl.stepSigningAfter(59*time.Minute, apex)
+			mustEqual(t, what+": CDS records within the TTL", len(cl.signing(apex).CDS), c.early)
+			cl.stepSigningAfter(10*time.Minute, apex)
+			mustEqual(t, what+": CDS records after it", len(cl.signing(apex).CDS), 1)
 		}
 	}
 }
 
 func TestCanaryServesNoOtherDSRecordsDuringARollover(t *testing.T) {
-	m := securedCluster(t, "example.org").withEditors()
-	m.accept(editAtChild(policy.TypeNS, []byte(name("ns.example"))))
-	m.accept(PutZone{zone(t, childZone)})
-	m.accept(signWith(childZone, 2))
-	m.advanceSigningTo(rollover.WaitingForDS, childZone)
-	start := m.canaryOf(editAtChild(policy.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
-	m.withLevel(policy.FeatureGuards).acceptChange(Change{Actor: "anna", Body: start})
+	cl := securedCluster(t, "example.org").withEditors()
+	cl.accept(editAtChild(policy.TypeNS, []byte(name("ns.example"))))
+	cl.accept(PutZone{zone(t, childZone)})
+	cl.accept(signWith(childZone, 2))
+	cl.advanceSigningTo(rollover.WaitingForDS, childZone)
+	start := cl.canaryOf(editAtChild(policy.TypeDS, dnskey.DS(name(childZone), keyRecord(2))))
+	cl.withLevel(policy.FeatureGuards).acceptChange(Change{Actor: "anna", Body: start})
 	var trial Trial
 	served := func(s *policy.State) int {
 		s, _ = trial.Canaried(s, "ns1", s.Clock)
 		return len(ownDS(s, name(childZone)).Data)
 	}
-	mustEqual(t, "DS records at rest", served(m.s), 1)
-	m.accept(RollKeys{Zone: name(childZone), Keys: zoneKeys(3)})
-	mustEqual(t, "DS records in a rollover", served(m.s), 0)
-	earlier := m.s.Clone()
+	mustEqual(t, "DS records at rest", served(cl.s), 1)
+	cl.accept(RollKeys{Zone: name(childZone), Keys: zoneKeys(3)})
+	mustEqual(t, "DS records in a rollover", served(cl.s), 0)
+	earlier := cl.s.Clone()
 	earlier.Feature = policy.FeatureZones
 	mustEqual(t, "DS records at the level before", served(earlier), 1)
 
-	m.accept(trial.Canary(m.s, *m.s.Drafts.Ref(start.ID), m.s.Clock))
-	m.reject(policy.Unsafe, "cannot change the DS records", start)
-	m.accept(PublishDraft{start.ID})
+	cl.accept(trial.Canary(cl.s, *cl.s.Drafts.Ref(start.ID), cl.s.Clock))
+	cl.reject(policy.Unsafe, "cannot change the DS records", start)
+	cl.accept(PublishDraft{start.ID})
 }

@@ -46,38 +46,38 @@ func parentWith(zone string, keys ...byte) *policy.ParentView {
 	return &policy.ParentView{Zone: name(zone).Parent(), Servers: []policy.ParentAnswer{answer}}
 }
 
-func (m *testCluster) signing(zone string) *policy.Signing { return m.s.SigningOf(name(zone).Key()) }
+func (cl *testCluster) signing(zone string) *policy.Signing { return cl.s.SigningOf(name(zone).Key()) }
 
 // stepSigningAfter plays one round of the leader's DNSSEC duty after a wait, with all servers up to date.
-func (m *testCluster) stepSigningAfter(wait time.Duration, zone string, parentKeys ...byte) {
-	z, _ := m.s.Zones.Get(name(zone).Key())
-	if s := m.signing(zone); s != nil {
+func (cl *testCluster) stepSigningAfter(wait time.Duration, zone string, parentKeys ...byte) {
+	z, _ := cl.s.Zones.Get(name(zone).Key())
+	if s := cl.signing(zone); s != nil {
 		found := rollover.Findings{
 			Changed: s.Changed, Served: !s.Standby || rollover.SharedBy(s, z),
-			LargestTTL: rollover.LargestTTL(z, rollover.SteeredTTLs(m.s)), Parent: parentWith(zone, parentKeys...),
+			LargestTTL: rollover.LargestTTL(z, rollover.SteeredTTLs(cl.s)), Parent: parentWith(zone, parentKeys...),
 		}
-		m.acceptChange(Change{Clock: m.s.Clock + int64(wait), Body: StepSignings{[]ZoneFindings{{Zone: z.Name, Findings: found}}}})
+		cl.acceptChange(Change{Clock: cl.s.Clock + int64(wait), Body: StepSignings{[]ZoneFindings{{Zone: z.Name, Findings: found}}}})
 	}
 }
 
 // advanceSigningTo advances a zone's signing as far as it can go, and checks that it is then in the given state.
-func (m *testCluster) advanceSigningTo(state, zone string, parentKeys ...byte) {
-	m.t.Helper()
+func (cl *testCluster) advanceSigningTo(state, zone string, parentKeys ...byte) {
+	cl.t.Helper()
 	for range 12 {
-		m.stepSigningAfter(time.Hour, zone, parentKeys...)
+		cl.stepSigningAfter(time.Hour, zone, parentKeys...)
 	}
-	if got := rollover.Describe(m.signing(zone)); got.State != state {
-		m.t.Fatalf("zone %s is not %s: %+v", zone, state, got)
+	if got := rollover.Describe(cl.signing(zone)); got.State != state {
+		cl.t.Fatalf("zone %s is not %s: %+v", zone, state, got)
 	}
 }
 
 // securedCluster returns a cluster with a zone that is secure with key 1.
 func securedCluster(t *testing.T, apex string) *testCluster {
-	m := startCluster(t).withLevel(policy.FeatureZones)
-	m.accept(PutZone{zone(t, apex)})
-	m.accept(signWith(apex, 1))
-	m.advanceSigningTo(rollover.Secure, apex, 1)
-	return m
+	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl.accept(PutZone{zone(t, apex)})
+	cl.accept(signWith(apex, 1))
+	cl.advanceSigningTo(rollover.Secure, apex, 1)
+	return cl
 }
 
 // withRRset sets an RRset in z, and returns z.
@@ -95,21 +95,21 @@ func signedElsewhere(t testingT, apex string, keys ...[]byte) *policy.Zone {
 }
 
 // fillSigningTables puts a row in each DNSSEC table.
-func (m *testCluster) fillSigningTables() {
-	m.accept(PutZone{withRRset(m.t, zone(m.t, "signed.example"), "old.signed.example", policy.TypeA, 3600, []byte{192, 0, 2, 1})})
-	m.accept(EditZone{Zone: name("signed.example"), Updates: []Update{{Replace, name("old.signed.example"), policy.TypeA, 5, [][]byte{{192, 0, 2, 1}}}}})
-	m.accept(signWith("signed.example", 1))
-	m.stepSigningAfter(0, "signed.example", 1)
-	m.accept(secondaryOf("taken.example", false))
-	m.transferIn(signedElsewhere(m.t, "taken.example", keyRecord(9)))
-	m.accept(signWith("taken.example", 2))
+func (cl *testCluster) fillSigningTables() {
+	cl.accept(PutZone{withRRset(cl.t, zone(cl.t, "signed.example"), "old.signed.example", policy.TypeA, 3600, []byte{192, 0, 2, 1})})
+	cl.accept(EditZone{Zone: name("signed.example"), Updates: []Update{{Replace, name("old.signed.example"), policy.TypeA, 5, [][]byte{{192, 0, 2, 1}}}}})
+	cl.accept(signWith("signed.example", 1))
+	cl.stepSigningAfter(0, "signed.example", 1)
+	cl.accept(secondaryOf("taken.example", false))
+	cl.transferIn(signedElsewhere(cl.t, "taken.example", keyRecord(9)))
+	cl.accept(signWith("taken.example", 2))
 }
 
 func TestSigningSurvivesARestart(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureZones)
-	m.fillSigningTables()
-	s := roundTrip(t, m.s)
-	mustEqual(t, "hash", s.Hash(), m.s.Hash())
+	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl.fillSigningTables()
+	s := roundTrip(t, cl.s)
+	mustEqual(t, "hash", s.Hash(), cl.s.Hash())
 	mustEqual(t, "rows", [3]int{s.Signings.Len(), s.Takeovers.Len(), s.Lingering.Len()}, [3]int{1, 1, 1})
 }
 
@@ -127,37 +127,37 @@ func TestSigningCountsLoweredTTLs(t *testing.T) {
 			return PutConfig{Config: c}
 		},
 	} {
-		m := startCluster(t).withLevel(policy.FeatureZones)
-		m.accept(withTTL(3600))
-		m.accept(withTTL(10))
-		m.accept(signWith("example.com", 1))
-		m.stepSigningAfter(0, "example.com")
-		m.stepSigningAfter(59*time.Minute, "example.com")
-		mustEqual(t, what+": CDS records within the old TTL", len(m.signing("example.com").CDS), 0)
-		m.stepSigningAfter(10*time.Minute, "example.com")
-		mustEqual(t, what+": CDS records after it", len(m.signing("example.com").CDS), 1)
+		cl := startCluster(t).withLevel(policy.FeatureZones)
+		cl.accept(withTTL(3600))
+		cl.accept(withTTL(10))
+		cl.accept(signWith("example.com", 1))
+		cl.stepSigningAfter(0, "example.com")
+		cl.stepSigningAfter(59*time.Minute, "example.com")
+		mustEqual(t, what+": CDS records within the old TTL", len(cl.signing("example.com").CDS), 0)
+		cl.stepSigningAfter(10*time.Minute, "example.com")
+		mustEqual(t, what+": CDS records after it", len(cl.signing("example.com").CDS), 1)
 	}
 }
 
 func TestSigningOutlastsRollbackImportAndPrune(t *testing.T) {
-	m := securedCluster(t, "example.org")
-	signedAt := m.s.Revision
-	m.accept(RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)})
-	m.advanceSigningTo(rollover.Secure, "example.org", 2)
-	want := string(mustJSON(m.signing("example.org")))
+	cl := securedCluster(t, "example.org")
+	signedAt := cl.s.Revision
+	cl.accept(RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)})
+	cl.advanceSigningTo(rollover.Secure, "example.org", 2)
+	want := string(mustJSON(cl.signing("example.org")))
 	for _, b := range []Body{
 		PutZone{signedElsewhere(t, "example.org", keyRecord(1))}, PutConfig{Config: config("us", "eu", "ap")},
 		Rollback{Revision: signedAt}, Rollback{Revision: signedAt - 1},
 	} {
-		m.accept(b)
-		mustEqual(t, KindOf(b), string(mustJSON(m.signing("example.org"))), want)
+		cl.accept(b)
+		mustEqual(t, KindOf(b), string(mustJSON(cl.signing("example.org"))), want)
 	}
-	m.reject(policy.Unsafe, "has a DS record", Rollback{Revision: signedAt - 2})
+	cl.reject(policy.Unsafe, "has a DS record", Rollback{Revision: signedAt - 2})
 	old := signWith("example.org", 1)
 	old.Imported = true
-	m.reject(policy.Unsafe, "already signed", old)
+	cl.reject(policy.Unsafe, "already signed", old)
 	sealed := []byte(base64.StdEncoding.EncodeToString(old.Keys[0].Sealed))
-	for _, r := range m.s.Audit.All {
+	for _, r := range cl.s.Audit.All {
 		if e, err := r.Decode(); err != nil || bytes.Contains(mustJSON(e), sealed) {
 			t.Errorf("the audit holds a sealed key: %s, %v", mustJSON(e), err)
 		}
@@ -166,22 +166,22 @@ func TestSigningOutlastsRollbackImportAndPrune(t *testing.T) {
 
 func TestSigningGuardsDeletion(t *testing.T) {
 	remove := DeleteZone{name("example.org")}
-	m := securedCluster(t, "example.org")
-	m.reject(policy.Unsafe, "has a DS record", remove)
-	m.accept(UnsignZone{Zone: remove.Name})
-	m.advanceSigningTo(rollover.Leaving, "example.org", 1)
-	m.stepSigningAfter(0, "example.org")
-	m.reject(policy.Unsafe, "may cache", remove)
-	m.advanceSigningTo(rollover.Unsigned, "example.org")
-	m.accept(remove)
+	cl := securedCluster(t, "example.org")
+	cl.reject(policy.Unsafe, "has a DS record", remove)
+	cl.accept(UnsignZone{Zone: remove.Name})
+	cl.advanceSigningTo(rollover.Leaving, "example.org", 1)
+	cl.stepSigningAfter(0, "example.org")
+	cl.reject(policy.Unsafe, "may cache", remove)
+	cl.advanceSigningTo(rollover.Unsigned, "example.org")
+	cl.accept(remove)
 
-	m = securedCluster(t, "example.org")
-	m.accept(UnsignZone{Zone: remove.Name, Moved: true})
-	mustEqual(t, "CDS records of a zone that moved", len(m.signing("example.org").CDS), 0)
-	m.reject(policy.Unsafe, "still be using", remove)
-	m.advanceSigningTo(rollover.Leaving, "example.org", 1)
-	m.accept(remove)
-	mustEqual(t, "signings", m.s.Signings.Len(), 0)
+	cl = securedCluster(t, "example.org")
+	cl.accept(UnsignZone{Zone: remove.Name, Moved: true})
+	mustEqual(t, "CDS records of a zone that moved", len(cl.signing("example.org").CDS), 0)
+	cl.reject(policy.Unsafe, "still be using", remove)
+	cl.advanceSigningTo(rollover.Leaving, "example.org", 1)
+	cl.accept(remove)
+	mustEqual(t, "signings", cl.s.Signings.Len(), 0)
 }
 
 func TestSigningGuardsTheDSInAnOwnParent(t *testing.T) {
@@ -190,64 +190,64 @@ func TestSigningGuardsTheDSInAnOwnParent(t *testing.T) {
 		z := withRRset(t, zone(t, "example.com"), child, policy.TypeNS, 60, []byte(name("ns.example")))
 		return PutZone{withRRset(t, z, child, policy.TypeDS, 60, dnskey.DS(name(child), keyRecord(key)))}
 	}
-	m := securedCluster(t, child)
-	before := m.accept(setDS(1)).Revision
-	m.accept(RollKeys{Zone: name(child), Keys: zoneKeys(2)})
-	m.reject(policy.Unsafe, "would break", setDS(2))
-	m.advanceSigningTo(rollover.Rolling, child, 1)
-	m.accept(setDS(2))
-	m.advanceSigningTo(rollover.Secure, child, 2)
-	m.reject(policy.Unsafe, "would break", Rollback{Revision: before})
+	cl := securedCluster(t, child)
+	before := cl.accept(setDS(1)).Revision
+	cl.accept(RollKeys{Zone: name(child), Keys: zoneKeys(2)})
+	cl.reject(policy.Unsafe, "would break", setDS(2))
+	cl.advanceSigningTo(rollover.Rolling, child, 1)
+	cl.accept(setDS(2))
+	cl.advanceSigningTo(rollover.Secure, child, 2)
+	cl.reject(policy.Unsafe, "would break", Rollback{Revision: before})
 }
 
 func TestSigningTakesOverASignedSecondary(t *testing.T) {
 	const apex = "example.org"
-	m := startCluster(t).withLevel(policy.FeatureZones)
-	m.accept(secondaryOf(apex, false))
-	m.transferIn(signedElsewhere(t, apex, keyRecord(9)))
-	m.accept(signWith(apex, 1))
-	m.advanceSigningTo(rollover.Signing, apex, 9)
-	m.transferIn(signedElsewhere(t, apex, keyRecord(9), keyRecord(1)))
-	m.advanceSigningTo(rollover.WaitingForDS, apex, 9)
-	m.reject(policy.Unsafe, "only through these", EditForeignKeys{Zone: name(apex), Remove: foreignKey(9)})
-	m.stepSigningAfter(0, apex, 9, 1)
-	mustEqual(t, "zones signed while the old DS set is cached", m.s.Signings.Len(), 0)
-	m.advanceSigningTo(rollover.Secure, apex, 9, 1)
-	m.transferIn(signedElsewhere(t, apex, keyRecord(9), keyRecord(8), keyRecord(1)))
-	mustEqual(t, "keys after the primary adds one", len(m.signing(apex).Apex()[0].Data), 3)
+	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl.accept(secondaryOf(apex, false))
+	cl.transferIn(signedElsewhere(t, apex, keyRecord(9)))
+	cl.accept(signWith(apex, 1))
+	cl.advanceSigningTo(rollover.Signing, apex, 9)
+	cl.transferIn(signedElsewhere(t, apex, keyRecord(9), keyRecord(1)))
+	cl.advanceSigningTo(rollover.WaitingForDS, apex, 9)
+	cl.reject(policy.Unsafe, "only through these", EditForeignKeys{Zone: name(apex), Remove: foreignKey(9)})
+	cl.stepSigningAfter(0, apex, 9, 1)
+	mustEqual(t, "zones signed while the old DS set is cached", cl.s.Signings.Len(), 0)
+	cl.advanceSigningTo(rollover.Secure, apex, 9, 1)
+	cl.transferIn(signedElsewhere(t, apex, keyRecord(9), keyRecord(8), keyRecord(1)))
+	mustEqual(t, "keys after the primary adds one", len(cl.signing(apex).Apex()[0].Data), 3)
 
-	m.accept(EditForeignKeys{Zone: name(apex), Remove: append(foreignKey(9), foreignKey(8)...)})
-	m.advanceSigningTo(rollover.Secure, apex, 9, 1)
-	mustEqual(t, "CDS records", len(m.signing(apex).CDS), 1)
-	mustEqual(t, "foreign keys while their DS stands", len(m.signing(apex).Foreign), 2)
-	m.advanceSigningTo(rollover.Secure, apex, 1)
-	mustEqual(t, "foreign keys after that", len(m.signing(apex).Foreign), 0)
+	cl.accept(EditForeignKeys{Zone: name(apex), Remove: append(foreignKey(9), foreignKey(8)...)})
+	cl.advanceSigningTo(rollover.Secure, apex, 9, 1)
+	mustEqual(t, "CDS records", len(cl.signing(apex).CDS), 1)
+	mustEqual(t, "foreign keys while their DS stands", len(cl.signing(apex).Foreign), 2)
+	cl.advanceSigningTo(rollover.Secure, apex, 1)
+	mustEqual(t, "foreign keys after that", len(cl.signing(apex).Foreign), 0)
 }
 
 func TestSigningAcceptsTheKeysThatTheParentTrusts(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureZones)
-	m.accept(signWith("example.com", 1))
-	m.advanceSigningTo(rollover.WaitingForDS, "example.com", 9)
-	mustEqual(t, "DS without key", rollover.Describe(m.signing("example.com")).DSWithoutKey, true)
+	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl.accept(signWith("example.com", 1))
+	cl.advanceSigningTo(rollover.WaitingForDS, "example.com", 9)
+	mustEqual(t, "DS without key", rollover.Describe(cl.signing("example.com")).DSWithoutKey, true)
 	right := signWith("example.com", 9)
 	right.Imported = true
-	m.accept(right)
-	m.advanceSigningTo(rollover.Secure, "example.com", 9)
+	cl.accept(right)
+	cl.advanceSigningTo(rollover.Secure, "example.com", 9)
 }
 
 func TestSigningCopiesSignalsForBootstrapping(t *testing.T) {
-	m := securedCluster(t, "example.org")
+	cl := securedCluster(t, "example.org")
 	copies := func() *policy.Owner {
-		return zoneNamed(m.s, "_signal.ns.example").Owner(name("_dsboot.example.org._signal.ns.example"))
+		return zoneNamed(cl.s, "_signal.ns.example").Owner(name("_dsboot.example.org._signal.ns.example"))
 	}
-	m.accept(PutZone{zone(t, "_signal.ns.example")})
+	cl.accept(PutZone{zone(t, "_signal.ns.example")})
 	mustEqual(t, "copy", string(copies().Find(policy.TypeCDNSKEY).Data[0]), string(keyRecord(1)))
-	m.accept(UnsignZone{Zone: name("example.org")})
+	cl.accept(UnsignZone{Zone: name("example.org")})
 	mustEqual(t, "copies after unsign", copies(), nil)
 }
 
 func TestSigningPolicyIsValidated(t *testing.T) {
-	m := securedCluster(t, "example.org")
+	cl := securedCluster(t, "example.org")
 	for want, p := range map[string]policy.SigningPolicy{
 		"half the validity": {Validity: policy.Duration(time.Minute), KeyTTL: 31},
 		"must be between":   {Validity: -1},
@@ -256,7 +256,7 @@ func TestSigningPolicyIsValidated(t *testing.T) {
 		"not an IP address": {Parent: &policy.ParentSettings{Servers: []string{"a.example"}}},
 	} {
 		p.Name = name("example.org")
-		m.reject(policy.Invalid, want, SignZone{Policy: p})
+		cl.reject(policy.Invalid, want, SignZone{Policy: p})
 	}
-	m.reject(policy.Unsafe, "has DS records", SignZone{Policy: policy.SigningPolicy{Name: name("example.org"), Parent: &policy.ParentSettings{None: true}}})
+	cl.reject(policy.Unsafe, "has DS records", SignZone{Policy: policy.SigningPolicy{Name: name("example.org"), Parent: &policy.ParentSettings{None: true}}})
 }

@@ -18,14 +18,14 @@ func clusterWithGrant(t *testing.T, grant string) *testCluster {
 		t.Fatal(err)
 	}
 	mustList(t, "the grant as text", zonefile.FormatGrants([]policy.UpdateGrant{g}), grant)
-	m := startCluster(t).withLevel(policy.FeatureZones)
-	m.accept(PutTSIGKey{policy.TSIGKey{Name: name("key"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Grants: []policy.UpdateGrant{g}}})
-	return m
+	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl.accept(PutTSIGKey{policy.TSIGKey{Name: name("key"), Algorithm: "hmac-sha256", Sealed: []byte{1}, Grants: []policy.UpdateGrant{g}}})
+	return cl
 }
 
 // dynamicUpdate builds an update from a script such as "add www TXT; delete www ANY; has www A; lacks www A".
-func (m *testCluster) dynamicUpdate(script string) UpdateZone {
-	b := UpdateZone{ID: UpdateID(name("key"), fmt.Append(nil, m.index), 1300), Received: 1000, Key: name("key"), Zone: name("example.com")}
+func (cl *testCluster) dynamicUpdate(script string) UpdateZone {
+	b := UpdateZone{ID: UpdateID(name("key"), fmt.Append(nil, cl.index), 1300), Received: 1000, Key: name("key"), Zone: name("example.com")}
 	for step := range strings.SplitSeq(script, ";") {
 		words := strings.Fields(step)
 		r := UpdateRecord{Name: name(strings.TrimPrefix(words[1]+".example.com", "@.")), Class: classAny, Type: policy.TypeANY}
@@ -79,10 +79,10 @@ func TestUpdateRules(t *testing.T) {
 		{all, "delete @ RRSIG", refused},
 		{all, "delete a NSEC3", refused},
 	} {
-		m := clusterWithGrant(t, test.grant)
-		before := m.s.Zones.Sum()
-		got := AnswerTo(m.apply(Change{Body: m.dynamicUpdate(test.script)}))
-		if changed := m.s.Zones.Sum() != before; got.Rcode != int(test.want) || changed != (test.want == 0) {
+		cl := clusterWithGrant(t, test.grant)
+		before := cl.s.Zones.Sum()
+		got := AnswerTo(cl.apply(Change{Body: cl.dynamicUpdate(test.script)}))
+		if changed := cl.s.Zones.Sum() != before; got.Rcode != int(test.want) || changed != (test.want == 0) {
 			t.Errorf("%s with %q: got %+v, want %d; changed: %t", test.script, test.grant, got, test.want, changed)
 		}
 	}
@@ -97,56 +97,56 @@ func TestInvalidUpdateGrants(t *testing.T) {
 }
 
 func TestUpdateReplays(t *testing.T) {
-	m := clusterWithGrant(t, "*.example.com")
-	add := m.dynamicUpdate("add a A")
-	m.accept(add)
-	m.accept(m.dynamicUpdate("delete a A"))
-	m.s = roundTrip(t, m.s)
-	m.accept(add)
-	later := m.dynamicUpdate("lacks a A")
+	cl := clusterWithGrant(t, "*.example.com")
+	add := cl.dynamicUpdate("add a A")
+	cl.accept(add)
+	cl.accept(cl.dynamicUpdate("delete a A"))
+	cl.s = roundTrip(t, cl.s)
+	cl.accept(add)
+	later := cl.dynamicUpdate("lacks a A")
 	later.Received += 601
-	m.accept(later)
-	mustEqual(t, "the answers kept", m.s.Updates.Len(), 1)
-	mustEqual(t, "the serial", m.s.Editions.Ref(name("example.com").Key()).Serial, 2)
+	cl.accept(later)
+	mustEqual(t, "the answers kept", cl.s.Updates.Len(), 1)
+	mustEqual(t, "the serial", cl.s.Editions.Ref(name("example.com").Key()).Serial, 2)
 }
 
 func TestUpdateGuards(t *testing.T) {
-	m := clusterWithGrant(t, "*.example.com")
+	cl := clusterWithGrant(t, "*.example.com")
 	want := func(reason string, b UpdateZone) {
 		t.Helper()
-		if got := AnswerTo(m.apply(Change{Body: b})); got.Rcode != int(refused) || !strings.Contains(got.Reason, reason) {
+		if got := AnswerTo(cl.apply(Change{Body: b})); got.Rcode != int(refused) || !strings.Contains(got.Reason, reason) {
 			t.Errorf("got %+v, want REFUSED with %q", got, reason)
 		}
 	}
-	large := m.dynamicUpdate(strings.Repeat("add a A;", 4000) + "add a A")
+	large := cl.dynamicUpdate(strings.Repeat("add a A;", 4000) + "add a A")
 	for i, r := range large.Updates {
 		binary.BigEndian.PutUint32(r.Data, uint32(i))
 	}
 	want("limit", large)
-	m.s.ReviewRules.Set("two", policy.Object[policy.ReviewRule]{Spec: policy.ReviewRule{Name: "two", Kinds: []string{"zone"}}})
-	want("review rule", m.dynamicUpdate("add a A"))
-	m.accept(EditTSIGKey{Name: name("key"), SkipReview: new(true), Roll: []byte{2}})
-	m.reject(policy.Conflict, "two valid secrets", EditTSIGKey{Name: name("key"), Roll: []byte{3}})
-	m.accept(m.dynamicUpdate("add a A"))
-	m.s.Fetched.Set(name("example.com").Key(), policy.Fetched{Zone: name("example.com")})
-	want("secondary", m.dynamicUpdate("add b A"))
+	cl.s.ReviewRules.Set("two", policy.Object[policy.ReviewRule]{Spec: policy.ReviewRule{Name: "two", Kinds: []string{"zone"}}})
+	want("review rule", cl.dynamicUpdate("add a A"))
+	cl.accept(EditTSIGKey{Name: name("key"), SkipReview: new(true), Roll: []byte{2}})
+	cl.reject(policy.Conflict, "two valid secrets", EditTSIGKey{Name: name("key"), Roll: []byte{3}})
+	cl.accept(cl.dynamicUpdate("add a A"))
+	cl.s.Fetched.Set(name("example.com").Key(), policy.Fetched{Zone: name("example.com")})
+	want("secondary", cl.dynamicUpdate("add b A"))
 }
 
 func TestCertificateClaims(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(policy.FeatureZones)
 	proof := policy.DomainProof{Name: name("_acme-challenge.example.com"), Text: "x"}
 	claim := func(holder string, after int64, proofs ...policy.DomainProof) bool {
 		b := ClaimCertificate{ID: "c", Holder: holder, Account: []byte(holder), Proofs: proofs}
-		return m.acceptChange(Change{Clock: m.s.Clock + after, Body: b}).Made != ""
+		return cl.acceptChange(Change{Clock: cl.s.Clock + after, Body: b}).Made != ""
 	}
-	published := func() bool { return m.s.ZoneFor(proof.Name).Owner(proof.Name) != nil }
+	published := func() bool { return cl.s.ZoneFor(proof.Name).Owner(proof.Name) != nil }
 	mustEqual(t, "the first claim", claim("a", 0, proof) && published(), true)
 	mustEqual(t, "a rival's claim", claim("b", 0), false)
 	mustEqual(t, "a takeover cleans up", claim("b", int64(CertificateLease)) && !published(), true)
-	mustEqual(t, "the account", string(m.s.Certificates.Ref("c").Account), "a")
-	m.accept(FinishCertificate{ID: "c", Holder: "b"})
+	mustEqual(t, "the account", string(cl.s.Certificates.Ref("c").Account), "a")
+	cl.accept(FinishCertificate{ID: "c", Holder: "b"})
 	mustEqual(t, "a claim just after a failure", claim("b", 0), false)
 	mustEqual(t, "a later claim", claim("a", int64(firstRetry), proof), true)
-	m.accept(FinishCertificate{ID: "c", Holder: "a", Chain: [][]byte{{1}}, Expires: 1})
+	cl.accept(FinishCertificate{ID: "c", Holder: "a", Chain: [][]byte{{1}}, Expires: 1})
 	mustEqual(t, "a claim that has missed the certificate", claim("b", int64(CertificateLease)) || published(), false)
 }

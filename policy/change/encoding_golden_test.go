@@ -249,7 +249,7 @@ func TestGolden(t *testing.T) {
 
 // fullState returns a state with a row in every table older than policy.FeatureZones.
 func fullState(t testingT) *policy.State {
-	m := startCluster(t)
+	cl := startCluster(t)
 	for _, c := range sampleChanges(t) {
 		if requiredLevel(c.Body) >= policy.FeatureZones { // zonesState has those, so that these bytes stay as they were released
 			continue
@@ -258,66 +258,66 @@ func fullState(t testingT) *policy.State {
 		switch c.Body.(type) {
 		case *InitCluster, *RecoverCluster, *EditZone, *Batch, *DeleteMember, *DeleteZone, *DeleteControl, *DeleteSecret, *DeleteSignal, *CommitStaged, *PutConfig, *StageChunk, *ResumeEndpoint, *Restore:
 		default:
-			m.apply(c)
+			cl.apply(c)
 		}
 	}
-	m.accept(PutMember{policy.Member{ID: "m3", Node: "ns3"}})
-	m.accept(DeleteMember{"m3"})
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(2 * time.Hour)})
-	m.accept(StageChunk{"s-1", 0, []byte("abc")})
+	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3"}})
+	cl.accept(DeleteMember{"m3"})
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(2 * time.Hour)})
+	cl.accept(StageChunk{"s-1", 0, []byte("abc")})
 	for _, c := range sampleChanges(t) {
 		if p, ok := c.Body.(*PutConfig); ok {
-			m.accept(PutConfig{p.Config, true, true})
+			cl.accept(PutConfig{p.Config, true, true})
 		}
 	}
-	m.apply(Change{Request: "refused", Body: DeleteZone{name("gone.example")}})
-	m.withSteeringLevel()
+	cl.apply(Change{Request: "refused", Body: DeleteZone{name("gone.example")}})
+	cl.withSteeringLevel()
 	for _, c := range sampleChanges(t) {
 		switch c.Body.(type) {
 		case *PutLatency, *PutLoad:
-			m.accept(c.Body)
+			cl.accept(c.Body)
 		}
 	}
-	m.withLevel(policy.FeatureHealth)
+	cl.withLevel(policy.FeatureHealth)
 	for _, c := range sampleChanges(t) {
 		if _, ok := c.Body.(*PutSignal); ok {
-			m.accept(c.Body)
+			cl.accept(c.Body)
 		}
 	}
-	m.withLevel(policy.FeatureReview)
-	m.withEditors().accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}, Approvals: 2}}}})
-	m.createDraft("anna", putRegion("draft", 1))
-	m.apply(Change{Request: "told", Actor: "alice", From: "192.0.2.7", Reason: "why", Clock: 1_750_000_000_000_000_000, Body: DeleteZone{name("gone.example")}})
-	m.accept(PutUser{policy.User{Name: "bert", Password: []byte{1}, Role: policy.RoleEditor}})
-	m.accept(PutSession{policy.Session{ID: strings.Repeat("5e", 32), User: "bert"}})
-	m.accept(putReceiver(policy.Receiver{Name: "ops", Slack: &policy.SlackReceiver{URL: policy.SecretRef{Secret: "token"}}, Route: &policy.Route{
+	cl.withLevel(policy.FeatureReview)
+	cl.withEditors().accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}, Approvals: 2}}}})
+	cl.createDraft("anna", putRegion("draft", 1))
+	cl.apply(Change{Request: "told", Actor: "alice", From: "192.0.2.7", Reason: "why", Clock: 1_750_000_000_000_000_000, Body: DeleteZone{name("gone.example")}})
+	cl.accept(PutUser{policy.User{Name: "bert", Password: []byte{1}, Role: policy.RoleEditor}})
+	cl.accept(PutSession{policy.Session{ID: strings.Repeat("5e", 32), User: "bert"}})
+	cl.accept(putReceiver(policy.Receiver{Name: "ops", Slack: &policy.SlackReceiver{URL: policy.SecretRef{Secret: "token"}}, Route: &policy.Route{
 		Regions: []string{"us"}, Services: []policy.Name{name("www.example.com")}, Severities: []string{policy.Critical}, Events: []string{"pool"}}}))
-	m.accept(PutNotified{map[string]uint64{"ops": 17}})
-	m.withLevel(policy.FeatureDrill)
-	m.accept(PutSwitch{"window", true})
-	m.accept(PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "slow", MinBetween: policy.Duration(time.Second)}}}})
-	m.accept(PutControl{Target: "endpoint/us/b", Action: policy.Drain})
-	m.accept(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{fullDrillPlan()}}})
-	m.accept(NoteSchedules{[]string{"failover"}})
-	m.accept(StartDrill{Plan: "failover", Practice: true})
-	m.accept(PutReport{policy.EvacuationReport{ID: "f17", Kind: "failover", Title: "region/us", Targets: []string{"region/us"}, Result: "recovered"}})
-	m.withLevel(policy.FeatureRestore)
-	m.accept(PutIncidents{"ops", []string{"pool/eu", "many", "pool/eu"}})
-	m.withLevel(policy.FeatureRoles)
-	m.withDatabases()
-	m.accept(RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7")}, TTL: 60, At: 1_900_000_000_000_000_000}}})
-	return m.s
+	cl.accept(PutNotified{map[string]uint64{"ops": 17}})
+	cl.withLevel(policy.FeatureDrill)
+	cl.accept(PutSwitch{"window", true})
+	cl.accept(PutObject{Config: policy.Config{SafetyRules: []policy.SafetyRule{{Name: "slow", MinBetween: policy.Duration(time.Second)}}}})
+	cl.accept(PutControl{Target: "endpoint/us/b", Action: policy.Drain})
+	cl.accept(PutObject{Config: policy.Config{DrillPlans: []policy.DrillPlan{fullDrillPlan()}}})
+	cl.accept(NoteSchedules{[]string{"failover"}})
+	cl.accept(StartDrill{Plan: "failover", Practice: true})
+	cl.accept(PutReport{policy.EvacuationReport{ID: "f17", Kind: "failover", Title: "region/us", Targets: []string{"region/us"}, Result: "recovered"}})
+	cl.withLevel(policy.FeatureRestore)
+	cl.accept(PutIncidents{"ops", []string{"pool/eu", "many", "pool/eu"}})
+	cl.withLevel(policy.FeatureRoles)
+	cl.withDatabases()
+	cl.accept(RecordResolutions{[]policy.Resolution{{Name: name("db.example.net"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.7")}, TTL: 60, At: 1_900_000_000_000_000_000}}})
+	return cl.s
 }
 
 // zonesState returns a state with a row in every table of policy.FeatureZones.
 func zonesState(t *testing.T) *policy.State {
-	m := clusterWithKeys(t)
-	m.accept(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []policy.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})
-	m.accept(secondaryOf("example.org", false))
-	m.transferIn(zone(t, "example.org"))
-	begun := m.lastStep("example.org")
-	m.accept(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: policy.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
-	s, key := m.s.Clone(), name("example.com").Key()
+	cl := clusterWithKeys(t)
+	cl.accept(PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{{Name: "all", Zones: []policy.Name{name("*")}, Secondaries: []string{"192.0.2.53"}, FollowHealth: true}}}})
+	cl.accept(secondaryOf("example.org", false))
+	cl.transferIn(zone(t, "example.org"))
+	begun := cl.lastStep("example.org")
+	cl.accept(RecordFetches{[]Fetch{{Zone: begun.Zone, Asked: begun.Asked, Whole: true, Sets: policy.AppendRRset([]byte(begun.Zone), *zone(t, "example.org").SOA())}}})
+	s, key := cl.s.Clone(), name("example.com").Key()
 	s.Takeovers.Set(begun.Zone.Key(), *s.Signings.Ref(key))
 	s.Certificates.Set("c1", policy.Certificate{ID: "c1", Sealed: []byte{1}, Account: []byte{2}})
 	s.Lingering.Set(key, 17)

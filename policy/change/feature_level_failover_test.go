@@ -9,13 +9,13 @@ import (
 // The records that secondaries get are part of the state, so they change only with the feature level.
 func TestSecondariesGetWaitingEndpointsFromLevel12(t *testing.T) {
 	for level, want := range map[int]string{policy.FeatureGuards: "1/90", policy.FeatureFailover: "2/90"} {
-		m := startCluster(t).withLevel(level).withSecondary(policy.ZoneTransfer{FollowHealth: true})
-		m.accept(steeredAs(t, "steer: {failover: [{pool: us}, {pool: eu}]}"))
+		cl := startCluster(t).withLevel(level).withSecondary(policy.ZoneTransfer{FollowHealth: true})
+		cl.accept(steeredAs(t, "steer: {failover: [{pool: us}, {pool: eu}]}"))
 		down := verdictsOf(policy.Down, "eu/a", "eu/b", "eu/c", "us/a")
 		down.Edges[0].Waits = policy.WaitsForPenalty
-		m.accept(down)
-		m.raiseSerials(nil)
-		if got := m.transferredAnswer(); got != want {
+		cl.accept(down)
+		cl.raiseSerials(nil)
+		if got := cl.transferredAnswer(); got != want {
 			t.Errorf("level %d: %q, want %q", level, got, want)
 		}
 	}

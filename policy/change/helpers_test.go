@@ -31,75 +31,75 @@ type testCluster struct {
 func newTestCluster(t testingT) *testCluster { return &testCluster{t: t, s: policy.NewState()} }
 
 // apply applies a change and returns its outcome, after checking the invariants of all changes.
-func (m *testCluster) apply(c Change) policy.Outcome {
-	m.t.Helper()
+func (cl *testCluster) apply(c Change) policy.Outcome {
+	cl.t.Helper()
 	b, err := Encode(c)
 	if err != nil {
-		m.t.Fatalf("Encode: %v", err)
+		cl.t.Fatalf("Encode: %v", err)
 	}
 	d, err := Decode(b)
 	if err != nil {
-		m.t.Fatalf("Decode: %v", err)
+		cl.t.Fatalf("Decode: %v", err)
 	}
-	before := m.s.Hash()
-	m.index++
-	next, o, err := Apply(m.s, m.index, d)
+	before := cl.s.Hash()
+	cl.index++
+	next, o, err := Apply(cl.s, cl.index, d)
 	if err != nil {
-		m.t.Fatalf("Apply %s: %v", KindOf(c.Body), err)
+		cl.t.Fatalf("Apply %s: %v", KindOf(c.Body), err)
 	}
-	if m.s.Hash() != before {
-		m.t.Fatalf("%s changed the state it was applied to", KindOf(c.Body))
+	if cl.s.Hash() != before {
+		cl.t.Fatalf("%s changed the state it was applied to", KindOf(c.Body))
 	}
-	if next.Index != m.index || next.Clock < m.s.Clock || next.Clock < c.Clock {
-		m.t.Fatalf("index %d and clock %d after index %d and clock %d", next.Index, next.Clock, m.index, m.s.Clock)
+	if next.Index != cl.index || next.Clock < cl.s.Clock || next.Clock < c.Clock {
+		cl.t.Fatalf("index %d and clock %d after index %d and clock %d", next.Index, next.Clock, cl.index, cl.s.Clock)
 	}
-	if o.Index != m.index && !o.Replayed {
-		m.t.Fatalf("the outcome is of index %d, not %d", o.Index, m.index)
+	if o.Index != cl.index && !o.Replayed {
+		cl.t.Fatalf("the outcome is of index %d, not %d", o.Index, cl.index)
 	}
-	m.s = next
+	cl.s = next
 	return o
 }
 
 // accept applies a body in a default envelope, and fails the test if it is rejected.
-func (m *testCluster) accept(b Body) policy.Outcome {
-	m.t.Helper()
-	return m.acceptChange(Change{Actor: "test", Reason: "because", Body: b})
+func (cl *testCluster) accept(b Body) policy.Outcome {
+	cl.t.Helper()
+	return cl.acceptChange(Change{Actor: "test", Reason: "because", Body: b})
 }
 
 // acceptChange applies a change, and fails the test if it is rejected.
-func (m *testCluster) acceptChange(c Change) policy.Outcome {
-	m.t.Helper()
-	o := m.apply(c)
+func (cl *testCluster) acceptChange(c Change) policy.Outcome {
+	cl.t.Helper()
+	o := cl.apply(c)
 	if o.Refused != nil {
-		m.t.Fatalf("%s is refused: %v", KindOf(c.Body), o.Refused)
+		cl.t.Fatalf("%s is refused: %v", KindOf(c.Body), o.Refused)
 	}
 	return o
 }
 
 // reject applies a body in a default envelope. It fails the test unless the change is rejected with the given kind and
 // text, and has no other effect.
-func (m *testCluster) reject(kind policy.Kind, fragment string, b Body) policy.Outcome {
-	m.t.Helper()
-	return m.rejectChange(kind, fragment, Change{Actor: "test", Reason: "because", Body: b})
+func (cl *testCluster) reject(kind policy.Kind, fragment string, b Body) policy.Outcome {
+	cl.t.Helper()
+	return cl.rejectChange(kind, fragment, Change{Actor: "test", Reason: "because", Body: b})
 }
 
 // rejectChange is like reject for a whole change.
-func (m *testCluster) rejectChange(kind policy.Kind, fragment string, c Change) policy.Outcome {
-	m.t.Helper()
-	before := m.s
-	o := m.apply(c)
+func (cl *testCluster) rejectChange(kind policy.Kind, fragment string, c Change) policy.Outcome {
+	cl.t.Helper()
+	before := cl.s
+	o := cl.apply(c)
 	if o.Refused == nil || o.Refused.Kind != kind || !bytes.Contains([]byte(o.Refused.Error()), []byte(fragment)) {
-		m.t.Fatalf("%s gives %v, want it refused as %s with %q", KindOf(c.Body), o.Refused, kind, fragment)
+		cl.t.Fatalf("%s gives %v, want it refused as %s with %q", KindOf(c.Body), o.Refused, kind, fragment)
 	}
-	m.checkUnchanged(before, c.Body)
+	cl.checkUnchanged(before, c.Body)
 	return o
 }
 
 // checkUnchanged fails the test if the state differs from before in more than the index, clock, requests, audit log
 // and, for a commit, staged writes.
-func (m *testCluster) checkUnchanged(before *policy.State, b Body) {
-	m.t.Helper()
-	a, z := before.Clone(), m.s.Clone()
+func (cl *testCluster) checkUnchanged(before *policy.State, b Body) {
+	cl.t.Helper()
+	a, z := before.Clone(), cl.s.Clone()
 	for _, s := range []*policy.State{a, z} {
 		s.Index, s.Clock, s.AuditHead, s.Audit = 0, 0, nil, policy.NewState().Audit
 		s.Requests, s.RequestLog = policy.NewState().Requests, policy.NewState().RequestLog
@@ -108,7 +108,7 @@ func (m *testCluster) checkUnchanged(before *policy.State, b Body) {
 		}
 	}
 	if a.Hash() != z.Hash() {
-		m.t.Fatalf("a refused %s changed the state", KindOf(b))
+		cl.t.Fatalf("a refused %s changed the state", KindOf(b))
 	}
 }
 
@@ -195,28 +195,28 @@ func config(pools ...string) policy.Config {
 // startCluster returns a cluster with the zone example.com, and www.example.com steered over us, eu and ap.
 func startCluster(t testingT) *testCluster {
 	t.Helper()
-	m := newTestCluster(t)
-	m.acceptChange(Change{Clock: 1000, Body: InitCluster{
+	cl := newTestCluster(t)
+	cl.acceptChange(Change{Clock: 1000, Body: InitCluster{
 		Cluster: policy.Cluster{ID: "c", CA: []byte{1}, JoinKeys: map[string][]byte{"k": {2}}},
 		Member:  policy.Member{ID: "m1", Node: "ns1", Feature: 1, Voter: true}, Token: policy.Token{ID: "t", Hash: []byte{3}, Role: "admin"},
 	}})
-	m.accept(PutZone{zone(t, "example.com", "static.example.com A", "a.b.c.example.com TXT")})
-	m.accept(PutConfig{Config: config("us", "eu", "ap")})
-	return m
+	cl.accept(PutZone{zone(t, "example.com", "static.example.com A", "a.b.c.example.com TXT")})
+	cl.accept(PutConfig{Config: config("us", "eu", "ap")})
+	return cl
 }
 
 // withSteeringLevel raises the feature level to the first that accepts latencies and loads.
-func (m *testCluster) withSteeringLevel() *testCluster { return m.withLevel(policy.FeatureSteering) }
+func (cl *testCluster) withSteeringLevel() *testCluster { return cl.withLevel(policy.FeatureSteering) }
 
 // withLevel raises the feature level of all members and of the cluster.
-func (m *testCluster) withLevel(feature int) *testCluster {
-	m.t.Helper()
-	for _, v := range m.s.Members.All {
+func (cl *testCluster) withLevel(feature int) *testCluster {
+	cl.t.Helper()
+	for _, v := range cl.s.Members.All {
 		v.Feature = feature
-		m.accept(PutMember{v})
+		cl.accept(PutMember{v})
 	}
-	m.accept(RaiseFeature{feature})
-	return m
+	cl.accept(RaiseFeature{feature})
+	return cl
 }
 
 // objectIDs returns the numeric IDs of the state's objects.

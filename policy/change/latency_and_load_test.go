@@ -30,12 +30,12 @@ func checkPointers(t *testing.T, o policy.Outcome, want ...string) {
 }
 
 func TestPutLatency(t *testing.T) {
-	m := steeringCluster(t)
-	revision, config := m.s.Revision, m.s.ConfigRevision
-	at := func(s int64, b Body) policy.Outcome { return m.acceptChange(Change{Clock: s * 1e9, Body: b}) }
+	cl := steeringCluster(t)
+	revision, config := cl.s.Revision, cl.s.ConfigRevision
+	at := func(s int64, b Body) policy.Outcome { return cl.acceptChange(Change{Clock: s * 1e9, Body: b}) }
 	at(100, latency(Measurement{"192.0.2.9/24", "us", 12.5, 0}, Measurement{"192.0.2.0/24", "ap", 200, 0}, Measurement{"country/de", "eu", 0.5, 40}))
 	at(200, PutLatency{[]Measurement{{"192.0.2.0/24", "us", 13, 3}, {"192.0.2.0/24", "eu", 90, 0}}, policy.Duration(time.Hour)})
-	l, ok := m.s.Latencies.Get("192.0.2.0/24")
+	l, ok := cl.s.Latencies.Get("192.0.2.0/24")
 	want := policy.Latency{Subject: "192.0.2.0/24", Regions: []policy.RTT{
 		{Region: "ap", Ms: 200, At: 100e9, Samples: 1},
 		{Region: "eu", Ms: 90, At: 200e9, Samples: 1, MaxAge: policy.Duration(time.Hour)},
@@ -44,19 +44,19 @@ func TestPutLatency(t *testing.T) {
 	if !ok || fmt.Sprint(l) != fmt.Sprint(want) {
 		t.Fatalf("it is %+v, want %+v", l, want)
 	}
-	mustList(t, "the subjects", keys(m.s.Latencies), "192.0.2.0/24", "country/DE")
-	m.s = roundTrip(t, m.s)
+	mustList(t, "the subjects", keys(cl.s.Latencies), "192.0.2.0/24", "country/DE")
+	cl.s = roundTrip(t, cl.s)
 	at(300, latency(Measurement{Subject: "192.0.2.0/24"}, Measurement{Subject: "asn/1"}, Measurement{"asn/2", "us", 1, 0}))
-	mustList(t, "the subjects after one was taken out", keys(m.s.Latencies), "asn/2", "country/DE")
-	mustEqual(t, "the operators' revision", m.s.Revision, revision)
-	mustEqual(t, "the configuration's revision", m.s.ConfigRevision, config)
+	mustList(t, "the subjects after one was taken out", keys(cl.s.Latencies), "asn/2", "country/DE")
+	mustEqual(t, "the operators' revision", cl.s.Revision, revision)
+	mustEqual(t, "the configuration's revision", cl.s.ConfigRevision, config)
 }
 
 // All problems are reported at once, each with its pointer, and the valid items of the change are not applied.
 func TestPutLatencyRefused(t *testing.T) {
-	m := steeringCluster(t)
-	m.accept(latency(Measurement{"asn/9", "us", 5, 0}))
-	o := m.reject(policy.Invalid, `there is no region "mars"; there are ap, eu, us`, PutLatency{[]Measurement{
+	cl := steeringCluster(t)
+	cl.accept(latency(Measurement{"asn/9", "us", 5, 0}))
+	o := cl.reject(policy.Invalid, `there is no region "mars"; there are ap, eu, us`, PutLatency{[]Measurement{
 		{"asn/1", "us", 1, 0},
 		{"nowhere", "mars", -1, -1},
 		{"asn/1", "mars", 60_001, MaxSamples + 1},
@@ -66,32 +66,32 @@ func TestPutLatencyRefused(t *testing.T) {
 	}, policy.Duration(time.Millisecond)})
 	checkPointers(t, o, "/maxAge", "/measurements/1", "/measurements/1/region", "/measurements/1/ms", "/measurements/1/samples",
 		"/measurements/2/region", "/measurements/2/ms", "/measurements/2/samples", "/measurements/3", "/measurements/4", "/measurements/5/region")
-	mustList(t, "the subjects", keys(m.s.Latencies), "asn/9")
-	m.reject(policy.Invalid, "the list is empty", PutLatency{})
-	m.reject(policy.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
-	m.reject(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + policy.Duration(time.Second)})
-	m.accept(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxMs, MaxSamples}}, policy.MaxLatencyAge})
+	mustList(t, "the subjects", keys(cl.s.Latencies), "asn/9")
+	cl.reject(policy.Invalid, "the list is empty", PutLatency{})
+	cl.reject(policy.Invalid, "10001; the limit is 10000 per request", PutLatency{Measurements: make([]Measurement, MaxMeasured+1)})
+	cl.reject(policy.Invalid, "a maximum age must be between 1s and 720h0m0s, not 720h0m1s", PutLatency{[]Measurement{{"asn/1", "us", 1, 0}}, policy.MaxLatencyAge + policy.Duration(time.Second)})
+	cl.accept(PutLatency{[]Measurement{{"asn/1", "us", policy.MaxMs, MaxSamples}}, policy.MaxLatencyAge})
 }
 
 func TestPutLoad(t *testing.T) {
-	m := steeringCluster(t)
-	revision, config := m.s.Revision, m.s.ConfigRevision
-	m.acceptChange(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", ptr(0.1), policy.MaxLoadAge}}}})
-	mustList(t, "the targets", keys(m.s.Loads), "endpoint/us/a", "pool/us", "region/eu", "service/www.example.com")
-	l, _ := m.s.Loads.Get("pool/us")
+	cl := steeringCluster(t)
+	revision, config := cl.s.Revision, cl.s.ConfigRevision
+	cl.acceptChange(Change{Clock: 5e9, Body: PutLoad{[]TargetLoad{load("pool/us", 850), load("endpoint/us/a", 0), load("region/eu", 1e15), {"service/WWW.example.com.", ptr(0.1), policy.MaxLoadAge}}}})
+	mustList(t, "the targets", keys(cl.s.Loads), "endpoint/us/a", "pool/us", "region/eu", "service/www.example.com")
+	l, _ := cl.s.Loads.Get("pool/us")
 	mustEqual(t, "the load", l, policy.Load{Target: "pool/us", Value: 850, At: 5e9, MaxAge: policy.DefaultLoadAge})
-	mustEqual(t, "the operators' revision", m.s.Revision, revision)
-	mustEqual(t, "the configuration's revision", m.s.ConfigRevision, config)
-	m.s = roundTrip(t, m.s)
+	mustEqual(t, "the operators' revision", cl.s.Revision, revision)
+	mustEqual(t, "the configuration's revision", cl.s.ConfigRevision, config)
+	cl.s = roundTrip(t, cl.s)
 
 	// A rejection keeps the old values, also of the valid targets.
-	o := m.reject(policy.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
+	o := cl.reject(policy.Invalid, "a load must be between 0 and 1e+15, not 2e+15", PutLoad{[]TargetLoad{
 		load("pool/us", 900), load("pool/mars", -1), load("endpoint/us/z", 1), load("provider/aws", 1), load("service/static.example.com", 1),
 		{"pool/eu", nil, 1}, {"pool/eu", ptr(2e15), policy.MaxLoadAge + 1}, load("pool/us", 1), load("monitor/web", 1), load("zone/example.com", 1),
 	}})
 	checkPointers(t, o, "/loads/1/target", "/loads/1/value", "/loads/2/target", "/loads/3/target", "/loads/4/target",
 		"/loads/5/value", "/loads/5/maxAge", "/loads/6/value", "/loads/6/maxAge", "/loads/7/target", "/loads/8/target", "/loads/9/target")
-	if l, _ := m.s.Loads.Get("pool/us"); l.Value != 850 {
+	if l, _ := cl.s.Loads.Get("pool/us"); l.Value != 850 {
 		t.Errorf("the load of pool/us is %v after a refusal", l.Value)
 	}
 	for _, v := range []float64{math.NaN(), math.Inf(1)} {
@@ -99,14 +99,14 @@ func TestPutLoad(t *testing.T) {
 			t.Errorf("a load of %v goes into the log", v)
 		}
 	}
-	m.reject(policy.Invalid, "the list is empty", PutLoad{})
-	m.reject(policy.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
+	cl.reject(policy.Invalid, "the list is empty", PutLoad{})
+	cl.reject(policy.Invalid, "there is no pool/mars; list them with meridian get pools", PutLoad{[]TargetLoad{load("pool/mars", 1)}})
 }
 
 // The tables are bounded, and new entries beyond the limit do not evict existing ones.
 func TestMeasuredBounds(t *testing.T) {
-	m := steeringCluster(t)
-	s := m.s.Clone()
+	cl := steeringCluster(t)
+	s := cl.s.Clone()
 	for i := range policy.MaxLatencies {
 		key := fmt.Sprintf("asn/%d", i+1)
 		s.Latencies.Set(key, policy.Latency{Subject: key, Regions: []policy.RTT{{Region: "us", Ms: 1}}})
@@ -115,86 +115,86 @@ func TestMeasuredBounds(t *testing.T) {
 		key := fmt.Sprintf("pool/p%d", i)
 		s.Loads.Set(key, policy.Load{Target: key})
 	}
-	m.s = s
-	m.reject(policy.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
-	m.reject(policy.Invalid, "loads of 10001 targets; the limit is 10000", PutLoad{[]TargetLoad{load("pool/us", 1)}})
-	m.accept(latency(Measurement{"asn/1", "eu", 1, 0}))
-	m.accept(latency(Measurement{Subject: "asn/1"}, Measurement{"country/DE", "us", 1, 0}))
+	cl.s = s
+	cl.reject(policy.Invalid, "latencies for 100001 client groups, but the limit is 100000", latency(Measurement{"country/DE", "us", 1, 0}))
+	cl.reject(policy.Invalid, "loads of 10001 targets; the limit is 10000", PutLoad{[]TargetLoad{load("pool/us", 1)}})
+	cl.accept(latency(Measurement{"asn/1", "eu", 1, 0}))
+	cl.accept(latency(Measurement{Subject: "asn/1"}, Measurement{"country/DE", "us", 1, 0}))
 
-	m = steeringCluster(t)
+	cl = steeringCluster(t)
 	c := config("us")
 	for i := range policy.MaxLatencyRegions {
 		c.Regions = append(c.Regions, policy.Region{Name: fmt.Sprintf("r%d", i)})
 	}
-	m.accept(PutConfig{Config: c})
+	cl.accept(PutConfig{Config: c})
 	many := latency()
 	for _, r := range c.Regions {
 		many.Measurements = append(many.Measurements, Measurement{"asn/1", r.Name, 1, 0})
 	}
-	checkPointers(t, m.reject(policy.Invalid, "asn/1 would have 65 regions; the limit is 64", many), "/measurements/64")
-	m.accept(latency(many.Measurements[:64]...))
+	checkPointers(t, cl.reject(policy.Invalid, "asn/1 would have 65 regions; the limit is 64", many), "/measurements/64")
+	cl.accept(latency(many.Measurements[:64]...))
 }
 
 func TestExpireMeasured(t *testing.T) {
-	m := steeringCluster(t)
-	at := func(s int64, b Body) policy.Outcome { return m.acceptChange(Change{Clock: s * 1e9, Body: b}) }
+	cl := steeringCluster(t)
+	at := func(s int64, b Body) policy.Outcome { return cl.acceptChange(Change{Clock: s * 1e9, Body: b}) }
 	day := int64(24 * 3600)
 	at(100, latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/2", "us", 1, 0}))
 	at(100, PutLatency{[]Measurement{{"asn/1", "eu", 1, 0}}, policy.Duration(time.Second)})
 	at(100, PutLoad{[]TargetLoad{load("pool/us", 1), {"pool/eu", ptr(1.0), policy.Duration(2 * time.Second)}}})
-	mustEqual(t, "what is outdated at once", Outdated(m.s, 100e9), false)
+	mustEqual(t, "what is outdated at once", Outdated(cl.s, 100e9), false)
 	at(100, ExpireMeasured{})
-	mustEqual(t, "the loads", m.s.Loads.Len(), 2)
-	mustEqual(t, "what is outdated a moment before its time", Outdated(m.s, 101e9-1), false)
-	mustEqual(t, "what is outdated on time", Outdated(m.s, 101e9), true)
+	mustEqual(t, "the loads", cl.s.Loads.Len(), 2)
+	mustEqual(t, "what is outdated a moment before its time", Outdated(cl.s, 101e9-1), false)
+	mustEqual(t, "what is outdated on time", Outdated(cl.s, 101e9), true)
 	at(101, ExpireMeasured{})
-	l, _ := m.s.Latencies.Get("asn/1")
+	l, _ := cl.s.Latencies.Get("asn/1")
 	if len(l.Regions) != 1 || l.Regions[0].Region != "us" {
 		t.Fatalf("%+v", l)
 	}
-	mustEqual(t, "what is outdated then", Outdated(m.s, 102e9-1), false)
-	mustEqual(t, "a load on time", Outdated(m.s, 102e9), true)
+	mustEqual(t, "what is outdated then", Outdated(cl.s, 102e9-1), false)
+	mustEqual(t, "a load on time", Outdated(cl.s, 102e9), true)
 	at(102, ExpireMeasured{})
-	mustList(t, "the loads", keys(m.s.Loads), "pool/us")
+	mustList(t, "the loads", keys(cl.s.Loads), "pool/us")
 	at(159, ExpireMeasured{})
-	mustEqual(t, "the loads", m.s.Loads.Len(), 1)
+	mustEqual(t, "the loads", cl.s.Loads.Len(), 1)
 	at(160, ExpireMeasured{})
-	mustEqual(t, "the loads after a minute", m.s.Loads.Len(), 0)
+	mustEqual(t, "the loads after a minute", cl.s.Loads.Len(), 0)
 	at(99+day, ExpireMeasured{})
-	mustEqual(t, "the subjects", m.s.Latencies.Len(), 2)
+	mustEqual(t, "the subjects", cl.s.Latencies.Len(), 2)
 	at(100+day, ExpireMeasured{})
-	mustEqual(t, "the subjects after a day", m.s.Latencies.Len(), 0)
-	mustEqual(t, "what is outdated in the end", Outdated(m.s, math.MaxInt64), false)
+	mustEqual(t, "the subjects after a day", cl.s.Latencies.Len(), 0)
+	mustEqual(t, "what is outdated in the end", Outdated(cl.s, math.MaxInt64), false)
 }
 
 // One change deletes a bounded number of subjects, and the next continues.
 func TestExpireMeasuredInParts(t *testing.T) {
-	m := steeringCluster(t)
-	s := m.s.Clone()
+	cl := steeringCluster(t)
+	s := cl.s.Clone()
 	for i := range maxExpired + 5 {
 		key := fmt.Sprintf("asn/%d", i+1)
 		s.Latencies.Set(key, policy.Latency{Subject: key, Regions: []policy.RTT{{Region: "us", Ms: 1}}})
 	}
-	m.s = s
+	cl.s = s
 	now := int64(policy.DefaultLatencyAge)
-	m.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
-	mustEqual(t, "what is left for the next", m.s.Latencies.Len(), 5)
-	m.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
-	mustEqual(t, "what is left", m.s.Latencies.Len(), 0)
+	cl.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
+	mustEqual(t, "what is left for the next", cl.s.Latencies.Len(), 5)
+	cl.acceptChange(Change{Clock: now, Body: ExpireMeasured{}})
+	mustEqual(t, "what is left", cl.s.Latencies.Len(), 0)
 }
 
 // Deleting a region, pool or endpoint also deletes its measurements.
 func TestMeasurementsAreDeletedWithTarget(t *testing.T) {
-	m := steeringCluster(t)
-	m.accept(latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/1", "ap", 1, 0}, Measurement{"asn/2", "ap", 1, 0}))
-	m.accept(PutLoad{[]TargetLoad{load("region/ap", 1), load("pool/ap", 1), load("endpoint/ap/a", 1), load("endpoint/us/b", 1), load("pool/us", 1), load("service/www.example.com", 1)}})
+	cl := steeringCluster(t)
+	cl.accept(latency(Measurement{"asn/1", "us", 1, 0}, Measurement{"asn/1", "ap", 1, 0}, Measurement{"asn/2", "ap", 1, 0}))
+	cl.accept(PutLoad{[]TargetLoad{load("region/ap", 1), load("pool/ap", 1), load("endpoint/ap/a", 1), load("endpoint/us/b", 1), load("pool/us", 1), load("service/www.example.com", 1)}})
 	c := config("us", "eu")
 	c.Pools[0].Endpoints = c.Pools[0].Endpoints[:1]
 	c.Services[0].Name = name("app.example.com")
-	m.accept(PutConfig{Config: c})
-	mustList(t, "the targets", keys(m.s.Loads), "pool/us")
-	mustList(t, "the subjects", keys(m.s.Latencies), "asn/1")
-	l, _ := m.s.Latencies.Get("asn/1")
+	cl.accept(PutConfig{Config: c})
+	mustList(t, "the targets", keys(cl.s.Loads), "pool/us")
+	mustList(t, "the subjects", keys(cl.s.Latencies), "asn/1")
+	l, _ := cl.s.Latencies.Get("asn/1")
 	if len(l.Regions) != 1 || l.Regions[0].Region != "us" {
 		t.Errorf("%+v", l)
 	}
@@ -203,14 +203,14 @@ func TestMeasurementsAreDeletedWithTarget(t *testing.T) {
 // Measurements are rejected until every node supports them.
 func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 	for _, b := range []Body{latency(Measurement{"asn/1", "us", 1, 0}), PutLoad{[]TargetLoad{load("pool/us", 1)}}, ExpireMeasured{}} {
-		m := startCluster(t)
-		m.reject(policy.Conflict, KindOf(b)+" needs feature level 3 on every node, and node ns1 is at 1: upgrade it", b)
-		v, _ := m.s.Members.Get("m1")
+		cl := startCluster(t)
+		cl.reject(policy.Conflict, KindOf(b)+" needs feature level 3 on every node, and node ns1 is at 1: upgrade it", b)
+		v, _ := cl.s.Members.Get("m1")
 		v.Feature = policy.FeatureSteering
-		m.accept(PutMember{v})
-		m.reject(policy.Conflict, "the leader raises it within seconds", b)
-		m.accept(RaiseFeature{policy.FeatureSteering})
-		m.accept(b)
+		cl.accept(PutMember{v})
+		cl.reject(policy.Conflict, "the leader raises it within seconds", b)
+		cl.accept(RaiseFeature{policy.FeatureSteering})
+		cl.accept(b)
 	}
 	if err := Admit(policy.NewState(), PutSecret{}); err != nil {
 		t.Errorf("what needs no level is refused: %v", err)
@@ -232,11 +232,11 @@ func TestMeasuredOrder(t *testing.T) {
 			loads = append(loads, load(target, float64(i)))
 		}
 		hash := func(perm []Measurement, loads []TargetLoad, cut int) uint64 {
-			m := &testCluster{t: t, s: start.s, index: start.index}
+			cl := &testCluster{t: t, s: start.s, index: start.index}
 			for _, b := range []Body{latency(perm[:cut]...), PutLoad{loads}, latency(perm[cut:]...), ExpireMeasured{}} {
-				m.accept(b)
+				cl.accept(b)
 			}
-			return m.s.Hash()
+			return cl.s.Hash()
 		}
 		other := rapid.Permutation(all).Draw(t, "order")
 		others := rapid.Permutation(loads).Draw(t, "order of loads")

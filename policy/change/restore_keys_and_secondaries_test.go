@@ -9,10 +9,10 @@ import (
 
 // clusterWithKeys returns a cluster with a signed zone and a TSIG key.
 func clusterWithKeys(t *testing.T) *testCluster {
-	m := startCluster(t).withLevel(policy.FeatureZones)
-	m.accept(signingOf("example.com"))
-	m.accept(PutTSIGKey{policy.TSIGKey{Name: name("ipam"), Algorithm: policy.DefaultTSIGAlgorithm, Sealed: []byte("tsig")}})
-	return m
+	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl.accept(signingOf("example.com"))
+	cl.accept(PutTSIGKey{policy.TSIGKey{Name: name("ipam"), Algorithm: policy.DefaultTSIGAlgorithm, Sealed: []byte("tsig")}})
+	return cl
 }
 
 func signingOf(zone string) SignZone {
@@ -24,21 +24,21 @@ func signingOf(zone string) SignZone {
 }
 
 func TestRestoreBringsKeysOnlyToAnotherCluster(t *testing.T) {
-	m := clusterWithKeys(t)
-	r, key := restoreOf(t, m.s, Backup{}), name("example.com").Key()
+	cl := clusterWithKeys(t)
+	r, key := restoreOf(t, cl.s, Backup{}), name("example.com").Key()
 	other := freshCluster(t)
 	other.accept(r)
-	mustEqual(t, "the zone's keys", string(mustJSON(other.s.Signings.Ref(key).Keys)), string(mustJSON(m.s.Signings.Ref(key).Keys)))
+	mustEqual(t, "the zone's keys", string(mustJSON(other.s.Signings.Ref(key).Keys)), string(mustJSON(cl.s.Signings.Ref(key).Keys)))
 	mustEqual(t, "TSIG keys", other.s.TSIGKeys.Len(), 1)
 
-	m.accept(DeleteTSIGKey{name("ipam")})
-	m.s = m.s.Clone()
-	m.s.Signings.Delete(key) // as at the end of unsigning
-	m.accept(r)
-	mustEqual(t, "keys that came back", m.s.Signings.Len()+m.s.TSIGKeys.Len(), 0)
+	cl.accept(DeleteTSIGKey{name("ipam")})
+	cl.s = cl.s.Clone()
+	cl.s.Signings.Delete(key) // as at the end of unsigning
+	cl.accept(r)
+	mustEqual(t, "keys that came back", cl.s.Signings.Len()+cl.s.TSIGKeys.Len(), 0)
 	r.Access = true
-	m.accept(r)
-	mustEqual(t, "signings and TSIG keys, with access", [2]int{m.s.Signings.Len(), m.s.TSIGKeys.Len()}, [2]int{0, 1})
+	cl.accept(r)
+	mustEqual(t, "signings and TSIG keys, with access", [2]int{cl.s.Signings.Len(), cl.s.TSIGKeys.Len()}, [2]int{0, 1})
 }
 
 func TestResealKeysDropsUndecryptableKeys(t *testing.T) {
@@ -53,14 +53,14 @@ func TestResealKeysDropsUndecryptableKeys(t *testing.T) {
 }
 
 func TestRestoreLeavesSecondaryZonesToTheirPrimary(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureZones)
-	m.accept(secondaryOf("example.org", false))
+	cl := startCluster(t).withLevel(policy.FeatureZones)
+	cl.accept(secondaryOf("example.org", false))
 	old, newer := zone(t, "example.org", "old.example.org A"), zone(t, "example.org", "new.example.org A")
-	m.transferIn(old)
-	r := restoreOf(t, m.s, Backup{})
-	m.transferIn(newer)
-	m.accept(r)
-	m.checkServes(newer)
+	cl.transferIn(old)
+	r := restoreOf(t, cl.s, Backup{})
+	cl.transferIn(newer)
+	cl.accept(r)
+	cl.checkServes(newer)
 
 	other := freshCluster(t)
 	other.accept(r)

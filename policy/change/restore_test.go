@@ -33,61 +33,61 @@ func restoreOf(t *testing.T, s *policy.State, b Backup) Restore {
 
 // freshCluster returns a cluster with another ID that has never been configured.
 func freshCluster(t *testing.T) *testCluster {
-	m := newTestCluster(t)
-	m.accept(InitCluster{
+	cl := newTestCluster(t)
+	cl.accept(InitCluster{
 		Cluster: policy.Cluster{ID: "new", JoinKeys: map[string][]byte{"n": {1}}}, Member: policy.Member{ID: "n1", Node: "new1", Feature: policy.FeatureLevel, Voter: true},
 		Token: policy.Token{ID: "n", Hash: []byte{4}, Role: policy.RoleAdmin}, Feature: policy.FeatureLevel,
 	})
-	return m
+	return cl
 }
 
 func TestRestoreIntoARunningCluster(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
-	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("one")}})
-	want := configText(t, m.s)
-	r := restoreOf(t, m.s, Backup{History: true})
+	cl := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
+	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("one")}})
+	want := configText(t, cl.s)
+	r := restoreOf(t, cl.s, Backup{History: true})
 
-	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("two")}})
-	m.accept(PutSecret{policy.Secret{Name: "later", Sealed: []byte("three")}})
-	m.accept(PutZone{zone(t, "example.org", "www.example.org A")})
-	m.accept(PutZone{zone(t, "example.com", "other.example.com A")})
-	m.accept(DeleteObject{Object: "service/www.example.com"})
-	m.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
-	m.accept(PutUser{policy.User{Name: "later", Password: []byte{1}, Role: policy.RoleEditor}})
-	m.s = m.s.Clone()
-	m.s.Tokens.Delete("cleo")
-	before := m.s
+	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("two")}})
+	cl.accept(PutSecret{policy.Secret{Name: "later", Sealed: []byte("three")}})
+	cl.accept(PutZone{zone(t, "example.org", "www.example.org A")})
+	cl.accept(PutZone{zone(t, "example.com", "other.example.com A")})
+	cl.accept(DeleteObject{Object: "service/www.example.com"})
+	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: policy.FeatureLevel}})
+	cl.accept(PutUser{policy.User{Name: "later", Password: []byte{1}, Role: policy.RoleEditor}})
+	cl.s = cl.s.Clone()
+	cl.s.Tokens.Delete("cleo")
+	before := cl.s
 
-	o := m.accept(r)
-	if configText(t, m.s) != want {
+	o := cl.accept(r)
+	if configText(t, cl.s) != want {
 		t.Error("the document or the zones are not those of the backup")
 	}
-	if v, _ := m.s.Secrets.Get("s"); string(v.Sealed) != "one" || !m.s.Secrets.Has("later") {
-		t.Errorf("the secret is %q, and there are %v", v.Sealed, keys(m.s.Secrets))
+	if v, _ := cl.s.Secrets.Get("s"); string(v.Sealed) != "one" || !cl.s.Secrets.Has("later") {
+		t.Errorf("the secret is %q, and there are %v", v.Sealed, keys(cl.s.Secrets))
 	}
 	mustEqual(t, "the revision", o.Revision, before.Revision+1)
-	mustEqual(t, "the members' sum", m.s.Members.Sum(), before.Members.Sum())
-	mustEqual(t, "the tokens' sum", m.s.Tokens.Sum(), before.Tokens.Sum())
-	mustEqual(t, "the users' sum", m.s.Users.Sum(), before.Users.Sum())
-	mustEqual(t, "the audit's newest entry", m.s.AuditHead.Seq, before.AuditHead.Seq+1)
-	for _, z := range m.s.Zones.All {
+	mustEqual(t, "the members' sum", cl.s.Members.Sum(), before.Members.Sum())
+	mustEqual(t, "the tokens' sum", cl.s.Tokens.Sum(), before.Tokens.Sum())
+	mustEqual(t, "the users' sum", cl.s.Users.Sum(), before.Users.Sum())
+	mustEqual(t, "the audit's newest entry", cl.s.AuditHead.Seq, before.AuditHead.Seq+1)
+	for _, z := range cl.s.Zones.All {
 		if z.Rev != o.Revision {
 			t.Errorf("the zone %s is at revision %d", z.Name, z.Rev)
 		}
 	}
 	// A restore can be rolled back like any other change.
-	m.accept(Rollback{Revision: before.Revision})
-	if configText(t, m.s) != configText(t, before) {
+	cl.accept(Rollback{Revision: before.Revision})
+	if configText(t, cl.s) != configText(t, before) {
 		t.Error("the rollback did not bring back what was before")
 	}
 	// Again, with tokens and users.
 	r.Access = true
-	m.accept(r)
-	if !m.s.Tokens.Has("cleo") || !m.s.Users.Has("later") {
-		t.Errorf("there are the tokens %v and the users %v", keys(m.s.Tokens), keys(m.s.Users))
+	cl.accept(r)
+	if !cl.s.Tokens.Has("cleo") || !cl.s.Users.Has("later") {
+		t.Errorf("there are the tokens %v and the users %v", keys(cl.s.Tokens), keys(cl.s.Users))
 	}
-	before = m.s
-	if o := m.accept(r); o.Revision != before.Revision || !strings.Contains(strings.Join(o.Warnings, " "), "already") || m.s.AuditHead.Seq != before.AuditHead.Seq {
+	before = cl.s
+	if o := cl.accept(r); o.Revision != before.Revision || !strings.Contains(strings.Join(o.Warnings, " "), "already") || cl.s.AuditHead.Seq != before.AuditHead.Seq {
 		t.Errorf("a second time it gives %+v", o)
 	}
 }
@@ -95,14 +95,14 @@ func TestRestoreIntoARunningCluster(t *testing.T) {
 // A restore rebuilds only the names that differ in an existing zone. A node that read its state from a file, so that
 // its trees share no structure, reaches the same state.
 func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
 	many := []string{"static.example.com A", "a.b.c.example.com TXT", "gone.d.example.com A", "both.example.com A", "both.example.com AAAA"}
 	for i := range 100 {
 		many = append(many, fmt.Sprintf("h%d.example.com A", i))
 	}
 	was := zone(t, "example.com", many...)
-	m.accept(PutZone{was})
-	r := restoreOf(t, m.s, Backup{})
+	cl.accept(PutZone{was})
+	r := restoreOf(t, cl.s, Backup{})
 	now := was.Copy()
 	for _, set := range []struct {
 		name string
@@ -118,15 +118,15 @@ func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	m.accept(PutZone{now})
-	before := m.s
-	other := testCluster{t: t, s: roundTrip(t, before), index: m.index}
-	m.accept(r)
+	cl.accept(PutZone{now})
+	before := cl.s
+	other := testCluster{t: t, s: roundTrip(t, before), index: cl.index}
+	cl.accept(r)
 	other.accept(r)
-	mustEqual(t, "the hash on a node that has read its state", other.s.Hash(), m.s.Hash())
-	mustEqual(t, "the audit there", other.s.AuditHead.Hash, m.s.AuditHead.Hash)
+	mustEqual(t, "the hash on a node that has read its state", other.s.Hash(), cl.s.Hash())
+	mustEqual(t, "the audit there", other.s.AuditHead.Hash, cl.s.AuditHead.Hash)
 
-	is, old := zoneNamed(m.s, "example.com"), zoneNamed(before, "example.com")
+	is, old := zoneNamed(cl.s, "example.com"), zoneNamed(before, "example.com")
 	mustEqual(t, "how many records there are", is.Records, was.Records)
 	mustEqual(t, "how many names there are", is.Owners.Len(), was.Owners.Len())
 	for key, o := range was.Owners.All {
@@ -140,12 +140,12 @@ func TestRestoreRebuildsOnlyChangedNames(t *testing.T) {
 }
 
 func TestRestoreIntoANewCluster(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
-	m.accept(PutUser{policy.User{Name: "dora", Password: []byte{1}, Role: policy.RoleEditor}})
-	m.accept(PutZone{zone(t, "example.com", "www2.example.com A")})
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	m.recordVerdict("us/a@web", policy.Down)
-	old := m.s
+	cl := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
+	cl.accept(PutUser{policy.User{Name: "dora", Password: []byte{1}, Role: policy.RoleEditor}})
+	cl.accept(PutZone{zone(t, "example.com", "www2.example.com A")})
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	cl.recordVerdict("us/a@web", policy.Down)
+	old := cl.s
 	for _, history := range []bool{true, false} {
 		n := freshCluster(t)
 		o := n.accept(restoreOf(t, old, Backup{History: history}))
@@ -188,17 +188,17 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 
 // Current controls stay. The backup's controls come back, and its ramps do not advance.
 func TestRestoreControls(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Hour)})
-	m.accept(PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 30, 0}, Every: policy.Duration(time.Minute)}})
-	m.accept(PutControl{Target: "pool/ap", Action: policy.ForceUp, StartsIn: policy.Duration(2 * time.Hour)})
-	m.s = m.s.Clone()
-	m.s.Controls.Set("c-drill", policy.Control{ID: "c-drill", Target: "region/eu", Action: policy.ForceDown, Source: policy.ByDrill, Drill: "d1"})
-	r := restoreOf(t, m.s, Backup{})
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Hour)})
+	cl.accept(PutControl{Target: "region/eu", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 30, 0}, Every: policy.Duration(time.Minute)}})
+	cl.accept(PutControl{Target: "pool/ap", Action: policy.ForceUp, StartsIn: policy.Duration(2 * time.Hour)})
+	cl.s = cl.s.Clone()
+	cl.s.Controls.Set("c-drill", policy.Control{ID: "c-drill", Target: "region/eu", Action: policy.ForceDown, Source: policy.ByDrill, Drill: "d1"})
+	r := restoreOf(t, cl.s, Backup{})
 	r.Controls = true
-	old := m.s
-	for _, id := range keys(m.s.Controls) {
-		m.s.Controls.Delete(id)
+	old := cl.s
+	for _, id := range keys(cl.s.Controls) {
+		cl.s.Controls.Delete(id)
 	}
 	describe := func(s *policy.State) (list []string) {
 		for _, c := range s.Controls.All {
@@ -206,68 +206,68 @@ func TestRestoreControls(t *testing.T) {
 		}
 		return list
 	}
-	m.accept(r)
-	mustList(t, "the controls", describe(m.s), "drain region/us", "drain region/eu", "force-up pool/ap planned")
-	for _, c := range m.s.Controls.All {
+	cl.accept(r)
+	mustList(t, "the controls", describe(cl.s), "drain region/us", "drain region/eu", "force-up pool/ap planned")
+	for _, c := range cl.s.Controls.All {
 		if c.Target == "region/eu" && c.Kept() != 60 || old.Controls.Has(c.ID) {
 			t.Errorf("%s came back as %s and leaves %d %%", c.Target, c.ID, c.Kept())
 		}
 	}
-	before := m.s.Controls.Sum()
-	m.acceptChange(Change{Clock: m.s.Clock + int64(10*time.Minute), Body: ExpireControls{}})
-	mustEqual(t, "the controls' sum ten minutes later", m.s.Controls.Sum(), before)
-	m.accept(r)
-	mustEqual(t, "the controls' sum after the same restore", m.s.Controls.Sum(), before)
+	before := cl.s.Controls.Sum()
+	cl.acceptChange(Change{Clock: cl.s.Clock + int64(10*time.Minute), Body: ExpireControls{}})
+	mustEqual(t, "the controls' sum ten minutes later", cl.s.Controls.Sum(), before)
+	cl.accept(r)
+	mustEqual(t, "the controls' sum after the same restore", cl.s.Controls.Sum(), before)
 
 	// A control that would empty a service is not restored, nor is an expired one.
-	for _, id := range keys(m.s.Controls) {
-		m.accept(DeleteControl{ID: id})
+	for _, id := range keys(cl.s.Controls) {
+		cl.accept(DeleteControl{ID: id})
 	}
-	m.accept(PutControl{Target: "region/eu", Action: policy.Drain})
-	m.accept(PutControl{Target: "pool/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute)})
-	r = restoreOf(t, m.s, Backup{})
+	cl.accept(PutControl{Target: "region/eu", Action: policy.Drain})
+	cl.accept(PutControl{Target: "pool/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute)})
+	r = restoreOf(t, cl.s, Backup{})
 	r.Controls = true
-	m.acceptChange(Change{Clock: m.s.Clock + int64(time.Hour), Body: ExpireControls{}})
-	for _, id := range keys(m.s.Controls) {
-		m.accept(DeleteControl{ID: id})
+	cl.acceptChange(Change{Clock: cl.s.Clock + int64(time.Hour), Body: ExpireControls{}})
+	for _, id := range keys(cl.s.Controls) {
+		cl.accept(DeleteControl{ID: id})
 	}
-	m.accept(PutControl{Target: "region/ap", Action: policy.Drain})
-	m.accept(PutControl{Target: "region/us", Action: policy.Drain})
-	o := m.accept(r)
-	mustList(t, "the controls", describe(m.s), "drain region/ap", "drain region/us")
+	cl.accept(PutControl{Target: "region/ap", Action: policy.Drain})
+	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})
+	o := cl.accept(r)
+	mustList(t, "the controls", describe(cl.s), "drain region/ap", "drain region/us")
 	if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "the drain of region/eu (test: because) is not restored") || strings.Contains(text, "pool/eu") {
 		t.Errorf("it warns of %s", text)
 	}
 }
 
 func TestRestoreUnderReviewRule(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
-	m.s.Tokens.Set("boss", policy.Token{ID: "boss", Role: policy.RoleAdmin})
-	r := restoreOf(t, m.s, Backup{})
-	m.accept(PutZone{zone(t, "example.com", "other.example.com A")})
-	m.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}}}}})
-	o := m.reject(policy.Unsafe, "requires 1 other person to approve changes to", r)
+	cl := startCluster(t).withLevel(policy.FeatureLevel).withEditors()
+	cl.s.Tokens.Set("boss", policy.Token{ID: "boss", Role: policy.RoleAdmin})
+	r := restoreOf(t, cl.s, Backup{})
+	cl.accept(PutZone{zone(t, "example.com", "other.example.com A")})
+	cl.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "four", Kinds: []string{"zone"}}}}})
+	o := cl.reject(policy.Unsafe, "requires 1 other person to approve changes to", r)
 	mustEqual(t, "the rule that may be overridden", o.Refused.Problems[0].Rule, "four")
-	m.rejectChange(policy.Forbidden, "requires the admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
-	m.rejectChange(policy.Invalid, "there is no safety rule", Change{Actor: "boss", Override: []string{"four", "five"}, Body: r})
-	m.acceptChange(Change{Actor: "boss", Override: []string{"four"}, Body: r})
+	cl.rejectChange(policy.Forbidden, "requires the admin", Change{Actor: "anna", Override: []string{"four"}, Body: r})
+	cl.rejectChange(policy.Invalid, "there is no safety rule", Change{Actor: "boss", Override: []string{"four", "five"}, Body: r})
+	cl.acceptChange(Change{Actor: "boss", Override: []string{"four"}, Body: r})
 }
 
 func TestRestoreRefuses(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
-	r := restoreOf(t, m.s, Backup{})
-	m.rejectChange(policy.Stale, "at revision", Change{IfMatch: ptr(uint64(1)), Body: r})
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	r := restoreOf(t, cl.s, Backup{})
+	cl.rejectChange(policy.Stale, "at revision", Change{IfMatch: ptr(uint64(1)), Body: r})
 	for i := range 20 {
-		m.accept(PutZone{zone(t, "z"+strings.Repeat("x", i)+".example")})
+		cl.accept(PutZone{zone(t, "z"+strings.Repeat("x", i)+".example")})
 	}
-	m.reject(policy.Unsafe, "20 of 21 zones", r)
+	cl.reject(policy.Unsafe, "20 of 21 zones", r)
 	r.Force = true
-	m.accept(r)
+	cl.accept(r)
 	r.Data = r.Data[:len(r.Data)-1]
-	m.reject(policy.Invalid, "cannot be read", r)
+	cl.reject(policy.Invalid, "cannot be read", r)
 
-	m = startCluster(t)
-	m.reject(policy.Conflict, "needs feature level 8", r)
+	cl = startCluster(t)
+	cl.reject(policy.Conflict, "needs feature level 8", r)
 	// A state that no cluster could have written is rejected, even with a valid checksum.
 	bad := startCluster(t).withLevel(policy.FeatureLevel).s.Clone()
 	bad.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Phase: policy.Ramping})
@@ -282,12 +282,12 @@ func TestRestoreRefuses(t *testing.T) {
 
 // Only the right passphrase unseals a backup's credentials.
 func TestBackupUnderAPassphrase(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureLevel)
-	m.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
+	cl.accept(PutSecret{policy.Secret{Name: "s", Sealed: []byte("sealed:s:value")}})
 	var file bytes.Buffer
 	h, err := Backup{Passphrase: "correct horse", Salt: make([]byte, backup.SaltSize), Open: func(name string, sealed []byte) ([]byte, error) {
 		return bytes.TrimPrefix(sealed, []byte("sealed:"+name+":")), nil
-	}}.Write(&file, m.s)
+	}}.Write(&file, cl.s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -328,7 +328,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 		}
 		was, n := size(full)+size(zones), size(backupState(full, true))+size(backupState(zones, true))
 		if was == 0 || (n == 0) != slices.Contains(leave, f.Name) {
-			t.Errorf("%s has %d entries, and %d in a backup: put the table into saved, or here", f.Name, was, n)
+			t.Errorf("%s has %d entries, and %d in a backup: put the table into backupState, or here", f.Name, was, n)
 		}
 	}
 }

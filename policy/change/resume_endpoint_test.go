@@ -8,35 +8,35 @@ import (
 
 // manualResumeCluster returns a cluster whose pool us has two monitors, of which disk has resume: manual.
 func manualResumeCluster(t *testing.T) *testCluster {
-	m := startCluster(t)
-	m.withLevel(policy.FeatureHealth)
+	cl := startCluster(t)
+	cl.withLevel(policy.FeatureHealth)
 	conf := config("us", "eu", "ap")
 	conf.Monitors = append(conf.Monitors, policy.Monitor{Name: "disk", TCP: &policy.TCPCheck{Port: 25}, Resume: policy.Manual})
 	conf.Pools[0].Monitor, conf.Pools[0].Monitors = "", &policy.MonitorSet{All: []string{"web", "disk"}}
-	m.accept(PutConfig{Config: conf})
-	return m
+	cl.accept(PutConfig{Config: conf})
+	return cl
 }
 
-func (m *testCluster) recordVerdict(check string, status policy.Status) {
-	m.t.Helper()
-	m.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
+func (cl *testCluster) recordVerdict(check string, status policy.Status) {
+	cl.t.Helper()
+	cl.accept(RecordVerdicts{[]policy.Edge{{Verdict: policy.Verdict{Check: check, Status: status, Ramp: 100}}}})
 }
 
-func (m *testCluster) resumed(check string) bool {
-	v, _ := m.s.Verdicts.Get(check)
+func (cl *testCluster) resumed(check string) bool {
+	v, _ := cl.s.Verdicts.Get(check)
 	return v.Resumed
 }
 
 func TestResume(t *testing.T) {
-	m := manualResumeCluster(t)
+	cl := manualResumeCluster(t)
 	resume := ResumeEndpoint{"endpoint/us/a"}
-	m.reject(policy.Conflict, "endpoint/us/a is not held down by a monitor with resume: manual", resume) // unknown
-	m.recordVerdict("us/a@web", policy.Down)
-	m.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
-	m.recordVerdict("us/a@disk", policy.Up)
-	m.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
-	m.recordVerdict("us/a@disk", policy.Down)
-	m.recordVerdict("us/b@disk", policy.Down)
+	cl.reject(policy.Conflict, "endpoint/us/a is not held down by a monitor with resume: manual", resume) // unknown
+	cl.recordVerdict("us/a@web", policy.Down)
+	cl.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
+	cl.recordVerdict("us/a@disk", policy.Up)
+	cl.reject(policy.Conflict, "is not held down by a monitor with resume: manual", resume)
+	cl.recordVerdict("us/a@disk", policy.Down)
+	cl.recordVerdict("us/b@disk", policy.Down)
 	for _, c := range []struct {
 		kind     policy.Kind
 		fragment string
@@ -50,21 +50,21 @@ func TestResume(t *testing.T) {
 		{policy.NotFound, "there is no endpoint/mars/a; there are pool/ap, pool/eu, pool/us", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/mars/a"}}},
 		{policy.Conflict, "endpoint/eu/a recovers automatically, because none of its monitors has resume: manual", Change{Reason: "x", Body: ResumeEndpoint{"endpoint/eu/a"}}},
 	} {
-		m.rejectChange(c.kind, c.fragment, c.change)
+		cl.rejectChange(c.kind, c.fragment, c.change)
 	}
-	revision := m.s.Revision
-	mustEqual(t, "the revision it made", m.accept(resume).Revision, revision+1)
+	revision := cl.s.Revision
+	mustEqual(t, "the revision it made", cl.accept(resume).Revision, revision+1)
 	for check, want := range map[string]bool{"us/a@disk": true, "us/a@web": false, "us/b@disk": false} {
-		mustEqual(t, check+" is resumed", m.resumed(check), want)
+		mustEqual(t, check+" is resumed", cl.resumed(check), want)
 	}
-	m.accept(resume) // repeating it is harmless
+	cl.accept(resume) // repeating it is harmless
 
 	// A verdict that the leader decided before the resume does not undo it.
-	m.recordVerdict("us/a@disk", policy.Down)
-	mustEqual(t, "resumed after an edge that is down", m.resumed("us/a@disk"), true)
-	m.recordVerdict("us/a@disk", policy.Up)
-	m.recordVerdict("us/a@disk", policy.Down)
-	mustEqual(t, "resumed after it was up and failed again", m.resumed("us/a@disk"), false)
+	cl.recordVerdict("us/a@disk", policy.Down)
+	mustEqual(t, "resumed after an edge that is down", cl.resumed("us/a@disk"), true)
+	cl.recordVerdict("us/a@disk", policy.Up)
+	cl.recordVerdict("us/a@disk", policy.Down)
+	mustEqual(t, "resumed after it was up and failed again", cl.resumed("us/a@disk"), false)
 }
 
 // A node of the previous version could not apply a resume.

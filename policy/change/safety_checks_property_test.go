@@ -277,38 +277,38 @@ func shortfalls(t *rapid.T, s *policy.State, r *policy.SafetyRule) map[string]fl
 // further, unless it is overridden by name.
 func TestNoRuleIsEverBroken(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := newTestCluster(t)
+		cl := newTestCluster(t)
 		day := time.Date(2026, 11, 27, 20, 0, 0, 0, time.UTC)
 		clock := day.UnixNano()
-		m.acceptChange(Change{Clock: clock, Body: InitCluster{
+		cl.acceptChange(Change{Clock: clock, Body: InitCluster{
 			Cluster: policy.Cluster{ID: "c", CA: []byte{1}, JoinKeys: map[string][]byte{"k": {2}}},
 			Member:  policy.Member{ID: "m1", Node: "ns1", Feature: 1, Voter: true}, Token: policy.Token{ID: "root", Hash: []byte{3}, Role: "admin"},
 		}})
-		m.withLevel(policy.FeatureLevel)
-		m.accept(PutZone{zone(t, "example.com")})
+		cl.withLevel(policy.FeatureLevel)
+		cl.accept(PutZone{zone(t, "example.com")})
 		for _, who := range []string{"ann", "bob"} {
-			m.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: policy.RoleEditor}, 0, nil})
+			cl.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: policy.RoleEditor}, 0, nil})
 		}
-		m.accept(PutConfig{Config: drawWorld(t), Force: true})
+		cl.accept(PutConfig{Config: drawWorld(t), Force: true})
 		paced := map[string]int64{}
 		for range rapid.IntRange(5, 30).Draw(t, "steps") {
 			clock += rapid.SampledFrom([]int64{int64(time.Second), int64(4 * time.Minute), int64(time.Hour), int64(5 * time.Hour)}).Draw(t, "passes")
-			c := Change{Clock: clock, Reason: "why", Actor: rapid.SampledFrom([]string{"root", "ann", "bob"}).Draw(t, "actor"), Body: drawSafetyChange(t, m.s)}
+			c := Change{Clock: clock, Reason: "why", Actor: rapid.SampledFrom([]string{"root", "ann", "bob"}).Draw(t, "actor"), Body: drawSafetyChange(t, cl.s)}
 			if c.Body == nil {
 				continue
 			}
-			for name := range m.s.SafetyRules.All {
+			for name := range cl.s.SafetyRules.All {
 				if rapid.IntRange(0, 5).Draw(t, "override "+name) == 0 {
 					c.Override = append(c.Override, name)
 				}
 			}
-			before := m.s
-			o := m.apply(c)
-			t.Logf("at %d %s %+v: %v DRAINS %v RULES %v", c.Clock/1e9, KindOf(c.Body), c.Body, o.Refused, maps.Collect(m.s.Controls.All), maps.Collect(m.s.SafetyRules.All))
+			before := cl.s
+			o := cl.apply(c)
+			t.Logf("at %d %s %+v: %v DRAINS %v RULES %v", c.Clock/1e9, KindOf(c.Body), c.Body, o.Refused, maps.Collect(cl.s.Controls.All), maps.Collect(cl.s.SafetyRules.All))
 			if o.Refused != nil {
 				continue
 			}
-			checkRulesKept(t, before, m.s, c, paced)
+			checkRulesKept(t, before, cl.s, c, paced)
 		}
 	})
 }

@@ -11,19 +11,19 @@ import (
 // clusterWithRules returns a cluster with the safety rules, the admin root, and the editors ann and bob.
 func clusterWithRules(t *testing.T, rules ...policy.SafetyRule) *testCluster {
 	t.Helper()
-	m := startCluster(t).withLevel(policy.FeatureLevel)
+	cl := startCluster(t).withLevel(policy.FeatureLevel)
 	for who, role := range map[string]string{"root": policy.RoleAdmin, "ann": policy.RoleEditor, "bob": policy.RoleEditor} {
 		var join []byte
 		if role == policy.RoleAdmin {
 			join = []byte{1}
 		}
-		m.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: role}, 0, join})
+		cl.accept(PutToken{policy.Token{ID: who, Name: who, Hash: []byte(strings.Repeat(who, 11))[:32], Role: role}, 0, join})
 	}
 	c := config("us", "eu", "ap")
 	c.Regions[2].Provider = "gcp"
 	c.SafetyRules = rules
-	m.accept(PutConfig{Config: c})
-	return m
+	cl.accept(PutConfig{Config: c})
+	return cl
 }
 
 // changeBy returns a change by an actor at a time, with overrides.
@@ -34,49 +34,49 @@ func changeBy(actor string, at time.Time, b Body, override ...string) Change {
 var noon = time.Date(2026, 11, 27, 12, 0, 0, 0, time.UTC)
 
 func TestOverrideMustNameBrokenRules(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}, policy.SafetyRule{Name: "one-out", AtMost: &policy.AtMost{Drained: 1}})
-	first := m.acceptChange(changeBy("ann", noon, drain("region/us"))).Made
-	o := m.rejectChange(policy.Unsafe, "lift the drain "+first+" of region/us first", changeBy("root", noon, drain("region/eu")))
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}, policy.SafetyRule{Name: "one-out", AtMost: &policy.AtMost{Drained: 1}})
+	first := cl.acceptChange(changeBy("ann", noon, drain("region/us"))).Made
+	o := cl.rejectChange(policy.Unsafe, "lift the drain "+first+" of region/us first", changeBy("root", noon, drain("region/eu")))
 	if len(o.Refused.Problems) != 2 || o.Refused.Problems[0].Rule != "keep-two" || o.Refused.Problems[1].Rule != "one-out" {
 		t.Fatalf("a problem for each broken rule, not %+v", o.Refused.Problems)
 	}
-	m.rejectChange(policy.Unsafe, `safety rule "one-out" allows at most 1 region(s) to be drained at once; 2 would be drained (region/eu, region/us)`, changeBy("root", noon, drain("region/eu"), "keep-two"))
-	m.rejectChange(policy.Forbidden, "this requires the admin", changeBy("ann", noon, drain("region/eu"), "keep-two", "one-out"))
-	m.rejectChange(policy.Invalid, `/override/0: this change does not break safety rule "keep-two"`, changeBy("root", noon, drain("endpoint/us/a"), "keep-two"))
-	m.rejectChange(policy.Invalid, `there is no safety rule "nosuch"`, changeBy("root", noon, drain("region/eu"), "keep-two", "one-out", "nosuch"))
-	made := m.acceptChange(changeBy("root", noon, drain("region/eu"), "keep-two", "one-out")).Made
-	c, _ := m.s.Controls.Get(made)
+	cl.rejectChange(policy.Unsafe, `safety rule "one-out" allows at most 1 region(s) to be drained at once; 2 would be drained (region/eu, region/us)`, changeBy("root", noon, drain("region/eu"), "keep-two"))
+	cl.rejectChange(policy.Forbidden, "this requires the admin", changeBy("ann", noon, drain("region/eu"), "keep-two", "one-out"))
+	cl.rejectChange(policy.Invalid, `/override/0: this change does not break safety rule "keep-two"`, changeBy("root", noon, drain("endpoint/us/a"), "keep-two"))
+	cl.rejectChange(policy.Invalid, `there is no safety rule "nosuch"`, changeBy("root", noon, drain("region/eu"), "keep-two", "one-out", "nosuch"))
+	made := cl.acceptChange(changeBy("root", noon, drain("region/eu"), "keep-two", "one-out")).Made
+	c, _ := cl.s.Controls.Get(made)
 	mustList(t, "the control's overrides", c.Override, "keep-two", "one-out")
-	r, _ := m.s.Audit.Get(policy.AuditKey(m.s.AuditHead.Seq))
+	r, _ := cl.s.Audit.Get(policy.AuditKey(cl.s.AuditHead.Seq))
 	if e, err := r.Decode(); err != nil || len(e.Override) != 2 {
 		t.Fatalf("the audit has %+v (%v)", e, err)
 	}
 	// No override allows draining the last region.
-	m.rejectChange(policy.Unsafe, "no undrained IPv4 endpoint left", changeBy("root", noon, drain("region/ap"), "keep-two", "one-out"))
+	cl.rejectChange(policy.Unsafe, "no undrained IPv4 endpoint left", changeBy("root", noon, drain("region/ap"), "keep-two", "one-out"))
 	// A revoked admin cannot override, even if the API accepted the call.
-	m.accept(DeleteToken{"root"})
-	m.rejectChange(policy.Forbidden, "this requires the admin", changeBy("root", noon, drain("endpoint/ap/a"), "keep-two"))
+	cl.accept(DeleteToken{"root"})
+	cl.rejectChange(policy.Forbidden, "this requires the admin", changeBy("root", noon, drain("endpoint/ap/a"), "keep-two"))
 }
 
 func TestBatchSafetyUsesCombinedResult(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}})
-	first := m.accept(drain("region/us")).Made
-	m.reject(policy.Unsafe, "/changes/0: safety rule", Batch{[]Part{{Body: drain("region/eu")}}})
-	m.accept(Batch{[]Part{{Body: drain("region/eu")}, {Body: DeleteControl{ID: first}}}})
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}})
+	first := cl.accept(drain("region/us")).Made
+	cl.reject(policy.Unsafe, "/changes/0: safety rule", Batch{[]Part{{Body: drain("region/eu")}}})
+	cl.accept(Batch{[]Part{{Body: drain("region/eu")}, {Body: DeleteControl{ID: first}}}})
 	// With a configuration among the parts, the combined result still decides.
 	without := config("us", "eu", "ap")
 	without.Services[0].Steer.Nearest = without.Services[0].Steer.Nearest[1:]
 	without.SafetyRules = []policy.SafetyRule{{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}}
-	m.reject(policy.Unsafe, "1 would be left (ap)", Batch{[]Part{{Body: PutConfig{Config: without}}}})
-	m.accept(Batch{[]Part{{Body: PutConfig{Config: without}}, {Body: DeleteControl{ID: keys(m.s.Controls)[0]}}}})
+	cl.reject(policy.Unsafe, "1 would be left (ap)", Batch{[]Part{{Body: PutConfig{Config: without}}}})
+	cl.accept(Batch{[]Part{{Body: PutConfig{Config: without}}, {Body: DeleteControl{ID: keys(cl.s.Controls)[0]}}}})
 }
 
 func TestConfigurationLeavesNothingEmpty(t *testing.T) {
-	m := clusterWithRules(t)
-	m.accept(drain("region/us"))
+	cl := clusterWithRules(t)
+	cl.accept(drain("region/us"))
 	c := config("us", "eu", "ap")
 	c.Services[0].Steer.Nearest = c.Services[0].Steer.Nearest[:1]
-	m.reject(policy.Unsafe, "no undrained IPv4 endpoint left", PutConfig{Config: c})
+	cl.reject(policy.Unsafe, "no undrained IPv4 endpoint left", PutConfig{Config: c})
 	// The service stays the same while its pools move to a drained region. One pool may move, but not the last.
 	pools := config("us", "eu", "ap").Pools
 	moved := func(i int) PutObject {
@@ -84,118 +84,118 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 		p.Region = "us"
 		return PutObject{Config: policy.Config{Pools: []policy.Pool{p}}}
 	}
-	m.accept(moved(1))
-	m.reject(policy.Unsafe, "no undrained IPv4 endpoint left", moved(2))
+	cl.accept(moved(1))
+	cl.reject(policy.Unsafe, "no undrained IPv4 endpoint left", moved(2))
 }
 
 func TestGate(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "window", TwoPeople: true, Targets: []string{"region/us"}})
-	m.rejectChange(policy.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change; turn it on first`, changeBy("ann", noon, drain("pool/us")))
-	m.acceptChange(changeBy("ann", noon, drain("region/eu"))) // outside the rule's targets
-	m.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
-	m.rejectChange(policy.Unsafe, "requires two people, but ann also turned on switch window; someone else must change controls on pool/us, or turn on the switch", changeBy("ann", noon, drain("pool/us")))
-	made := m.acceptChange(changeBy("bob", noon, drain("pool/us"))).Made
-	m.acceptChange(changeBy("ann", noon, PutSwitch{"window", false}))
-	m.rejectChange(policy.Unsafe, "it on first", changeBy("bob", noon, DeleteControl{ID: made}))
-	m.rejectChange(policy.Conflict, "safety-rule/gated", changeBy("bob", noon, DeleteSwitch{"window"}))
-	m.rejectChange(policy.Invalid, "needs a reason", Change{Actor: "bob", Body: PutSwitch{"window", true}})
-	m.acceptChange(changeBy("root", noon, DeleteControl{ID: made}, "gated"))
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "window", TwoPeople: true, Targets: []string{"region/us"}})
+	cl.rejectChange(policy.Unsafe, `safety rule "gated" requires switch window to be on before controls on pool/us change; turn it on first`, changeBy("ann", noon, drain("pool/us")))
+	cl.acceptChange(changeBy("ann", noon, drain("region/eu"))) // outside the rule's targets
+	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
+	cl.rejectChange(policy.Unsafe, "requires two people, but ann also turned on switch window; someone else must change controls on pool/us, or turn on the switch", changeBy("ann", noon, drain("pool/us")))
+	made := cl.acceptChange(changeBy("bob", noon, drain("pool/us"))).Made
+	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", false}))
+	cl.rejectChange(policy.Unsafe, "it on first", changeBy("bob", noon, DeleteControl{ID: made}))
+	cl.rejectChange(policy.Conflict, "safety-rule/gated", changeBy("bob", noon, DeleteSwitch{"window"}))
+	cl.rejectChange(policy.Invalid, "needs a reason", Change{Actor: "bob", Body: PutSwitch{"window", true}})
+	cl.acceptChange(changeBy("root", noon, DeleteControl{ID: made}, "gated"))
 	// A control expires whatever the switch's position.
-	m.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
-	m.acceptChange(changeBy("bob", noon, PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute), StartsIn: 0}))
-	m.acceptChange(changeBy("ann", noon, PutSwitch{"window", false}))
-	m.acceptChange(changeBy("", noon.Add(time.Hour), ExpireControls{}))
-	mustEqual(t, "controls in force", m.s.Controls.Len(), 1)
+	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", true}))
+	cl.acceptChange(changeBy("bob", noon, PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute), StartsIn: 0}))
+	cl.acceptChange(changeBy("ann", noon, PutSwitch{"window", false}))
+	cl.acceptChange(changeBy("", noon.Add(time.Hour), ExpireControls{}))
+	mustEqual(t, "controls in force", cl.s.Controls.Len(), 1)
 }
 
 func TestMinBetween(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "slow", MinBetween: policy.Duration(5 * time.Minute), Service: name("www.example.com")})
-	made := m.acceptChange(changeBy("ann", noon, drain("region/us"))).Made
-	m.rejectChange(policy.Unsafe, "the last was at 2026-11-27 12:00:00 UTC; wait until 2026-11-27 12:05:00 UTC", changeBy("ann", noon.Add(4*time.Minute), DeleteControl{ID: made}))
-	m.acceptChange(changeBy("ann", noon.Add(5*time.Minute), DeleteControl{ID: made}))
-	m.rejectChange(policy.Unsafe, "wait until 2026-11-27 12:10:00 UTC", changeBy("ann", noon.Add(6*time.Minute), drain("region/us")))
-	m.acceptChange(changeBy("root", noon.Add(6*time.Minute), drain("region/us"), "slow"))
-	m.accept(DeleteObject{Object: "safety-rule/slow"})
-	mustEqual(t, "times of rules that are gone", m.s.Paces.Len(), 0)
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "slow", MinBetween: policy.Duration(5 * time.Minute), Service: name("www.example.com")})
+	made := cl.acceptChange(changeBy("ann", noon, drain("region/us"))).Made
+	cl.rejectChange(policy.Unsafe, "the last was at 2026-11-27 12:00:00 UTC; wait until 2026-11-27 12:05:00 UTC", changeBy("ann", noon.Add(4*time.Minute), DeleteControl{ID: made}))
+	cl.acceptChange(changeBy("ann", noon.Add(5*time.Minute), DeleteControl{ID: made}))
+	cl.rejectChange(policy.Unsafe, "wait until 2026-11-27 12:10:00 UTC", changeBy("ann", noon.Add(6*time.Minute), drain("region/us")))
+	cl.acceptChange(changeBy("root", noon.Add(6*time.Minute), drain("region/us"), "slow"))
+	cl.accept(DeleteObject{Object: "safety-rule/slow"})
+	mustEqual(t, "times of rules that are gone", cl.s.Paces.Len(), 0)
 }
 
 func TestFreeze(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "friday", Freeze: []policy.Freeze{{From: "2026-11-27T00:00:00Z", To: "2026-11-28T00:00:00Z"}, {From: "22:00", To: "06:00", Days: []string{"sat"}}}})
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "friday", Freeze: []policy.Freeze{{From: "2026-11-27T00:00:00Z", To: "2026-11-28T00:00:00Z"}, {From: "22:00", To: "06:00", Days: []string{"sat"}}}})
 	before := noon.Add(-24 * time.Hour)
-	made := m.acceptChange(changeBy("ann", before, drain("region/us"))).Made
-	m.rejectChange(policy.Unsafe, "wait until 2026-11-28 00:00:00 UTC", changeBy("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: 0, StartsIn: policy.Duration(24 * time.Hour)}))
-	m.acceptChange(changeBy("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute), StartsIn: policy.Duration(40 * time.Hour)}))
-	m.rejectChange(policy.Unsafe, `safety rule "friday" blocks taking anything out of service from 2026-11-27T00:00:00Z to 2026-11-28T00:00:00Z; wait until 2026-11-28 00:00:00 UTC`, changeBy("ann", noon, drain("region/eu")))
-	m.acceptChange(changeBy("ann", noon, DeleteControl{ID: made})) // lifting never waits for a window
+	made := cl.acceptChange(changeBy("ann", before, drain("region/us"))).Made
+	cl.rejectChange(policy.Unsafe, "wait until 2026-11-28 00:00:00 UTC", changeBy("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: 0, StartsIn: policy.Duration(24 * time.Hour)}))
+	cl.acceptChange(changeBy("ann", before, PutControl{Target: "region/eu", Action: policy.Drain, ExpiresIn: policy.Duration(time.Minute), StartsIn: policy.Duration(40 * time.Hour)}))
+	cl.rejectChange(policy.Unsafe, `safety rule "friday" blocks taking anything out of service from 2026-11-27T00:00:00Z to 2026-11-28T00:00:00Z; wait until 2026-11-28 00:00:00 UTC`, changeBy("ann", noon, drain("region/eu")))
+	cl.acceptChange(changeBy("ann", noon, DeleteControl{ID: made})) // lifting never waits for a window
 	sunday := time.Date(2026, 11, 29, 5, 59, 0, 0, time.UTC)
-	m.rejectChange(policy.Unsafe, "wait until 2026-11-29 06:00:00 UTC", changeBy("ann", sunday, drain("region/eu")))
-	m.acceptChange(changeBy("ann", sunday.Add(time.Minute), drain("region/eu")))
+	cl.rejectChange(policy.Unsafe, "wait until 2026-11-29 06:00:00 UTC", changeBy("ann", sunday, drain("region/eu")))
+	cl.acceptChange(changeBy("ann", sunday.Add(time.Minute), drain("region/eu")))
 }
 
 func TestNeverTogetherAndProviders(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "apart", NeverTogether: []string{"region/us", "region/eu"}}, policy.SafetyRule{Name: "clouds", AtLeast: &policy.AtLeast{Providers: 2}},
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "apart", NeverTogether: []string{"region/us", "region/eu"}}, policy.SafetyRule{Name: "clouds", AtLeast: &policy.AtLeast{Providers: 2}},
 		policy.SafetyRule{Name: "half", AtLeast: &policy.AtLeast{Capacity: 50}})
-	m.accept(drain("region/us"))
-	m.reject(policy.Unsafe, `safety rule "apart" does not allow region/us and region/eu to be drained together; region/eu and region/us would be`, drain("region/eu"))
-	m.reject(policy.Unsafe, "requires 2 undrained providers for service www.example.com; 1 would be left (aws)", drain("region/ap"))
-	m.reject(policy.Unsafe, "requires 50% of the capacity of service www.example.com to stay undrained; 33.33% would be left, measured by endpoint weights, because some", drain("region/ap"))
-	c := m.s.Config()
+	cl.accept(drain("region/us"))
+	cl.reject(policy.Unsafe, `safety rule "apart" does not allow region/us and region/eu to be drained together; region/eu and region/us would be`, drain("region/eu"))
+	cl.reject(policy.Unsafe, "requires 2 undrained providers for service www.example.com; 1 would be left (aws)", drain("region/ap"))
+	cl.reject(policy.Unsafe, "requires 50% of the capacity of service www.example.com to stay undrained; 33.33% would be left, measured by endpoint weights, because some", drain("region/ap"))
+	c := cl.s.Config()
 	for i := range c.Pools {
 		c.Pools[i].Capacity = &policy.Capacity{Limit: []float64{800, 100, 100}[i]} // ap, eu, us
 	}
 	c.SafetyRules = c.SafetyRules[2:]
-	m.accept(PutConfig{Config: *c})
-	m.accept(drain("region/eu"))
-	m.reject(policy.Unsafe, "40% would be left, measured by the capacity of its pools and regions", drain("endpoint/ap/a"))
+	cl.accept(PutConfig{Config: *c})
+	cl.accept(drain("region/eu"))
+	cl.reject(policy.Unsafe, "40% would be left, measured by the capacity of its pools and regions", drain("endpoint/ap/a"))
 }
 
 // Safety rules and the never-empty check follow a service through a rename.
 func TestARenamedServiceIsGuarded(t *testing.T) {
 	rule := policy.SafetyRule{Name: "keep-two", AtLeast: &policy.AtLeast{Regions: 2}}
-	m := clusterWithRules(t, rule)
+	cl := clusterWithRules(t, rule)
 	renamed := config("us", "eu", "ap")
 	renamed.SafetyRules = []policy.SafetyRule{rule}
 	s := &renamed.Services[0]
 	s.Names, s.Name = append([]policy.Name{s.Name}, s.Names...), policy.MustName("alt.example.com")
-	m.reject(policy.Unsafe, `safety rule "keep-two" requires 2 undrained regions`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}}})
-	m.reject(policy.Unsafe, "no undrained IPv4 endpoint left", Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}, {Body: drain("region/ap")}}})
-	m.accept(Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}}})
+	cl.reject(policy.Unsafe, `safety rule "keep-two" requires 2 undrained regions`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}}})
+	cl.reject(policy.Unsafe, "no undrained IPv4 endpoint left", Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}, {Body: drain("region/ap")}}})
+	cl.accept(Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}}})
 }
 
 // Lifting a control gradually needs the gate's switch, like lifting it at once.
 func TestGradualLiftWaitsForGate(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "g", Targets: []string{"region/us"}})
-	m.acceptChange(changeBy("root", noon, PutSwitch{"g", true}))
-	id := m.acceptChange(changeBy("ann", noon, drain("region/us"))).Made
-	m.acceptChange(changeBy("root", noon, PutSwitch{"g", false}))
-	m.rejectChange(policy.Unsafe, "requires switch g to be on", changeBy("ann", noon.Add(time.Minute), DeleteControl{ID: id}))
-	m.rejectChange(policy.Unsafe, "requires switch g to be on", changeBy("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
-	m.acceptChange(changeBy("root", noon, PutSwitch{"g", true}))
-	m.acceptChange(changeBy("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "g", Targets: []string{"region/us"}})
+	cl.acceptChange(changeBy("root", noon, PutSwitch{"g", true}))
+	id := cl.acceptChange(changeBy("ann", noon, drain("region/us"))).Made
+	cl.acceptChange(changeBy("root", noon, PutSwitch{"g", false}))
+	cl.rejectChange(policy.Unsafe, "requires switch g to be on", changeBy("ann", noon.Add(time.Minute), DeleteControl{ID: id}))
+	cl.rejectChange(policy.Unsafe, "requires switch g to be on", changeBy("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
+	cl.acceptChange(changeBy("root", noon, PutSwitch{"g", true}))
+	cl.acceptChange(changeBy("ann", noon.Add(time.Minute), DeleteControl{ID: id, Over: policy.Duration(time.Minute)}))
 }
 
 // A ramp pauses during a freeze, and continues afterwards.
 func TestAFreezeHoldsRamps(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "frozen", Freeze: []policy.Freeze{{From: "12:00", To: "13:00"}}})
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "frozen", Freeze: []policy.Freeze{{From: "12:00", To: "13:00"}}})
 	before := noon.Add(-30 * time.Second)
-	id := m.acceptChange(changeBy("ann", before, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 0}, Every: policy.Duration(time.Minute)}})).Made
-	m.acceptChange(changeBy("node/ns1", noon.Add(30*time.Second), ExpireControls{}))
-	if c, _ := m.s.Controls.Get(id); c.Phase != policy.Paused || c.Kept() != 60 || !strings.Contains(c.Problem, "blocks taking anything out") {
+	id := cl.acceptChange(changeBy("ann", before, PutControl{Target: "region/us", Action: policy.Drain, Ramp: &policy.RampPlan{Steps: []int{60, 0}, Every: policy.Duration(time.Minute)}})).Made
+	cl.acceptChange(changeBy("node/ns1", noon.Add(30*time.Second), ExpireControls{}))
+	if c, _ := cl.s.Controls.Get(id); c.Phase != policy.Paused || c.Kept() != 60 || !strings.Contains(c.Problem, "blocks taking anything out") {
 		t.Errorf("within the freeze it is %+v", c)
 	}
-	m.acceptChange(changeBy("node/ns1", noon.Add(2*time.Hour), ExpireControls{}))
-	if c, _ := m.s.Controls.Get(id); c.Kept() != 0 {
+	cl.acceptChange(changeBy("node/ns1", noon.Add(2*time.Hour), ExpireControls{}))
+	if c, _ := cl.s.Controls.Get(id); c.Kept() != 0 {
 		t.Errorf("after it, it is %+v", c)
 	}
 }
 
 // Under a twoPeople rule, a second person can take over a switch that the first turned on.
 func TestSecondPersonTakesOverSwitch(t *testing.T) {
-	m := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "g", TwoPeople: true})
-	m.acceptChange(changeBy("ann", noon, PutSwitch{"g", true}))
-	m.rejectChange(policy.Unsafe, "requires two people", changeBy("ann", noon, drain("region/us")))
-	m.acceptChange(changeBy("bob", noon, PutSwitch{"g", true}))
-	m.acceptChange(changeBy("ann", noon, drain("region/us")))
+	cl := clusterWithRules(t, policy.SafetyRule{Name: "gated", Gate: "g", TwoPeople: true})
+	cl.acceptChange(changeBy("ann", noon, PutSwitch{"g", true}))
+	cl.rejectChange(policy.Unsafe, "requires two people", changeBy("ann", noon, drain("region/us")))
+	cl.acceptChange(changeBy("bob", noon, PutSwitch{"g", true}))
+	cl.acceptChange(changeBy("ann", noon, drain("region/us")))
 }
 
 // Limits on the drained targets of one service apply before and during its rename.
@@ -204,9 +204,9 @@ func TestDrainedOfOneServiceIsBounded(t *testing.T) {
 		{Name: "one-out", Service: policy.MustName("www.example.com"), AtMost: &policy.AtMost{Drained: 1}},
 		{Name: "apart", Service: policy.MustName("www.example.com"), NeverTogether: []string{"region/us", "region/eu"}},
 	}
-	m := clusterWithRules(t, rules...)
-	m.accept(drain("region/us"))
-	o := m.reject(policy.Unsafe, `safety rule "one-out"`, drain("region/eu"))
+	cl := clusterWithRules(t, rules...)
+	cl.accept(drain("region/us"))
+	o := cl.reject(policy.Unsafe, `safety rule "one-out"`, drain("region/eu"))
 	if len(o.Refused.Problems) != 2 {
 		t.Errorf("it is refused for %+v", o.Refused.Problems)
 	}
@@ -214,5 +214,5 @@ func TestDrainedOfOneServiceIsBounded(t *testing.T) {
 	renamed.SafetyRules = rules
 	s := &renamed.Services[0]
 	s.Names, s.Name = append([]policy.Name{s.Name}, s.Names...), policy.MustName("alt.example.com")
-	m.reject(policy.Unsafe, `safety rule "apart"`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/eu")}}})
+	cl.reject(policy.Unsafe, `safety rule "apart"`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/eu")}}})
 }

@@ -24,11 +24,11 @@ func mergeYAML(t *testing.T, text string) PutConfig {
 
 // withSecrets returns a cluster with the pools web-a and web-named, whose monitors send the secret db.
 func withSecrets(t *testing.T, level int) *testCluster {
-	m := startCluster(t).withLevel(level)
+	cl := startCluster(t).withLevel(level)
 	for _, secret := range []string{"db", "hook", "ca", "key", "oidc"} {
-		m.accept(PutSecret{policy.Secret{Name: secret, Sealed: []byte{1}}})
+		cl.accept(PutSecret{policy.Secret{Name: secret, Sealed: []byte{1}}})
 	}
-	m.accept(mergeYAML(t, `
+	cl.accept(mergeYAML(t, `
 monitors:
   - {name: login, http: {port: 8008, authorization: {secret: db}, roles: {primary: /p, replica: /r}}}
   - {name: roles, http: {roles: {primary: /p, replica: /r}}}
@@ -37,11 +37,11 @@ monitors:
 pools:
   - {name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10}]}
   - {name: web-named, monitor: login, endpoints: [{name: a, hostname: static.example.com}]}`))
-	return m
+	return cl
 }
 
 // fork returns an independent copy of the cluster.
-func (m *testCluster) fork() *testCluster { return &testCluster{t: m.t, s: m.s, index: m.index} }
+func (cl *testCluster) fork() *testCluster { return &testCluster{t: cl.t, s: cl.s, index: cl.index} }
 
 // scopedChange returns a change by a caller with the given scopes.
 func scopedChange(b Body, scopes ...string) Change {
@@ -79,14 +79,14 @@ func TestScopedCallersNeedAGrantToSendASecret(t *testing.T) {
 		{"", "name: web-b, monitor: trusting, " + endpoint},
 	} {
 		t.Run(test.pool, func(t *testing.T) {
-			m, put := withSecrets(t, policy.FeatureGrants), mergeYAML(t, "pools: [{"+test.pool+"}]")
+			cl, put := withSecrets(t, policy.FeatureGrants), mergeYAML(t, "pools: [{"+test.pool+"}]")
 			for _, b := range []Body{put, PutObject{Config: put.Config}, Batch{[]Part{{Body: put}}}} {
 				if test.secret == "" {
-					m.fork().acceptChange(scopedChange(b, "pool/web-*"))
+					cl.fork().acceptChange(scopedChange(b, "pool/web-*"))
 					continue
 				}
-				m.rejectChange(policy.Forbidden, "needs the scope secret/"+test.secret, scopedChange(b, "pool/web-*", "secret/other"))
-				m.fork().acceptChange(scopedChange(b, "pool/web-*", "secret/"+test.secret))
+				cl.rejectChange(policy.Forbidden, "needs the scope secret/"+test.secret, scopedChange(b, "pool/web-*", "secret/other"))
+				cl.fork().acceptChange(scopedChange(b, "pool/web-*", "secret/"+test.secret))
 				withSecrets(t, policy.FeatureGuards).acceptChange(scopedChange(b, "pool/web-*"))
 			}
 		})
@@ -94,23 +94,23 @@ func TestScopedCallersNeedAGrantToSendASecret(t *testing.T) {
 }
 
 func TestPinnedCertificatesNeedNoGrant(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGrants)
-	m.accept(mergeYAML(t, "monitors: [{name: pinned, mysql: {user: u, pin: {secret: ca}}}]"))
-	m.acceptChange(scopedChange(mergeYAML(t, "pools: [{name: web-b, monitor: pinned, endpoints: [{name: a, address: 192.0.2.10}]}]"), "pool/web-*"))
+	cl := withSecrets(t, policy.FeatureGrants)
+	cl.accept(mergeYAML(t, "monitors: [{name: pinned, mysql: {user: u, pin: {secret: ca}}}]"))
+	cl.acceptChange(scopedChange(mergeYAML(t, "pools: [{name: web-b, monitor: pinned, endpoints: [{name: a, address: 192.0.2.10}]}]"), "pool/web-*"))
 }
 
 func TestTheBodyOfASignedHookNeedsAGrant(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGrants)
+	cl := withSecrets(t, policy.FeatureGrants)
 	hook := func(body string) Body {
 		return mergeYAML(t, `pools: [{name: web-b, monitor: roles, endpoints: [{name: a, address: 192.0.2.10}], onDrain: switchover,
   switchover: {webhook: {url: 'https://x.example', secret: {secret: hook}, body: '`+body+`'}}}]`)
 	}
-	m.accept(hook(`{"pool":"web-b"}`))
-	m.rejectChange(policy.Forbidden, "secret/hook", scopedChange(hook(`{"pool":"orders"}`), "pool/web-*"))
+	cl.accept(hook(`{"pool":"web-b"}`))
+	cl.rejectChange(policy.Forbidden, "secret/hook", scopedChange(hook(`{"pool":"orders"}`), "pool/web-*"))
 }
 
 func TestRecordsAndServicesCannotRedirectASecret(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGrants)
+	cl := withSecrets(t, policy.FeatureGrants)
 	elsewhere := []byte(name("elsewhere.example"))
 	for _, b := range []Body{
 		replaceRRset("static.example.com", policy.TypeA, []byte{192, 0, 2, 66}),
@@ -119,28 +119,28 @@ func TestRecordsAndServicesCannotRedirectASecret(t *testing.T) {
 		PutZone{zone(t, "static.example.com", "static.example.com AAAA")},
 		Batch{[]Part{{Body: PutZone{zone(t, "example.com")}}, {Body: serviceAt("*.example.com")}}},
 	} {
-		m.rejectChange(policy.Forbidden, "needs the scope secret/db", scopedChange(b, "zone/*", "service/*"))
+		cl.rejectChange(policy.Forbidden, "needs the scope secret/db", scopedChange(b, "zone/*", "service/*"))
 	}
-	m.acceptChange(scopedChange(replaceRRset("other.example.com", policy.TypeA, []byte{192, 0, 2, 66}), "zone/*"))
+	cl.acceptChange(scopedChange(replaceRRset("other.example.com", policy.TypeA, []byte{192, 0, 2, 66}), "zone/*"))
 }
 
 func TestBindingsHoldOnEveryPath(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGrants).withEditors()
+	cl := withSecrets(t, policy.FeatureGrants).withEditors()
 	moved := mergeYAML(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 203.0.113.66}]}]")
-	draft := m.createDraft("anna", moved)
-	outside := m.fork()
+	draft := cl.createDraft("anna", moved)
+	outside := cl.fork()
 	revision := outside.accept(moved).Revision
 	outside.accept(mergeYAML(t, "pools: [{name: web-a, monitor: login, endpoints: [{name: a, address: 192.0.2.10}]}]"))
 
 	binding := &policy.SecretBinding{Uses: []string{"probe"}, Destinations: []string{"192.0.2.0/24:8008"}}
-	m.reject(policy.Conflict, "pool/web-named (probe to static.example.com:8008)", BindSecret{"db", binding})
+	cl.reject(policy.Conflict, "pool/web-named (probe to static.example.com:8008)", BindSecret{"db", binding})
 	binding.Destinations = append(binding.Destinations, "*.example.com")
-	m.accept(BindSecret{"db", binding})
-	m.accept(PutSecret{policy.Secret{Name: "db", Sealed: []byte{2}}}) // a new value keeps the binding
-	m.s = roundTrip(t, m.s)
+	cl.accept(BindSecret{"db", binding})
+	cl.accept(PutSecret{policy.Secret{Name: "db", Sealed: []byte{2}}}) // a new value keeps the binding
+	cl.s = roundTrip(t, cl.s)
 
 	for _, b := range []Body{
-		moved, PublishDraft{draft}, StartCanary{ID: draft, Nodes: []string{"ns1"}, For: policy.MinCanary}.withSpareNode(m),
+		moved, PublishDraft{draft}, StartCanary{ID: draft, Nodes: []string{"ns1"}, For: policy.MinCanary}.withSpareNode(cl),
 		PutDraft{Title: "again", Body: mustEncodeBody(t, Batch{[]Part{{Body: moved}}})},
 		mergeYAML(t, "monitors: [{name: login, http: {port: 8008, authorization: {secret: db}}, target: {address: 203.0.113.66}}]"),
 		mergeYAML(t, "monitors: [{name: login, http: {port: 80, authorization: {secret: db}}}]"),
@@ -151,25 +151,25 @@ func TestBindingsHoldOnEveryPath(t *testing.T) {
 		mergeYAML(t, "secondaryZones: [{name: static.example.com, primaries: [203.0.113.66]}]"),
 		replaceRRset("static.example.com", policy.TypeA, []byte{203, 0, 113, 66}),
 	} {
-		m.reject(policy.Forbidden, "the binding of secret db does not allow", b)
+		cl.reject(policy.Forbidden, "the binding of secret db does not allow", b)
 	}
 	outside.accept(BindSecret{"db", binding})
 	outside.reject(policy.Forbidden, "the binding of secret db", Rollback{Revision: revision})
 
-	m.accept(replaceRRset("static.example.com", policy.TypeA, []byte{192, 0, 2, 7}))
-	m.rejectChange(policy.Forbidden, "", scopedChange(BindSecret{Name: "db"}, "secret/db"))
-	m.accept(BindSecret{Name: "db"})
-	m.accept(moved)
+	cl.accept(replaceRRset("static.example.com", policy.TypeA, []byte{192, 0, 2, 7}))
+	cl.rejectChange(policy.Forbidden, "", scopedChange(BindSecret{Name: "db"}, "secret/db"))
+	cl.accept(BindSecret{Name: "db"})
+	cl.accept(moved)
 }
 
 func TestOIDCSecretServesOnlyOIDC(t *testing.T) {
 	receiver := func(url string) Body {
 		return mergeYAML(t, "notifications: [{name: n, alertmanager: {url: '"+url+"', authorization: {secret: oidc}}}]")
 	}
-	m := withSecrets(t, policy.FeatureGrants)
-	m.reject(policy.Conflict, "must serve nothing else", oidcWith("db"))
-	m.accept(oidcWith("oidc"))
-	m.reject(policy.Forbidden, "is the OIDC client secret", receiver("https://a.example"))
+	cl := withSecrets(t, policy.FeatureGrants)
+	cl.reject(policy.Conflict, "must serve nothing else", oidcWith("db"))
+	cl.accept(oidcWith("oidc"))
+	cl.reject(policy.Forbidden, "is the OIDC client secret", receiver("https://a.example"))
 
 	old := withSecrets(t, policy.FeatureGuards)
 	old.accept(oidcWith("oidc"))
@@ -180,7 +180,7 @@ func TestOIDCSecretServesOnlyOIDC(t *testing.T) {
 }
 
 func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGuards)
+	cl := withSecrets(t, policy.FeatureGuards)
 	token := func(id, role string, scopes ...string) PutToken {
 		return PutToken{Token: policy.Token{ID: id, Name: id, Hash: make([]byte, 32), Role: role, Scopes: scopes}}
 	}
@@ -195,19 +195,19 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 		PutUser{policy.User{Name: "anna", Password: []byte{1}, Role: policy.RoleEditor, Scopes: web}},
 		oidcWith("oidc", policy.OIDCRole{Group: "web", Role: policy.RoleEditor, Limits: web}), PutSession{session},
 	} {
-		m.accept(b)
+		cl.accept(b)
 	}
 	early := token("early", "editor", "secret/db")
-	m.reject(policy.Invalid, `"secret/db"`, early)
-	if err := Proposable(m.s, early); err == nil {
+	cl.reject(policy.Invalid, `"secret/db"`, early)
+	if err := Proposable(cl.s, early); err == nil {
 		t.Error("a secret scope can be proposed below its feature level")
 	}
-	backup := restoreOf(t, m.s, Backup{})
+	backup := restoreOf(t, cl.s, Backup{})
 	restored := freshCluster(t)
 	restored.accept(backup)
 
-	m.withLevel(policy.FeatureGrants)
-	for _, s := range []*policy.State{m.s, restored.s} {
+	cl.withLevel(policy.FeatureGrants)
+	for _, s := range []*policy.State{cl.s, restored.s} {
 		mustList(t, "token", s.Tokens.Ref("web").Scopes, "pool/web-*", "secret/db")
 		mustList(t, "user", s.Users.Ref("anna").Scopes, "pool/web-*", "secret/db")
 		mustList(t, "OIDC role", s.Cluster.OIDC.Roles[0].Limits, "pool/web-*", "secret/db")
@@ -215,11 +215,11 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 		mustList(t, "operator", s.Tokens.Ref("operator").Scopes, "pool/web-*")
 		mustList(t, "unscoped", s.Tokens.Ref("all").Scopes)
 	}
-	mustList(t, "session", m.s.Sessions.Ref(session.ID).Scopes, "pool/web-*", "secret/db")
-	restoreOf(t, m.s, Backup{}) // the token with 101 scopes is still valid
+	mustList(t, "session", cl.s.Sessions.Ref(session.ID).Scopes, "pool/web-*", "secret/db")
+	restoreOf(t, cl.s, Backup{}) // the token with 101 scopes is still valid
 
 	holders := func(secret string) (names []string) {
-		for _, h := range impact.Holders(m.s, *m.s.Secrets.Ref(secret), nil, m.s.Clock) {
+		for _, h := range impact.Holders(cl.s, *cl.s.Secrets.Ref(secret), nil, cl.s.Clock) {
 			names = append(names, h.Kind+"/"+h.Name)
 		}
 		return names
@@ -230,23 +230,23 @@ func TestUpgradeGrantsTheSecretsInUse(t *testing.T) {
 }
 
 func TestRestoreKeepsBindings(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGrants)
-	unbound := restoreOf(t, m.s, Backup{})
-	m.accept(PutSecret{policy.Secret{Name: "hook", Sealed: []byte{2}, Binding: &policy.SecretBinding{Uses: []string{"drill"}}}})
-	resealed := m.s.Clone()
+	cl := withSecrets(t, policy.FeatureGrants)
+	unbound := restoreOf(t, cl.s, Backup{})
+	cl.accept(PutSecret{policy.Secret{Name: "hook", Sealed: []byte{2}, Binding: &policy.SecretBinding{Uses: []string{"drill"}}}})
+	resealed := cl.s.Clone()
 	Reseal(resealed, Credentials(resealed))
 	fresh := freshCluster(t)
 	fresh.accept(restoreOf(t, resealed, Backup{}))
-	m.accept(unbound)
-	if fresh.s.Secrets.Ref("hook").Binding == nil || m.s.Secrets.Ref("hook").Binding == nil {
+	cl.accept(unbound)
+	if fresh.s.Secrets.Ref("hook").Binding == nil || cl.s.Secrets.Ref("hook").Binding == nil {
 		t.Error("a restore lost the binding")
 	}
 }
 
 func TestSecretOfAHookCannotBeDeleted(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGrants)
-	m.accept(mergeYAML(t, "drillPlans: [{name: p, steps: [{name: h, webhook: {url: 'https://a.example', secret: {secret: hook}}}]}]"))
-	m.reject(policy.Conflict, "drill-plan/p", DeleteSecret{"hook"})
+	cl := withSecrets(t, policy.FeatureGrants)
+	cl.accept(mergeYAML(t, "drillPlans: [{name: p, steps: [{name: h, webhook: {url: 'https://a.example', secret: {secret: hook}}}]}]"))
+	cl.reject(policy.Conflict, "drill-plan/p", DeleteSecret{"hook"})
 }
 
 func TestReviewRulesCoverEveryKind(t *testing.T) {
@@ -270,16 +270,16 @@ func TestReviewRulesCoverEveryKind(t *testing.T) {
 		{"key-rollover", RollKeys{Zone: name("example.org"), Keys: zoneKeys(2)}},
 		{"key-rollover", UnsignZone{Zone: name("example.org")}},
 	} {
-		m := signed.fork()
-		m.accept(rule(test.kind))
-		m.reject(policy.Unsafe, "review rule", test.body)
-		m.accept(putRegion("free", 1))
+		cl := signed.fork()
+		cl.accept(rule(test.kind))
+		cl.reject(policy.Unsafe, "review rule", test.body)
+		cl.accept(putRegion("free", 1))
 		if batchable[KindOf(test.body)] {
 			test.body = Batch{[]Part{{Body: test.body}}}
 		}
-		id := m.acceptChange(Change{Actor: "anna", Body: PutDraft{Title: "a change", Body: mustEncodeBody(t, test.body)}}).Made
-		m.acceptChange(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
-		m.accept(PublishDraft{id})
+		id := cl.acceptChange(Change{Actor: "anna", Body: PutDraft{Title: "a change", Body: mustEncodeBody(t, test.body)}}).Made
+		cl.acceptChange(Change{Actor: "bert", Body: ReviewDraft{ID: id, Approve: true}})
+		cl.accept(PublishDraft{id})
 	}
 }
 
@@ -291,8 +291,8 @@ func wantWarning(t *testing.T, o policy.Outcome, fragment string) {
 }
 
 func TestOverridingAServiceNeedsItsScope(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureGrants)
-	m.accept(mergeYAML(t, "{pools: [{name: pay, endpoints: [{name: a, address: 192.0.2.10}]}], services: [{name: pay.example.com, names: [pay.shop.example.com], steer: {pool: pay}}]}"))
+	cl := startCluster(t).withLevel(policy.FeatureGrants)
+	cl.accept(mergeYAML(t, "{pools: [{name: pay, endpoints: [{name: a, address: 192.0.2.10}]}], services: [{name: pay.example.com, names: [pay.shop.example.com], steer: {pool: pay}}]}"))
 	elsewhere := []byte(name("elsewhere.example"))
 	delegation := replaceRRset("shop.example.com", policy.TypeNS, elsewhere)
 	for _, b := range []Body{
@@ -303,9 +303,9 @@ func TestOverridingAServiceNeedsItsScope(t *testing.T) {
 		PutZone{zone(t, "example.com", "shop.example.com NS")},
 		PutZone{zone(t, "shop.example.com", "pay.shop.example.com NS")},
 	} {
-		m.rejectChange(policy.Forbidden, "needs the scope service/pay.shop.example.com", scopedChange(b, "zone/*"))
-		wantWarning(t, m.fork().acceptChange(scopedChange(b, "zone/*", "service/*.shop.example.com")), "service pay.example.com")
-		wantWarning(t, m.fork().accept(b), "service pay.example.com")
+		cl.rejectChange(policy.Forbidden, "needs the scope service/pay.shop.example.com", scopedChange(b, "zone/*"))
+		wantWarning(t, cl.fork().acceptChange(scopedChange(b, "zone/*", "service/*.shop.example.com")), "service pay.example.com")
+		wantWarning(t, cl.fork().accept(b), "service pay.example.com")
 	}
 	for _, b := range []Body{
 		replaceRRset("other.example.com", policy.TypeNS, elsewhere),
@@ -313,42 +313,42 @@ func TestOverridingAServiceNeedsItsScope(t *testing.T) {
 		replaceRRset("pay.shop.example.com", policy.TypeTXT, []byte("\x01x")),
 		PutZone{zone(t, "shop.example.com")},
 	} {
-		mustList(t, "warnings", m.fork().acceptChange(scopedChange(b, "zone/*")).Warnings)
+		mustList(t, "warnings", cl.fork().acceptChange(scopedChange(b, "zone/*")).Warnings)
 	}
-	wantWarning(t, m.fork().accept(secondaryOf("shop.example.com", false)), "whose primary can hide it")
+	wantWarning(t, cl.fork().accept(secondaryOf("shop.example.com", false)), "whose primary can hide it")
 
 	// Deleting a child zone uncovers its delegation.
-	m.accept(PutZone{zone(t, "shop.example.com")})
-	m.acceptChange(scopedChange(delegation, "zone/*"))
-	m.rejectChange(policy.Forbidden, "needs the scope", scopedChange(DeleteZone{name("shop.example.com")}, "zone/*"))
-	m.accept(DeleteZone{name("shop.example.com")})
-	m.rejectChange(policy.Forbidden, "needs the scope", scopedChange(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("evil.example"))), "zone/*"))
-	wantWarning(t, m.accept(serviceAt("new.shop.example.com")), "hide service new.shop.example.com")
+	cl.accept(PutZone{zone(t, "shop.example.com")})
+	cl.acceptChange(scopedChange(delegation, "zone/*"))
+	cl.rejectChange(policy.Forbidden, "needs the scope", scopedChange(DeleteZone{name("shop.example.com")}, "zone/*"))
+	cl.accept(DeleteZone{name("shop.example.com")})
+	cl.rejectChange(policy.Forbidden, "needs the scope", scopedChange(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("evil.example"))), "zone/*"))
+	wantWarning(t, cl.accept(serviceAt("new.shop.example.com")), "hide service new.shop.example.com")
 }
 
 func TestUpdateCannotHideAService(t *testing.T) {
 	for _, script := range []string{"add pay.shop NS", "add shop NS", "add shop DNAME"} {
-		m := clusterWithGrant(t, "subtree:example.com")
-		m.accept(serviceAt("pay.shop.example.com"))
-		m.fork().accept(m.dynamicUpdate(script))
-		m.withLevel(policy.FeatureGrants).accept(m.dynamicUpdate("add other NS"))
-		mustEqual(t, script, AnswerTo(m.apply(Change{Body: m.dynamicUpdate(script)})).Rcode, 5)
+		cl := clusterWithGrant(t, "subtree:example.com")
+		cl.accept(serviceAt("pay.shop.example.com"))
+		cl.fork().accept(cl.dynamicUpdate(script))
+		cl.withLevel(policy.FeatureGrants).accept(cl.dynamicUpdate("add other NS"))
+		mustEqual(t, script, AnswerTo(cl.apply(Change{Body: cl.dynamicUpdate(script)})).Rcode, 5)
 	}
 }
 
 func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
 	members := []string{"customer.example", "mail.example.com", "shop.example.com", "away.example.com", "deep.away.example.com"}
 	start := func(level int) *testCluster {
-		m := startCluster(t).withLevel(level).withEditors()
-		m.accept(PutZone{zone(t, "example.com", "away.example.com NS")})
-		m.accept(secondaryOf("catalog.example", true))
-		m.catalogChange(members)
-		return m
+		cl := startCluster(t).withLevel(level).withEditors()
+		cl.accept(PutZone{zone(t, "example.com", "away.example.com NS")})
+		cl.accept(secondaryOf("catalog.example", true))
+		cl.catalogChange(members)
+		return cl
 	}
-	awaiting := func(m *testCluster) (zones []string) {
-		for _, a := range m.fetchedZone("catalog.example").Awaiting {
+	awaiting := func(cl *testCluster) (zones []string) {
+		for _, a := range cl.fetchedZone("catalog.example").Awaiting {
 			zones = append(zones, a.Zone.String())
-			mustEqual(t, "a held member is fetched", m.s.Fetched.Has(a.Zone.Key()), false)
+			mustEqual(t, "a held member is fetched", cl.s.Fetched.Has(a.Zone.Key()), false)
 		}
 		return zones
 	}
@@ -356,27 +356,27 @@ func TestCatalogMembersBelowOwnZonesAreHeld(t *testing.T) {
 	old.withLevel(policy.FeatureGrants).catalogChange(members)
 	mustList(t, "held among existing members", awaiting(old))
 
-	m := start(policy.FeatureGrants)
-	mustList(t, "held", awaiting(m), "mail.example.com", "shop.example.com")
+	cl := start(policy.FeatureGrants)
+	mustList(t, "held", awaiting(cl), "mail.example.com", "shop.example.com")
 	admit := AdmitMember{name("catalog.example"), name("mail.example.com")}
-	reviewed := m.fork()
+	reviewed := cl.fork()
 	reviewed.accept(mergeYAML(t, "reviewRules: [{name: r, kinds: [zone]}]"))
 	reviewed.reject(policy.Unsafe, "review rule r", admit)
-	m.accept(admit)
-	m.reject(policy.NotFound, "not waiting", admit)
-	m.catalogChange(members)
-	mustList(t, "held after an approval", awaiting(m), "shop.example.com")
+	cl.accept(admit)
+	cl.reject(policy.NotFound, "not waiting", admit)
+	cl.catalogChange(members)
+	mustList(t, "held after an approval", awaiting(cl), "shop.example.com")
 
-	m.accept(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("ns.example"))))
-	mustEqual(t, "reread after a delegation", m.fetchedZone("catalog.example").Pending, true)
-	m.catalogChange(members)
-	mustEqual(t, "fetched zones", m.s.Fetched.Len(), 1+len(members))
+	cl.accept(replaceRRset("shop.example.com", policy.TypeNS, []byte(name("ns.example"))))
+	mustEqual(t, "reread after a delegation", cl.fetchedZone("catalog.example").Pending, true)
+	cl.catalogChange(members)
+	mustEqual(t, "fetched zones", cl.s.Fetched.Len(), 1+len(members))
 }
 
 func TestOIDCEditsAreNotAuditedAtOlderLevels(t *testing.T) {
-	m := withSecrets(t, policy.FeatureGuards)
-	m.accept(oidcWith("oidc"))
-	e, err := m.s.Audit.Ref(policy.AuditKey(m.s.AuditHead.Seq)).Decode()
+	cl := withSecrets(t, policy.FeatureGuards)
+	cl.accept(oidcWith("oidc"))
+	e, err := cl.s.Audit.Ref(policy.AuditKey(cl.s.AuditHead.Seq)).Decode()
 	if err != nil || e.Kind != "oidc.put" || e.Object != "" || len(e.Edits) > 0 {
 		t.Errorf("the entry is %+v (%v)", e, err)
 	}

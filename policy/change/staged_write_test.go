@@ -11,15 +11,15 @@ import (
 )
 
 // stage sends a body in chunks of n bytes, and returns the change that commits it.
-func stage(m *testCluster, id string, b Body, n int) CommitStaged {
-	m.t.Helper()
+func stage(cl *testCluster, id string, b Body, n int) CommitStaged {
+	cl.t.Helper()
 	data, err := EncodeBody(b)
 	if err != nil {
-		m.t.Fatalf("%v", err)
+		cl.t.Fatalf("%v", err)
 	}
 	seq := 0
 	for c := range chunks(data, n) {
-		m.accept(StageChunk{id, seq, c})
+		cl.accept(StageChunk{id, seq, c})
 		seq++
 	}
 	sum := sha256.Sum256(data)
@@ -27,108 +27,108 @@ func stage(m *testCluster, id string, b Body, n int) CommitStaged {
 }
 
 func TestStagedWrite(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	var records []string
 	for i := range 200 {
 		records = append(records, fmt.Sprintf("h%d.example.com A", i))
 	}
 	z := zone(t, "example.com", records...)
-	commit := stage(m, "s", PutZone{z}, 100)
-	hash := m.s.Zones.Sum()
-	m.s = roundTrip(t, m.s) // a snapshot in the middle does not lose it
-	mustEqual(t, "the sum of the zones before the commit", m.s.Zones.Sum(), hash)
-	rev := m.s.Revision
-	o := m.acceptChange(Change{Request: "r", Actor: "alice", Body: commit})
-	got, _ := m.s.Zones.Get(name("example.com").Key())
+	commit := stage(cl, "s", PutZone{z}, 100)
+	hash := cl.s.Zones.Sum()
+	cl.s = roundTrip(t, cl.s) // a snapshot in the middle does not lose it
+	mustEqual(t, "the sum of the zones before the commit", cl.s.Zones.Sum(), hash)
+	rev := cl.s.Revision
+	o := cl.acceptChange(Change{Request: "r", Actor: "alice", Body: commit})
+	got, _ := cl.s.Zones.Get(name("example.com").Key())
 	if got.Owners.Sum() != z.Owners.Sum() || got.Rev != rev+1 || o.Revision != rev+1 {
 		t.Fatal("another zone arrived")
 	}
-	mustEqual(t, "what is staged after the commit", m.s.Staged.Len(), 0)
+	mustEqual(t, "what is staged after the commit", cl.s.Staged.Len(), 0)
 	// A retry of the whole write gets the stored outcome, and frees its chunks.
-	commit = stage(m, "s2", PutZone{z}, 100)
-	if o := m.apply(Change{Request: "r", Body: commit}); !o.Replayed {
+	commit = stage(cl, "s2", PutZone{z}, 100)
+	if o := cl.apply(Change{Request: "r", Body: commit}); !o.Replayed {
 		t.Fatal("done twice")
 	}
-	mustEqual(t, "what is staged after the retry", m.s.Staged.Len(), 0)
+	mustEqual(t, "what is staged after the retry", cl.s.Staged.Len(), 0)
 }
 
 func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	z := zone(t, "example.com", "other.example.com A")
-	o := m.rejectChange(policy.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(uint64(99)), Body: stage(m, "s", PutZone{z}, 64)})
-	mustEqual(t, "what is staged after a refusal", m.s.Staged.Len(), 0)
+	o := cl.rejectChange(policy.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(uint64(99)), Body: stage(cl, "s", PutZone{z}, 64)})
+	mustEqual(t, "what is staged after a refusal", cl.s.Staged.Len(), 0)
 	if o.Revision != 0 {
 		t.Fatal("a refusal made a revision")
 	}
 	// The staged change uses the commit's reason and actor.
-	m.rejectChange(policy.Invalid, "a drain needs a reason", Change{Body: stage(m, "s", drain("region/us"), 64)})
-	made := m.acceptChange(Change{Actor: "alice", Reason: "why", Body: stage(m, "s", drain("region/us"), 64)}).Made
-	if c, _ := m.s.Controls.Get(made); c.Actor != "alice" || c.Reason != "why" {
+	cl.rejectChange(policy.Invalid, "a drain needs a reason", Change{Body: stage(cl, "s", drain("region/us"), 64)})
+	made := cl.acceptChange(Change{Actor: "alice", Reason: "why", Body: stage(cl, "s", drain("region/us"), 64)}).Made
+	if c, _ := cl.s.Controls.Get(made); c.Actor != "alice" || c.Reason != "why" {
 		t.Fatalf("%+v", c)
 	}
 }
 
 func TestStagingRefuses(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	chunk := func(seq int, data string) StageChunk { return StageChunk{"s", seq, []byte(data)} }
-	m.reject(policy.Conflict, `chunk 1 of the staged write "s" came when 0 were there; start the write again`, chunk(1, "b"))
-	m.accept(chunk(0, "a"))
-	m.accept(chunk(1, "b"))
-	m.reject(policy.Conflict, "chunk 1 of", chunk(1, "b")) // no chunk counts twice
-	m.reject(policy.Conflict, "chunk 3 of", chunk(3, "d"))
+	cl.reject(policy.Conflict, `chunk 1 of the staged write "s" came when 0 were there; start the write again`, chunk(1, "b"))
+	cl.accept(chunk(0, "a"))
+	cl.accept(chunk(1, "b"))
+	cl.reject(policy.Conflict, "chunk 1 of", chunk(1, "b")) // no chunk counts twice
+	cl.reject(policy.Conflict, "chunk 3 of", chunk(3, "d"))
 	sum := sha256.Sum256([]byte("ab"))
-	m.reject(policy.Conflict, "is not whole: 2 of 3 chunks are there", CommitStaged{"s", sum[:], 3})
-	mustEqual(t, "what is staged after a refused commit", m.s.Staged.Len(), 0)
-	m.reject(policy.Conflict, "is not whole: 0 of 0", CommitStaged{"gone", sum[:], 0})
-	m.accept(chunk(0, "a"))
-	m.accept(chunk(0, "x")) // restarts the write
-	m.reject(policy.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
+	cl.reject(policy.Conflict, "is not whole: 2 of 3 chunks are there", CommitStaged{"s", sum[:], 3})
+	mustEqual(t, "what is staged after a refused commit", cl.s.Staged.Len(), 0)
+	cl.reject(policy.Conflict, "is not whole: 0 of 0", CommitStaged{"gone", sum[:], 0})
+	cl.accept(chunk(0, "a"))
+	cl.accept(chunk(0, "x")) // restarts the write
+	cl.reject(policy.Conflict, "does not have the checksum", CommitStaged{"s", sum[:], 1})
 	// A staged write cannot hold a commit.
-	inner := stage(m, "inner", drain("region/us"), 64)
-	m.rejectChange(policy.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(m, "outer", inner, 64)})
+	inner := stage(cl, "inner", drain("region/us"), 64)
+	cl.rejectChange(policy.Invalid, "a staged write that commits a staged write", Change{Reason: "x", Body: stage(cl, "outer", inner, 64)})
 	// A staged body that this version cannot decode stops the node, as it would unstaged.
-	m.accept(chunk(0, "nonsense"))
+	cl.accept(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))
-	if next, _, err := Apply(m.s, m.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); policy.KindOf(err) != policy.Unsupported || next != m.s {
+	if next, _, err := Apply(cl.s, cl.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); policy.KindOf(err) != policy.Unsupported || next != cl.s {
 		t.Fatalf("%v", err)
 	}
 	// A commit given as a value frees its space like one from the log.
-	next, o, err := Apply(m.s, m.index+1, Change{Body: CommitStaged{"s", nil, 1}})
+	next, o, err := Apply(cl.s, cl.index+1, Change{Body: CommitStaged{"s", nil, 1}})
 	if err != nil || o.Refused == nil || next.Staged.Has("s") {
 		t.Fatalf("%+v, %v", o, err)
 	}
 }
 
 func TestStagingBound(t *testing.T) {
-	m := startCluster(t)
+	cl := startCluster(t)
 	// The sizes are fake: the limit counts them, and nothing reads the chunks.
 	put := func(id string, size int, clock int64) {
-		m.s = m.s.Clone()
-		m.s.Staged.Set(id, policy.Staged{ID: id, Chunks: [][]byte{{1}}, Size: size, Clock: clock})
+		cl.s = cl.s.Clone()
+		cl.s.Staged.Set(id, policy.Staged{ID: id, Chunks: [][]byte{{1}}, Size: size, Clock: clock})
 	}
 	put("a", MaxStaged-10, 1000)
 	put("b", 5, 1000)
-	m.reject(policy.Invalid, "are over the limit of 536870912", StageChunk{"c", 0, make([]byte, 6)})
-	m.accept(StageChunk{"c", 0, make([]byte, 5)})
-	m.reject(policy.Invalid, "over the limit", StageChunk{"c", 1, make([]byte, 1)})
-	m.reject(policy.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
-	m.accept(StageChunk{"a", 0, make([]byte, 100)}) // restarts the write, and frees its old chunks
-	s, _ := m.s.Staged.Get("a")
+	cl.reject(policy.Invalid, "are over the limit of 536870912", StageChunk{"c", 0, make([]byte, 6)})
+	cl.accept(StageChunk{"c", 0, make([]byte, 5)})
+	cl.reject(policy.Invalid, "over the limit", StageChunk{"c", 1, make([]byte, 1)})
+	cl.reject(policy.Invalid, "over the limit", StageChunk{"a", 1, make([]byte, 1)})
+	cl.accept(StageChunk{"a", 0, make([]byte, 100)}) // restarts the write, and frees its old chunks
+	s, _ := cl.s.Staged.Get("a")
 	mustEqual(t, "the size of what started anew", s.Size, 100)
 
 	// Each chunk drops one stale write, and the others count in full.
-	m = startCluster(t)
+	cl = startCluster(t)
 	hour := int64(time.Hour)
 	put("a", 10, 0)
 	put("b", 10, 0)
 	put("z", MaxStaged-12, 2*hour)
-	m.rejectChange(policy.Invalid, "over the limit", Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("123")}})
-	m.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("12")}})
-	mustList(t, "what is staged", keys(m.s.Staged), "b", "c", "z")
-	m.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 1, []byte("12")}})
-	mustList(t, "what is staged", keys(m.s.Staged), "c", "z")
-	m.acceptChange(Change{Clock: 5 * hour, Body: StageChunk{"c", 2, []byte("1")}}) // its own staleness does not matter
-	mustList(t, "what is staged", keys(m.s.Staged), "c")
+	cl.rejectChange(policy.Invalid, "over the limit", Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("123")}})
+	cl.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 0, []byte("12")}})
+	mustList(t, "what is staged", keys(cl.s.Staged), "b", "c", "z")
+	cl.acceptChange(Change{Clock: 2 * hour, Body: StageChunk{"c", 1, []byte("12")}})
+	mustList(t, "what is staged", keys(cl.s.Staged), "c", "z")
+	cl.acceptChange(Change{Clock: 5 * hour, Body: StageChunk{"c", 2, []byte("1")}}) // its own staleness does not matter
+	mustList(t, "what is staged", keys(cl.s.Staged), "c")
 }
 
 func TestStageChunkBytes(t *testing.T) {

@@ -28,7 +28,7 @@ func TestPeekHeader(t *testing.T) {
 	}
 	for _, cut := range []int{0, 5, len(stateMagic), len(stateMagic) + 20} {
 		if h, ok := PeekHeader(bufio.NewReader(bytes.NewReader(whole[:cut]))); ok {
-			t.Errorf("%d octets have the header %+v", cut, h)
+			t.Errorf("%d bytes have the header %+v", cut, h)
 		}
 	}
 }

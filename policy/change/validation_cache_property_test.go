@@ -51,7 +51,7 @@ func TestIncrementalValidationMatchesFull(t *testing.T) {
 // interdependentState returns a state in which many objects depend on the pools and services. 198.51.100.1 is probed at
 // the highest allowed rate.
 func interdependentState(t *testing.T, variant uint64) *policy.State {
-	m := startCluster(t).withLevel(policy.FeatureZones)
+	cl := startCluster(t).withLevel(policy.FeatureZones)
 	var c policy.Config
 	if err := json.Unmarshal([]byte(`{
 		"monitors": [{"name": "db", "redis": {"role": "observe"}}, {"name": "writer", "redis": {"role": "primary"}}],
@@ -76,8 +76,8 @@ func interdependentState(t *testing.T, variant uint64) *policy.State {
 		})
 	}
 	c.Pools = append(c.Pools, busy)
-	m.accept(PutConfig{Config: c, Merge: true})
-	return m.s
+	cl.accept(PutConfig{Config: c, Merge: true})
+	return cl.s
 }
 
 // randomPoolOrServiceChange returns a random change to pools or services, which may be invalid.

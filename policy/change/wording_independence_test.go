@@ -99,13 +99,13 @@ func monitorMatching(pattern string) PutConfig {
 
 // A node whose library disagrees with the proposer's follows the proposer.
 func TestTheProposerDecidesSyntax(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureGuards)
-	m.rejectChange(policy.Invalid, "regexp", Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
-	m.withLevel(policy.FeatureCodes)
-	m.rejectChange(policy.Invalid, "regexp", Change{Body: monitorMatching("(")})
-	m.rejectChange(policy.Invalid, "on the node that received it", Change{Syntax: SyntaxInvalid, Body: monitorMatching("a")})
-	m.acceptChange(Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
-	m.acceptChange(Change{Syntax: SyntaxValid, Body: PutConfig{Config: config("us", "eu"), Merge: true}})
+	cl := startCluster(t).withLevel(policy.FeatureGuards)
+	cl.rejectChange(policy.Invalid, "regexp", Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
+	cl.withLevel(policy.FeatureCodes)
+	cl.rejectChange(policy.Invalid, "regexp", Change{Body: monitorMatching("(")})
+	cl.rejectChange(policy.Invalid, "on the node that received it", Change{Syntax: SyntaxInvalid, Body: monitorMatching("a")})
+	cl.acceptChange(Change{Syntax: SyntaxValid, Body: monitorMatching("(")})
+	cl.acceptChange(Change{Syntax: SyntaxValid, Body: PutConfig{Config: config("us", "eu"), Merge: true}})
 }
 
 // Apply trusts CheckSyntax, so it must find every syntax problem that validation finds.
@@ -131,10 +131,10 @@ func TestCheckSyntaxAgreesWithValidation(t *testing.T) {
 }
 
 func TestDamagedExplanationIsDetected(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureCodes)
-	m.rejectChange(policy.Invalid, "regexp", Change{Request: "r", Body: monitorMatching("(")})
+	cl := startCluster(t).withLevel(policy.FeatureCodes)
+	cl.rejectChange(policy.Invalid, "regexp", Change{Request: "r", Body: monitorMatching("(")})
 	var b bytes.Buffer
-	if err := WriteState(&b, roundTrip(t, m.s)); err != nil {
+	if err := WriteState(&b, roundTrip(t, cl.s)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := ReadState(bytes.NewReader(bytes.Replace(b.Bytes(), []byte("regexp"), []byte("regexq"), 1))); err == nil {

@@ -24,7 +24,7 @@ func rdata(t *testing.T, typ uint16, texts ...string) (data [][]byte) {
 
 // withRecords returns a cluster with some records in example.com, and www.example.com steered.
 func withRecords(t *testing.T) *testCluster {
-	m := startCluster(t)
+	cl := startCluster(t)
 	text := `$TTL 300
 @ SOA ns1 admin 1 7200 900 1209600 300
 @ NS ns1
@@ -42,19 +42,19 @@ d DNAME example.net.
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.accept(PutZone{z})
-	return m
+	cl.accept(PutZone{z})
+	return cl
 }
 
 // zone returns the current zone example.com.
-func (m *testCluster) zone() *policy.Zone {
-	z, _ := m.s.Zones.Get(name("example.com").Key())
+func (cl *testCluster) zone() *policy.Zone {
+	z, _ := cl.s.Zones.Get(name("example.com").Key())
 	return z
 }
 
 // records returns an RRset as text: "300 10 mx1.example.net. | 20 mx2.example.net."
-func (m *testCluster) records(owner string, typ uint16) string {
-	o := m.zone().Owner(name(owner))
+func (cl *testCluster) records(owner string, typ uint16) string {
+	o := cl.zone().Owner(name(owner))
 	if o == nil {
 		return "no name"
 	}
@@ -66,7 +66,7 @@ func (m *testCluster) records(owner string, typ uint16) string {
 	for _, d := range set.Data {
 		text, err := zonefile.FormatRData(typ, d)
 		if err != nil {
-			m.t.Fatalf("%v", err)
+			cl.t.Fatalf("%v", err)
 		}
 		list = append(list, text)
 	}
@@ -102,19 +102,19 @@ func TestUpdates(t *testing.T) {
 		{"in order", []Update{{DeleteName, name("alias.example.com"), 0, 0, nil}, {Add, name("alias.example.com"), policy.TypeMX, 5, mx("1 x.")}}, "alias.example.com", policy.TypeMX, "5 1 x."},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			m := withRecords(t)
-			soa := m.records("example.com", policy.TypeSOA)
-			m.accept(EditZone{Zone: name("example.com"), Updates: c.updates})
-			mustEqual(t, "the RRset", m.records(c.owner, c.typ), c.want)
+			cl := withRecords(t)
+			soa := cl.records("example.com", policy.TypeSOA)
+			cl.accept(EditZone{Zone: name("example.com"), Updates: c.updates})
+			mustEqual(t, "the RRset", cl.records(c.owner, c.typ), c.want)
 			if c.typ != policy.TypeSOA {
-				mustEqual(t, "the SOA, which is the operator's,", m.records("example.com", policy.TypeSOA), soa)
+				mustEqual(t, "the SOA, which is the operator's,", cl.records("example.com", policy.TypeSOA), soa)
 			}
 			n := 0
-			for _, set := range m.zone().Sets {
+			for _, set := range cl.zone().Sets {
 				n += len(set.Data)
 			}
-			mustEqual(t, "the count of records", m.zone().Records, n)
-			roundTrip(t, m.s)
+			mustEqual(t, "the count of records", cl.zone().Records, n)
+			roundTrip(t, cl.s)
 		})
 	}
 }
@@ -138,21 +138,21 @@ func TestPrerequisites(t *testing.T) {
 		{Prerequisite{NameNotInUse, name("ent.example.com"), 0, nil}, ""},
 		{Prerequisite{NameNotInUse, name("mail.example.com"), 0, nil}, "mail.example.com is in use: it has MX, TXT records"},
 	} {
-		m := withRecords(t)
+		cl := withRecords(t)
 		e := EditZone{name("example.com"), []Prerequisite{{NameInUse, name("example.com"), 0, nil}, c.q}, []Update{{DeleteName, name("alias.example.com"), 0, 0, nil}}}
 		if c.want == "" {
-			m.accept(e)
-			mustEqual(t, "the alias", m.records("alias.example.com", policy.TypeCNAME), "no name")
+			cl.accept(e)
+			mustEqual(t, "the alias", cl.records("alias.example.com", policy.TypeCNAME), "no name")
 			continue
 		}
-		o := m.reject(policy.Conflict, "zone example.com does not meet the prerequisites; nothing was changed", e)
+		o := cl.reject(policy.Conflict, "zone example.com does not meet the prerequisites; nothing was changed", e)
 		if len(o.Refused.Problems) != 1 || o.Refused.Problems[0].Pointer != "/prerequisites/1" || o.Refused.Problems[0].Message != c.want {
 			t.Errorf("%+v: %+v, want %s", c.q, o.Refused.Problems, c.want)
 		}
 	}
 	// Every failed prerequisite is reported.
-	m := withRecords(t)
-	o := m.reject(policy.Conflict, "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{NameInUse, name("x.example.com"), 0, nil}, {NameInUse, name("example.com"), 0, nil}, {NameInUse, name("y.example.com"), 0, nil}}})
+	cl := withRecords(t)
+	o := cl.reject(policy.Conflict, "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{NameInUse, name("x.example.com"), 0, nil}, {NameInUse, name("example.com"), 0, nil}, {NameInUse, name("y.example.com"), 0, nil}}})
 	if p := o.Refused.Problems; len(p) != 2 || p[0].Pointer != "/prerequisites/0" || p[1].Pointer != "/prerequisites/2" {
 		t.Errorf("%+v", p)
 	}
@@ -198,45 +198,45 @@ func TestEditIsValidatedLikeAWholeZone(t *testing.T) {
 			}
 		})
 	}
-	m := withRecords(t)
-	m.reject(policy.NotFound, "there is no zone example.org", EditZone{Zone: name("example.org")})
-	m.reject(policy.Invalid, `"whenever"; use`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
+	cl := withRecords(t)
+	cl.reject(policy.NotFound, "there is no zone example.org", EditZone{Zone: name("example.org")})
+	cl.reject(policy.Invalid, `"whenever"; use`, EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{"whenever", name("example.com"), 0, nil}}})
 	// Other types beside a steered name, and addresses at one that is delegated away, are fine.
-	m.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), policy.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
+	cl.accept(EditZone{Zone: name("example.com"), Updates: []Update{{Add, name("www.example.com"), policy.TypeTXT, 5, [][]byte{[]byte("\x01x")}}}})
 }
 
 // An edit cannot remove the addresses that an endpoint flattens.
 func TestEditKeepsFlattenedAddresses(t *testing.T) {
-	m := withRecords(t)
-	c := *m.s.Config()
+	cl := withRecords(t)
+	c := *cl.s.Config()
 	c.Pools[0].Endpoints = append(c.Pools[0].Endpoints, policy.Endpoint{Name: "flat", Hostname: name("ns1.example.com"), Resolve: "flatten"})
-	m.accept(PutConfig{Config: c})
-	m.reject(policy.Conflict, "flattens ns1.example.com", EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns1.example.com"), 0, 0, nil}}})
-	m.accept(EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns2.example.com"), 0, 0, nil}}})
+	cl.accept(PutConfig{Config: c})
+	cl.reject(policy.Conflict, "flattens ns1.example.com", EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns1.example.com"), 0, 0, nil}}})
+	cl.accept(EditZone{Zone: name("example.com"), Updates: []Update{{DeleteName, name("ns2.example.com"), 0, 0, nil}}})
 }
 
 func TestEditRevisions(t *testing.T) {
-	m := withRecords(t)
-	rev, all := m.zone().Rev, m.s.Revision
+	cl := withRecords(t)
+	rev, all := cl.zone().Rev, cl.s.Revision
 	a := []Update{{Add, name("x.example.com"), policy.TypeA, 5, rdata(t, policy.TypeA, "192.0.2.9")}}
-	m.rejectChange(policy.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
-	o := m.acceptChange(Change{IfMatch: ptr(rev), Body: EditZone{Zone: name("example.com"), Updates: a}})
-	mustEqual(t, "the zone's revision", m.zone().Rev, all+1)
+	cl.rejectChange(policy.Stale, "zone example.com is now at revision", Change{IfMatch: ptr(rev - 1), Body: EditZone{Zone: name("example.com"), Updates: a}})
+	o := cl.acceptChange(Change{IfMatch: ptr(rev), Body: EditZone{Zone: name("example.com"), Updates: a}})
+	mustEqual(t, "the zone's revision", cl.zone().Rev, all+1)
 	mustEqual(t, "the outcome's", o.Revision, all+1)
-	o = m.accept(EditZone{Zone: name("example.com"), Updates: a})
+	o = cl.accept(EditZone{Zone: name("example.com"), Updates: a})
 	mustEqual(t, "the revision after an edit that changes nothing", o.Revision, all+1)
-	mustEqual(t, "the state's", m.s.Revision, all+1)
+	mustEqual(t, "the state's", cl.s.Revision, all+1)
 }
 
 // An edit allocates only the path to one leaf of the zone's tree.
 func TestEditDoesNotGrowWithTheZone(t *testing.T) {
 	cost := func(n int) float64 {
-		m := newTestCluster(t)
-		m.accept(PutZone{largeZone(t, n)})
+		cl := newTestCluster(t)
+		cl.accept(PutZone{largeZone(t, n)})
 		i := 0
 		return testing.AllocsPerRun(20, func() {
 			i++
-			next, o, err := Apply(m.s, m.index+1, Change{Body: hostEdit(i)})
+			next, o, err := Apply(cl.s, cl.index+1, Change{Body: hostEdit(i)})
 			if err != nil || o.Refused != nil {
 				t.Fatal(err, o.Refused)
 			}

@@ -23,24 +23,24 @@ func transferOfAll(t policy.ZoneTransfer) PutObject {
 }
 
 // withSecondary gives all zones a secondary.
-func (m *testCluster) withSecondary(t policy.ZoneTransfer) *testCluster {
-	m.accept(transferOfAll(t))
-	return m
+func (cl *testCluster) withSecondary(t policy.ZoneTransfer) *testCluster {
+	cl.accept(transferOfAll(t))
+	return cl
 }
 
 // raiseSerials raises the serials of zones whose services changed since the state checked, as the leader does.
-func (m *testCluster) raiseSerials(checked *policy.State) {
-	m.accept(RaiseSerials{Services: edition.Stale(checked, m.s)})
+func (cl *testCluster) raiseSerials(checked *policy.State) {
+	cl.accept(RaiseSerials{Services: edition.Stale(checked, cl.s)})
 }
 
 // managedSerial returns the serial that a zone is served with.
-func (m *testCluster) managedSerial(zone string) uint32 {
-	return m.s.Editions.Ref(name(zone).Key()).Serial
+func (cl *testCluster) managedSerial(zone string) uint32 {
+	return cl.s.Editions.Ref(name(zone).Key()).Serial
 }
 
 // transferredAnswer returns the records that secondaries get at www.example.com, as text.
-func (m *testCluster) transferredAnswer() string {
-	v, _ := edition.VersionOf(m.s, name("example.com"))
+func (cl *testCluster) transferredAnswer() string {
+	v, _ := edition.VersionOf(cl.s, name("example.com"))
 	var words []string
 	for owner, set := range v.Records().Sets {
 		for _, data := range set.Data {
@@ -95,20 +95,20 @@ var transferCases = []struct{ service, healthy, withoutUS string }{
 
 func TestSteeredRecordsInTransfers(t *testing.T) {
 	for _, c := range transferCases {
-		m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
-		m.accept(steeredAs(t, c.service))
-		m.accept(verdictsOf(policy.Up, "us/a", "eu/a", "eu/b", "eu/c"))
-		m.raiseSerials(nil)
-		serial, checked := m.managedSerial("example.com"), m.s
-		m.accept(verdictsOf(policy.Down, "us/a"))
-		if got := m.transferredAnswer(); got != c.healthy || m.managedSerial("example.com") != serial {
+		cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
+		cl.accept(steeredAs(t, c.service))
+		cl.accept(verdictsOf(policy.Up, "us/a", "eu/a", "eu/b", "eu/c"))
+		cl.raiseSerials(nil)
+		serial, checked := cl.managedSerial("example.com"), cl.s
+		cl.accept(verdictsOf(policy.Down, "us/a"))
+		if got := cl.transferredAnswer(); got != c.healthy || cl.managedSerial("example.com") != serial {
 			t.Errorf("%s: %q before the tick, want %q under the old serial", c.service, got, c.healthy)
 		}
-		m.raiseSerials(checked)
-		if got, raised := m.transferredAnswer(), m.managedSerial("example.com") != serial; got != c.withoutUS || raised != (got != c.healthy) {
+		cl.raiseSerials(checked)
+		if got, raised := cl.transferredAnswer(), cl.managedSerial("example.com") != serial; got != c.withoutUS || raised != (got != c.healthy) {
 			t.Errorf("%s: %q after the tick, want %q; serial raised: %v", c.service, got, c.withoutUS, raised)
 		}
-		if got := m.withSecondary(policy.ZoneTransfer{}).transferredAnswer(); got != c.healthy {
+		if got := cl.withSecondary(policy.ZoneTransfer{}).transferredAnswer(); got != c.healthy {
 			t.Errorf("%s: %q without followHealth, want %q", c.service, got, c.healthy)
 		}
 	}
@@ -122,15 +122,15 @@ func zoneAtSerial(t testingT, serial uint32, apex string, records ...string) Put
 }
 
 func TestManagedSerial(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{})
+	cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{})
 	step := func(want uint32, b Body) {
 		t.Helper()
-		if m.accept(b); m.managedSerial("example.org") != want {
-			t.Fatalf("serial %d after %s, want %d", m.managedSerial("example.org"), KindOf(b), want)
+		if cl.accept(b); cl.managedSerial("example.org") != want {
+			t.Fatalf("serial %d after %s, want %d", cl.managedSerial("example.org"), KindOf(b), want)
 		}
 	}
 	step(100, zoneAtSerial(t, 100, "example.org"))
-	revision, backup := m.s.Revision, restoreOf(t, m.s, Backup{})
+	revision, backup := cl.s.Revision, restoreOf(t, cl.s, Backup{})
 	step(101, zoneAtSerial(t, 100, "example.org", "a.example.org A"))
 	step(101, zoneAtSerial(t, 5, "example.org", "a.example.org A"))
 	step(500, zoneAtSerial(t, 500, "example.org", "a.example.org A"))
@@ -144,17 +144,17 @@ func TestManagedSerial(t *testing.T) {
 	step(1<<32-1, zoneAtSerial(t, 1<<32-1, "example.org"))
 	step(1, zoneAtSerial(t, 1<<32-1, "example.org", "a.example.org A"))
 
-	m = freshCluster(t)
-	m.acceptChange(Change{Clock: int64(time.Hour + time.Millisecond), Body: backup})
-	if got := m.managedSerial("example.org"); got != 100+10_000+36_000 {
+	cl = freshCluster(t)
+	cl.acceptChange(Change{Clock: int64(time.Hour + time.Millisecond), Body: backup})
+	if got := cl.managedSerial("example.org"); got != 100+10_000+36_000 {
 		t.Errorf("a new cluster continues an hour later at serial %d", got)
 	}
 }
 
 func TestSerialRisesWhenContentChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
-		first, checked := m.s.Revision, m.s
+		cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{FollowHealth: true})
+		first, checked := cl.s.Revision, cl.s
 		serials, sums := map[policy.Name]uint32{}, map[policy.Name]uint64{}
 		for range 16 {
 			other := rapid.SampledFrom([]string{"example.org", "www.example.com"}).Draw(t, "zone")
@@ -167,15 +167,15 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 				EditZone{Zone: name("example.com"), Updates: []Update{{Replace, name("static.example.com"), policy.TypeA, 60, [][]byte{{192, 0, 2, byte(n)}}}}},
 				transferOfAll(policy.ZoneTransfer{FollowHealth: n > 8, Catalog: name("catalog.invalid")}), DeleteObject{Object: "zone-transfer/all"},
 			}
-			m.apply(Change{Actor: "test", Reason: "because", Body: bodies[rapid.IntRange(0, len(bodies)-1).Draw(t, "change")]})
-			if before := m.s; rapid.Bool().Draw(t, "tick") {
-				m.raiseSerials(checked)
-				if checked = before; len(edition.Stale(nil, m.s)) > 0 {
+			cl.apply(Change{Actor: "test", Reason: "because", Body: bodies[rapid.IntRange(0, len(bodies)-1).Draw(t, "change")]})
+			if before := cl.s; rapid.Bool().Draw(t, "tick") {
+				cl.raiseSerials(checked)
+				if checked = before; len(edition.Stale(nil, cl.s)) > 0 {
 					t.Fatalf("the tick missed a service")
 				}
 			}
-			for _, e := range m.s.Editions.All {
-				v, ok := edition.VersionOf(m.s, e.Zone)
+			for _, e := range cl.s.Editions.All {
+				v, ok := edition.VersionOf(cl.s, e.Zone)
 				if !ok {
 					continue
 				}
@@ -186,20 +186,20 @@ func TestSerialRisesWhenContentChanges(t *testing.T) {
 				serials[e.Zone], sums[e.Zone] = e.Serial, sum
 			}
 		}
-		if !slices.Equal(edition.Stale(nil, roundTrip(t, m.s)), edition.Stale(nil, m.s)) {
+		if !slices.Equal(edition.Stale(nil, roundTrip(t, cl.s)), edition.Stale(nil, cl.s)) {
 			t.Fatalf("a restarted node finds other services stale")
 		}
 	})
 }
 
 func TestTransferSettingsAreChecked(t *testing.T) {
-	m := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{Catalog: name("catalog.invalid")})
-	m.reject(policy.Conflict, "rename that catalog", PutZone{zone(t, "catalog.invalid")})
-	m.reject(policy.Conflict, "would hide", transferOfAll(policy.ZoneTransfer{Catalog: name("example.com")}))
-	m.reject(policy.Invalid, "meridian tsig create k", transferOfAll(policy.ZoneTransfer{Key: name("k")}))
-	m.reject(policy.Invalid, "host bits", transferOfAll(policy.ZoneTransfer{Allow: []string{"192.0.2.1/8"}}))
-	m.reject(policy.Invalid, "IP address", transferOfAll(policy.ZoneTransfer{Secondaries: []string{"ns.example.net"}}))
+	cl := startCluster(t).withLevel(policy.FeatureZones).withSecondary(policy.ZoneTransfer{Catalog: name("catalog.invalid")})
+	cl.reject(policy.Conflict, "rename that catalog", PutZone{zone(t, "catalog.invalid")})
+	cl.reject(policy.Conflict, "would hide", transferOfAll(policy.ZoneTransfer{Catalog: name("example.com")}))
+	cl.reject(policy.Invalid, "meridian tsig create k", transferOfAll(policy.ZoneTransfer{Key: name("k")}))
+	cl.reject(policy.Invalid, "host bits", transferOfAll(policy.ZoneTransfer{Allow: []string{"192.0.2.1/8"}}))
+	cl.reject(policy.Invalid, "IP address", transferOfAll(policy.ZoneTransfer{Secondaries: []string{"ns.example.net"}}))
 	open := transferOfAll(policy.ZoneTransfer{})
 	open.Config.ZoneTransfers[0].Secondaries = nil
-	m.reject(policy.Invalid, "who may transfer", open)
+	cl.reject(policy.Invalid, "who may transfer", open)
 }

@@ -13,10 +13,10 @@ func hostnamePool(n, region string) policy.Pool {
 
 // withService returns a cluster with the zone and one service at owner over the pool.
 func withService(t testingT, z *policy.Zone, p policy.Pool, owner string) *testCluster {
-	m := newTestCluster(t)
-	m.accept(PutZone{z})
-	m.accept(PutConfig{Config: serviceConfig(p, owner)})
-	return m
+	cl := newTestCluster(t)
+	cl.accept(PutZone{z})
+	cl.accept(PutConfig{Config: serviceConfig(p, owner)})
+	return cl
 }
 
 // serviceConfig returns a configuration with the pool and one service at owner over it.
@@ -26,23 +26,23 @@ func serviceConfig(p policy.Pool, owner string) policy.Config {
 }
 
 func TestZoneLifeCycle(t *testing.T) {
-	m := newTestCluster(t)
-	m.reject(policy.Invalid, "zone example.com needs exactly one SOA record", PutZone{policy.NewZone(name("example.com"))})
-	o := m.accept(PutZone{zone(t, "example.com", "a.example.com A")})
-	z, ok := m.s.Zones.Get(name("example.com").Key())
+	cl := newTestCluster(t)
+	cl.reject(policy.Invalid, "zone example.com needs exactly one SOA record", PutZone{policy.NewZone(name("example.com"))})
+	o := cl.accept(PutZone{zone(t, "example.com", "a.example.com A")})
+	z, ok := cl.s.Zones.Get(name("example.com").Key())
 	if !ok || z.Rev != o.Revision || z.ID == 0 {
 		t.Fatalf("%+v", z)
 	}
 	id := z.ID
-	m.accept(PutZone{zone(t, "example.com", "b.example.com A")})
-	z, _ = m.s.Zones.Get(name("example.com").Key())
+	cl.accept(PutZone{zone(t, "example.com", "b.example.com A")})
+	z, _ = cl.s.Zones.Get(name("example.com").Key())
 	if z.ID != id || z.Owner(name("a.example.com")) != nil || z.Owner(name("b.example.com")) == nil {
 		t.Fatal("a zone that is put again is replaced, and keeps its id")
 	}
-	m.reject(policy.NotFound, "no zone example.org", DeleteZone{name("example.org")})
-	m.accept(DeleteZone{name("example.com")})
-	m.accept(PutZone{zone(t, "example.com")})
-	if z, _ = m.s.Zones.Get(name("example.com").Key()); z.ID == id {
+	cl.reject(policy.NotFound, "no zone example.org", DeleteZone{name("example.org")})
+	cl.accept(DeleteZone{name("example.com")})
+	cl.accept(PutZone{zone(t, "example.com")})
+	if z, _ = cl.s.Zones.Get(name("example.com").Key()); z.ID == id {
 		t.Fatal("another zone has the id of a former one")
 	}
 }
@@ -81,21 +81,21 @@ func TestRecordAndServiceConflicts(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			z := zone(t, "example.com", c.records...)
-			m := newTestCluster(t)
-			m.accept(PutZone{z})
+			cl := newTestCluster(t)
+			cl.accept(PutZone{z})
 			if c.fragment == "" {
-				m.accept(PutConfig{Config: serviceConfig(c.p, c.owner)})
+				cl.accept(PutConfig{Config: serviceConfig(c.p, c.owner)})
 			} else {
-				m.reject(policy.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
+				cl.reject(policy.Invalid, c.fragment, PutConfig{Config: serviceConfig(c.p, c.owner)})
 			}
 			if c.owner == "example.com" && c.fragment != "" {
 				return // the conflict at the apex does not depend on the records
 			}
-			m = withService(t, zone(t, "example.com"), c.p, c.owner)
+			cl = withService(t, zone(t, "example.com"), c.p, c.owner)
 			if c.fragment == "" {
-				m.accept(PutZone{z})
+				cl.accept(PutZone{z})
 			} else {
-				m.reject(policy.Conflict, c.fragment, PutZone{z})
+				cl.reject(policy.Conflict, c.fragment, PutZone{z})
 			}
 		})
 	}
@@ -117,57 +117,57 @@ func flattenPool(target string) policy.Pool {
 
 // A flattened hostname must have addresses when it is configured, and no zone change can remove them.
 func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
-	m := newTestCluster(t)
-	m.accept(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
+	cl := newTestCluster(t)
+	cl.accept(PutZone{zone(t, "example.com", "lb.example.com A", "note.example.com TXT", "www.example.com TXT")})
 	for target, fragment := range map[string]string{
 		"lb.example.org":   "/pools/0/endpoints/0/hostname: endpoint/p/lb flattens lb.example.org, but lb.example.org is not in any hosted zone; flatten uses addresses from hosted zones, so set the endpoint's addresses, or omit resolve to return a CNAME",
 		"none.example.com": "the zone example.com has no none.example.com",
 		"note.example.com": "note.example.com has neither A nor AAAA records",
 		"example.com":      "endpoint/p/lb flattens example.com, which service example.com steers; let that service steer this name too",
 	} {
-		m.reject(policy.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
+		cl.reject(policy.Invalid, fragment, PutConfig{Config: serviceConfig(flattenPool(target), "example.com")})
 	}
-	m.accept(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
-	m.reject(policy.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
-	m.reject(policy.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
-	m.reject(policy.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
-	m.reject(policy.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})
-	m.reject(policy.Conflict, "example.com has A records", PutZone{zone(t, "example.com", "lb.example.com A", "example.com A")})
-	m.accept(PutZone{zone(t, "example.com", "lb.example.com AAAA")})
-	m.accept(PutConfig{Config: serviceConfig(pool("p", ""), "example.com")})
-	m.accept(PutZone{zone(t, "example.com")})
+	cl.accept(PutConfig{Config: serviceConfig(flattenPool("lb.example.com"), "example.com")}) // the apex
+	cl.reject(policy.Conflict, "endpoint/p/lb flattens lb.example.com, but after this change the zone example.com has no lb.example.com", PutZone{zone(t, "example.com")})
+	cl.reject(policy.Conflict, "lb.example.com is delegated to other servers", PutZone{zone(t, "example.com", "lb.example.com NS", "lb.example.com A")})
+	cl.reject(policy.Conflict, "in the zone lb.example.com", PutZone{zone(t, "lb.example.com")})
+	cl.reject(policy.Conflict, "lb.example.com is not in any hosted zone", DeleteZone{name("example.com")})
+	cl.reject(policy.Conflict, "example.com has A records", PutZone{zone(t, "example.com", "lb.example.com A", "example.com A")})
+	cl.accept(PutZone{zone(t, "example.com", "lb.example.com AAAA")})
+	cl.accept(PutConfig{Config: serviceConfig(pool("p", ""), "example.com")})
+	cl.accept(PutZone{zone(t, "example.com")})
 }
 
 func TestServiceOutsideEveryZone(t *testing.T) {
-	m := newTestCluster(t)
-	m.accept(PutZone{zone(t, "example.com")})
-	m.reject(policy.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
-	m.reject(policy.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
-	m.accept(PutConfig{Config: serviceConfig(pool("p", ""), "www.example.com")})
-	m.reject(policy.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
+	cl := newTestCluster(t)
+	cl.accept(PutZone{zone(t, "example.com")})
+	cl.reject(policy.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
+	cl.reject(policy.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
+	cl.accept(PutConfig{Config: serviceConfig(pool("p", ""), "www.example.com")})
+	cl.reject(policy.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})
 }
 
 // Creating or deleting a nested zone moves steered names between zones, where they may conflict.
 func TestNestedZones(t *testing.T) {
 	// A sub-zone whose records conflict.
-	m := withService(t, zone(t, "example.com"), pool("p", ""), "www.sub.example.com")
-	m.reject(policy.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
-	m.accept(PutZone{zone(t, "sub.example.com")})
+	cl := withService(t, zone(t, "example.com"), pool("p", ""), "www.sub.example.com")
+	cl.reject(policy.Conflict, "has A records in zone sub.example.com", PutZone{zone(t, "sub.example.com", "www.sub.example.com A")})
+	cl.accept(PutZone{zone(t, "sub.example.com")})
 	// The parent's records at the name do not matter while the sub-zone exists, but block its deletion.
-	m.accept(PutZone{zone(t, "example.com", "www.sub.example.com A")})
-	m.reject(policy.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
-	m.accept(PutZone{zone(t, "example.com")})
-	m.accept(DeleteZone{name("sub.example.com")})
-	m.reject(policy.Conflict, "delete the service first", DeleteZone{name("example.com")})
+	cl.accept(PutZone{zone(t, "example.com", "www.sub.example.com A")})
+	cl.reject(policy.Conflict, "has A records in zone example.com", DeleteZone{name("sub.example.com")})
+	cl.accept(PutZone{zone(t, "example.com")})
+	cl.accept(DeleteZone{name("sub.example.com")})
+	cl.reject(policy.Conflict, "delete the service first", DeleteZone{name("example.com")})
 
 	// A sub-zone that makes a steered name with a hostname an apex.
-	m = withService(t, zone(t, "example.com"), hostnamePool("p", ""), "www.example.com")
-	m.reject(policy.Conflict, "is a zone apex and cannot be a", PutZone{zone(t, "www.example.com")})
+	cl = withService(t, zone(t, "example.com"), hostnamePool("p", ""), "www.example.com")
+	cl.reject(policy.Conflict, "is a zone apex and cannot be a", PutZone{zone(t, "www.example.com")})
 
 	// A zone in between does not take names from a deeper one.
-	m = withService(t, zone(t, "a.b.example.com"), pool("p", ""), "www.a.b.example.com")
-	m.accept(PutZone{zone(t, "b.example.com", "www.a.b.example.com A")})
-	if z := m.s.ZoneFor(name("www.a.b.example.com")); z.Name != name("a.b.example.com") {
+	cl = withService(t, zone(t, "a.b.example.com"), pool("p", ""), "www.a.b.example.com")
+	cl.accept(PutZone{zone(t, "b.example.com", "www.a.b.example.com A")})
+	if z := cl.s.ZoneFor(name("www.a.b.example.com")); z.Name != name("a.b.example.com") {
 		t.Fatalf("the name is in %s", z.Name)
 	}
 }

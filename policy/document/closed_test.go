@@ -8,7 +8,7 @@ import (
 )
 
 // JSON is parsed lazily, and equal steering trees only once. It gives the same values, errors and positions as YAML.
-func TestJSONIsReadAsYAMLIs(t *testing.T) {
+func TestJSONDecodesLikeYAML(t *testing.T) {
 	for _, branch := range []string{`{"pool": "a"}`, `{"to": {"pool": "é]}\"\\"}}`, `{"pol": [{}]}`, `{"pool": "a", "to": {"pool": "b"}}`} {
 		service := func(last string) string {
 			return `{"name": "a.example", "steer": {"nearest": [` + strings.Repeat(branch+",\n ", 10) + `{"pool": "` + last + `"}]}}`

@@ -34,12 +34,12 @@ func (m *meter) reserve(n int64) bool {
 }
 
 // reserveItems is like reserve, for the n items of a list or mapping.
-func (m *meter) items(n int, t reflect.Type) bool {
-	return m.count(n) && m.reserve(int64(n)*(itemCost+valueCopies*int64(t.Size())))
+func (m *meter) reserveItems(n int, t reflect.Type) bool {
+	return m.allowCount(n) && m.reserve(int64(n)*(itemCost+valueCopies*int64(t.Size())))
 }
 
 // allowCount reports whether a list or mapping may have n items.
-func (m *meter) count(n int) bool {
+func (m *meter) allowCount(n int) bool {
 	if m.err == nil && n > MaxItems {
 		m.err = fmt.Errorf("a list or mapping has more than %d items; apply the document in parts", MaxItems)
 	}
@@ -48,7 +48,7 @@ func (m *meter) count(n int) bool {
 
 // reserveYAML is like reserve, for the tree of a YAML text. The library builds the whole tree before it returns any of
 // it.
-func (m *meter) yaml(text []byte) bool {
+func (m *meter) reserveYAML(text []byte) bool {
 	n := countYAML(text)
 	if n > maxYAMLNodes {
 		m.err = fmt.Errorf("the document has more than %d keys and values; apply it in parts", maxYAMLNodes)

@@ -31,7 +31,7 @@ func TestReadingStopsAtTheBudget(t *testing.T) {
 			return nil
 		})
 		runtime.ReadMemStats(&after)
-		if got := problems(t, err); got[len(got)-1] != "f: no memory" {
+		if got := problemLines(t, err); got[len(got)-1] != "f: no memory" {
 			t.Errorf("%s: %.200q", name, got)
 		}
 		if used := after.TotalAlloc - before.TotalAlloc; used > 4*budget {

@@ -16,7 +16,7 @@ import (
 func ptr[T any](v T) *T { return &v }
 
 // problemLines returns the problems of an error as an operator sees them.
-func problems(t *testing.T, err error) []string {
+func problemLines(t *testing.T, err error) []string {
 	t.Helper()
 	var e *policy.Error
 	if !errors.As(err, &e) {
@@ -71,7 +71,7 @@ func designConfig() *policy.Config {
 	}
 }
 
-func TestDecodeReadsTheDocumentOfTheDesign(t *testing.T) {
+func TestDecodeExampleDocument(t *testing.T) {
 	data, err := os.ReadFile("testdata/design.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +88,7 @@ func TestDecodeReadsTheDocumentOfTheDesign(t *testing.T) {
 	}
 }
 
-func TestDecodeNamesEveryMistake(t *testing.T) {
+func TestDecodeReportsEveryProblem(t *testing.T) {
 	for _, tc := range []struct {
 		name, text string
 		want       []string
@@ -228,7 +228,7 @@ func TestDecodeNamesEveryMistake(t *testing.T) {
 			if c != nil {
 				t.Errorf("a configuration came with the error: %+v", c)
 			}
-			got := problems(t, err)
+			got := problemLines(t, err)
 			for i := range max(len(got), len(tc.want)) {
 				switch {
 				case i >= len(got):
@@ -253,7 +253,7 @@ func TestDecodeRefusesDeepNesting(t *testing.T) {
 	if err := deep((MaxDepth - 5) / 2); err != nil {
 		t.Errorf("within the bound: %v", err)
 	}
-	got := problems(t, deep(MaxDepth))
+	got := problemLines(t, deep(MaxDepth))
 	if len(got) != 1 || !strings.HasSuffix(got[0], "the document is nested more than 64 deep") {
 		t.Errorf("got %q", got)
 	}
@@ -264,19 +264,19 @@ func TestDecodeRefusesDeepNesting(t *testing.T) {
 	}
 }
 
-func TestDecodeBoundsTheNumberOfMistakes(t *testing.T) {
+func TestDecodeLimitsProblems(t *testing.T) {
 	var b strings.Builder
 	for i := range MaxProblems + 7 {
 		fmt.Fprintf(&b, "key%d: 1\n", i)
 	}
 	_, err := Decode([]byte(b.String()), "f")
-	got := problems(t, err)
+	got := problemLines(t, err)
 	if len(got) != MaxProblems+1 || got[MaxProblems] != "f: and 7 more errors" {
 		t.Errorf("%d mistakes, the last %q", len(got), got[len(got)-1])
 	}
 }
 
-func TestDecodeKeepsTextThatOldYAMLTookForSomethingElse(t *testing.T) {
+func TestDecodeKeepsYAML11KeywordsAsText(t *testing.T) {
 	c, err := Decode([]byte("regions: [{name: no, provider: on, azs: [yes, off, y, N, 12:30:45, 2001-01-01, 1.2.3]}]"), "f")
 	if err != nil {
 		t.Fatal(err)
@@ -288,12 +288,12 @@ func TestDecodeKeepsTextThatOldYAMLTookForSomethingElse(t *testing.T) {
 }
 
 func TestDecodeReadsJSONThatIsNotYAML(t *testing.T) {
-	long := strings.Repeat("k", 2000)
-	c, err := Decode([]byte("{\n\t\"pools\": [{\"name\": \"\\ud83d\\ude00\\/\", \"endpoints\": [{\"name\":\"a\",\"labels\":{\""+long+"\":\"\x7f\"}}]}]}"), "f")
+	length := strings.Repeat("k", 2000)
+	c, err := Decode([]byte("{\n\t\"pools\": [{\"name\": \"\\ud83d\\ude00\\/\", \"endpoints\": [{\"name\":\"a\",\"labels\":{\""+length+"\":\"\x7f\"}}]}]}"), "f")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p := c.Pools[0]; p.Name != "😀/" || p.Endpoints[0].Labels[long] != "\x7f" {
+	if p := c.Pools[0]; p.Name != "😀/" || p.Endpoints[0].Labels[length] != "\x7f" {
 		t.Errorf("got %+v", p)
 	}
 }
@@ -364,10 +364,10 @@ func TestDecodeIntoAnyStruct(t *testing.T) {
 		`node.yaml:5:1: /Hidden: unknown key "Hidden"; valid keys are node, dns, level, secret, status, weights, labels, burst, note`,
 		`node.yaml:6:11: /weights/a: "a" has no value; give it one or remove the key`,
 	}
-	if got := problems(t, err); !reflect.DeepEqual(got, want) {
+	if got := problemLines(t, err); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, "\n     "), strings.Join(want, "\n     "))
 	}
-	if got := problems(t, DecodeInto([]byte(" \n"), "node.yaml", &n)); !reflect.DeepEqual(got, []string{"node.yaml: the document is empty"}) {
+	if got := problemLines(t, DecodeInto([]byte(" \n"), "node.yaml", &n)); !reflect.DeepEqual(got, []string{"node.yaml: the document is empty"}) {
 		t.Errorf("got %q", got)
 	}
 	if DecodeInto([]byte("a: 1"), "f", n) == nil || DecodeInto([]byte("a: 1"), "f", (*nodeFile)(nil)) == nil {

@@ -38,7 +38,7 @@ type Edit struct {
 func Diff(old, new *policy.Config) []Edit {
 	old, new = canonical(old), canonical(new)
 	var d differ
-	for _, k := range told {
+	for _, k := range diffKinds {
 		was, is := byName(k, old), byName(k, new)
 		all := maps.Clone(was)
 		maps.Copy(all, is)
@@ -65,7 +65,7 @@ type differ struct {
 }
 
 // diffKinds lists the object kinds in the order of Diff's output, in which notifications come before review rules.
-var told = func() []policy.ObjectKind {
+var diffKinds = func() []policy.ObjectKind {
 	list := slices.Clone(policy.ObjectKinds)
 	place := func(name string) int {
 		return slices.IndexFunc(list, func(k policy.ObjectKind) bool { return k.Name == name })
@@ -90,26 +90,26 @@ func (d *differ) compare(field string, old, new json.RawMessage) {
 	switch {
 	case bytes.Equal(old, new):
 	case old == nil:
-		d.note(Add, field, old, new)
+		d.addEdit(Add, field, old, new)
 	case new == nil:
-		d.note(Remove, field, old, new)
+		d.addEdit(Remove, field, old, new)
 	case old[0] == '{' && new[0] == '{':
-		d.members(objectMembers(old), objectMembers(new), func(key string) string { return dotted(field, key) })
+		d.compareMembers(objectMembers(old), objectMembers(new), func(key string) string { return fieldPath(field, key) })
 	case old[0] == '[' && new[0] == '[':
 		was, ok1 := listMembers(old)
 		is, ok2 := listMembers(new)
 		if !ok1 || !ok2 {
-			d.note(Change, field, old, new)
+			d.addEdit(Change, field, old, new)
 			return
 		}
-		d.members(was, is, func(key string) string { return field + "[" + key + "]" })
-		d.order(field, was, is)
+		d.compareMembers(was, is, func(key string) string { return field + "[" + key + "]" })
+		d.compareOrder(field, was, is)
 	default:
-		d.note(Change, field, old, new)
+		d.addEdit(Change, field, old, new)
 	}
 }
 
-func (d *differ) note(op, field string, old, new json.RawMessage) {
+func (d *differ) addEdit(op, field string, old, new json.RawMessage) {
 	d.edits = append(d.edits, Edit{op, d.object, field, string(old), string(new)})
 }
 
@@ -120,7 +120,7 @@ type member struct {
 }
 
 // compareMembers compares the members of two objects or lists by key. path returns the field of a key.
-func (d *differ) members(old, new []member, path func(string) string) {
+func (d *differ) compareMembers(old, new []member, path func(string) string) {
 	is := make(map[string]json.RawMessage, len(new))
 	for _, m := range new {
 		is[m.key] = m.value
@@ -138,15 +138,15 @@ func (d *differ) members(old, new []member, path func(string) string) {
 
 // compareOrder records an edit if the elements that both lists have are in a different order, which matters to a
 // failover.
-func (d *differ) order(field string, old, new []member) {
-	a, b := common(old, new), common(new, old)
+func (d *differ) compareOrder(field string, old, new []member) {
+	a, b := commonKeys(old, new), commonKeys(new, old)
 	if !slices.Equal(a, b) {
-		d.note(Change, field, rawJSON(a), rawJSON(b))
+		d.addEdit(Change, field, rawJSON(a), rawJSON(b))
 	}
 }
 
 // commonKeys returns the keys of list that other has too, in list's order.
-func common(list, other []member) []string {
+func commonKeys(list, other []member) []string {
 	has := make(map[string]bool, len(other))
 	for _, m := range other {
 		has[m.key] = true
@@ -222,7 +222,7 @@ func nameOf(item json.RawMessage) string {
 var plainKey = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
 
 // fieldPath returns the path of a key within field.
-func dotted(field, key string) string {
+func fieldPath(field, key string) string {
 	switch {
 	case !plainKey.MatchString(key):
 		return field + "[" + strconv.Quote(key) + "]"

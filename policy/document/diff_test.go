@@ -14,7 +14,7 @@ import (
 )
 
 // editLines formats edits, one per line.
-func lines(edits []Edit) []string {
+func editLines(edits []Edit) []string {
 	var s []string
 	for _, e := range edits {
 		s = append(s, fmt.Sprintf("%s %s %s: %s -> %s", e.Op, e.Object, e.Field, e.Old, e.New))
@@ -22,12 +22,12 @@ func lines(edits []Edit) []string {
 	return s
 }
 
-func TestDiffGoesByNames(t *testing.T) {
+func TestDiffMatchesByName(t *testing.T) {
 	old, new := designConfig(), designConfig()
 	slices.Reverse(new.Regions)
 	slices.Reverse(new.Pools)
 	if got := Diff(old, new); len(got) != 0 {
-		t.Errorf("objects in another order differ: %q", lines(got))
+		t.Errorf("objects in another order differ: %q", editLines(got))
 	}
 	new.Regions = append(new.Regions[1:], policy.Region{Name: "ap<1>"}) // without eu-central
 	new.Monitors[0].Fall = 4
@@ -56,12 +56,12 @@ func TestDiffGoesByNames(t *testing.T) {
 		`add service/www.example.com steer.nearest[failover].failover[web-eu#2]:  -> {"pool":"web-eu","weight":3}`,
 		`remove safety-rule/keep-one : {"name":"keep-one","service":"www.example.com","atLeast":{"regions":1},"appliesTo":["operator","drill"]} -> `,
 	}
-	if got := lines(Diff(old, new)); !reflect.DeepEqual(got, want) {
+	if got := editLines(Diff(old, new)); !reflect.DeepEqual(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
-func TestDiffNotesAnotherOrderOfBranches(t *testing.T) {
+func TestDiffReportsReorderedBranches(t *testing.T) {
 	steer := func(pools ...string) *policy.Config {
 		var s policy.Steering
 		for _, p := range pools {
@@ -69,7 +69,7 @@ func TestDiffNotesAnotherOrderOfBranches(t *testing.T) {
 		}
 		return &policy.Config{Services: []policy.Service{{Name: policy.MustName("a.example"), Steer: s}}}
 	}
-	got := lines(Diff(steer("x", "y", "z"), steer("z", "w", "x")))
+	got := editLines(Diff(steer("x", "y", "z"), steer("z", "w", "x")))
 	want := []string{
 		`remove service/a.example steer.failover[y]: {"pool":"y"} -> `,
 		`add service/a.example steer.failover[w]:  -> {"pool":"w"}`,
@@ -80,9 +80,9 @@ func TestDiffNotesAnotherOrderOfBranches(t *testing.T) {
 	}
 }
 
-func TestDiffTakesBothFormsOfABranchForTheSame(t *testing.T) {
-	if got := Diff(withTo(), canonical(withTo())); len(got) != 0 {
-		t.Errorf("got %q", lines(got))
+func TestDiffIgnoresBranchForm(t *testing.T) {
+	if got := Diff(configWithTo(), canonical(configWithTo())); len(got) != 0 {
+		t.Errorf("got %q", editLines(got))
 	}
 }
 
@@ -99,7 +99,7 @@ func uniqueNames(c *policy.Config) *policy.Config {
 	return unique
 }
 
-func encoded(t *rapid.T, c *policy.Config) string {
+func mustEncode(t *rapid.T, c *policy.Config) string {
 	b, err := Encode(c, JSON)
 	if err != nil {
 		t.Fatal(err)
@@ -116,19 +116,19 @@ func TestDiffIsEmptyExactlyForTheSameConfiguration(t *testing.T) {
 			near.Pools = b.Pools
 			b = &near
 		}
-		same := encoded(t, Merge(nil, a)) == encoded(t, Merge(nil, b)) // sorted by name
+		same := mustEncode(t, Merge(nil, a)) == mustEncode(t, Merge(nil, b)) // sorted by name
 		edits := Diff(a, b)
 		if same != (len(edits) == 0) {
-			t.Fatalf("same %v, edits %q", same, lines(edits))
+			t.Fatalf("same %v, edits %q", same, editLines(edits))
 		}
 		back := Diff(b, a)
 		if len(back) != len(edits) {
-			t.Fatalf("%d edits forth, %d back:\n%q\n%q", len(edits), len(back), lines(edits), lines(back))
+			t.Fatalf("%d edits forth, %d back:\n%q\n%q", len(edits), len(back), editLines(edits), editLines(back))
 		}
 		undo := map[string]string{Add: Remove, Remove: Add, Change: Change}
 		for _, e := range edits {
 			if !slices.Contains(back, Edit{undo[e.Op], e.Object, e.Field, e.New, e.Old}) {
-				t.Fatalf("no way back from %+v in %q", e, lines(back))
+				t.Fatalf("no way back from %+v in %q", e, editLines(back))
 			}
 		}
 	})
@@ -175,16 +175,16 @@ func TestMergeIsAMapUpdate(t *testing.T) {
 		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("got %v\nwant %v", got, want)
 		}
-		if again := Merge(merged, over); encoded(t, again) != encoded(t, merged) {
+		if again := Merge(merged, over); mustEncode(t, again) != mustEncode(t, merged) {
 			t.Fatal("merging a second time changes something")
 		}
 		shuffled := *base
 		shuffled.Pools = slices.Clone(base.Pools)
-		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
-		r.Shuffle(len(shuffled.Pools), func(i, j int) {
+		d := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
+		d.Shuffle(len(shuffled.Pools), func(i, j int) {
 			shuffled.Pools[i], shuffled.Pools[j] = shuffled.Pools[j], shuffled.Pools[i]
 		})
-		if encoded(t, Merge(&shuffled, over)) != encoded(t, merged) {
+		if mustEncode(t, Merge(&shuffled, over)) != mustEncode(t, merged) {
 			t.Fatal("the order of base shows")
 		}
 	})

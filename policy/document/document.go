@@ -45,18 +45,18 @@ func Decode(data []byte, file string) (*policy.Config, error) { return DecodeWit
 // DecodeWithin is like Decode, but first passes charge, if set, an estimate of the memory that each part will take. An
 // error from charge stops the reading, and becomes the last problem.
 func DecodeWithin(data []byte, file string, charge func(bytes int64) error) (*policy.Config, error) {
-	r := newReader(file)
-	r.json.charge = charge
+	d := newDecoder(file)
+	d.json.charge = charge
 	c := new(policy.Config)
-	root, ok := r.parse(data)
+	root, ok := d.parse(data)
 	switch {
 	case !ok:
-	case root == nil || hollow(root):
-		r.add(nil, "", "the document is empty: there is nothing to apply")
+	case root == nil || hasNoValues(root):
+		d.addProblem(nil, "", "the document is empty: there is nothing to apply")
 	default:
-		r.value(root, nil, "", reflect.ValueOf(c).Elem(), 1)
+		d.decodeValue(root, nil, "", reflect.ValueOf(c).Elem(), 1)
 	}
-	if err := r.err(); err != nil {
+	if err := d.err(); err != nil {
 		return nil, err
 	}
 	if err := CheckObjects(c); err != nil {
@@ -128,21 +128,21 @@ func DecodeIntoWithin(data []byte, file string, into any, charge func(bytes int6
 	if v.Kind() != reflect.Pointer || v.IsNil() {
 		return fmt.Errorf("document: DecodeInto needs a pointer to read into, not %T", into)
 	}
-	r := newReader(file)
-	r.json.charge = charge
-	root, ok := r.parse(data)
+	d := newDecoder(file)
+	d.json.charge = charge
+	root, ok := d.parse(data)
 	switch {
 	case !ok:
 	case root == nil || isNull(root):
-		r.add(nil, "", "the document is empty")
+		d.addProblem(nil, "", "the document is empty")
 	default:
-		r.value(root, nil, "", v.Elem(), 1)
+		d.decodeValue(root, nil, "", v.Elem(), 1)
 	}
-	return r.err()
+	return d.err()
 }
 
 // hasNoValues reports whether a document is null, or has keys that all lack values.
-func hollow(root *yaml.Node) bool {
+func hasNoValues(root *yaml.Node) bool {
 	if root.Kind != yaml.MappingNode {
 		return isNull(root)
 	}

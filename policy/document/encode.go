@@ -44,7 +44,7 @@ func EncodeValue(v any, f Format) ([]byte, error) {
 		return b.Bytes(), nil
 	}
 	root := parseJSON(b.Bytes())
-	layOut(root, 0, 0)
+	chooseStyle(root, 0, 0)
 	root.Style &^= yaml.FlowStyle
 	b.Reset()
 	y := yaml.NewEncoder(&b)
@@ -103,26 +103,26 @@ func canonicalSteering(s policy.Steering) policy.Steering {
 	return s
 }
 
-func canonicalResort(r *policy.LastResort) *policy.LastResort {
-	if r == nil || r.Mode != "" {
-		return r
+func canonicalResort(d *policy.LastResort) *policy.LastResort {
+	if d == nil || d.Mode != "" {
+		return d
 	}
-	return &policy.LastResort{Steering: canonicalSteering(r.Steering)}
+	return &policy.LastResort{Steering: canonicalSteering(d.Steering)}
 }
 
 // maxLineWidth is the longest line on which a mapping or list is written in flow style.
-const width = 100
+const maxLineWidth = 100
 
 // chooseStyle chooses the YAML style of a value and its children. Short lists of scalars, and mappings that hold
 // nothing longer, stay on one line. The value would start at column in flow style, and at indent in block style.
-func layOut(n *yaml.Node, column, indent int) {
+func chooseStyle(n *yaml.Node, column, indent int) {
 	if n.Kind == yaml.ScalarNode {
-		if n.Tag == "!!str" && bare(n.Value) {
+		if n.Tag == "!!str" && needsNoQuotes(n.Value) {
 			n.Style = 0
 		}
 		return
 	}
-	if long, ok := flat(n); ok && column+long <= width {
+	if length, ok := flowWidth(n); ok && column+length <= maxLineWidth {
 		n.Style = yaml.FlowStyle
 	} else {
 		n.Style = 0
@@ -132,42 +132,42 @@ func layOut(n *yaml.Node, column, indent int) {
 		if n.Kind == yaml.MappingNode && i%2 == 1 {
 			at = indent + len(n.Content[i-1].Value) + len(": ")
 		}
-		layOut(c, at, indent+2)
+		chooseStyle(c, at, indent+2)
 	}
 }
 
 // flowWidth returns the length of a value on one line. ok is false if it contains a list of lists or mappings, which
 // reads better in block style.
-func flat(n *yaml.Node) (long int, ok bool) {
+func flowWidth(n *yaml.Node) (length int, ok bool) {
 	if n.Kind == yaml.ScalarNode {
-		long = utf8.RuneCountInString(n.Value)
-		if n.Tag == "!!str" && !bare(n.Value) {
-			long += len(`""`)
+		length = utf8.RuneCountInString(n.Value)
+		if n.Tag == "!!str" && !needsNoQuotes(n.Value) {
+			length += len(`""`)
 		}
-		return long, true
+		return length, true
 	}
 	for _, c := range n.Content {
 		if n.Kind == yaml.SequenceNode && c.Kind != yaml.ScalarNode {
 			return 0, false
 		}
-		l, ok := flat(c)
-		if !ok || long > width {
+		l, ok := flowWidth(c)
+		if !ok || length > maxLineWidth {
 			return 0, false
 		}
-		long += l + len(", ")
+		length += l + len(", ")
 	}
-	return max(long, len("{}")), true
+	return max(length, len("{}")), true
 }
 
 var (
 	bareText = regexp.MustCompile(`^[A-Za-z0-9_/][A-Za-z0-9_./-]*$`)
 	// Words that older YAML parsers read as a boolean or null.
-	oldWords = []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
+	yaml11Keywords = []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
 )
 
 // needsNoQuotes reports whether every YAML parser reads s as a string without quotes.
-func bare(s string) bool {
-	if !bareText.MatchString(s) || slices.Contains(oldWords, strings.ToLower(s)) {
+func needsNoQuotes(s string) bool {
+	if !bareText.MatchString(s) || slices.Contains(yaml11Keywords, strings.ToLower(s)) {
 		return false
 	}
 	n := yaml.Node{Kind: yaml.ScalarNode, Value: s}

@@ -94,7 +94,7 @@ func TestEncodeQuotesWhatIsNotPlainText(t *testing.T) {
 	}
 }
 
-func TestEncodeOfNothingIsReadAgain(t *testing.T) {
+func TestEncodeNilConfig(t *testing.T) {
 	for _, f := range []Format{YAML, JSON} {
 		b, err := Encode(nil, f)
 		if err != nil || string(b) != "{}\n" {
@@ -104,8 +104,8 @@ func TestEncodeOfNothingIsReadAgain(t *testing.T) {
 }
 
 func TestEncodeLeavesItsArgumentAlone(t *testing.T) {
-	c := withTo()
-	want := withTo()
+	c := configWithTo()
+	want := configWithTo()
 	got, err := Encode(c, YAML)
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestEncodeLeavesItsArgumentAlone(t *testing.T) {
 }
 
 // configWithTo returns a configuration whose branches use the "to" form.
-func withTo() *policy.Config {
+func configWithTo() *policy.Config {
 	return &policy.Config{Pools: []policy.Pool{{Name: "p"}}, Services: []policy.Service{{Name: policy.MustName("a"), Steer: policy.Steering{
 		Failover: []policy.Branch{{To: &policy.Steering{Weighted: []policy.Branch{{To: &policy.Steering{Pool: "p"}, Weight: ptr(0)}}}}}}}}}
 }
@@ -156,7 +156,7 @@ func genName() *rapid.Generator[policy.Name] {
 func genPtr[T any](g *rapid.Generator[T]) *rapid.Generator[*T] { return rapid.Ptr(g, true) }
 
 // genList generates lists, with nil in place of an empty list, since the two encode alike.
-func list[T any](g *rapid.Generator[T], most int) *rapid.Generator[[]T] {
+func genList[T any](g *rapid.Generator[T], most int) *rapid.Generator[[]T] {
 	return rapid.Custom(func(t *rapid.T) []T {
 		if l := rapid.SliceOfN(g, 0, most).Draw(t, "list"); len(l) > 0 {
 			return l
@@ -170,7 +170,7 @@ var genPlace = rapid.Custom(func(t *rapid.T) policy.Place {
 })
 
 var genEndpoint = rapid.Custom(func(t *rapid.T) policy.Endpoint {
-	e := policy.Endpoint{Name: genText().Draw(t, "name"), Addresses: list(genAddr(), 3).Draw(t, "addresses"), Region: genText().Draw(t, "region"),
+	e := policy.Endpoint{Name: genText().Draw(t, "name"), Addresses: genList(genAddr(), 3).Draw(t, "addresses"), Region: genText().Draw(t, "region"),
 		Weight: genPtr(rapid.Int()).Draw(t, "weight"), Labels: rapid.MapOfN(genText(), genText(), 0, 3).Draw(t, "labels")}
 	if len(e.Labels) == 0 {
 		e.Labels = nil
@@ -227,33 +227,33 @@ var genStatus = rapid.Custom(func(t *rapid.T) (r policy.StatusRange) {
 
 var genConfig = rapid.Custom(func(t *rapid.T) *policy.Config {
 	return &policy.Config{
-		Regions: list(rapid.Custom(func(t *rapid.T) policy.Region {
-			return policy.Region{Name: genText().Draw(t, "name"), Place: genPtr(genPlace).Draw(t, "place"), Provider: genText().Draw(t, "provider"), AZs: list(genText(), 3).Draw(t, "azs"),
+		Regions: genList(rapid.Custom(func(t *rapid.T) policy.Region {
+			return policy.Region{Name: genText().Draw(t, "name"), Place: genPtr(genPlace).Draw(t, "place"), Provider: genText().Draw(t, "provider"), AZs: genList(genText(), 3).Draw(t, "azs"),
 				DownWhen: genPtr(rapid.Custom(func(t *rapid.T) policy.DownWhen {
 					return policy.DownWhen{AZ: genPercent.Draw(t, "az"), Region: genPercent.Draw(t, "region")}
 				})).Draw(t, "downWhen")}
 		}), 3).Draw(t, "regions"),
-		Providers: list(rapid.Custom(func(t *rapid.T) policy.Provider {
+		Providers: genList(rapid.Custom(func(t *rapid.T) policy.Provider {
 			return policy.Provider{Name: genText().Draw(t, "name"), DownWhen: genPercent.Draw(t, "downWhen")}
 		}), 2).Draw(t, "providers"),
-		Monitors: list(rapid.Custom(func(t *rapid.T) policy.Monitor {
+		Monitors: genList(rapid.Custom(func(t *rapid.T) policy.Monitor {
 			m := policy.Monitor{Name: genText().Draw(t, "name"), Interval: policy.Duration(rapid.Int64().Draw(t, "interval")), Fall: rapid.Int().Draw(t, "fall")}
 			if rapid.Bool().Draw(t, "https") {
-				m.HTTPS = &policy.HTTPCheck{Host: genText().Draw(t, "host"), Status: list(genStatus, 3).Draw(t, "status"), Insecure: rapid.Bool().Draw(t, "insecure"), Authorization: &policy.SecretRef{Secret: genText().Draw(t, "secret")}}
+				m.HTTPS = &policy.HTTPCheck{Host: genText().Draw(t, "host"), Status: genList(genStatus, 3).Draw(t, "status"), Insecure: rapid.Bool().Draw(t, "insecure"), Authorization: &policy.SecretRef{Secret: genText().Draw(t, "secret")}}
 			}
 			return m
 		}), 3).Draw(t, "monitors"),
-		Pools: list(rapid.Custom(func(t *rapid.T) policy.Pool {
+		Pools: genList(rapid.Custom(func(t *rapid.T) policy.Pool {
 			return policy.Pool{Name: genText().Draw(t, "name"), MinAvailable: genAmount.Draw(t, "min"), PanicThreshold: genPercent.Draw(t, "panic"), Endpoints: rapid.SliceOfN(genEndpoint, 0, 3).Draw(t, "endpoints")}
 		}), 3).Draw(t, "pools"),
-		Services: list(rapid.Custom(func(t *rapid.T) policy.Service {
-			return policy.Service{Name: genName().Draw(t, "name"), Names: list(genName(), 2).Draw(t, "names"), Steer: genSteering(3).Draw(t, "steer"),
+		Services: genList(rapid.Custom(func(t *rapid.T) policy.Service {
+			return policy.Service{Name: genName().Draw(t, "name"), Names: genList(genName(), 2).Draw(t, "names"), Steer: genSteering(3).Draw(t, "steer"),
 				TTL: genPtr(rapid.Custom(func(t *rapid.T) policy.TTL {
 					most := rapid.Uint32Max(policy.MaxTTL).Draw(t, "s")
 					return policy.TTL{Max: policy.Seconds(most), Min: policy.Seconds(rapid.SampledFrom([]uint32{most, most / 2}).Draw(t, "min"))}
 				})).Draw(t, "ttl")}
 		}), 2).Draw(t, "services"),
-		SafetyRules: list(rapid.Custom(func(t *rapid.T) policy.SafetyRule {
+		SafetyRules: genList(rapid.Custom(func(t *rapid.T) policy.SafetyRule {
 			return policy.SafetyRule{Name: genText().Draw(t, "name"), AtLeast: genPtr(rapid.Custom(func(t *rapid.T) policy.AtLeast {
 				return policy.AtLeast{Regions: rapid.Int().Draw(t, "regions")}
 			})).Draw(t, "atLeast")}
@@ -261,7 +261,7 @@ var genConfig = rapid.Custom(func(t *rapid.T) *policy.Config {
 	}
 })
 
-func TestWhatIsWrittenIsReadAgain(t *testing.T) {
+func TestEncodeDecodeRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := genConfig.Draw(t, "config")
 		for _, f := range []Format{YAML, JSON} {

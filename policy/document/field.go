@@ -13,7 +13,7 @@ type field struct {
 }
 
 // in returns the field of the struct v, and allocates embedded structs on the way.
-func (f field) of(v reflect.Value) reflect.Value {
+func (f field) in(v reflect.Value) reflect.Value {
 	for _, i := range f.path {
 		if v.Kind() == reflect.Pointer {
 			if v.IsNil() {
@@ -28,8 +28,8 @@ func (f field) of(v reflect.Value) reflect.Value {
 
 // fields returns the fields of a struct type in order, named as by encoding/json. A struct's own field hides one of an
 // embedded struct.
-func (r *reader) fields(t reflect.Type) []field {
-	if fs, ok := r.types[t]; ok {
+func (d *decoder) fields(t reflect.Type) []field {
+	if fs, ok := d.types[t]; ok {
 		return fs
 	}
 	var fs, inner []field
@@ -46,7 +46,7 @@ func (r *reader) fields(t reflect.Type) []field {
 		}
 		if f.Anonymous && name == "" && e.Kind() == reflect.Struct {
 			if f.IsExported() || f.Type.Kind() == reflect.Struct {
-				for _, in := range r.fields(e) {
+				for _, in := range d.fields(e) {
 					in.path = append([]int{i}, in.path...)
 					inner = append(inner, in)
 				}
@@ -67,12 +67,12 @@ func (r *reader) fields(t reflect.Type) []field {
 			fs = append(fs, in)
 		}
 	}
-	r.types[t] = fs
+	d.types[t] = fs
 	return fs
 }
 
 // fieldNames joins the keys of the fields with commas.
-func names(fields []field) string {
+func fieldNames(fields []field) string {
 	s := make([]string, len(fields))
 	for i, f := range fields {
 		s[i] = f.name
@@ -81,21 +81,21 @@ func names(fields []field) string {
 }
 
 // suggestKey returns advice for an unknown key: the closest known key, or a list of all.
-func suggest(key string, fields []field) string {
+func suggestKey(key string, fields []field) string {
 	best, least := "", 1+len(key)/4
 	for _, f := range fields {
-		if d := distance(fold(key), fold(f.name)); d < least || d == least && best == "" {
+		if d := editDistance(foldKey(key), foldKey(f.name)); d < least || d == least && best == "" {
 			best, least = f.name, d
 		}
 	}
 	if best != "" {
 		return fmt.Sprintf("did you mean %q?", best)
 	}
-	return "valid keys are " + names(fields)
+	return "valid keys are " + fieldNames(fields)
 }
 
 // foldKey removes case, hyphens and underscores, so that min_available equals minAvailable.
-func fold(s string) string {
+func foldKey(s string) string {
 	if len(s) > 64 {
 		s = s[:64] // no known key is this long; it bounds the work
 	}
@@ -104,7 +104,7 @@ func fold(s string) string {
 
 // editDistance returns the number of insertions, deletions, substitutions and adjacent swaps that turn a into b
 // (optimal string alignment).
-func distance(a, b string) int {
+func editDistance(a, b string) int {
 	var before []int
 	last := make([]int, len(b)+1)
 	for j := range last {

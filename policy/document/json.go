@@ -11,7 +11,7 @@ import (
 
 // jsonParser parses JSON that is known to be valid into a tree of yaml.Nodes. It finds the tokens itself, because
 // json.Decoder.Token is several times slower.
-type jsonTree struct {
+type jsonParser struct {
 	meter        // once it has an error, the tree is incomplete
 	data         []byte
 	at           int // offset of line and column in data
@@ -21,7 +21,7 @@ type jsonTree struct {
 
 	// unparsed holds the lists and mappings whose Content has not been parsed yet. If it is nil, all are parsed at
 	// once.
-	closed map[*yaml.Node]span
+	unparsed map[*yaml.Node]span
 }
 
 // span is a value's range in the text, and its depth. The root is at depth 1.
@@ -29,47 +29,47 @@ type span struct{ from, to, depth int }
 
 // lazyDepth is the depth down to which values are parsed lazily: the lists of a document, their objects, and the parts
 // of those. The whole tree of a document would take thirty times the memory of its text.
-const closedDepth = 4
+const lazyDepth = 4
 
-func parseJSON(data []byte) *yaml.Node { return new(jsonTree).parse(data) }
+func parseJSON(data []byte) *yaml.Node { return new(jsonParser).parse(data) }
 
-func (t *jsonTree) parse(data []byte) *yaml.Node {
-	t.data, t.line, t.column = data, 1, 1
-	return t.next(1)
+func (p *jsonParser) parse(data []byte) *yaml.Node {
+	p.data, p.line, p.column = data, 1, 1
+	return p.next(1)
 }
 
 // expand parses the content of an unparsed node.
-func (t *jsonTree) open(n *yaml.Node, at span) {
-	t.at, t.line, t.column = at.from, n.Line, n.Column
-	t.fill(n, at.depth)
+func (p *jsonParser) expand(n *yaml.Node, at span) {
+	p.at, p.line, p.column = at.from, n.Line, n.Column
+	p.parseChildren(n, at.depth)
 }
 
 // parseChildren parses the content of the list or mapping at the current position into n.
-func (t *jsonTree) fill(n *yaml.Node, depth int) {
-	t.take(1)
+func (p *jsonParser) parseChildren(n *yaml.Node, depth int) {
+	p.advance(1)
 	perItem := 1
 	if n.Kind == yaml.MappingNode {
 		perItem = 2
 	}
-	for child := t.next(depth + 1); child != nil && t.count(len(n.Content)/perItem+1); child = t.next(depth + 1) {
+	for child := p.next(depth + 1); child != nil && p.allowCount(len(n.Content)/perItem+1); child = p.next(depth + 1) {
 		n.Content = append(n.Content, child)
 	}
 }
 
 // release frees the content of a node for reuse.
-func (t *jsonTree) release(n *yaml.Node) {
+func (p *jsonParser) release(n *yaml.Node) {
 	for _, child := range n.Content {
 		if child.Kind != yaml.ScalarNode {
-			t.release(child)
-			delete(t.closed, child)
+			p.release(child)
+			delete(p.unparsed, child)
 		}
 	}
-	t.free, n.Content = append(t.free, n.Content...), n.Content[:0]
+	p.free, n.Content = append(p.free, n.Content...), n.Content[:0]
 }
 
 // skip moves past a list or mapping.
-func (t *jsonTree) skip() {
-	rest, open, quoted := t.data[t.at:], 0, false
+func (p *jsonParser) skip() {
+	rest, open, quoted := p.data[p.at:], 0, false
 	for i := 0; ; i++ {
 		switch c := rest[i]; {
 		case c == '"':
@@ -81,7 +81,7 @@ func (t *jsonTree) skip() {
 			open++
 		case c == '}' || c == ']':
 			if open--; open == 0 {
-				t.take(i + 1)
+				p.advance(i + 1)
 				return
 			}
 		}
@@ -89,39 +89,39 @@ func (t *jsonTree) skip() {
 }
 
 // next parses the next value. It returns nil at a closing bracket and after an error.
-func (t *jsonTree) next(depth int) *yaml.Node {
-	if t.err != nil {
+func (p *jsonParser) next(depth int) *yaml.Node {
+	if p.err != nil {
 		return nil
 	}
-	for strings.IndexByte(" \t\r\n,:", t.data[t.at]) >= 0 {
-		t.take(1)
+	for strings.IndexByte(" \t\r\n,:", p.data[p.at]) >= 0 {
+		p.advance(1)
 	}
-	first := t.data[t.at]
+	first := p.data[p.at]
 	if first == '}' || first == ']' {
-		t.take(1)
+		p.advance(1)
 		return nil
 	}
-	n := t.node()
+	n := p.newNode()
 	switch first {
 	case '{', '[':
 		n.Kind, n.Tag, n.Style = yaml.SequenceNode, "!!seq", yaml.FlowStyle
 		if first == '{' {
 			n.Kind, n.Tag = yaml.MappingNode, "!!map"
 		}
-		if from := t.at; t.closed != nil && depth > 1 && depth <= closedDepth {
-			t.skip()
-			t.closed[n] = span{from, t.at, depth}
+		if from := p.at; p.unparsed != nil && depth > 1 && depth <= lazyDepth {
+			p.skip()
+			p.unparsed[n] = span{from, p.at, depth}
 		} else {
-			t.fill(n, depth)
+			p.parseChildren(n, depth)
 		}
 	case '"':
-		n.Tag, n.Value, n.Style = "!!str", t.text(), yaml.DoubleQuotedStyle
+		n.Tag, n.Value, n.Style = "!!str", p.readString(), yaml.DoubleQuotedStyle
 	case 't', 'f':
-		n.Tag, n.Value = "!!bool", t.word()
+		n.Tag, n.Value = "!!bool", p.readLiteral()
 	case 'n':
-		n.Tag, n.Value = "!!null", t.word()
+		n.Tag, n.Value = "!!null", p.readLiteral()
 	default:
-		n.Value = t.word()
+		n.Value = p.readLiteral()
 		if n.Tag = n.ShortTag(); n.Tag != "!!int" { // as YAML sees it, so that it can be written as YAML
 			n.Tag = "!!float"
 		}
@@ -130,41 +130,41 @@ func (t *jsonTree) next(depth int) *yaml.Node {
 }
 
 // newNode returns a scalar node at the current position, reusing a released one if possible.
-func (t *jsonTree) node() *yaml.Node {
-	if last := len(t.free) - 1; last >= 0 {
-		n := t.free[last]
-		t.free = t.free[:last]
-		*n = yaml.Node{Kind: yaml.ScalarNode, Line: t.line, Column: t.column, Content: n.Content}
+func (p *jsonParser) newNode() *yaml.Node {
+	if last := len(p.free) - 1; last >= 0 {
+		n := p.free[last]
+		p.free = p.free[:last]
+		*n = yaml.Node{Kind: yaml.ScalarNode, Line: p.line, Column: p.column, Content: n.Content}
 		return n
 	}
-	if len(t.spare) == 0 {
-		t.spare = make([]yaml.Node, min(256, 1+len(t.data)/8))
-		t.reserve(int64(len(t.spare)) * nodeCost)
+	if len(p.spare) == 0 {
+		p.spare = make([]yaml.Node, min(256, 1+len(p.data)/8))
+		p.reserve(int64(len(p.spare)) * nodeCost)
 	}
-	n := &t.spare[0]
-	t.spare = t.spare[1:]
-	n.Kind, n.Line, n.Column = yaml.ScalarNode, t.line, t.column
+	n := &p.spare[0]
+	p.spare = p.spare[1:]
+	n.Kind, n.Line, n.Column = yaml.ScalarNode, p.line, p.column
 	return n
 }
 
 // readLiteral consumes a number, true, false or null.
-func (t *jsonTree) word() string {
-	n := bytes.IndexAny(t.data[t.at:], " \t\r\n,]}")
+func (p *jsonParser) readLiteral() string {
+	n := bytes.IndexAny(p.data[p.at:], " \t\r\n,]}")
 	if n < 0 {
-		n = len(t.data) - t.at
+		n = len(p.data) - p.at
 	}
-	return string(t.take(n))
+	return string(p.advance(n))
 }
 
 // readString consumes a string, and returns it unquoted.
-func (t *jsonTree) text() string {
+func (p *jsonParser) readString() string {
 	n, escaped := 1, false
-	for ; t.data[t.at+n] != '"'; n++ {
-		if t.data[t.at+n] == '\\' {
+	for ; p.data[p.at+n] != '"'; n++ {
+		if p.data[p.at+n] == '\\' {
 			n, escaped = n+1, true
 		}
 	}
-	quoted := t.take(n + 1)
+	quoted := p.advance(n + 1)
 	if !escaped {
 		return string(quoted[1:n])
 	}
@@ -174,14 +174,14 @@ func (t *jsonTree) text() string {
 }
 
 // advance consumes n bytes, and returns them.
-func (t *jsonTree) take(n int) []byte {
-	taken := t.data[t.at : t.at+n]
-	t.at += n
+func (p *jsonParser) advance(n int) []byte {
+	taken := p.data[p.at : p.at+n]
+	p.at += n
 	for _, c := range taken {
 		if c == '\n' {
-			t.line, t.column = t.line+1, 1
+			p.line, p.column = p.line+1, 1
 		} else if utf8.RuneStart(c) {
-			t.column++
+			p.column++
 		}
 	}
 	return taken

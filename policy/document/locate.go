@@ -35,7 +35,7 @@ func Locate(data []byte, file string, err error) error {
 		}
 	}
 	if len(wanted) > 0 {
-		tree := &jsonTree{closed: map[*yaml.Node]span{}}
+		tree := &jsonParser{unparsed: map[*yaml.Node]span{}}
 		if root, _ := parseWith(data, tree); root != nil {
 			tree.locate(root, wanted)
 		}
@@ -53,19 +53,19 @@ var unescape = strings.NewReplacer("~1", "/", "~0", "~")
 
 // locate follows pointers from n as far as the text has them. A problem is placed at its value if that is a scalar or a
 // list element, and otherwise at its key, which precedes a block. In JSON, only one path is parsed at a time.
-func (t *jsonTree) locate(n *yaml.Node, wanted []lookup) {
+func (p *jsonParser) locate(n *yaml.Node, wanted []lookup) {
 	byToken := map[string][]lookup{}
 	for _, w := range wanted {
 		if len(w.tokens) > 0 {
 			byToken[w.tokens[0]] = append(byToken[w.tokens[0]], lookup{w.problem, w.tokens[1:]})
 		}
 	}
-	if where, closed := t.closed[n]; closed && len(byToken) > 0 && len(n.Content) == 0 {
-		t.open(n, where)
-		defer t.release(n)
+	if where, closed := p.unparsed[n]; closed && len(byToken) > 0 && len(n.Content) == 0 {
+		p.expand(n, where)
+		defer p.release(n)
 	}
 	for token, below := range byToken {
-		key, value := t.child(n, unescape.Replace(token))
+		key, value := p.child(n, unescape.Replace(token))
 		if value == nil {
 			continue
 		}
@@ -76,13 +76,13 @@ func (t *jsonTree) locate(n *yaml.Node, wanted []lookup) {
 		for _, w := range below {
 			w.problem.Line, w.problem.Column = shown.Line, shown.Column
 		}
-		t.locate(value, below)
+		p.locate(value, below)
 	}
 }
 
 // child returns the member of a mapping, or the element of a list, that a pointer's token refers to. The keys under a
 // branch's "to" count as its own.
-func (t *jsonTree) child(n *yaml.Node, token string) (key, value *yaml.Node) {
+func (p *jsonParser) child(n *yaml.Node, token string) (key, value *yaml.Node) {
 	switch n.Kind {
 	case yaml.SequenceNode:
 		if i, err := strconv.Atoi(token); err == nil && i >= 0 && i < len(n.Content) {
@@ -99,10 +99,10 @@ func (t *jsonTree) child(n *yaml.Node, token string) (key, value *yaml.Node) {
 			}
 		}
 		if to != nil && to.Kind == yaml.MappingNode {
-			if where, closed := t.closed[to]; closed && len(to.Content) == 0 {
-				t.open(to, where) // it is released with its parent
+			if where, closed := p.unparsed[to]; closed && len(to.Content) == 0 {
+				p.expand(to, where) // it is released with its parent
 			}
-			return t.child(to, token)
+			return p.child(to, token)
 		}
 	}
 	return nil, nil

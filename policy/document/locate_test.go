@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func TestLocateFindsWhatValidateFound(t *testing.T) {
+func TestLocateValidationProblems(t *testing.T) {
 	text := `pools:
   - endpoints: [{name: a, address: 192.0.2.1, region: nowhere}]
 services:
@@ -28,7 +28,7 @@ services:
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := problems(t, Locate([]byte(text), "f", c.Validate()))
+	got := problemLines(t, Locate([]byte(text), "f", c.Validate()))
 	for _, want := range []string{
 		`f:2:5: /pools/0/name: `, // absent, so the position of the pool
 		`f:2:55: /pools/0/endpoints/0/region: there is no region "nowhere"`,

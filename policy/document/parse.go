@@ -18,10 +18,10 @@ import (
 
 // parseText parses a text into a tree, which is nil if the text is empty. JSON has its own parser: nearly every JSON
 // text is YAML too, but not one with escaped characters outside the basic plane, or with very long keys.
-func parseText(data []byte) (*yaml.Node, *policy.Problem) { return parseWith(data, new(jsonTree)) }
+func parseText(data []byte) (*yaml.Node, *policy.Problem) { return parseWith(data, new(jsonParser)) }
 
 // parseWith is like parseText, but uses the given parser and its memory budget.
-func parseWith(data []byte, tree *jsonTree) (*yaml.Node, *policy.Problem) {
+func parseWith(data []byte, tree *jsonParser) (*yaml.Node, *policy.Problem) {
 	if len(data) > MaxSize {
 		return nil, &policy.Problem{Message: fmt.Sprintf("the document is %d bytes long; the limit is %d: apply it in parts, which are merged by name", len(data), MaxSize)}
 	}
@@ -32,7 +32,7 @@ func parseWith(data []byte, tree *jsonTree) (*yaml.Node, *policy.Problem) {
 		}
 	} else if p := checkText(data); p != nil {
 		return nil, p
-	} else if tree.yaml(data) {
+	} else if tree.reserveYAML(data) {
 		return parseYAML(data)
 	}
 	return nil, &policy.Problem{Message: tree.err.Error()}
@@ -74,18 +74,18 @@ func Tree(data []byte, file string) (*yaml.Node, error) {
 }
 
 // noBreakSpace often comes with text copied from web pages. YAML treats it as a letter.
-const noBreak = "\u00a0"
+const noBreakSpace = "\u00a0"
 
 // parseYAML is like scanYAML, but blames a syntax error on a no-break space if there is one near or after it.
 func parseYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	root, p := scanYAML(data)
-	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreak)) {
+	if p == nil || p.Line == 0 || !bytes.Contains(data, []byte(noBreakSpace)) {
 		return root, p
 	}
 	i := -1
 	for line := range bytes.Lines(data) {
 		i++
-		if at := bytes.Index(line, []byte(noBreak)); at >= 0 && i+2 >= p.Line {
+		if at := bytes.Index(line, []byte(noBreakSpace)); at >= 0 && i+2 >= p.Line {
 			return nil, &policy.Problem{Line: i + 1, Column: 1 + utf8.RuneCount(line[:at]), Message: "found a no-break space (U+00A0), probably pasted from a web page; replace it with a normal space"}
 		}
 	}
@@ -100,12 +100,12 @@ func scanYAML(data []byte) (*yaml.Node, *policy.Problem) {
 	if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
 		return nil, nil
 	} else if err != nil {
-		return nil, syntaxProblem(err, lines.given, data)
+		return nil, syntaxProblem(err, lines.linesRead, data)
 	}
 	if err := dec.Decode(&next); err == nil {
 		return nil, &policy.Problem{Line: next.Line, Column: next.Column, Message: "a second document begins here; put everything into one"}
 	} else if !errors.Is(err, io.EOF) {
-		return nil, syntaxProblem(err, lines.given, data)
+		return nil, syntaxProblem(err, lines.linesRead, data)
 	}
 	return doc.Content[0], nil
 }
@@ -113,23 +113,23 @@ func scanYAML(data []byte) (*yaml.Node, *policy.Problem) {
 // lineReader returns one line at a time, so that the scanner's position is known after a syntax error. The scanner
 // itself reports only the line where the block began, which may be hundreds of lines earlier.
 type lineReader struct {
-	rest  []byte
-	given int
+	rest      []byte
+	linesRead int
 }
 
-func (r *lineReader) Read(p []byte) (int, error) {
-	if len(r.rest) == 0 {
+func (d *lineReader) Read(p []byte) (int, error) {
+	if len(d.rest) == 0 {
 		return 0, io.EOF
 	}
-	line := r.rest
+	line := d.rest
 	if i := bytes.IndexByte(line, '\n'); i >= 0 {
 		line = line[:i+1]
 	}
 	n := copy(p, line)
 	if n == len(line) {
-		r.given++
+		d.linesRead++
 	}
-	r.rest = r.rest[n:]
+	d.rest = d.rest[n:]
 	return n, nil
 }
 

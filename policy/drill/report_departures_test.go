@@ -111,7 +111,7 @@ func TestMassFailureReportIsBounded(t *testing.T) {
 		t.Fatalf("there are %d reports", len(due))
 	}
 	if b, err := json.Marshal(due[0]); err != nil || len(b) > policy.MaxReport {
-		t.Errorf("it has %d octets, and %d are the most (%v)", len(b), policy.MaxReport, err)
+		t.Errorf("it has %d bytes, and %d are the most (%v)", len(b), policy.MaxReport, err)
 	}
 	if text := due[0].Title; !strings.Contains(text, "3000 of its endpoints") || len(text) > 600 {
 		t.Errorf("its title is %q", text)

@@ -83,7 +83,7 @@ func TestReportIsBounded(t *testing.T) {
 	}
 	v := Report(&r)
 	if b, _ := json.Marshal(v); len(b) > policy.MaxReport || !v.Cut || len(v.Timeline) == 0 {
-		t.Errorf("%d octets, cut: %v, %d entries", len(b), v.Cut, len(v.Timeline))
+		t.Errorf("%d bytes, cut: %v, %d entries", len(b), v.Cut, len(v.Timeline))
 	}
 }
 

@@ -35,7 +35,7 @@ func servedParent(s *policy.State, zone policy.Name) *policy.Zone {
 }
 
 // rrsetAt returns the RRset of a name and type in z. It may be empty.
-func setAt(z *policy.Zone, name policy.Name, typ uint16) policy.RRset {
+func rrsetAt(z *policy.Zone, name policy.Name, typ uint16) policy.RRset {
 	if o := z.Owner(name); o != nil && o.Find(typ) != nil {
 		return *o.Find(typ)
 	}
@@ -44,12 +44,12 @@ func setAt(z *policy.Zone, name policy.Name, typ uint16) policy.RRset {
 
 // delegated reports whether z has NS records at the name.
 func delegated(z *policy.Zone, name policy.Name) bool {
-	return len(setAt(z, name, policy.TypeNS).Data) > 0
+	return len(rrsetAt(z, name, policy.TypeNS).Data) > 0
 }
 
 // DSIn returns a child's DS RRset in its parent zone. It may be empty.
 func DSIn(parent *policy.Zone, child policy.Name) policy.RRset {
-	return setAt(parent, child, policy.TypeDS)
+	return rrsetAt(parent, child, policy.TypeDS)
 }
 
 // Family returns the cluster's zones at or below a name, in order.
@@ -79,7 +79,7 @@ func ChangedChildren(s *policy.State, was, is *policy.Zone, typ uint16) (childre
 		}
 	}
 	return slices.DeleteFunc(children, func(z *policy.Zone) bool {
-		return z.Name == is.Name || slices.EqualFunc(setAt(was, z.Name, typ).Data, setAt(is, z.Name, typ).Data, bytes.Equal)
+		return z.Name == is.Name || slices.EqualFunc(rrsetAt(was, z.Name, typ).Data, rrsetAt(is, z.Name, typ).Data, bytes.Equal)
 	})
 }
 
@@ -126,11 +126,11 @@ func CheckChild(s *policy.State, child *policy.Zone, set [][]byte) error {
 
 // CheckDS rejects a DS RRset that would break a signed zone.
 func CheckDS(s *policy.Signing, set [][]byte) error {
-	if len(set) == 0 || s.Leaving == stepHandOver || shared(s) {
+	if len(set) == 0 || s.Leaving == stepHandOver || isMultiSigner(s) {
 		return nil
 	}
 	has := func(selected func(policy.ZoneKey) bool) bool {
-		return slices.ContainsFunc(usable(set), ofKeys(s, selected))
+		return slices.ContainsFunc(usableDS(set), matchesKeys(s, selected))
 	}
 	unmatched := func(ds []byte) bool { // strict validators need a key for every algorithm (RFC 4035 section 2.2)
 		return len(ds) < headerSize || !has(func(k policy.ZoneKey) bool {
@@ -139,7 +139,7 @@ func CheckDS(s *policy.Signing, set [][]byte) error {
 		})
 	}
 	oldKeyCached := len(s.Steps) > 0 && s.Steps[0] == stepReplaceKSK
-	if slices.ContainsFunc(usable(set), unmatched) || oldKeyCached && !has(retiring) {
+	if slices.ContainsFunc(usableDS(set), unmatched) || oldKeyCached && !has(isRetiring) {
 		return policy.Errorf(policy.Unsafe, "these DS records would break signed zone %[1]s, because they do not match the keys that resolvers can use now; see meridian zone ds %[1]s", s.Zone)
 	}
 	return nil

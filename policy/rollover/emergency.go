@@ -27,14 +27,14 @@ func FindDamage(s *policy.Signing, open func(name string, sealed []byte) ([]byte
 }
 
 // includes reports whether k is one of the damaged keys.
-func (d Damage) hits(k policy.ZoneKey) bool {
+func (d Damage) includes(k policy.ZoneKey) bool {
 	return slices.ContainsFunc(d, func(sealed []byte) bool { return bytes.Equal(sealed, k.Sealed) })
 }
 
 // EmergencyKeys is like NextKeys for a lost KSK. Unlike other rollovers, this one may interrupt another.
 func EmergencyKeys(s *policy.Signing, r Request, d Damage) (Order, error) {
 	split := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyKSK })
-	if why := uninterruptible(s, d); why != "" && split {
+	if why := whyUninterruptible(s, d); why != "" && split {
 		return Order{}, policy.Errorf(policy.Unsafe, "cannot replace the KSK of zone %[1]s now: "+why, s.Zone)
 	}
 	resting := *s
@@ -47,10 +47,10 @@ func InEmergency(s *policy.Signing) bool { return slices.Contains(s.Steps, stepR
 
 // whyUninterruptible returns why an emergency rollover cannot begin and what to do, or "" if it can. The result is a
 // format string that takes the zone's name.
-func uninterruptible(s *policy.Signing, d Damage) string {
+func whyUninterruptible(s *policy.Signing, d Damage) string {
 	const (
 		status = " (see meridian zone status %[1]s)"
-		anew   = "run meridian zone unsign %[1]s, and sign the zone again once it is unsigned"
+		resign = "run meridian zone unsign %[1]s, and sign the zone again once it is unsigned"
 	)
 	combined := slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Role == policy.KeyCombined })
 	switch {
@@ -58,13 +58,13 @@ func uninterruptible(s *policy.Signing, d Damage) string {
 	case s.Leaving != "":
 		return "signing is ending, which destroys the key; let it end" + status + ", or cancel with meridian zone sign %[1]s and try again"
 	case s.Standby || Step(s) == stepSign:
-		return "signing is still starting; try again afterwards" + status + ", or " + anew
+		return "signing is still starting; try again afterwards" + status + ", or " + resign
 	case combined || len(algorithms(s.Keys)) > 1:
-		return "a change of algorithm or key scheme is replacing all keys; finish it" + status + ", or " + anew
+		return "a change of algorithm or key scheme is replacing all keys; finish it" + status + ", or " + resign
 	case len(ToShare(s)) > 0:
 		return "the other signer must publish the new ZSK first; try again after this step" + status
-	case len(s.Keys) >= MaxKeys, InEmergency(s) && !slices.ContainsFunc(s.Keys, d.hits):
-		return "an emergency rollover is already running; finish it" + status + ", or " + anew
+	case len(s.Keys) >= MaxKeys, InEmergency(s) && !slices.ContainsFunc(s.Keys, d.includes):
+		return "an emergency rollover is already running; finish it" + status + ", or " + resign
 	}
 	return ""
 }
@@ -78,20 +78,20 @@ func Emergency(was *policy.Signing, r Request, d Damage, keys []policy.ZoneKey, 
 	}
 	s := clone(was)
 	s.Steps = []policy.SigningStep{stepAddDS, stepReplaceKSK, stepSwitchDS}
-	if slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Retiring && !anchors(k) }) {
+	if slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return k.Retiring && !isAnchor(k) }) {
 		s.Steps = append(s.Steps, stepSwitchSignatures)
 	}
 	s.Steps = append(s.Steps, stepRemove)
 	for i, k := range s.Keys {
-		if anchors(k) {
-			s.Keys[i].Retiring, s.Keys[i].SignsKeys = true, k.SignsKeys && !d.hits(k)
+		if isAnchor(k) {
+			s.Keys[i].Retiring, s.Keys[i].SignsKeys = true, k.SignsKeys && !d.includes(k)
 		}
 	}
 	addKeys(s, keys, now)
-	begin(s, now)
-	if slices.ContainsFunc(s.Keys, d.hits) && !anyHas(s, func(k policy.ZoneKey) bool { return k.SignsKeys }) {
+	beginStep(s, now)
+	if slices.ContainsFunc(s.Keys, d.includes) && !anyParentHas(s, func(k policy.ZoneKey) bool { return k.SignsKeys }) {
 		s.Steps = s.Steps[1:] // no trusted key can sign the old DNSKEY set, so keeping it would prolong the outage
-		begin(s, now)
+		beginStep(s, now)
 	}
 	return s, nil
 }

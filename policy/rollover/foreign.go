@@ -19,20 +19,20 @@ const (
 var keySizes = map[policy.Algorithm]int{dnskey.ECDSAP256: 64, dnskey.Ed25519: 32}
 
 // isKept reports whether a foreign record has not been removed.
-func kept(r policy.ForeignRecord) bool { return r.DropAt == 0 }
+func isKept(r policy.ForeignRecord) bool { return r.DropAt == 0 }
 
 // isMultiSigner reports whether another provider signs the zone too.
-func shared(s *policy.Signing) bool { return slices.ContainsFunc(s.Foreign, kept) }
+func isMultiSigner(s *policy.Signing) bool { return slices.ContainsFunc(s.Foreign, isKept) }
 
 // needsDS reports whether the parent should have a DS record for a foreign record.
-func delegates(r policy.ForeignRecord) bool {
-	return kept(r) && (r.Type != policy.TypeDNSKEY || entryPoint(r.Data))
+func needsDS(r policy.ForeignRecord) bool {
+	return isKept(r) && (r.Type != policy.TypeDNSKEY || hasSEPFlag(r.Data))
 }
 
 // foreignDSUnknown reports whether the zone has another signer whose DS record cannot be derived from the foreign
 // records.
 func foreignDSUnknown(s *policy.Signing) bool {
-	return shared(s) && !slices.ContainsFunc(s.Foreign, delegates)
+	return isMultiSigner(s) && !slices.ContainsFunc(s.Foreign, needsDS)
 }
 
 // Identify returns the key tag and algorithm of a foreign record.
@@ -55,7 +55,7 @@ func sameKey(zone policy.Name, a, b policy.ForeignRecord) bool {
 }
 
 // matchesForeign returns a function that reports whether a DS record belongs to one of the selected foreign records.
-func ofForeign(s *policy.Signing, selected func(policy.ForeignRecord) bool) func(ds []byte) bool {
+func matchesForeign(s *policy.Signing, selected func(policy.ForeignRecord) bool) func(ds []byte) bool {
 	return func(ds []byte) bool {
 		return slices.ContainsFunc(s.Foreign, func(r policy.ForeignRecord) bool {
 			return selected(r) && sameKey(s.Zone, r, policy.ForeignRecord{Type: policy.TypeCDS, Data: ds})
@@ -63,17 +63,17 @@ func ofForeign(s *policy.Signing, selected func(policy.ForeignRecord) bool) func
 	}
 }
 
-func removed(r policy.ForeignRecord) bool { return !kept(r) }
+func isRemoved(r policy.ForeignRecord) bool { return !isKept(r) }
 
 // isOwnKey reports whether a record refers to one of the zone's own keys.
-func own(s *policy.Signing, r policy.ForeignRecord) bool {
+func isOwnKey(s *policy.Signing, r policy.ForeignRecord) bool {
 	return slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool {
 		return sameKey(s.Zone, r, policy.ForeignRecord{Type: policy.TypeDNSKEY, Data: k.DNSKEY})
 	})
 }
 
 // existingKeys returns the DNSKEY records in the zone's own data, as imported or transferred.
-func zoneKeys(z *policy.Zone) (list []policy.ForeignRecord) {
+func existingKeys(z *policy.Zone) (list []policy.ForeignRecord) {
 	if set := z.Owner(z.Name).Find(policy.TypeDNSKEY); set != nil {
 		for _, data := range set.Data {
 			if len(data) > headerSize {
@@ -113,7 +113,7 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now Now) (*
 		tag, algorithm := Identify(r)
 		i := slices.IndexFunc(s.Foreign, func(o policy.ForeignRecord) bool { return o.Type == r.Type && bytes.Equal(o.Data, r.Data) })
 		switch {
-		case own(s, r), i >= 0 && kept(s.Foreign[i]):
+		case isOwnKey(s, r), i >= 0 && isKept(s.Foreign[i]):
 			continue
 		case len(algorithms(s.Keys)) > 1:
 			return nil, policy.Errorf(policy.Unsafe, "zone %s has keys of two algorithms; finish the algorithm rollover before adding foreign keys", s.Zone)
@@ -127,7 +127,7 @@ func AddForeign(was *policy.Signing, records []policy.ForeignRecord, now Now) (*
 		default:
 			s.Foreign = append(s.Foreign, policy.ForeignRecord{Type: r.Type, Data: r.Data})
 		}
-		publish(s, now)
+		markChanged(s, now)
 	}
 	return s, nil
 }
@@ -141,12 +141,12 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 	}
 	s := clone(was)
 	for _, r := range records {
-		found := own(s, r)
+		found := isOwnKey(s, r)
 		for i, have := range s.Foreign {
 			if sameKey(s.Zone, r, have) {
-				if found = true; kept(have) {
-					s.Foreign[i].DropAt = now.Clock + withMargin(s, max(cached, seconds(s.KeyTTL)))
-					publish(s, now)
+				if found = true; isKept(have) {
+					s.Foreign[i].DropAt = now.Clock + withMargin(s, max(cached, ttlNanos(s.KeyTTL)))
+					markChanged(s, now)
 				}
 			}
 		}
@@ -154,7 +154,7 @@ func RemoveForeign(was *policy.Signing, records []policy.ForeignRecord, cached i
 			return nil, policy.Errorf(policy.NotFound, "zone %[1]s has no foreign key %[2]d; see meridian zone key list %[1]s", s.Zone, tag)
 		}
 	}
-	if s.Changed != was.Changed && anyDS(s, ofForeign(s, removed)) && !anyDS(s, ofForeign(s, kept)) && (s.Standby || !allHave(s, anchors)) {
+	if s.Changed != was.Changed && anyDS(s, matchesForeign(s, isRemoved)) && !anyDS(s, matchesForeign(s, isKept)) && (s.Standby || !allParentsHave(s, isAnchor)) {
 		return nil, policy.Errorf(policy.Unsafe, "resolvers trust zone %[1]s only through these foreign keys; publish its own DS record first: see meridian zone status %[1]s", s.Zone)
 	}
 	return s, nil
@@ -171,7 +171,7 @@ func Withdrawn(was *policy.Signing, records []policy.ForeignRecord) (tags []uint
 		return nil
 	}
 	for _, r := range s.Foreign {
-		if tag, _ := Identify(r); removed(r) {
+		if tag, _ := Identify(r); isRemoved(r) {
 			tags = append(tags, tag)
 		}
 	}
@@ -180,20 +180,20 @@ func Withdrawn(was *policy.Signing, records []policy.ForeignRecord) (tags []uint
 
 // dropForeign deletes the removed foreign records that no resolver needs any longer.
 func dropForeign(s *policy.Signing, now Now) {
-	if !known(s) || anyDS(s, ofForeign(s, removed)) || now.Clock < s.Parent.Settles {
+	if !parentKnown(s) || anyDS(s, matchesForeign(s, isRemoved)) || now.Clock < s.Parent.Settles {
 		return
 	}
-	expired := func(r policy.ForeignRecord) bool { return removed(r) && now.Clock >= r.DropAt }
+	expired := func(r policy.ForeignRecord) bool { return isRemoved(r) && now.Clock >= r.DropAt }
 	if slices.ContainsFunc(s.Foreign, expired) {
 		s.Foreign = slices.DeleteFunc(s.Foreign, expired)
-		publish(s, now)
+		markChanged(s, now)
 	}
 }
 
 // FollowPrimary mirrors changes to the keys of a secondary zone's primary, for as long as that is a signer too.
 // A key that cannot be mirrored never stops a transfer. Warnings reports it.
 func FollowPrimary(s *policy.Signing, was, is *policy.Zone, now Now) *policy.Signing {
-	if !shared(s) && !s.Standby {
+	if !isMultiSigner(s) && !s.Standby {
 		return s
 	}
 	added, gone := keysOnlyIn(is, was), keysOnlyIn(was, is)
@@ -208,14 +208,14 @@ func FollowPrimary(s *policy.Signing, was, is *policy.Zone, now Now) *policy.Sig
 	if s.Standby && len(gone) > 0 && !SharedBy(s, is) { // the primary has dropped our keys again
 		s = clone(s)
 		s.Steps = []policy.SigningStep{stepShare, stepAddDS, stepSign}
-		restart(s, now)
+		restartWait(s, now)
 	}
 	return s
 }
 
 // keysOnlyIn returns the DNSKEY records that z has and other lacks.
 func keysOnlyIn(z, other *policy.Zone) []policy.ForeignRecord {
-	return slices.DeleteFunc(zoneKeys(z), func(r policy.ForeignRecord) bool { return hasKey(zoneKeys(other), r.Data) })
+	return slices.DeleteFunc(existingKeys(z), func(r policy.ForeignRecord) bool { return hasKey(existingKeys(other), r.Data) })
 }
 
 func hasKey(records []policy.ForeignRecord, key []byte) bool {
@@ -225,7 +225,7 @@ func hasKey(records []policy.ForeignRecord, key []byte) bool {
 // ToShare returns the keys that other signers must publish before the current step can end.
 func ToShare(s *policy.Signing) (keys [][]byte) {
 	replacesZSK := Step(s) == stepPublish && slices.Contains(s.Steps, stepSwitchSignatures)
-	if !(s.Standby && s.Leaving == "" || replacesZSK && shared(s)) {
+	if !(s.Standby && s.Leaving == "" || replacesZSK && isMultiSigner(s)) {
 		return nil
 	}
 	for _, k := range s.Keys {
@@ -238,6 +238,6 @@ func ToShare(s *policy.Signing) (keys [][]byte) {
 
 // SharedBy reports whether a zone, as its primary sends it, has the keys of ToShare or is not signed.
 func SharedBy(s *policy.Signing, z *policy.Zone) bool {
-	theirs := zoneKeys(z)
+	theirs := existingKeys(z)
 	return len(theirs) == 0 || !slices.ContainsFunc(ToShare(s), func(key []byte) bool { return !hasKey(theirs, key) })
 }

@@ -14,20 +14,20 @@ import (
 const MaxKeys = 8
 
 // isAnchor reports whether DS records refer to a key, that is, whether it is a KSK or a combined key.
-func anchors(k policy.ZoneKey) bool { return k.Role != policy.KeyZSK }
+func isAnchor(k policy.ZoneKey) bool { return k.Role != policy.KeyZSK }
 
 // isCurrentAnchor reports whether the parent should end up with a key's DS record.
-func current(k policy.ZoneKey) bool { return anchors(k) && !k.Retiring }
+func isCurrentAnchor(k policy.ZoneKey) bool { return isAnchor(k) && !k.Retiring }
 
-func retiring(k policy.ZoneKey) bool { return k.Retiring }
+func isRetiring(k policy.ZoneKey) bool { return k.Retiring }
 
-func offered(k policy.ZoneKey) bool { return k.Offered }
+func isOffered(k policy.ZoneKey) bool { return k.Offered }
 
 // AlgorithmOf returns the algorithm in DNSKEY RDATA.
 func AlgorithmOf(key []byte) policy.Algorithm { return policy.Algorithm(key[keyAlgorithmAt]) }
 
 // hasSEPFlag reports whether DNSKEY RDATA has the secure entry point flag.
-func entryPoint(key []byte) bool { return key[1]&1 == 1 }
+func hasSEPFlag(key []byte) bool { return key[1]&1 == 1 }
 
 // Algorithm returns the algorithm of a zone's newest key.
 func Algorithm(s *policy.Signing) policy.Algorithm { return AlgorithmOf(s.Keys[len(s.Keys)-1].DNSKEY) }
@@ -42,7 +42,7 @@ func algorithms(keys []policy.ZoneKey) (list []policy.Algorithm) {
 }
 
 // keyScheme returns policy.KeysCombined or policy.KeysSplit, according to the zone's newest key.
-func scheme(s *policy.Signing) string {
+func keyScheme(s *policy.Signing) string {
 	if s.Keys[len(s.Keys)-1].Role == policy.KeyCombined {
 		return policy.KeysCombined
 	}
@@ -117,7 +117,7 @@ func (o Order) check(keys []policy.ZoneKey) error {
 // FirstKeys specifies the keys for an unsigned zone. A zone that came with DNSKEY records keeps their algorithm.
 func FirstKeys(z *policy.Zone, p policy.SigningPolicy) (Order, error) {
 	o := Order{Algorithm: p.Algorithm, Roles: rolesOf(p.Keys)}
-	for _, r := range zoneKeys(z) {
+	for _, r := range existingKeys(z) {
 		theirs := AlgorithmOf(r.Data)
 		o.Algorithm, o.taken = cmp.Or(o.Algorithm, theirs), append(o.taken, dnskey.Tag(r.Data))
 		if theirs != o.Algorithm || !theirs.Supported() {
@@ -133,14 +133,14 @@ func FirstKeys(z *policy.Zone, p policy.SigningPolicy) (Order, error) {
 func assignRoles(keys []policy.ZoneKey) error {
 	for i, k := range keys {
 		split := slices.ContainsFunc(keys, func(o policy.ZoneKey) bool {
-			return AlgorithmOf(o.DNSKEY) == AlgorithmOf(k.DNSKEY) && entryPoint(o.DNSKEY) != entryPoint(k.DNSKEY)
+			return AlgorithmOf(o.DNSKEY) == AlgorithmOf(k.DNSKEY) && hasSEPFlag(o.DNSKEY) != hasSEPFlag(k.DNSKEY)
 		})
 		switch {
-		case !split && !entryPoint(k.DNSKEY):
+		case !split && !hasSEPFlag(k.DNSKEY):
 			return policy.Errorf(policy.Invalid, "key %d is a ZSK, and its KSK is missing; import all of the zone's keys together", dnskey.Tag(k.DNSKEY))
 		case !split:
 			keys[i].Role = policy.KeyCombined
-		case entryPoint(k.DNSKEY):
+		case hasSEPFlag(k.DNSKEY):
 			keys[i].Role = policy.KeyKSK
 		default:
 			keys[i].Role = policy.KeyZSK
@@ -150,14 +150,14 @@ func assignRoles(keys []policy.ZoneKey) error {
 }
 
 // keyIndex returns the index of the key with the given DNSKEY RDATA, or -1.
-func find(keys []policy.ZoneKey, record []byte) int {
+func keyIndex(keys []policy.ZoneKey, record []byte) int {
 	return slices.IndexFunc(keys, func(k policy.ZoneKey) bool { return slices.Equal(k.DNSKEY, record) })
 }
 
 // addKeys adds the keys that the zone does not have yet. They are not yet published or signing.
 func addKeys(s *policy.Signing, keys []policy.ZoneKey, now Now) {
 	for _, k := range keys {
-		if find(s.Keys, k.DNSKEY) < 0 {
+		if keyIndex(s.Keys, k.DNSKEY) < 0 {
 			s.Keys = append(s.Keys, policy.ZoneKey{ID: k.ID, DNSKEY: k.DNSKEY, Sealed: k.Sealed, Role: k.Role, Created: now.Clock})
 		}
 	}

@@ -22,17 +22,17 @@ type keyAnswer struct{ published, signers keySet }
 type cache[T comparable] map[T]int64
 
 func (c cache[T]) add(answer T, now int64, ttl uint32) {
-	c[answer] = max(c[answer], now+seconds(ttl))
+	c[answer] = max(c[answer], now+ttlNanos(ttl))
 	maps.DeleteFunc(c, func(_ T, until int64) bool { return until < now })
 }
 
 // simulation models a zone with a lagging nameserver, two lagging parent servers, and all possible resolvers.
-type world struct {
+type simulation struct {
 	*testing.T
-	random *rand.Rand
-	now    Now
-	zone   *policy.Zone
-	made   [][]byte
+	random    *rand.Rand
+	now       Now
+	zone      *policy.Zone
+	generated [][]byte
 
 	signing, lagging *policy.Signing
 	zoneTTL          uint32
@@ -43,58 +43,58 @@ type world struct {
 	keys           cache[keyAnswer]
 }
 
-func newWorld(t *testing.T, seed uint64) *world {
-	w := &world{
+func newSimulation(t *testing.T, seed uint64) *simulation {
+	sim := &simulation{
 		T: t, random: rand.New(rand.NewPCG(seed, 1)), now: Now{1, 1}, zone: policy.NewZone(policy.MustName("example.com")),
 		ds: cache[keySet]{}, signatures: cache[keySet]{}, keys: cache[keyAnswer]{},
 	}
-	w.zoneTTL, w.parents = w.ttl(), [2]policy.ParentAnswer{{Server: "a", TTL: w.ttl()}, {Server: "b", TTL: w.ttl()}}
-	w.must(nil, w.zone.Set(w.zone.Name, policy.RRset{Type: policy.TypeSOA, TTL: 5, Data: [][]byte{make([]byte, 22)}}))
-	return w
+	sim.zoneTTL, sim.parents = sim.ttl(), [2]policy.ParentAnswer{{Server: "a", TTL: sim.ttl()}, {Server: "b", TTL: sim.ttl()}}
+	sim.mustSet(nil, sim.zone.Set(sim.zone.Name, policy.RRset{Type: policy.TypeSOA, TTL: 5, Data: [][]byte{make([]byte, 22)}}))
+	return sim
 }
 
-func (w *world) GenerateKey(algorithm uint8, flags uint16) (_, record []byte, _ error) {
-	record = append([]byte{1, byte(flags), 3, algorithm}, bytes.Repeat([]byte{byte(len(w.made))}, 64)...)
-	w.made = append(w.made, record)
+func (sim *simulation) GenerateKey(algorithm uint8, flags uint16) (_, record []byte, _ error) {
+	record = append([]byte{1, byte(flags), 3, algorithm}, bytes.Repeat([]byte{byte(len(sim.generated))}, 64)...)
+	sim.generated = append(sim.generated, record)
 	return nil, record, nil
 }
 
-func (w *world) Seal(_ string, value []byte) ([]byte, error) { return value, nil }
+func (sim *simulation) Seal(_ string, value []byte) ([]byte, error) { return value, nil }
 
 // mustSet stores the next Signing, or fails the test on an error.
-func (w *world) must(s *policy.Signing, err error) {
-	w.Helper()
+func (sim *simulation) mustSet(s *policy.Signing, err error) {
+	sim.Helper()
 	if err != nil {
-		w.Fatal(err)
+		sim.Fatal(err)
 	}
-	w.signing = s
-	w.now.Index++
+	sim.signing = s
+	sim.now.Index++
 }
 
-func (w *world) ttl() uint32 { return pick[uint32](w, 1, 5, 40) }
+func (sim *simulation) ttl() uint32 { return pick[uint32](sim, 1, 5, 40) }
 
-func (w *world) oneIn(n int) bool { return w.random.IntN(n) == 0 }
+func (sim *simulation) oneIn(n int) bool { return sim.random.IntN(n) == 0 }
 
-func pick[T any](w *world, choices ...T) T { return choices[w.random.IntN(len(choices))] }
+func pick[T any](sim *simulation, choices ...T) T { return choices[sim.random.IntN(len(choices))] }
 
-func (w *world) sign(p policy.SigningPolicy) {
-	order, _ := FirstKeys(w.zone, p)
-	keys, _ := order.Make(w)
-	w.must(Start(w.zone, false, p, keys, w.now))
+func (sim *simulation) sign(p policy.SigningPolicy) {
+	order, _ := FirstKeys(sim.zone, p)
+	keys, _ := order.Make(sim)
+	sim.mustSet(Start(sim.zone, false, p, keys, sim.now))
 }
 
-func (w *world) roll(r Request) error {
-	order, err := NextKeys(w.signing, r)
+func (sim *simulation) roll(r Request) error {
+	order, err := NextKeys(sim.signing, r)
 	if err == nil {
-		keys, _ := order.Make(w)
-		w.must(Roll(w.signing, r, keys, w.now))
+		keys, _ := order.Make(sim)
+		sim.mustSet(Roll(sim.signing, r, keys, sim.now))
 	}
 	return err
 }
 
 // keysWhere returns the generated keys that match.
-func (w *world) where(is func(record []byte) bool) (set keySet) {
-	for i, record := range w.made {
+func (sim *simulation) keysWhere(is func(record []byte) bool) (set keySet) {
+	for i, record := range sim.generated {
 		if is(record) {
 			set |= 1 << i
 		}
@@ -103,75 +103,77 @@ func (w *world) where(is func(record []byte) bool) (set keySet) {
 }
 
 // answer lets resolvers cache the answers of a nameserver that has s.
-func (w *world) answer(s *policy.Signing) {
+func (sim *simulation) answer(s *policy.Signing) {
 	if s == nil {
-		s = &policy.Signing{KeyTTL: w.zoneTTL}
+		s = &policy.Signing{KeyTTL: sim.zoneTTL}
 	}
 	those := func(is func(policy.ZoneKey) bool) keySet {
-		return w.where(func(record []byte) bool { i := find(s.Keys, record); return i >= 0 && is(s.Keys[i]) })
+		return sim.keysWhere(func(record []byte) bool { i := keyIndex(s.Keys, record); return i >= 0 && is(s.Keys[i]) })
 	}
 	published, signers := those(func(k policy.ZoneKey) bool { return k.Published }), those(func(k policy.ZoneKey) bool { return k.SignsKeys })
-	w.keys.add(keyAnswer{published, signers}, w.now.Clock, s.KeyTTL)
-	w.signatures.add(those(func(k policy.ZoneKey) bool { return k.SignsZone }), w.now.Clock, w.zoneTTL)
+	sim.keys.add(keyAnswer{published, signers}, sim.now.Clock, s.KeyTTL)
+	sim.signatures.add(those(func(k policy.ZoneKey) bool { return k.SignsZone }), sim.now.Clock, sim.zoneTTL)
 }
 
 // tick simulates one second, in which servers may catch up and the leader checks the zone.
-func (w *world) tick() {
-	w.now.Clock += int64(time.Second)
-	if w.oneIn(4) {
-		w.lagging = w.signing
+func (sim *simulation) tick() {
+	sim.now.Clock += int64(time.Second)
+	if sim.oneIn(4) {
+		sim.lagging = sim.signing
 	}
-	w.answer(w.signing)
-	w.answer(w.lagging)
-	for i := range w.parents {
-		p := &w.parents[i]
-		if status := Describe(w.signing); w.oneIn(2+10*i) && (len(status.DS) > 0 || status.State == Leaving) {
+	sim.answer(sim.signing)
+	sim.answer(sim.lagging)
+	for i := range sim.parents {
+		p := &sim.parents[i]
+		if status := Describe(sim.signing); sim.oneIn(2+10*i) && (len(status.DS) > 0 || status.State == Leaving) {
 			p.DS = status.DS
-			w.look(0) // a DS record that comes and goes between two checks cannot be known
+			sim.leaderCheck(0) // a DS record that comes and goes between two checks cannot be known
 		}
-		w.ds.add(w.where(func(record []byte) bool {
-			return slices.ContainsFunc(p.DS, func(ds []byte) bool { return refersTo(w.zone.Name, ds, record) })
-		}), w.now.Clock, p.TTL)
+		sim.ds.add(sim.keysWhere(func(record []byte) bool {
+			return slices.ContainsFunc(p.DS, func(ds []byte) bool { return refersTo(sim.zone.Name, ds, record) })
+		}), sim.now.Clock, p.TTL)
 	}
-	w.look(w.random.IntN(2))
-	w.validate()
+	sim.leaderCheck(sim.random.IntN(2))
+	sim.validate()
 }
 
 // leaderCheck simulates one check by the leader, in which some of the parent's servers fail to answer.
-func (w *world) look(failures int) {
-	s := w.signing
+func (sim *simulation) leaderCheck(failures int) {
+	s := sim.signing
 	if s == nil {
 		return
 	}
-	view := &policy.ParentView{Servers: slices.Clone(w.parents[:])}
+	view := &policy.ParentView{Servers: slices.Clone(sim.parents[:])}
 	for range failures {
-		i := w.random.IntN(len(w.parents))
-		view.Servers[i] = policy.ParentAnswer{Server: w.parents[i].Server, Error: "no response"}
+		i := sim.random.IntN(len(sim.parents))
+		view.Servers[i] = policy.ParentAnswer{Server: sim.parents[i].Server, Error: "no response"}
 	}
-	served := w.lagging != nil && w.lagging.Changed == s.Changed
-	w.must(Advance(s, Findings{Changed: s.Changed, Served: served, LargestTTL: w.zoneTTL, Parent: view}, w.lingering, w.now), nil)
-	if w.signing == nil {
-		w.lagging, w.lingering = nil, max(w.lingering, KeysExpire(s, w.now.Clock))
-	} else if r, at := Due(w.signing); at != 0 && at <= w.now.Clock {
-		_ = w.roll(r) // Due has checked it
+	served := sim.lagging != nil && sim.lagging.Changed == s.Changed
+	sim.mustSet(Advance(s, Findings{Changed: s.Changed, Served: served, LargestTTL: sim.zoneTTL, Parent: view}, sim.lingering, sim.now), nil)
+	if sim.signing == nil {
+		sim.lagging, sim.lingering = nil, max(sim.lingering, KeysExpire(s, sim.now.Clock))
+	} else if r, at := Due(sim.signing); at != 0 && at <= sim.now.Clock {
+		_ = sim.roll(r) // Due has checked it
 	}
 }
 
 // noteCachedTTL records that resolvers may cache the zone's answers for ttl from now.
-func (w *world) linger(ttl uint32) { w.lingering = max(w.lingering, w.now.Clock+seconds(ttl)) }
+func (sim *simulation) noteCachedTTL(ttl uint32) {
+	sim.lingering = max(sim.lingering, sim.now.Clock+ttlNanos(ttl))
+}
 
 // validate tries every mix of cached answers, as strictly as RFC 4035 section 2.2 allows.
-func (w *world) validate() {
+func (sim *simulation) validate() {
 	for _, algorithm := range []policy.Algorithm{8, 13, 15} {
-		family := w.where(func(record []byte) bool { return AlgorithmOf(record) == algorithm })
-		for ds := range w.ds {
-			for keys := range w.keys {
+		family := sim.keysWhere(func(record []byte) bool { return AlgorithmOf(record) == algorithm })
+		for ds := range sim.ds {
+			for keys := range sim.keys {
 				if ds&family != 0 && ds&family&keys.published&keys.signers == 0 {
-					w.Fatalf("DS %b does not validate DNSKEY %b in %+v", ds, keys, Describe(w.signing))
+					sim.Fatalf("DS %b does not validate DNSKEY %b in %+v", ds, keys, Describe(sim.signing))
 				}
-				for signers := range w.signatures {
+				for signers := range sim.signatures {
 					if ds != 0 && keys.published&family != 0 && keys.published&family&signers == 0 {
-						w.Fatalf("DNSKEY %b does not validate RRSIG %b in %+v", keys.published, signers, Describe(w.signing))
+						sim.Fatalf("DNSKEY %b does not validate RRSIG %b in %+v", keys.published, signers, Describe(sim.signing))
 					}
 				}
 			}
@@ -180,34 +182,34 @@ func (w *world) validate() {
 }
 
 // randomOperation does something that an operator might do at any moment.
-func (w *world) meddle() {
-	p := policy.SigningPolicy{KeyTTL: policy.Seconds(w.ttl()), Margin: 1, Keys: pick(w, "", "", policy.KeysSplit, policy.KeysSplit, policy.KeysCombined)}
-	switch s := w.signing; {
+func (sim *simulation) randomOperation() {
+	p := policy.SigningPolicy{KeyTTL: policy.Seconds(sim.ttl()), Margin: 1, Keys: pick(sim, "", "", policy.KeysSplit, policy.KeysSplit, policy.KeysCombined)}
+	switch s := sim.signing; {
 	case s == nil:
-		w.sign(p)
-	case w.oneIn(20):
-		w.must(Leave(s, false, w.now), nil)
-	case w.oneIn(8):
-		w.must(Stay(s, w.now), nil)
-	case w.oneIn(5):
-		w.must(Configure(s, w.zone, p, w.now), nil)
-	case w.oneIn(4):
-		w.linger(w.zoneTTL)
-		w.zoneTTL = w.ttl()
-	case w.oneIn(4):
-		w.parents[w.random.IntN(2)].TTL = w.ttl()
-		w.look(0)
+		sim.sign(p)
+	case sim.oneIn(20):
+		sim.mustSet(Leave(s, false, sim.now), nil)
+	case sim.oneIn(8):
+		sim.mustSet(Stay(s, sim.now), nil)
+	case sim.oneIn(5):
+		sim.mustSet(Configure(s, sim.zone, p, sim.now), nil)
+	case sim.oneIn(4):
+		sim.noteCachedTTL(sim.zoneTTL)
+		sim.zoneTTL = sim.ttl()
+	case sim.oneIn(4):
+		sim.parents[sim.random.IntN(2)].TTL = sim.ttl()
+		sim.leaderCheck(0)
 	default: // many of these are rejected
-		_ = w.roll(pick(w, Request{}, Request{Role: policy.KeyKSK}, Request{Role: policy.KeyZSK}, Request{Emergency: true}, Request{Algorithm: pick[policy.Algorithm](w, 8, 13, 15)}))
+		_ = sim.roll(pick(sim, Request{}, Request{Role: policy.KeyKSK}, Request{Role: policy.KeyZSK}, Request{Emergency: true}, Request{Algorithm: pick[policy.Algorithm](sim, 8, 13, 15)}))
 	}
 }
 
 // runUntil runs the simulation without operations until the zone is in one of the states.
-func (w *world) until(states ...string) {
-	w.Helper()
-	for i := 0; !slices.Contains(states, StateOf(w.signing)); i++ {
-		if w.tick(); i > 3000 {
-			w.Fatalf("stuck in %+v", Describe(w.signing))
+func (sim *simulation) runUntil(states ...string) {
+	sim.Helper()
+	for i := 0; !slices.Contains(states, StateOf(sim.signing)); i++ {
+		if sim.tick(); i > 3000 {
+			sim.Fatalf("stuck in %+v", Describe(sim.signing))
 		}
 	}
 }
@@ -216,16 +218,16 @@ func TestNoMixOfCachedAnswersIsBogus(t *testing.T) {
 	seen := map[policy.SigningStep]bool{}
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := newWorld(t, seed)
+			sim := newSimulation(t, seed)
 			for range 600 {
-				if w.tick(); w.oneIn(8) {
-					w.meddle()
+				if sim.tick(); sim.oneIn(8) {
+					sim.randomOperation()
 				}
-				if w.signing != nil {
-					seen[Step(w.signing)] = true
+				if sim.signing != nil {
+					seen[Step(sim.signing)] = true
 				}
 			}
-			w.until(Secure, Unsigned)
+			sim.runUntil(Secure, Unsigned)
 		})
 	}
 	for step := range steps {

@@ -38,7 +38,7 @@ func refersTo(zone policy.Name, ds, key []byte) bool {
 }
 
 // mergeParentView merges fresh answers into the view of the parent. A server that fails keeps its last good answer.
-func heard(s *policy.Signing, fresh policy.ParentView, clock int64) policy.ParentView {
+func mergeParentView(s *policy.Signing, fresh policy.ParentView, clock int64) policy.ParentView {
 	old := s.Parent
 	view := policy.ParentView{Zone: fresh.Zone, Problem: fresh.Problem, Since: old.Since, Settles: old.Settles}
 	if fresh.Problem != "" {
@@ -51,20 +51,20 @@ func heard(s *policy.Signing, fresh policy.ParentView, clock int64) policy.Paren
 		}
 		view.Servers = append(view.Servers, a)
 	}
-	if old.Since != 0 && slices.Equal(distinct(old), distinct(view)) {
+	if old.Since != 0 && slices.Equal(distinctAnswers(old), distinctAnswers(view)) {
 		return view
 	}
 	view.Since = clock
 	for _, a := range slices.Concat(old.Servers, view.Servers) {
 		if len(a.DS) > 0 {
-			view.Settles = max(view.Settles, clock+withMargin(s, seconds(a.TTL)))
+			view.Settles = max(view.Settles, clock+withMargin(s, ttlNanos(a.TTL)))
 		}
 	}
 	return view
 }
 
 // distinctAnswers returns the different answers that a resolver can get from the parent.
-func distinct(view policy.ParentView) (list []string) {
+func distinctAnswers(view policy.ParentView) (list []string) {
 	for _, a := range view.Servers {
 		list = append(list, fmt.Sprintf("%x %d", a.DS, a.TTL))
 	}
@@ -73,7 +73,7 @@ func distinct(view policy.ParentView) (list []string) {
 }
 
 // parentCacheExpiry returns the time from which no resolver depends on the parent's earlier DS records.
-func parentSettles(s *policy.Signing) int64 {
+func parentCacheExpiry(s *policy.Signing) int64 {
 	if s.Leaving == stepRemoveDS && s.Parent.Settles != 0 { // resolvers trust a validated DNSKEY set for its own TTL
 		return KeysExpire(s, s.Parent.Settles)
 	}
@@ -81,7 +81,7 @@ func parentSettles(s *policy.Signing) int64 {
 }
 
 // parentKnown reports whether every server of the parent answered the last check.
-func known(s *policy.Signing) bool {
+func parentKnown(s *policy.Signing) bool {
 	failed := func(a policy.ParentAnswer) bool { return a.Error != "" }
 	return s.Parent.Since != 0 && s.Parent.Problem == "" && !slices.ContainsFunc(s.Parent.Servers, failed)
 }
@@ -92,26 +92,28 @@ func anyDS(s *policy.Signing, match func(ds []byte) bool) bool {
 }
 
 // matchesKeys returns a function that reports whether a DS record belongs to one of the selected keys.
-func ofKeys(s *policy.Signing, selected func(policy.ZoneKey) bool) func(ds []byte) bool {
+func matchesKeys(s *policy.Signing, selected func(policy.ZoneKey) bool) func(ds []byte) bool {
 	return func(ds []byte) bool {
 		return slices.ContainsFunc(s.Keys, func(k policy.ZoneKey) bool { return selected(k) && refersTo(s.Zone, ds, k.DNSKEY) })
 	}
 }
 
 // anyParentHas reports whether any server of the parent has a DS record for one of the selected keys.
-func anyHas(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
-	return anyDS(s, ofKeys(s, selected))
+func anyParentHas(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
+	return anyDS(s, matchesKeys(s, selected))
 }
 
 // allParentsHave reports whether each server of the parent has a DS record for one of the selected keys.
-func allHave(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
-	lacks := func(a policy.ParentAnswer) bool { return !slices.ContainsFunc(usable(a.DS), ofKeys(s, selected)) }
+func allParentsHave(s *policy.Signing, selected func(policy.ZoneKey) bool) bool {
+	lacks := func(a policy.ParentAnswer) bool {
+		return !slices.ContainsFunc(usableDS(a.DS), matchesKeys(s, selected))
+	}
 	return len(s.Parent.Servers) > 0 && !slices.ContainsFunc(s.Parent.Servers, lacks)
 }
 
 // usableDS returns the DS records without SHA-1 digests if there are stronger ones, as validators do (RFC 4509 section
 // 3).
-func usable(set [][]byte) [][]byte {
+func usableDS(set [][]byte) [][]byte {
 	weak := func(ds []byte) bool { return len(ds) < headerSize || ds[dsDigestTypeAt] == 1 }
 	if strong := slices.DeleteFunc(slices.Clone(set), weak); len(strong) > 0 {
 		return strong
@@ -126,11 +128,11 @@ func hasDS(s *policy.Signing) bool { return anyDS(s, func([]byte) bool { return 
 func parentless(s *policy.Signing) bool { return s.Policy.ParentOrDefault().None && !hasDS(s) }
 
 // dsGone reports whether every server of the parent is known to have no DS record.
-func dsGone(s *policy.Signing) bool { return known(s) && !hasDS(s) }
+func dsGone(s *policy.Signing) bool { return parentKnown(s) && !hasDS(s) }
 
 // dsAdded reports whether the parent is known to have the DS record of a current key, or the zone needs none.
 func dsAdded(s *policy.Signing) bool {
-	return known(s) && (allHave(s, current) || parentless(s) || s.Standby && !hasDS(s))
+	return parentKnown(s) && (allParentsHave(s, isCurrentAnchor) || parentless(s) || s.Standby && !hasDS(s))
 }
 
 // dsSwitched reports whether the parent has the new DS record and no old one. It also waits for unknown DS records of a
@@ -140,26 +142,26 @@ func dsSwitched(s *policy.Signing) bool {
 		algorithm := policy.Algorithm(ds[dsAlgorithmAt])
 		return algorithm != Algorithm(s) && slices.Contains(algorithms(s.Keys), algorithm)
 	}
-	return dsAdded(s) && !anyHas(s, retiring) && !anyDS(s, obsolete)
+	return dsAdded(s) && !anyParentHas(s, isRetiring) && !anyDS(s, obsolete)
 }
 
 // mayHaveDS reports whether a DS record for the zone's own keys may have reached the parent at any time.
-func exposed(s *policy.Signing) bool {
-	return s.Imported || s.Trusted || slices.ContainsFunc(s.Keys, offered)
+func mayHaveDS(s *policy.Signing) bool {
+	return s.Imported || s.Trusted || slices.ContainsFunc(s.Keys, isOffered)
 }
 
 // wantedDS returns the DS records that the parent should have, and the DNSKEY RDATA of those whose key is known.
-func wanted(s *policy.Signing) (ds, keys [][]byte) {
+func wantedDS(s *policy.Signing) (ds, keys [][]byte) {
 	for _, k := range s.Keys {
 		if k.Offered {
 			keys = append(keys, k.DNSKEY)
 		}
 	}
-	if len(keys) == 0 || s.Leaving != "" || Step(s) == stepSign && !anyHas(s, anchors) {
+	if len(keys) == 0 || s.Leaving != "" || Step(s) == stepSign && !anyParentHas(s, isAnchor) {
 		return nil, nil
 	}
 	for _, r := range s.Foreign {
-		if delegates(r) && r.Type != policy.TypeCDS {
+		if needsDS(r) && r.Type != policy.TypeCDS {
 			keys = append(keys, r.Data)
 		}
 	}
@@ -168,30 +170,30 @@ func wanted(s *policy.Signing) (ds, keys [][]byte) {
 	}
 	for _, r := range s.Foreign {
 		listed := func(key []byte) bool { return refersTo(s.Zone, r.Data, key) }
-		if delegates(r) && r.Type == policy.TypeCDS && !slices.ContainsFunc(keys, listed) {
+		if needsDS(r) && r.Type == policy.TypeCDS && !slices.ContainsFunc(keys, listed) {
 			ds = append(ds, r.Data)
 		}
 	}
-	return sorted(ds), sorted(keys)
+	return sortedUnique(ds), sortedUnique(keys)
 }
 
 // cdsRecords returns the CDS and CDNSKEY records to serve. A parent replaces its DS records with them, so they are
 // complete or absent.
-func signals(s *policy.Signing) (cds, cdnskey [][]byte) {
+func cdsRecords(s *policy.Signing) (cds, cdnskey [][]byte) {
 	switch {
-	case s.Leaving == stepRemoveDS && !shared(s) && exposed(s): // RFC 8078 section 4
+	case s.Leaving == stepRemoveDS && !isMultiSigner(s) && mayHaveDS(s): // RFC 8078 section 4
 		return [][]byte{{0, 0, 0, 0, 0}}, [][]byte{{0, 0, 3, 0, 0}}
 	case foreignDSUnknown(s), Step(s) == stepReplaceKSK: // cached DNSKEY sets lack the new KSK, which would sign them
 		return nil, nil
 	}
-	if cds, cdnskey = wanted(s); len(cds) != len(cdnskey) {
+	if cds, cdnskey = wantedDS(s); len(cds) != len(cdnskey) {
 		return cds, nil
 	}
 	return cds, cdnskey
 }
 
 // sortedUnique sorts records in place and removes duplicates.
-func sorted(records [][]byte) [][]byte {
+func sortedUnique(records [][]byte) [][]byte {
 	slices.SortFunc(records, bytes.Compare)
 	return slices.CompactFunc(records, bytes.Equal)
 }

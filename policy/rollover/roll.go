@@ -17,13 +17,13 @@ type Request struct {
 
 // NextKeys specifies the keys for a rollover, or returns why it cannot begin.
 func NextKeys(s *policy.Signing, r Request) (Order, error) {
-	target := cmp.Or(s.Policy.Keys, scheme(s))
+	target := cmp.Or(s.Policy.Keys, keyScheme(s))
 	o := Order{Algorithm: cmp.Or(r.Algorithm, s.Policy.Algorithm, Algorithm(s)), Roles: rolesOf(target)}
 	if r.Emergency { // a pending change of policy can wait
-		r.Role, o.Algorithm, target = cmp.Or(r.Role, policy.KeyKSK), cmp.Or(r.Algorithm, Algorithm(s)), scheme(s)
+		r.Role, o.Algorithm, target = cmp.Or(r.Role, policy.KeyKSK), cmp.Or(r.Algorithm, Algorithm(s)), keyScheme(s)
 	}
 	newAlgorithm := !slices.Equal(algorithms(s.Keys), []policy.Algorithm{o.Algorithm})
-	combined := scheme(s) == policy.KeysCombined
+	combined := keyScheme(s) == policy.KeysCombined
 	switch {
 	case r.Role != "" && r.Role != policy.KeyKSK && r.Role != policy.KeyZSK:
 		return o, policy.Errorf(policy.Invalid, "the role must be ksk or zsk, not %q; omit it to roll all keys", r.Role)
@@ -38,7 +38,7 @@ func NextKeys(s *policy.Signing, r Request) (Order, error) {
 	case combined && r.Role == policy.KeyZSK:
 		return o, policy.Errorf(policy.Invalid, "zone %s has one combined key and no ZSK; roll without naming a role", s.Zone)
 	case combined || r.Role == "":
-	case newAlgorithm || target != scheme(s):
+	case newAlgorithm || target != keyScheme(s):
 		return o, policy.Errorf(policy.Invalid, "a change of algorithm or key scheme replaces all keys; it cannot be an emergency, or for one role alone")
 	default:
 		o.Roles = []policy.KeyRole{r.Role}
@@ -76,19 +76,19 @@ func Roll(was *policy.Signing, r Request, keys []policy.ZoneKey, now Now) (*poli
 	default:
 		s.Steps = []policy.SigningStep{stepPublish, stepSwitchSignatures, stepSwitchDS, stepRemove}
 	}
-	begin(s, now)
+	beginStep(s, now)
 	return s, nil
 }
 
 // Outdated reports whether the policy asks for another algorithm or key scheme than the zone has.
 func Outdated(s *policy.Signing) bool {
-	return cmp.Or(s.Policy.Algorithm, Algorithm(s)) != Algorithm(s) || cmp.Or(s.Policy.Keys, scheme(s)) != scheme(s)
+	return cmp.Or(s.Policy.Algorithm, Algorithm(s)) != Algorithm(s) || cmp.Or(s.Policy.Keys, keyScheme(s)) != keyScheme(s)
 }
 
 // RollsAt returns when a key's lifetime ends, or 0 if it has none.
 func RollsAt(s *policy.Signing, k policy.ZoneKey) int64 {
 	lifetime := s.Policy.ZSKLifetime
-	if anchors(k) {
+	if isAnchor(k) {
 		lifetime = s.Policy.KSKLifetime
 	}
 	if lifetime == 0 || k.Retiring {
@@ -104,7 +104,7 @@ func Due(s *policy.Signing) (r Request, at int64) {
 		return r, 0
 	}
 	for _, k := range s.Keys {
-		waitsForDS := anchors(k) && !allHave(s, current) && !parentless(s) // its DS may be on the way to the parent
+		waitsForDS := isAnchor(k) && !allParentsHave(s, isCurrentAnchor) && !parentless(s) // its DS may be on the way to the parent
 		if end := RollsAt(s, k); end != 0 && (at == 0 || end < at) && !waitsForDS {
 			r.Role, at = k.Role, end
 		}

@@ -17,7 +17,7 @@ const (
 // NextLook returns when the leader should check a zone again, if it last did so at clock.
 func NextLook(s *policy.Signing, clock int64) int64 {
 	limit := maxIntervalWaiting
-	if StateOf(s) == Secure && !slices.ContainsFunc(s.Foreign, removed) {
+	if StateOf(s) == Secure && !slices.ContainsFunc(s.Foreign, isRemoved) {
 		limit = maxIntervalSecure
 	}
 	age := time.Duration(clock - max(s.Wait.Began, s.Parent.Since))
@@ -26,7 +26,7 @@ func NextLook(s *policy.Signing, clock int64) int64 {
 		interval = every
 	}
 	_, due := Due(s)
-	deadlines := []int64{due, s.Wait.Until, parentSettles(s)}
+	deadlines := []int64{due, s.Wait.Until, parentCacheExpiry(s)}
 	for _, r := range s.Foreign {
 		deadlines = append(deadlines, r.DropAt)
 	}

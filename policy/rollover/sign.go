@@ -18,7 +18,7 @@ func Start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy
 	if err := cmp.Or(err, order.check(keys)); err != nil {
 		return nil, err
 	}
-	return start(z, secondary, p, keys, now)
+	return newSigning(z, secondary, p, keys, now)
 }
 
 // Import signs a zone with the keys that signed it elsewhere.
@@ -30,30 +30,30 @@ func Import(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []polic
 	if err := assignRoles(keys); err != nil {
 		return nil, err
 	}
-	s, err := start(z, secondary, p, keys, now)
+	s, err := newSigning(z, secondary, p, keys, now)
 	if err != nil {
 		return nil, err
 	}
 	if Outdated(s) {
-		return nil, policy.Errorf(policy.Conflict, "these are %s keys of algorithm %s, but the signing policy asks for others; move the zone in as it is, and change the policy afterwards", scheme(s), Algorithm(s))
+		return nil, policy.Errorf(policy.Conflict, "these are %s keys of algorithm %s, but the signing policy asks for others; move the zone in as it is, and change the policy afterwards", keyScheme(s), Algorithm(s))
 	}
 	s.Imported = true
 	return s, nil
 }
 
 // newSigning returns a zone's first Signing. A secondary zone that arrives signed starts on standby.
-func start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
+func newSigning(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy.ZoneKey, now Now) (*policy.Signing, error) {
 	s := &policy.Signing{Zone: z.Name, Steps: []policy.SigningStep{stepSign}}
 	addKeys(s, keys, now)
 	s = Configure(s, z, p, now)
-	existing := zoneKeys(z)
+	existing := existingKeys(z)
 	if len(existing) > 0 {
 		s.FormerKeyTTL = z.Owner(z.Name).Find(policy.TypeDNSKEY).TTL
 	}
 	if secondary && len(existing) > 0 {
 		s.Standby, s.Steps = true, []policy.SigningStep{stepShare, stepAddDS, stepSign}
 	}
-	begin(s, now)
+	beginStep(s, now)
 	return AddForeign(s, existing, now)
 }
 
@@ -62,7 +62,7 @@ func start(z *policy.Zone, secondary bool, p policy.SigningPolicy, keys []policy
 func Supersedes(s *policy.Signing, keys []policy.ZoneKey) bool {
 	with := clone(s)
 	with.Keys = slices.DeleteFunc(slices.Clone(keys), func(k policy.ZoneKey) bool { return len(k.DNSKEY) <= headerSize })
-	return !s.Trusted && known(s) && allHave(with, anchors)
+	return !s.Trusted && parentKnown(s) && allParentsHave(with, isAnchor)
 }
 
 // Repair replaces the private halves of a signed zone's keys. It never adds a key, so an old backup does no harm.
@@ -71,14 +71,14 @@ func Repair(was *policy.Signing, keys []policy.ZoneKey, now Now) (*policy.Signin
 	var tags []uint16
 	for _, k := range keys {
 		tags = append(tags, dnskey.Tag(k.DNSKEY))
-		if i := find(s.Keys, k.DNSKEY); i >= 0 {
+		if i := keyIndex(s.Keys, k.DNSKEY); i >= 0 {
 			s.Keys[i].ID, s.Keys[i].Sealed, found = k.ID, k.Sealed, true
 		}
 	}
 	if !found {
 		return nil, policy.Errorf(policy.Unsafe, "zone %s is already signed, and does not use the keys %v; other keys can only be imported into an unsigned zone", s.Zone, tags)
 	}
-	publish(s, now)
+	markChanged(s, now)
 	return s, nil
 }
 
@@ -91,7 +91,7 @@ func Configure(was *policy.Signing, z *policy.Zone, p policy.SigningPolicy, now 
 	if s.KeyTTL < was.KeyTTL {
 		s.FormerKeyTTL = max(s.FormerKeyTTL, was.KeyTTL)
 	}
-	publish(s, now)
+	markChanged(s, now)
 	return s
 }
 
@@ -115,7 +115,7 @@ func setLeaving(was *policy.Signing, step policy.SigningStep, now Now) *policy.S
 	s := clone(was)
 	if s.Leaving != step {
 		s.Leaving = step
-		restart(s, now)
+		restartWait(s, now)
 	}
 	return s
 }
@@ -124,7 +124,7 @@ func setLeaving(was *policy.Signing, step policy.SigningStep, now Now) *policy.S
 func Restored(was *policy.Signing, now Now) *policy.Signing {
 	s := clone(was)
 	s.Parent.Since, s.Imported = 0, true
-	restart(s, now)
+	restartWait(s, now)
 	return s
 }
 
@@ -132,13 +132,13 @@ func Restored(was *policy.Signing, now Now) *policy.Signing {
 func CheckDelete(s *policy.Signing, clock int64) error {
 	var why string
 	switch {
-	case s.Leaving == stepHandOver && s.Wait.Over, !exposed(s):
+	case s.Leaving == stepHandOver && s.Wait.Over, !mayHaveDS(s):
 		return nil
 	case s.Leaving == stepHandOver:
 		why = "resolvers may still be using these nameservers"
-	case anyHas(s, anchors):
+	case anyParentHas(s, isAnchor):
 		why = "its parent has a DS record for its keys"
-	case !known(s):
+	case !parentKnown(s):
 		why = "its parent may have a DS record, and could not be checked"
 	case s.Trusted && clock < s.Parent.Settles:
 		why = "resolvers may cache its DS record until " + timeText(s.Parent.Settles)

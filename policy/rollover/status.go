@@ -55,7 +55,7 @@ func StateOf(s *policy.Signing) string {
 		return Signing
 	case Step(s) != "":
 		return Rolling
-	case allHave(s, current):
+	case allParentsHave(s, isCurrentAnchor):
 		return Secure
 	}
 	return WaitingForDS
@@ -66,45 +66,45 @@ func Describe(s *policy.Signing) Status {
 	if s == nil {
 		return Status{State: Unsigned}
 	}
-	status := Status{State: StateOf(s), Step: Step(s), DSWithoutKey: bogus(s)}
-	status.DS, _ = wanted(s)
-	awaited := func(k policy.ZoneKey) bool { return current(k) && k.Offered }
-	status.KeyWithoutDS = len(status.DS) > 0 && slices.ContainsFunc(s.Keys, awaited) && !allHave(s, awaited) && !parentless(s)
-	status.Waiting, status.Until = waiting(s)
-	status.Action = action(s, status)
+	status := Status{State: StateOf(s), Step: Step(s), DSWithoutKey: isBogus(s)}
+	status.DS, _ = wantedDS(s)
+	awaited := func(k policy.ZoneKey) bool { return isCurrentAnchor(k) && k.Offered }
+	status.KeyWithoutDS = len(status.DS) > 0 && slices.ContainsFunc(s.Keys, awaited) && !allParentsHave(s, awaited) && !parentless(s)
+	status.Waiting, status.Until = waitingFor(s)
+	status.Action = operatorAction(s, status)
 	return status
 }
 
 // isBogus reports whether a server of the parent has DS records of which none matches a key in use.
-func bogus(s *policy.Signing) bool {
+func isBogus(s *policy.Signing) bool {
 	if s.Leaving == stepHandOver || foreignDSUnknown(s) {
 		return false
 	}
-	ours := ofKeys(s, func(k policy.ZoneKey) bool { return k.Published && k.SignsKeys || s.Standby && s.Imported })
+	ours := matchesKeys(s, func(k policy.ZoneKey) bool { return k.Published && k.SignsKeys || s.Standby && s.Imported })
 	return slices.ContainsFunc(s.Parent.Servers, func(a policy.ParentAnswer) bool {
-		return len(a.DS) > 0 && !slices.ContainsFunc(a.DS, ours) && !slices.ContainsFunc(a.DS, ofForeign(s, kept))
+		return len(a.DS) > 0 && !slices.ContainsFunc(a.DS, ours) && !slices.ContainsFunc(a.DS, matchesForeign(s, isKept))
 	})
 }
 
 // waitingFor returns Status.Waiting and Status.Until.
-func waiting(s *policy.Signing) (what string, until int64) {
+func waitingFor(s *policy.Signing) (what string, until int64) {
 	step := steps[Step(s)]
-	needsParent := step.parent != nil && !step.parent(s) || Step(s) == "" && !allHave(s, current) && !parentless(s)
+	needsParent := step.parentReady != nil && !step.parentReady(s) || Step(s) == "" && !allParentsHave(s, isCurrentAnchor) && !parentless(s)
 	switch {
 	case len(s.Wait.Behind) > 0:
-		return strings.Join(s.Wait.Behind, ", ") + " to answer with " + step.shown, 0
-	case needsParent && !known(s):
+		return strings.Join(s.Wait.Behind, ", ") + " to answer with " + step.description, 0
+	case needsParent && !parentKnown(s):
 		return "an answer from every server of the parent", 0
 	case needsParent && s.Leaving != "":
 		return "every server of the parent to drop the DS records", 0
-	case needsParent && allHave(s, current):
+	case needsParent && allParentsHave(s, isCurrentAnchor):
 		return "every server of the parent to drop the old DS record", 0
 	case needsParent:
 		return "every server of the parent to have the new DS record", 0
 	case Spreading(s):
-		return "all nameservers to answer with " + step.shown, 0
-	case step.parent != nil:
-		return "the parent's earlier answers to expire from caches", max(parentSettles(s), s.Wait.Until)
+		return "all nameservers to answer with " + step.description, 0
+	case step.parentReady != nil:
+		return "the parent's earlier answers to expire from caches", max(parentCacheExpiry(s), s.Wait.Until)
 	case Step(s) != "" && !s.Wait.Over:
 		return "earlier answers to expire from caches", s.Wait.Until
 	case s.Leaving != "":
@@ -114,14 +114,14 @@ func waiting(s *policy.Signing) (what string, until int64) {
 }
 
 // operatorAction returns Status.Action: the operator's next task, or "".
-func action(s *policy.Signing, status Status) string {
+func operatorAction(s *policy.Signing, status Status) string {
 	var text string
 	switch step := status.Step; {
 	case step == stepHandOver && s.Wait.Over:
 		text = "delete the zone: meridian zone delete %s"
-	case step == stepRemoveDS && s.Standby && anyHas(s, anchors):
+	case step == stepRemoveDS && s.Standby && anyParentHas(s, isAnchor):
 		text = "remove Meridian's DS record for %s at the parent, and keep the primary's"
-	case step == stepRemoveDS && !s.Standby && exposed(s) && !dsGone(s):
+	case step == stepRemoveDS && !s.Standby && mayHaveDS(s) && !dsGone(s):
 		text = "remove all DS records for %s at the parent"
 	case s.Leaving != "":
 		return ""
@@ -130,13 +130,13 @@ func action(s *policy.Signing, status Status) string {
 			"correct or remove the DS records, or add the keys of the provider they belong to with meridian zone key add-foreign"
 	case step != stepAddDS && Spreading(s) && len(ToShare(s)) > 0:
 		text = "add Meridian's keys to the other signer's DNSKEY set: meridian zone key list %s --dnskey"
-	case status.KeyWithoutDS && (step == stepAddDS || shared(s)):
+	case status.KeyWithoutDS && (step == stepAddDS || isMultiSigner(s)):
 		text = "add the new DS record at the parent, and keep the existing ones: meridian zone ds %s"
-	case step == stepSwitchDS && hasDS(s) && (known(s) && !dsSwitched(s) || anyHas(s, retiring)):
+	case step == stepSwitchDS && hasDS(s) && (parentKnown(s) && !dsSwitched(s) || anyParentHas(s, isRetiring)):
 		text = "replace the old DS record at the parent with the new one: meridian zone ds %s"
 	case status.KeyWithoutDS:
 		text = "publish the DS record at the parent: meridian zone ds %s"
-	case anyDS(s, ofForeign(s, removed)):
+	case anyDS(s, matchesForeign(s, isRemoved)):
 		text = "remove the former signer's DS record at the parent, and keep these: meridian zone ds %s"
 	default:
 		return ""
@@ -146,7 +146,7 @@ func action(s *policy.Signing, status Status) string {
 
 // AtParent reports whether every server of the parent has a key's DS record.
 func AtParent(s *policy.Signing, key policy.ZoneKey) bool {
-	return allHave(s, func(k policy.ZoneKey) bool { return k.ID == key.ID })
+	return allParentsHave(s, func(k policy.ZoneKey) bool { return k.ID == key.ID })
 }
 
 // Warnings returns the problems with a zone's signing, beyond Status.Action.
@@ -162,10 +162,10 @@ func Warnings(state *policy.State, z *policy.Zone) (list []string) {
 		}
 		return list
 	}
-	if s.Parent.Since != 0 && !known(s) {
+	if s.Parent.Since != 0 && !parentKnown(s) {
 		warn("not every server of the parent answers; if the leader cannot find them, run meridian zone sign %s with --parent or --resolver", z.Name)
 	}
-	if Step(s) == stepSign && !s.Imported && len(s.Foreign) == 0 && anyHas(s, anchors) {
+	if Step(s) == stepSign && !s.Imported && len(s.Foreign) == 0 && anyParentHas(s, isAnchor) {
 		warn("the DS record was published too early: resolvers that hold unsigned answers may fail until those expire")
 	}
 	if foreignDSUnknown(s) && s.Imported {
@@ -177,7 +177,7 @@ func Warnings(state *policy.State, z *policy.Zone) (list []string) {
 	if _, err := NextKeys(s, Request{}); err != nil && Step(s) == "" {
 		warn("%v", err)
 	}
-	if _, err := AddForeign(s, zoneKeys(z), Now{}); err != nil && shared(s) {
+	if _, err := AddForeign(s, existingKeys(z), Now{}); err != nil && isMultiSigner(s) {
 		warn("%v", err)
 	}
 	if s.Leaving == stepRemoveDS {

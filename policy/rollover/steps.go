@@ -26,45 +26,45 @@ const (
 )
 
 // stepSpec defines a step's effect on the keys, and the conditions that it waits for.
-type step struct {
-	change func(*policy.ZoneKey)      // applied to each key when the step begins
-	zone   bool                       // wait for the zone's largest TTL, not just that of its keys
-	parent func(*policy.Signing) bool // whether the parent has done its part; nil if it has none
-	shown  string                     // describes, for the status, what servers must answer with
+type stepSpec struct {
+	change          func(*policy.ZoneKey)      // applied to each key when the step begins
+	waitsForZoneTTL bool                       // wait for the zone's largest TTL, not just that of its keys
+	parentReady     func(*policy.Signing) bool // whether the parent has done its part; nil if it has none
+	description     string                     // describes, for the status, what servers must answer with
 }
 
-var steps = map[policy.SigningStep]step{
-	stepSign: {zone: true, shown: "signatures", change: func(k *policy.ZoneKey) {
-		k.Published, k.SignsKeys, k.SignsZone = true, anchors(*k), k.Role != policy.KeyKSK
+var steps = map[policy.SigningStep]stepSpec{
+	stepSign: {waitsForZoneTTL: true, description: "signatures", change: func(k *policy.ZoneKey) {
+		k.Published, k.SignsKeys, k.SignsZone = true, isAnchor(*k), k.Role != policy.KeyKSK
 	}},
-	stepShare: {zone: true, shown: "Meridian's keys"},
-	stepPublish: {shown: "the new keys", change: func(k *policy.ZoneKey) {
-		k.Published, k.SignsKeys = true, anchors(*k)
+	stepShare: {waitsForZoneTTL: true, description: "Meridian's keys"},
+	stepPublish: {description: "the new keys", change: func(k *policy.ZoneKey) {
+		k.Published, k.SignsKeys = true, isAnchor(*k)
 	}},
-	stepAddSignatures: {zone: true, shown: "signatures of the new algorithm", change: func(k *policy.ZoneKey) {
-		k.SignsKeys, k.SignsZone = anchors(*k), k.Role != policy.KeyKSK
+	stepAddSignatures: {waitsForZoneTTL: true, description: "signatures of the new algorithm", change: func(k *policy.ZoneKey) {
+		k.SignsKeys, k.SignsZone = isAnchor(*k), k.Role != policy.KeyKSK
 	}},
-	stepSwitchSignatures: {zone: true, shown: "the new key's signatures", change: func(k *policy.ZoneKey) {
+	stepSwitchSignatures: {waitsForZoneTTL: true, description: "the new key's signatures", change: func(k *policy.ZoneKey) {
 		k.SignsZone = !k.Retiring && k.Role != policy.KeyKSK
 	}},
-	stepAddDS: {parent: dsAdded, shown: "the current keys", change: func(k *policy.ZoneKey) {
-		k.Offered = k.Offered || current(*k)
+	stepAddDS: {parentReady: dsAdded, description: "the current keys", change: func(k *policy.ZoneKey) {
+		k.Offered = k.Offered || isCurrentAnchor(*k)
 		// unbound checks a DNSKEY answer with the keys it has cached. Only the ZSK is in both the old and the new set.
 		k.SignsKeys = k.SignsKeys || k.SignsZone
 	}},
-	stepSwitchDS: {parent: dsSwitched, shown: "the new CDS records", change: func(k *policy.ZoneKey) {
-		k.Offered, k.SignsKeys = current(*k), k.SignsKeys && anchors(*k)
+	stepSwitchDS: {parentReady: dsSwitched, description: "the new CDS records", change: func(k *policy.ZoneKey) {
+		k.Offered, k.SignsKeys = isCurrentAnchor(*k), k.SignsKeys && isAnchor(*k)
 	}},
-	stepReplaceKSK: {shown: "the new KSK", change: func(k *policy.ZoneKey) {
-		stays := !k.Retiring || !anchors(*k) // an interrupted rollover removes its ZSK later
+	stepReplaceKSK: {description: "the new KSK", change: func(k *policy.ZoneKey) {
+		stays := !k.Retiring || !isAnchor(*k) // an interrupted rollover removes its ZSK later
 		k.Published, k.SignsKeys = stays, stays
 	}},
-	stepUnpublish: {shown: "the new keys alone", change: func(k *policy.ZoneKey) {
+	stepUnpublish: {description: "the new keys alone", change: func(k *policy.ZoneKey) {
 		k.Published = !k.Retiring
 	}},
-	stepRemove:   {shown: "the new keys alone"},
-	stepRemoveDS: {parent: dsGone, shown: "the request to remove the DS records"},
-	stepHandOver: {zone: true, shown: "no CDS records"},
+	stepRemove:   {description: "the new keys alone"},
+	stepRemoveDS: {parentReady: dsGone, description: "the request to remove the DS records"},
+	stepHandOver: {waitsForZoneTTL: true, description: "no CDS records"},
 }
 
 // Now is the position of a change in the log and in time.
@@ -99,8 +99,8 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now Now) *policy.
 	s := clone(was)
 	asked := f.Parent != nil
 	if asked {
-		s.Parent = heard(s, *f.Parent, now.Clock)
-		s.Trusted = s.Trusted || anyHas(s, anchors)
+		s.Parent = mergeParentView(s, *f.Parent, now.Clock)
+		s.Trusted = s.Trusted || anyParentHas(s, isAnchor)
 		dropForeign(s, now)
 	}
 	if Step(s) == "" {
@@ -114,15 +114,15 @@ func Advance(was *policy.Signing, f Findings, lingering int64, now Now) *policy.
 	}
 	s.Wait.Over = s.Wait.Until != 0 && now.Clock >= s.Wait.Until
 	switch {
-	case !finished(s, asked, now.Clock):
+	case !stepFinished(s, asked, now.Clock):
 	case s.Leaving != "":
 		return nil
 	default:
 		if Step(s) == stepSign {
-			offer(s)
+			offerFirstDS(s)
 		}
 		s.Steps = s.Steps[1:]
-		begin(s, now)
+		beginStep(s, now)
 	}
 	return s
 }
@@ -132,25 +132,25 @@ func Spreading(s *policy.Signing) bool { return Step(s) != "" && s.Wait.Until ==
 
 // stepFinished reports whether no resolver can depend on the records from before the current step. asked is set if the
 // parent was just checked.
-func finished(s *policy.Signing, asked bool, clock int64) bool {
+func stepFinished(s *policy.Signing, asked bool, clock int64) bool {
 	switch name := Step(s); {
 	case name == stepHandOver: // it ends when the zone is deleted
 		return false
-	case name == stepRemoveDS && (s.Standby && !anyHas(s, anchors) || !exposed(s)):
+	case name == stepRemoveDS && (s.Standby && !anyParentHas(s, isAnchor) || !mayHaveDS(s)):
 		return asked
-	case name == stepSign && s.Imported && allHave(s, current): // it was secure all along
+	case name == stepSign && s.Imported && allParentsHave(s, isCurrentAnchor): // it was secure all along
 		return !Spreading(s)
-	case steps[name].parent != nil:
-		return s.Wait.Over && asked && steps[name].parent(s) && clock >= parentSettles(s)
+	case steps[name].parentReady != nil:
+		return s.Wait.Over && asked && steps[name].parentReady(s) && clock >= parentCacheExpiry(s)
 	}
 	return s.Wait.Over
 }
 
 // beginStep starts the first of s.Steps, if there is one.
-func begin(s *policy.Signing, now Now) {
+func beginStep(s *policy.Signing, now Now) {
 	switch Step(s) {
 	case stepRemove:
-		s.Keys = slices.DeleteFunc(s.Keys, retiring)
+		s.Keys = slices.DeleteFunc(s.Keys, isRetiring)
 	case stepSign:
 		s.Standby = false
 	}
@@ -159,43 +159,43 @@ func begin(s *policy.Signing, now Now) {
 			change(&s.Keys[i])
 		}
 	}
-	restart(s, now)
+	restartWait(s, now)
 }
 
 // restartWait makes the current step wait from the beginning.
-func restart(s *policy.Signing, now Now) {
+func restartWait(s *policy.Signing, now Now) {
 	s.Wait = policy.SigningWait{Began: now.Clock}
-	publish(s, now)
+	markChanged(s, now)
 }
 
 // markChanged records that the served records have changed, and recomputes the CDS and CDNSKEY records.
-func publish(s *policy.Signing, now Now) {
+func markChanged(s *policy.Signing, now Now) {
 	s.Changed = now.Index
-	s.CDS, s.CDNSKEY = signals(s)
+	s.CDS, s.CDNSKEY = cdsRecords(s)
 }
 
 // offerFirstDS marks the keys whose DS records are offered to the parent first. Of several imported keys, those that
 // the parent already has are enough.
-func offer(s *policy.Signing) {
-	chosen := anyHas(s, anchors)
+func offerFirstDS(s *policy.Signing) {
+	chosen := anyParentHas(s, isAnchor)
 	for i, k := range s.Keys {
 		same := func(other policy.ZoneKey) bool { return bytes.Equal(other.DNSKEY, k.DNSKEY) }
-		s.Keys[i].Offered = anchors(k) && (!chosen || anyHas(s, same))
+		s.Keys[i].Offered = isAnchor(k) && (!chosen || anyParentHas(s, same))
 	}
 }
 
 // cacheTime returns how long the answers from before the current step may stay cached once no server gives them.
 func cacheTime(s *policy.Signing, largestTTL uint32, lingering, clock int64) int64 {
 	wait := KeysExpire(s, clock) - clock
-	if steps[Step(s)].zone {
-		wait = max(wait, seconds(largestTTL), lingering-s.Wait.Began)
+	if steps[Step(s)].waitsForZoneTTL {
+		wait = max(wait, ttlNanos(largestTTL), lingering-s.Wait.Began)
 	}
 	return withMargin(s, wait)
 }
 
 // KeysExpire returns when the DNSKEY sets that were served up to clock have expired from caches.
 func KeysExpire(s *policy.Signing, clock int64) int64 {
-	return max(s.KeysLinger, clock+seconds(max(s.KeyTTL, s.FormerKeyTTL)))
+	return max(s.KeysLinger, clock+ttlNanos(max(s.KeyTTL, s.FormerKeyTTL)))
 }
 
 // minMargin covers resolvers that cache everything for a few seconds, whatever its TTL.
@@ -207,7 +207,7 @@ func withMargin(s *policy.Signing, wait int64) int64 {
 }
 
 // ttlNanos converts a TTL to nanoseconds.
-func seconds(ttl uint32) int64 { return int64(ttl) * int64(time.Second) }
+func ttlNanos(ttl uint32) int64 { return int64(ttl) * int64(time.Second) }
 
 func clone(s *policy.Signing) *policy.Signing {
 	c := *s

@@ -11,14 +11,14 @@ import (
 func LargestTTL(z *policy.Zone, steered map[policy.Name]uint32) uint32 {
 	largest := steered[z.Name]
 	for _, o := range z.Owners.All {
-		largest = max(largest, largestAt(o))
+		largest = max(largest, largestTTLAt(o))
 	}
 	return largest
 }
 
 // largestTTLAt returns the largest TTL at a name. It counts an SOA record's minimum too, because some servers use it
 // uncapped for negative answers.
-func largestAt(o *policy.Owner) (ttl uint32) {
+func largestTTLAt(o *policy.Owner) (ttl uint32) {
 	if o == nil {
 		return 0
 	}
@@ -54,12 +54,12 @@ func Lowered(was, is *policy.Zone) (ttl uint32) {
 	}
 	for _, key := range keys {
 		old, _ := was.Owners.Get(key)
-		if now, _ := is.Owners.Get(key); largestAt(old) > largestAt(now) {
-			ttl = max(ttl, largestAt(old))
+		if now, _ := is.Owners.Get(key); largestTTLAt(old) > largestTTLAt(now) {
+			ttl = max(ttl, largestTTLAt(old))
 		}
 	}
 	for _, o := range is.Owners.All { // this usually ends at the apex
-		if largestAt(o) >= ttl {
+		if largestTTLAt(o) >= ttl {
 			return 0
 		}
 	}

@@ -8,20 +8,20 @@ import (
 
 // The result is stored, so a node that has restarted must get the same one.
 func TestLoweredIgnoresHowAZoneWasBuilt(t *testing.T) {
-	w := newWorld(t, 1)
+	sim := newSimulation(t, 1)
 	for range 200 {
-		was := w.zone
-		w.zone = was.Copy()
-		owner := policy.MustName(pick(w, "a.example.com", "b.example.com"))
-		w.must(nil, w.zone.Set(owner, policy.RRset{Type: policy.TypeA, TTL: w.ttl(), Data: pick(w, nil, [][]byte{{192, 0, 2, 1}})}))
+		was := sim.zone
+		sim.zone = was.Copy()
+		owner := policy.MustName(pick(sim, "a.example.com", "b.example.com"))
+		sim.mustSet(nil, sim.zone.Set(owner, policy.RRset{Type: policy.TypeA, TTL: sim.ttl(), Data: pick(sim, nil, [][]byte{{192, 0, 2, 1}})}))
 		data, _ := was.MarshalBinary()
 		reloaded, err := policy.ParseZone(data)
-		w.must(nil, err)
+		sim.mustSet(nil, err)
 		want := LargestTTL(was, nil)
-		if want <= LargestTTL(w.zone, nil) {
+		if want <= LargestTTL(sim.zone, nil) {
 			want = 0
 		}
-		if edited, restarted := Lowered(was, w.zone), Lowered(reloaded, w.zone); edited != want || restarted != want {
+		if edited, restarted := Lowered(was, sim.zone), Lowered(reloaded, sim.zone); edited != want || restarted != want {
 			t.Fatalf("got %d, and %d after a restart; want %d", edited, restarted, want)
 		}
 	}

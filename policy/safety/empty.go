@@ -10,19 +10,19 @@ import (
 )
 
 // emptiedServices describes the services that the change leaves with only drained endpoints for some kind of answer.
-func (l look) empty() (list []message.Text) {
-	for id, o := range l.suspects() {
-		former, ok := l.before(&o.Spec)
+func (ck checker) emptiedServices() (list []message.Text) {
+	for id, o := range ck.affectedServices() {
+		former, ok := ck.formerID(&o.Spec)
 		if !ok {
 			continue
 		}
-		is, _ := l.is.left(id)
+		is, _ := ck.after.undrainedOf(id)
 		if !is.Drained() {
 			continue
 		}
-		was, _ := l.was.left(former)
+		was, _ := ck.before.undrainedOf(former)
 		remedy := sync.OnceValue(func() message.Text {
-			return l.liftable(", or", func(c policy.Control) bool { return touches(l.is.State, c.Target, &o.Spec, nil) })
+			return ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, &o.Spec, nil) })
 		})
 		for k := range policy.AnswerKinds {
 			if was.Endpoints[k] > 0 && is.Endpoints[k] == 0 && is.Out[k] > 0 {
@@ -43,15 +43,15 @@ func (l look) empty() (list []message.Text) {
 
 // affectedServices iterates in order over the services that may have lost undrained endpoints. One change usually
 // affects few of thousands.
-func (l look) suspects() services {
-	was, is := l.was.State, l.is.State
+func (ck checker) affectedServices() serviceSeq {
+	was, is := ck.before.State, ck.after.State
 	if was.Regions.Sum() != is.Regions.Sum() || was.Templates.Sum() != is.Templates.Sum() ||
 		was.Zones.Sum() != is.Zones.Sum() || was.Resolutions.Sum() != is.Resolutions.Sum() { // endpoints' hostnames are resolved from these
 		return is.Services.Refs
 	}
 	ids := is.Services.Touched(was.Services)
 	if was.Pools.Sum() != is.Pools.Sum() || was.Controls.Sum() != is.Controls.Sum() {
-		ids = append(ids, indexOf(is).losers(is)...)
+		ids = append(ids, indexOf(is).possiblyEmpty(is)...)
 	}
-	return l.is.services(ids)
+	return ck.after.services(ids)
 }

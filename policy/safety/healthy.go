@@ -11,27 +11,27 @@ import (
 )
 
 // healthView gives the health of endpoints as it is used for answers, before controls.
-type measured struct {
+type healthView struct {
 	state   *policy.State
 	down    map[string]bool   // checks that only this node considers down
 	domains map[string]string // failure domains that count as down
 	// ignorePenalty counts endpoints that wait only for a flap penalty as up, because clients get them when nothing
 	// else works.
-	served bool
+	ignorePenalty bool
 }
 
-func newMeasured(s *policy.State, down map[string]bool) measured {
-	return measured{state: s, down: down, domains: health.Domains(s, down)}
+func newHealthView(s *policy.State, down map[string]bool) healthView {
+	return healthView{state: s, down: down, domains: health.Domains(s, down)}
 }
 
 // endpointHealth returns an endpoint's health. An endpoint in a failed failure domain counts as down.
-func (m measured) of(pool *policy.Pool, e *policy.Endpoint) policy.Health {
-	h := m.state.Health(pool, e, m.down)
-	if m.served && h.Status == policy.Down && steer.AwaitsPenalty(m.state, pool, e, &h) {
+func (hv healthView) endpointHealth(pool *policy.Pool, e *policy.Endpoint) policy.Health {
+	h := hv.state.Health(pool, e, hv.down)
+	if hv.ignorePenalty && h.Status == policy.Down && steer.AwaitsPenalty(hv.state, pool, e, &h) {
 		h.Status = policy.Up
 		return h
 	}
-	if len(m.domains) > 0 && slices.ContainsFunc(m.state.Domains(pool, e), func(id string) bool { return m.domains[id] != "" }) {
+	if len(hv.domains) > 0 && slices.ContainsFunc(hv.state.Domains(pool, e), func(id string) bool { return hv.domains[id] != "" }) {
 		h.Status = policy.Down
 	}
 	return h
@@ -41,27 +41,27 @@ func (m measured) of(pool *policy.Pool, e *policy.Endpoint) policy.Health {
 const healthyPrefix = "healthy "
 
 // healthyMeasures measures a rule's minimum over the endpoints that are neither drained nor down.
-func (s side) healthyMeasures(rule *policy.SafetyRule, of services) (list []measure) {
-	world := newMeasured(s.State, nil)
-	add := func(pools []string, service, whose string, svc *policy.Service) {
+func (s stateView) healthyMeasures(rule *policy.SafetyRule, of serviceSeq) (list []measure) {
+	view := newHealthView(s.State, nil)
+	add := func(pools []string, service, subject string, svc *policy.Service) {
 		forces := s.Forces(service).Rehearsed()
 		r := steer.ReachOf(s.State, pools, func(pool *policy.Pool, e *policy.Endpoint) bool {
-			f, h := forces.On(pool, e), world.of(pool, e)
+			f, h := forces.On(pool, e), view.endpointHealth(pool, e)
 			pending := s.needsVerdict && h.Status == policy.Unknown && len(h.Checks) > 0
 			return f.Drained == "" && f.Down == "" && (f.Up != "" || h.Status != policy.Down && !pending)
 		})
-		var texts []string // in the order of atLeast
+		var texts []string // in the order of atLeastMeasures
 		if n := rule.AtLeast.Regions; n > 0 {
-			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint in %d of the regions of %s; %d would be left (%s)", n, whose, len(r.Regions), some(r.Regions)))
+			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint in %d of the regions of %s; %d would be left (%s)", n, subject, len(r.Regions), summarize(r.Regions)))
 		}
 		if n := rule.AtLeast.Providers; n > 0 {
-			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint at %d of the providers of %s; %d would be left (%s)", n, whose, len(r.Providers), some(r.Providers)))
+			texts = append(texts, fmt.Sprintf("requires a healthy, undrained endpoint at %d of the providers of %s; %d would be left (%s)", n, subject, len(r.Providers), summarize(r.Providers)))
 		}
 		if share := rule.AtLeast.Capacity; share > 0 {
-			texts = append(texts, fmt.Sprintf("requires %v of the capacity of %s to be healthy and undrained; %.4g%% would be left", share, whose, r.Capacity))
+			texts = append(texts, fmt.Sprintf("requires %v of the capacity of %s to be healthy and undrained; %.4g%% would be left", share, subject, r.Capacity))
 		}
-		for i, m := range atLeast(rule.AtLeast, r, whose, svc) {
-			m.of, m.text = healthyPrefix+m.of, message.Raw(texts[i])
+		for i, m := range atLeastMeasures(rule.AtLeast, r, subject, svc) {
+			m.key, m.text = healthyPrefix+m.key, message.Raw(texts[i])
 			list = append(list, m)
 		}
 	}

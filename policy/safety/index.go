@@ -24,57 +24,57 @@ type index struct {
 	sites  []policy.Endpoint
 	trees  [][]string // the services that share each steering tree
 	shapes []shape
-	uses   []use // sorted by pool
+	uses   []poolUse // sorted by pool
 }
 
 // shape groups the steering trees whose pools have the same answer kinds, weights and capacities at the same sites.
 type shape struct {
 	trees  []int32
-	stakes []stake
+	sites  []siteEndpoints
 	fences bool // a fenced branch keeps its clients
 }
 
 // siteEndpoints summarizes the endpoints that a pool has at one site.
-type stake struct {
+type siteEndpoints struct {
 	site  int32
 	kinds uint16 // a bit for each policy.AnswerKind
 }
 
 // poolUse records that a steering tree uses a pool.
-type use struct {
+type poolUse struct {
 	pool uint32 // from poolHash
 	tree int32
 }
 
-func byPool(a, b use) int { return cmp.Compare(a.pool, b.pool) }
+func byPool(a, b poolUse) int { return cmp.Compare(a.pool, b.pool) }
 
 var poolSeed = maphash.MakeSeed()
 
 // poolHash returns a hash of a pool's name. A collision only causes a tree to be checked needlessly.
-func poolSum(name string) uint32 { return uint32(maphash.String(poolSeed, name)) }
+func poolHash(name string) uint32 { return uint32(maphash.String(poolSeed, name)) }
 
 // cachedIndex is the most recently built index. It is only an optimization: every index gives the same results.
-var latest atomic.Pointer[index]
+var cachedIndex atomic.Pointer[index]
 
 // Prepare builds the index for the next drain ahead of time.
 func Prepare(s *policy.State) { indexOf(s) }
 
 // servicesPerChange limits how stale an index gets: it is rebuilt after more than one change per this many services.
-const outdatedAt = 100
+const servicesPerChange = 100
 
 // indexOf returns an index that works for s. It rebuilds the cached one if that is too stale.
 func indexOf(s *policy.State) *index {
-	x := latest.Load()
+	x := cachedIndex.Load()
 	if x == nil || x.templates != s.Templates.Sum() ||
-		len(s.Services.Touched(x.services))+len(s.Pools.Touched(x.pools)) > s.Services.Len()/outdatedAt {
+		len(s.Services.Touched(x.services))+len(s.Pools.Touched(x.pools)) > s.Services.Len()/servicesPerChange {
 		x = newIndex(s)
-		latest.Store(x)
+		cachedIndex.Store(x)
 	}
 	return x
 }
 
 // maxRecentTrees bounds the memory for finding equal trees. A tree that is forgotten is only listed twice.
-const recentTrees = 1 << 14
+const maxRecentTrees = 1 << 14
 
 func newIndex(s *policy.State) *index {
 	x := &index{services: s.Services.Copy(), pools: s.Pools.Copy(), templates: s.Templates.Sum()} // copied, because s may still be modified
@@ -85,13 +85,13 @@ func newIndex(s *policy.State) *index {
 			x.trees[at] = append(x.trees[at], id)
 			continue
 		}
-		if len(trees) == recentTrees {
+		if len(trees) == maxRecentTrees {
 			clear(trees)
 		}
 		at := int32(len(x.trees))
 		trees[key], x.trees = at, append(x.trees, []string{id})
 		for pool := range s.PoolsOf(&o.Spec) {
-			x.uses = append(x.uses, use{poolSum(pool), at})
+			x.uses = append(x.uses, poolUse{poolHash(pool), at})
 		}
 		sh, text := x.shapeOf(s, &o.Spec, sites)
 		n, ok := shapes[string(text)]
@@ -125,10 +125,10 @@ func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]strin
 				text = fmt.Append(text, pool.Capacity.Limit)
 			}
 		}
-		next := stake{site, kindsOf(s, e)}
+		next := siteEndpoints{site, kindsOf(s, e)}
 		text = fmt.Appendf(text, " %d:%d*%d", site, next.kinds, e.WeightOr1())
-		if len(sh.stakes) == 0 || sh.stakes[len(sh.stakes)-1] != next {
-			sh.stakes = append(sh.stakes, next)
+		if len(sh.sites) == 0 || sh.sites[len(sh.sites)-1] != next {
+			sh.sites = append(sh.sites, next)
 		}
 	}
 	return sh, text
@@ -165,7 +165,7 @@ func kindsOf(s *policy.State, e *policy.Endpoint) (kinds uint16) {
 
 // possiblyEmpty returns the services that controls leave without an endpoint for some kind of answer, as a whole or in
 // a fenced branch. It may return others too.
-func (x *index) losers(s *policy.State) []string {
+func (x *index) possiblyEmpty(s *policy.State) []string {
 	isOut := steer.Out(s, "")
 	siteOut := make([]bool, len(x.sites))
 	for i := range x.sites {
@@ -181,7 +181,7 @@ func (x *index) losers(s *policy.State) []string {
 			}
 		}
 		if sh != nil {
-			for _, k := range sh.stakes {
+			for _, k := range sh.sites {
 				count(siteOut[k.site], k.kinds)
 			}
 			return out&^left != 0 || out != 0 && sh.fences
@@ -195,22 +195,22 @@ func (x *index) losers(s *policy.State) []string {
 }
 
 // possiblyBelow returns the services that controls leave with less than a rule's minimum. It may return others too.
-func (x *index) below(s *policy.State, floor *policy.AtLeast) []string {
+func (x *index) possiblyBelow(s *policy.State, floor *policy.AtLeast) []string {
 	isOut := steer.Out(s, "")
 	return x.matching(s, func(id string, _ *shape) bool {
 		pools := slices.Collect(s.PoolsOf(&x.services.Ref(id).Spec))
 		reach := steer.ReachOf(s, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !isOut(p, e) })
-		return slices.ContainsFunc(atLeast(floor, reach, "", nil), func(m measure) bool { return m.short > 0 })
+		return slices.ContainsFunc(atLeastMeasures(floor, reach, "", nil), func(m measure) bool { return m.shortfall > 0 })
 	})
 }
 
 // matching returns, in any order, the services that pass a test and those that are exceptions. It tests one service for
 // each shape. A tree with a pool that is an exception is tested by itself, with a nil shape.
 func (x *index) matching(s *policy.State, test func(id string, sh *shape) bool) []string {
-	ids, unsure := x.exceptions(s)
+	ids, exceptionPools := x.exceptions(s)
 	apart := map[int32]bool{}
-	for pool := range unsure {
-		for i, _ := slices.BinarySearchFunc(x.uses, use{pool: pool}, byPool); i < len(x.uses) && x.uses[i].pool == pool; i++ {
+	for pool := range exceptionPools {
+		for i, _ := slices.BinarySearchFunc(x.uses, poolUse{pool: pool}, byPool); i < len(x.uses) && x.uses[i].pool == pool; i++ {
 			apart[x.uses[i].tree] = true
 		}
 	}
@@ -239,17 +239,17 @@ func (x *index) matching(s *policy.State, test func(id string, sh *shape) bool) 
 func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32]bool) {
 	services, pools = s.Services.Touched(x.services), map[uint32]bool{}
 	for _, name := range s.Pools.Touched(x.pools) {
-		pools[poolSum(name)] = true
+		pools[poolHash(name)] = true
 	}
 	for name := range s.Flattening {
-		pools[poolSum(name)] = true
+		pools[poolHash(name)] = true
 	}
 	for _, c := range s.Controls.Refs {
 		switch t, _ := policy.ParseTarget(c.Target); t.Kind {
 		case "service":
 			services = append(services, t.Name)
 		case "pool", "endpoint":
-			pools[poolSum(t.Name)] = true
+			pools[poolHash(t.Name)] = true
 		}
 	}
 	return services, pools

@@ -13,7 +13,7 @@ import (
 
 // An index finds every service that controls leave empty or below a minimum, however much the state has changed since
 // it was built.
-func TestIndexMissesNoLoser(t *testing.T) {
+func TestIndexFindsEveryAffectedService(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
 	pool := func() string { return fmt.Sprint("p", r.IntN(8)) }
@@ -49,7 +49,7 @@ func TestIndexMissesNoLoser(t *testing.T) {
 			s.Controls.Set(c.ID, c)
 		}
 		floor := &policy.AtLeast{Regions: r.IntN(3), Capacity: 50}
-		losers, below := x.losers(s), x.below(s, floor)
+		losers, below := x.possiblyEmpty(s), x.possiblyBelow(s, floor)
 		for id, o := range s.Services.Refs {
 			left, listed := steer.Undrained(s, &o.Spec), slices.Contains(losers, id)
 			if reach := steer.UndrainedReach(s, &o.Spec); (len(reach.Regions) < floor.Regions || reach.Capacity < 49.9) && !slices.Contains(below, id) {

@@ -12,58 +12,58 @@ import (
 
 // measure is how well a state meets one clause of a safety rule.
 type measure struct {
-	of    string       // identifies the measured quantity across states
-	short float64      // by how much the clause is missed; 0 if it is met
-	spare float64      // how much more can be drained
-	text  message.Text // describes the requirement and the actual value
-	about *policy.Service
+	key       string       // identifies the measured quantity across states
+	shortfall float64      // by how much the clause is missed; 0 if it is met
+	headroom  float64      // how much more can be drained
+	text      message.Text // describes the requirement and the actual value
+	service   *policy.Service
 }
 
-// limitBreaches describes the atLeast, atMost and neverTogether clauses that the change breaks, or breaks further than
+// limitBreaches describes the atLeastMeasures, atMost and neverTogether clauses that the change breaks, or breaks further than
 // before.
-func (l look) left(rule *policy.SafetyRule) (texts []message.Text) {
+func (ck checker) limitBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 	var now, formerly []string // the services that may be below the rule's minimum
 	if rule.CountsHealth() && !rule.Overall {
 		// The index does not cover health.
-		for id, o := range l.is.Services.Refs {
+		for id, o := range ck.after.Services.Refs {
 			if rule.Guards(&o.Spec) {
 				now = append(now, id)
 			}
 		}
 	} else if rule.AtLeast != nil && !rule.Overall {
-		now = indexOf(l.is.State).below(l.is.State, rule.AtLeast)
+		now = indexOf(ck.after.State).possiblyBelow(ck.after.State, rule.AtLeast)
 	}
-	for _, o := range l.is.services(now) {
-		if id, ok := l.before(&o.Spec); ok {
+	for _, o := range ck.after.services(now) {
+		if id, ok := ck.formerID(&o.Spec); ok {
 			formerly = append(formerly, id)
 		}
 	}
 	was := map[string]float64{}
-	for _, m := range l.was.measures(rule, l.was.services(formerly)) {
-		was[m.of] = m.short
+	for _, m := range ck.before.measures(rule, ck.before.services(formerly)) {
+		was[m.key] = m.shortfall
 	}
 	var worse []measure
-	for _, m := range l.is.measures(rule, l.is.services(now)) {
-		if old, ok := was[l.former(m)]; ok && m.short > 0 && m.short > old+1e-9 {
+	for _, m := range ck.after.measures(rule, ck.after.services(now)) {
+		if old, ok := was[ck.formerKey(m)]; ok && m.shortfall > 0 && m.shortfall > old+1e-9 {
 			worse = append(worse, m)
 		}
 	}
 	for i, m := range worse {
-		if i == most {
+		if i == maxListed {
 			texts = append(texts, message.Sprintf("is broken for %d more services", len(worse)-i))
 			break
 		}
-		remedy := l.liftable(":", func(c policy.Control) bool { return touches(l.is.State, c.Target, m.about, nil) })
+		remedy := ck.liftAdvice(":", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, m.service, nil) })
 		texts = append(texts, message.Sprintf("%s%s", m.text, remedy))
 	}
 	return texts
 }
 
 // serviceSeq iterates over some services of a state, in order of their IDs.
-type services = iter.Seq2[string, *policy.Object[policy.Service]]
+type serviceSeq = iter.Seq2[string, *policy.Object[policy.Service]]
 
 // services iterates over the services with the given IDs that exist, each once.
-func (s side) services(ids []string) services {
+func (s stateView) services(ids []string) serviceSeq {
 	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 	return func(yield func(string, *policy.Object[policy.Service]) bool) {
 		for _, id := range ids {
@@ -75,19 +75,19 @@ func (s side) services(ids []string) services {
 }
 
 // formerKey returns the key that a measure had before the change. It differs if the service was renamed.
-func (l look) former(m measure) string {
-	if m.about != nil {
-		id, _ := l.before(m.about)
-		if head, ok := strings.CutSuffix(m.of, "service "+m.about.ID()); ok && id != "" {
+func (ck checker) formerKey(m measure) string {
+	if m.service != nil {
+		id, _ := ck.formerID(m.service)
+		if head, ok := strings.CutSuffix(m.key, "service "+m.service.ID()); ok && id != "" {
 			return head + "service " + id
 		}
 	}
-	return m.of
+	return m.key
 }
 
-// measures evaluates a rule's atLeast, atMost and neverTogether clauses. A per-service minimum is evaluated only for
+// measures evaluates a rule's atLeastMeasures, atMost and neverTogether clauses. A per-service minimum is evaluated only for
 // the given services.
-func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
+func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []measure) {
 	if rule.CountsHealth() {
 		list = s.healthyMeasures(rule, of)
 	} else if a := rule.AtLeast; a != nil && rule.Overall {
@@ -97,27 +97,27 @@ func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
 		}
 		out := steer.Out(s.State, "")
 		r := steer.ReachOf(s.State, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) })
-		list = append(list, atLeast(a, r, "all services together", nil)...)
+		list = append(list, atLeastMeasures(a, r, "all services together", nil)...)
 	} else if a != nil {
 		for id, o := range of {
 			if rule.Guards(&o.Spec) {
-				list = append(list, atLeast(a, steer.UndrainedReach(s.State, &o.Spec), "service "+id, &o.Spec)...)
+				list = append(list, atLeastMeasures(a, steer.UndrainedReach(s.State, &o.Spec), "service "+id, &o.Spec)...)
 			}
 		}
 	}
-	svc := s.guarded(rule)
+	svc := s.guardedService(rule)
 	if a := rule.AtMost; a != nil {
-		out := s.drained(svc, func(p *policy.Pool, e *policy.Endpoint) []string {
-			if id := s.unit(a.OfOrRegion(), p, e); id != "" {
+		out := s.fullyDrained(svc, func(p *policy.Pool, e *policy.Endpoint) []string {
+			if id := s.domainOf(a.OfOrRegion(), p, e); id != "" {
 				return []string{id}
 			}
 			return nil
 		})
 		list = append(list, measure{"drained", float64(max(0, len(out)-a.Drained)), float64(max(0, a.Drained-len(out))),
-			message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), some(out)), svc})
+			message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), summarize(out)), svc})
 	}
 	if len(rule.NeverTogether) > 0 {
-		out := s.drained(svc, func(p *policy.Pool, e *policy.Endpoint) (in []string) {
+		out := s.fullyDrained(svc, func(p *policy.Pool, e *policy.Endpoint) (in []string) {
 			for _, id := range rule.NeverTogether {
 				if t, err := policy.ParseTarget(id); err == nil && t.Covers(s.Region(e.RegionOr(p)), p, e) {
 					in = append(in, id)
@@ -132,7 +132,7 @@ func (s side) measures(rule *policy.SafetyRule, of services) (list []measure) {
 }
 
 // guardedService returns the one service that a rule names, or nil.
-func (s side) guarded(rule *policy.SafetyRule) *policy.Service {
+func (s stateView) guardedService(rule *policy.SafetyRule) *policy.Service {
 	if rule.Service != "" {
 		for _, o := range s.Services.Refs {
 			if rule.Guards(&o.Spec) {
@@ -153,18 +153,18 @@ func ofService(svc *policy.Service) string {
 
 // atLeastMeasures returns a measure for each minimum that is set in a, given what remains undrained. subject names the
 // measured services in messages.
-func atLeast(a *policy.AtLeast, r steer.Reach, whose string, svc *policy.Service) (list []measure) {
+func atLeastMeasures(a *policy.AtLeast, r steer.Reach, subject string, svc *policy.Service) (list []measure) {
 	for _, c := range []struct {
 		what string
 		want int
 		have []string
 	}{{"region", a.Regions, r.Regions}, {"provider", a.Providers, r.Providers}} {
 		if n := len(c.have); c.want > 0 {
-			text := message.Sprintf("requires %d undrained %ss for %s; %d would be left (%s)", c.want, c.what, whose, n, some(c.have))
+			text := message.Sprintf("requires %d undrained %ss for %s; %d would be left (%s)", c.want, c.what, subject, n, summarize(c.have))
 			if c.want == 1 {
-				text = message.Sprintf("requires 1 undrained %s for %s; %d would be left (%s)", c.what, whose, n, some(c.have))
+				text = message.Sprintf("requires 1 undrained %s for %s; %d would be left (%s)", c.what, subject, n, summarize(c.have))
 			}
-			list = append(list, measure{c.what + " " + whose, float64(max(0, c.want-n)), float64(max(0, n-c.want)), text, svc})
+			list = append(list, measure{c.what + " " + subject, float64(max(0, c.want-n)), float64(max(0, n-c.want)), text, svc})
 		}
 	}
 	if want := float64(a.Capacity); want > 0 {
@@ -176,15 +176,15 @@ func atLeast(a *policy.AtLeast, r steer.Reach, whose string, svc *policy.Service
 		if short < 1e-6 {
 			short = 0
 		}
-		list = append(list, measure{"capacity " + whose, short, max(0, r.Capacity-want),
-			message.Sprintf("requires %v of the capacity of %s to stay undrained; %.4g%% would be left, %s", a.Capacity, whose, r.Capacity, by), svc})
+		list = append(list, measure{"capacity " + subject, short, max(0, r.Capacity-want),
+			message.Sprintf("requires %v of the capacity of %s to stay undrained; %.4g%% would be left, %s", a.Capacity, subject, r.Capacity, by), svc})
 	}
 	return list
 }
 
 // domainOf returns the ID of the pool, region, provider or availability zone that an endpoint is in, according to kind,
 // or "".
-func (s side) unit(kind string, p *policy.Pool, e *policy.Endpoint) string {
+func (s stateView) domainOf(kind string, p *policy.Pool, e *policy.Endpoint) string {
 	name := e.RegionOr(p)
 	region := s.Region(name)
 	switch {
@@ -203,7 +203,7 @@ func (s side) unit(kind string, p *policy.Pool, e *policy.Endpoint) string {
 
 // fullyDrained returns the sorted IDs of the groups in which every endpoint is drained. in returns an endpoint's
 // groups. If svc is not nil, only its endpoints count.
-func (s side) drained(svc *policy.Service, in func(*policy.Pool, *policy.Endpoint) []string) (list []string) {
+func (s stateView) fullyDrained(svc *policy.Service, in func(*policy.Pool, *policy.Endpoint) []string) (list []string) {
 	whole := map[string]bool{} // false if some endpoint of the group is not drained
 	service := ""
 	if svc != nil {

@@ -10,13 +10,13 @@ import (
 )
 
 // controlChanges lists the controls that a change puts in force, lifts or modifies.
-type moves struct {
-	put, lifted, other []policy.Control
-	further            []policy.Control // the modified controls that remove more traffic than before
+type controlChanges struct {
+	put, lifted, modified []policy.Control
+	tightened             []policy.Control // the modified controls that remove more traffic than before
 }
 
 // diffControls compares the active controls of two states.
-func movesOf(before, after *policy.State) (m moves) {
+func diffControls(before, after *policy.State) (m controlChanges) {
 	if before.Controls.Sum() == after.Controls.Sum() {
 		return m
 	}
@@ -33,9 +33,9 @@ func movesOf(before, after *policy.State) (m moves) {
 		case c.Phase == policy.Returning && old.Phase != policy.Returning && c.Problem == "": // a gradual lift counts now, and not again when it ends
 			m.lifted = append(m.lifted, c)
 		case !reflect.DeepEqual(old.Decision(), c.Decision()):
-			m.other = append(m.other, c)
+			m.modified = append(m.modified, c)
 			if c.Kept() < old.Kept() {
-				m.further = append(m.further, c)
+				m.tightened = append(m.tightened, c)
 			}
 		}
 	}
@@ -48,7 +48,7 @@ func movesOf(before, after *policy.State) (m moves) {
 }
 
 // noun returns the word for the change in a rejection: "control", "drain", "lift", "step" or "configuration".
-func (m moves) what() string {
+func (m controlChanges) noun() string {
 	switch {
 	case slices.ContainsFunc(m.put, func(c policy.Control) bool { return c.Action != policy.Drain }):
 		return "control"
@@ -56,7 +56,7 @@ func (m moves) what() string {
 		return "drain"
 	case len(m.lifted) > 0:
 		return "lift"
-	case len(m.other) > 0:
+	case len(m.modified) > 0:
 		return "step"
 	}
 	return "configuration"
@@ -64,12 +64,12 @@ func (m moves) what() string {
 
 // actorKinds returns on whose behalf the change acts, for a rule's appliesTo: the sources of its controls, and the
 // operator if it changes the configuration.
-func (m moves) who(configured bool) (list []string) {
+func (m controlChanges) actorKinds(configured bool) (list []string) {
 	if configured {
 		list = append(list, policy.ForOperator)
 	}
-	for _, c := range slices.Concat(m.put, m.lifted, m.other) {
-		if w := behalf(c); !slices.Contains(list, w) {
+	for _, c := range slices.Concat(m.put, m.lifted, m.modified) {
+		if w := actorKind(c); !slices.Contains(list, w) {
 			list = append(list, w)
 		}
 	}
@@ -77,7 +77,7 @@ func (m moves) who(configured bool) (list []string) {
 }
 
 // actorKind returns the appliesTo value for a control's source.
-func behalf(c policy.Control) string {
+func actorKind(c policy.Control) string {
 	switch c.Source {
 	case policy.ByDrill:
 		return policy.ForDrill
@@ -89,24 +89,24 @@ func behalf(c policy.Control) string {
 
 // liftIsExempt reports whether lifting a control is exempt from gates and pacing, because it has expired or is not an
 // operator's.
-func free(c policy.Control, now int64) bool {
+func liftIsExempt(c policy.Control, now int64) bool {
 	return c.ExpiresAt != 0 && c.ExpiresAt <= now || c.Source != policy.ByOperator
 }
 
 // timingBreaches describes the gate, minBetween and freeze clauses that forbid the change's controls at this time.
-func (l look) moved(rule *policy.SafetyRule) (texts []message.Text) {
+func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 	if rule.Gate == "" && rule.MinBetween == 0 && len(rule.Freeze) == 0 {
 		return nil
 	}
-	now := l.is.Clock
-	puts := l.about(rule, l.is.State, l.moves.put)
-	lifts := slices.DeleteFunc(l.about(rule, l.was.State, l.moves.lifted), func(c policy.Control) bool { return free(c, now) })
+	now := ck.after.Clock
+	puts := ck.coveredControls(rule, ck.after.State, ck.controls.put)
+	lifts := slices.DeleteFunc(ck.coveredControls(rule, ck.before.State, ck.controls.lifted), func(c policy.Control) bool { return liftIsExempt(c, now) })
 	both := slices.Concat(puts, lifts)
-	if rule.Gate != "" && len(both) > 0 && l.by.Planned == 0 {
-		sw, _ := l.is.Switches.Get(rule.Gate)
+	if rule.Gate != "" && len(both) > 0 && ck.by.Planned == 0 {
+		sw, _ := ck.after.Switches.Get(rule.Gate)
 		same := func(c policy.Control) bool {
 			if slices.ContainsFunc(lifts, func(v policy.Control) bool { return v.ID == c.ID }) {
-				return l.by.Actor == sw.Actor
+				return ck.by.Actor == sw.Actor
 			}
 			return c.Actor == sw.Actor
 		}
@@ -117,10 +117,10 @@ func (l look) moved(rule *policy.SafetyRule) (texts []message.Text) {
 			texts = append(texts, message.Sprintf("requires two people, but %s also turned on switch %s; someone else must change controls on %s, or turn on the switch", sw.Actor, rule.Gate, both[0].Target))
 		}
 	}
-	if last, ok := l.was.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && len(both) > 0 && l.by.Planned == 0 && now-last < int64(rule.MinBetween) {
+	if last, ok := ck.before.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && len(both) > 0 && ck.by.Planned == 0 && now-last < int64(rule.MinBetween) {
 		texts = append(texts, message.Sprintf("requires %v between control changes, and the last was at %s; wait until %s", rule.MinBetween, clockText(last), untilText(last+int64(rule.MinBetween))))
 	}
-	if at := max(now, l.by.Planned); len(puts)+len(l.about(rule, l.is.State, l.moves.further)) > 0 {
+	if at := max(now, ck.by.Planned); len(puts)+len(ck.coveredControls(rule, ck.after.State, ck.controls.tightened)) > 0 {
 		for _, f := range rule.Freeze {
 			if end, in := f.Until(time.Unix(0, at)); in {
 				texts = append(texts, message.Sprintf("blocks taking anything out of service from %v; wait until %s", f, untilText(end.UnixNano())))
@@ -131,15 +131,15 @@ func (l look) moved(rule *policy.SafetyRule) (texts []message.Text) {
 }
 
 // coveredControls returns the controls in list that a rule's gate, minBetween and freeze clauses apply to.
-func (l look) about(rule *policy.SafetyRule, s *policy.State, list []policy.Control) (found []policy.Control) {
+func (ck checker) coveredControls(rule *policy.SafetyRule, s *policy.State, list []policy.Control) (found []policy.Control) {
 	var svc *policy.Service
 	if rule.Service != "" {
-		if svc = (side{State: s}).guarded(rule); svc == nil {
+		if svc = (stateView{State: s}).guardedService(rule); svc == nil {
 			return nil
 		}
 	}
 	for _, c := range list {
-		if rule.Binds(behalf(c)) && touches(s, c.Target, svc, rule.Targets) {
+		if rule.Binds(actorKind(c)) && targetOverlaps(s, c.Target, svc, rule.Targets) {
 			found = append(found, c)
 		}
 	}
@@ -148,7 +148,7 @@ func (l look) about(rule *policy.SafetyRule, s *policy.State, list []policy.Cont
 
 // targetOverlaps reports whether a target covers an endpoint that belongs to svc and lies in one of the other targets.
 // A nil svc or empty others matches any endpoint.
-func touches(s *policy.State, target string, svc *policy.Service, others []string) bool {
+func targetOverlaps(s *policy.State, target string, svc *policy.Service, others []string) bool {
 	if svc == nil && len(others) == 0 {
 		return true
 	}
@@ -197,13 +197,13 @@ func touches(s *policy.State, target string, svc *policy.Service, others []strin
 
 // Paced returns the sorted names of the minBetween rules for which the change counts as a change of controls.
 func Paced(before, after *policy.State) (rules []string) {
-	m := movesOf(before, after)
+	m := diffControls(before, after)
 	if len(m.put)+len(m.lifted) == 0 {
 		return nil
 	}
-	l := look{was: newSide(before), is: newSide(after), moves: m}
+	ck := checker{before: newStateView(before), after: newStateView(after), controls: m}
 	for name, o := range after.SafetyRules.All {
-		if o.Spec.MinBetween > 0 && len(l.about(&o.Spec, after, m.put))+len(l.about(&o.Spec, before, m.lifted)) > 0 {
+		if o.Spec.MinBetween > 0 && len(ck.coveredControls(&o.Spec, after, m.put))+len(ck.coveredControls(&o.Spec, before, m.lifted)) > 0 {
 			rules = append(rules, name)
 		}
 	}

@@ -128,9 +128,9 @@ func anyFailure(s *policy.State) bool {
 
 // findOutages computes Outages without the cache.
 func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
-	world := newMeasured(s, down)
-	world.served = true
-	common := &survey{measured: world, forces: s.Forces(""), pools: map[string]supply{}}
+	view := newHealthView(s, down)
+	view.ignorePenalty = true
+	common := &outageFinder{healthView: view, forces: s.Forces(""), pools: map[string]availability{}}
 	own := map[string]bool{}
 	for _, c := range s.Controls.Refs {
 		if t, _ := policy.ParseTarget(c.Target); t.Kind == "service" {
@@ -140,7 +140,7 @@ func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
 	for id, o := range s.Services.Refs {
 		v := common
 		if own[id] {
-			v = &survey{measured: world, forces: s.Forces(id).Rehearsed(), pools: map[string]supply{}}
+			v = &outageFinder{healthView: view, forces: s.Forces(id).Rehearsed(), pools: map[string]availability{}}
 		}
 		if outage, ok := v.service(&o.Spec); ok {
 			outage.Service = id

@@ -10,8 +10,8 @@ import (
 )
 
 // monitoredState returns baseState with a monitor on every pool. The named pools are down, and the others up.
-func monitored(down ...string) *policy.State {
-	s := base()
+func monitoredState(down ...string) *policy.State {
+	s := baseState()
 	s.Monitors.Set("m", policy.Object[policy.Monitor]{Spec: policy.Monitor{Name: "m", TCP: &policy.TCPCheck{Port: 80}}})
 	for _, name := range []string{"us", "eu", "ap"} {
 		o, _ := s.Pools.Get(name)
@@ -29,7 +29,7 @@ func monitored(down ...string) *policy.State {
 }
 
 // withSteering replaces the steering of www.example.com in s, and returns s.
-func steered(s *policy.State, tree policy.Steering, resort *policy.LastResort) *policy.State {
+func withSteering(s *policy.State, tree policy.Steering, resort *policy.LastResort) *policy.State {
 	s.Services.Set("www.example.com", policy.Object[policy.Service]{Spec: policy.Service{Name: policy.MustName("www.example.com"), Steer: tree, LastResort: resort}})
 	return s
 }
@@ -46,22 +46,22 @@ func TestOutages(t *testing.T) {
 		own   map[string]bool
 		want  string
 	}{
-		"one region is left":     {state: drain(monitored("us"), "region/ap")},
-		"unmonitored":            {state: drain(base(), "region/us", "region/ap")},
-		"all down":               {state: monitored("us", "eu", "ap"), want: none + "endpoint"},
-		"last region drained":    {state: drain(monitored("us", "ap"), "region/eu"), want: none + "endpoint in service; region/eu" + lift + "region/eu)"},
-		"drained region is down": {state: drain(monitored("us", "eu", "ap"), "region/eu"), want: none + "endpoint"},
-		"one family":             {state: monitored("eu", "ap"), want: none + "IPv6 endpoint"},
-		"all drained":            {state: drain(monitored("us"), "service/www.example.com")},
-		"island verdict": {state: drain(monitored("us"), "region/eu"), own: map[string]bool{"ap/a@m": true},
+		"one region is left":     {state: drain(monitoredState("us"), "region/ap")},
+		"unmonitored":            {state: drain(baseState(), "region/us", "region/ap")},
+		"all down":               {state: monitoredState("us", "eu", "ap"), want: none + "endpoint"},
+		"last region drained":    {state: drain(monitoredState("us", "ap"), "region/eu"), want: none + "endpoint in service; region/eu" + lift + "region/eu)"},
+		"drained region is down": {state: drain(monitoredState("us", "eu", "ap"), "region/eu"), want: none + "endpoint"},
+		"one family":             {state: monitoredState("eu", "ap"), want: none + "IPv6 endpoint"},
+		"all drained":            {state: drain(monitoredState("us"), "service/www.example.com")},
+		"island verdict": {state: drain(monitoredState("us"), "region/eu"), own: map[string]bool{"ap/a@m": true},
 			want: none + "endpoint in service; region/eu" + lift + "region/eu)"},
-		"gives way": {state: yielding(monitored("us", "ap"), "region/eu"),
+		"gives way": {state: yielding(monitoredState("us", "ap"), "region/eu"),
 			want: none + "endpoint in service, so the drain of region/eu gives way and it still gets clients"},
-		"a second drain holds": {state: yielding(drain(monitored("us", "ap"), "pool/eu"), "region/eu"),
+		"a second drain holds": {state: yielding(drain(monitoredState("us", "ap"), "pool/eu"), "region/eu"),
 			want: none + "endpoint in service; pool/eu" + lift + "pool/eu)"},
-		"fence": {state: steered(monitored("eu"), policy.Steering{Geo: []policy.Branch{pool("eu"), pool("ap")}, Fence: true}, nil),
+		"fence": {state: withSteering(monitoredState("eu"), policy.Steering{Geo: []policy.Branch{pool("eu"), pool("ap")}, Fence: true}, nil),
 			want: none + "endpoint for the clients of a fenced branch"},
-		"last resort": {state: steered(monitored("eu"), pool("eu").Steering, &policy.LastResort{Steering: pool("ap").Steering}),
+		"last resort": {state: withSteering(monitoredState("eu"), pool("eu").Steering, &policy.LastResort{Steering: pool("ap").Steering}),
 			want: none + "endpoint, apart from its last resort"},
 	} {
 		var got []string
@@ -75,7 +75,7 @@ func TestOutages(t *testing.T) {
 }
 
 func TestOutagesAfterPlannedDrain(t *testing.T) {
-	s := monitored("us", "ap")
+	s := monitoredState("us", "ap")
 	s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/eu", Action: policy.Drain, Phase: policy.Planned})
 	if now, then := Outages(s, nil), OutagesAfter(s, nil, "c1"); len(now) != 0 || len(then) != 1 || !slices.Equal(then[0].Controls, []string{"c1"}) {
 		t.Errorf("now %+v, then %+v", now, then)
@@ -83,7 +83,7 @@ func TestOutagesAfterPlannedDrain(t *testing.T) {
 }
 
 func TestWritersWithoutPrimary(t *testing.T) {
-	s := drain(steered(monitored(), policy.Steering{Pool: "us", Role: policy.RolePrimary}, nil), "endpoint/us/a")
+	s := drain(withSteering(monitoredState(), policy.Steering{Pool: "us", Role: policy.RolePrimary}, nil), "endpoint/us/a")
 	s.Primaries.Set("us", policy.Primary{Endpoint: "a"})
 	if got := Outages(s, nil); len(got) != 0 {
 		t.Errorf("a drained primary still takes writes: %+v", got)
@@ -97,7 +97,7 @@ func TestWritersWithoutPrimary(t *testing.T) {
 
 func TestRuleCountsHealth(t *testing.T) {
 	for _, overall := range []bool{false, true} {
-		s := rule(monitored("eu"), policy.SafetyRule{Name: "keep", Overall: overall, AtLeast: &policy.AtLeast{Regions: 2, Healthy: true}})
+		s := withRule(monitoredState("eu"), policy.SafetyRule{Name: "keep", Overall: overall, AtLeast: &policy.AtLeast{Regions: 2, Healthy: true}})
 		if err := Check(s, drain(s, "region/us"), For{}); err == nil || !strings.Contains(err.Error(), "healthy, undrained endpoint in 2 of the regions") {
 			t.Errorf("drain of a needed region: %v", err)
 		}
@@ -109,7 +109,7 @@ func TestRuleCountsHealth(t *testing.T) {
 			t.Error("a region without a verdict counts as healthy")
 		}
 	}
-	s := rule(monitored("eu"), policy.SafetyRule{Name: "keep", AtLeast: &policy.AtLeast{Regions: 2}})
+	s := withRule(monitoredState("eu"), policy.SafetyRule{Name: "keep", AtLeast: &policy.AtLeast{Regions: 2}})
 	if err := Check(s, drain(s, "region/us"), For{}); err != nil {
 		t.Errorf("a rule without healthy: %v", err)
 	}

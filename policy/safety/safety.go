@@ -49,35 +49,35 @@ type Found struct {
 	Empty    []string       // describes services left with no undrained endpoint; cannot be overridden
 	Breaches []Breach       // in order of rules
 	empty    []message.Text // Empty, with formats and arguments
-	what     string
+	noun     string
 	rules    *policy.Tree[policy.Object[policy.SafetyRule]]
 }
 
 // Look returns all safety problems of a change, ignoring its overrides.
 func Look(before, after *policy.State, by For) Found {
-	l := look{was: newSide(before), is: newSide(after), by: by, moves: movesOf(before, after), gone: goneOf(before, after)}
+	ck := checker{before: newStateView(before), after: newStateView(after), by: by, controls: diffControls(before, after), deleted: deletedServices(before, after)}
 	// An edit may reset verdicts, so only a control has to wait for them.
-	l.was.needsVerdict = !configured(before, after)
-	l.is.needsVerdict = l.was.needsVerdict
-	f := Found{what: l.moves.what(), rules: after.SafetyRules}
+	ck.before.needsVerdict = !configChanged(before, after)
+	ck.after.needsVerdict = ck.before.needsVerdict
+	f := Found{noun: ck.controls.noun(), rules: after.SafetyRules}
 	if before.Controls.Len() == 0 && after.Controls.Len() == 0 && after.SafetyRules.Len() == 0 {
 		return f
 	}
 	if after.Controls.Len() > 0 && !by.Served {
-		f.empty = l.empty()
+		f.empty = ck.emptiedServices()
 		for _, t := range f.empty {
 			f.Empty = append(f.Empty, t.String())
 		}
 	}
-	who := l.moves.who(configured(before, after))
+	actors := ck.controls.actorKinds(configChanged(before, after))
 	for name, o := range after.SafetyRules.All {
 		rule := &o.Spec
 		var texts []message.Text
-		if slices.ContainsFunc(who, rule.Binds) {
-			texts = l.left(rule)
+		if slices.ContainsFunc(actors, rule.Binds) {
+			texts = ck.limitBreaches(rule)
 		}
 		if !by.Alone {
-			texts = append(texts, l.moved(rule)...)
+			texts = append(texts, ck.timingBreaches(rule)...)
 		}
 		if len(texts) > 0 {
 			t := message.Sprintf("safety rule %q %s", name, message.Join(texts, "; it "))
@@ -89,7 +89,7 @@ func Look(before, after *policy.State, by For) Found {
 
 // configChanged reports whether the services, their pools, templates or regions, or the safety rules differ between two
 // states.
-func configured(before, after *policy.State) bool {
+func configChanged(before, after *policy.State) bool {
 	return before.Pools.Sum() != after.Pools.Sum() || before.Services.Sum() != after.Services.Sum() || before.Templates.Sum() != after.Templates.Sum() ||
 		before.Regions.Sum() != after.Regions.Sum() || before.SafetyRules.Sum() != after.SafetyRules.Sum()
 }
@@ -99,15 +99,15 @@ func configured(before, after *policy.State) bool {
 func (f Found) Refusal(by For) error {
 	var p policy.Problems
 	for _, text := range f.Empty {
-		p.Add("", "%s", formatted(text, f.empty...))
+		p.Add("", "%s", textFor(text, f.empty...))
 	}
 	for _, b := range f.Breaches {
 		if !slices.Contains(by.Override, b.Rule) {
-			p = append(p, policy.Problem{Rule: b.Rule}.WithText(formatted(b.Text, b.text)))
+			p = append(p, policy.Problem{Rule: b.Rule}.WithText(textFor(b.Text, b.text)))
 		}
 	}
 	if len(p) > 0 {
-		return &policy.Error{Kind: policy.Unsafe, Message: "the " + f.what + " is refused", Problems: p}
+		return &policy.Error{Kind: policy.Unsafe, Message: "the " + f.noun + " is refused", Problems: p}
 	}
 	for i, name := range by.Override {
 		broken := slices.ContainsFunc(f.Breaches, func(b Breach) bool { return b.Rule == name })
@@ -124,7 +124,7 @@ func (f Found) Refusal(by For) error {
 
 // textFor returns the message.Text among the candidates that renders as s, or s as raw text. A caller may have changed
 // the exported field that s comes from.
-func formatted(s string, among ...message.Text) message.Text {
+func textFor(s string, among ...message.Text) message.Text {
 	if i := slices.IndexFunc(among, func(t message.Text) bool { return t.String() == s }); i >= 0 {
 		return among[i]
 	}
@@ -132,44 +132,46 @@ func formatted(s string, among ...message.Text) message.Text {
 }
 
 // checker evaluates one change, from the states before and after it.
-type look struct {
-	was, is side
-	by      For
-	moves   moves
-	gone    map[policy.Name]string
+type checker struct {
+	before, after stateView
+	by            For
+	controls      controlChanges
+	deleted       map[policy.Name]string
 }
 
 // stateView is a state with cached results about it.
-type side struct {
+type stateView struct {
 	*policy.State
-	lefts map[string]steer.Left // by service ID
+	undrained map[string]steer.Left // by service ID
 	// needsVerdict keeps monitored endpoints from counting as healthy until they have a verdict.
 	needsVerdict bool
 }
 
-func newSide(s *policy.State) side { return side{State: s, lefts: map[string]steer.Left{}} }
+func newStateView(s *policy.State) stateView {
+	return stateView{State: s, undrained: map[string]steer.Left{}}
+}
 
 // undrainedOf returns the endpoints of a service that no control drains.
-func (s side) left(id string) (l steer.Left, ok bool) {
-	if l, ok := s.lefts[id]; ok {
+func (s stateView) undrainedOf(id string) (l steer.Left, ok bool) {
+	if l, ok := s.undrained[id]; ok {
 		return l, true
 	}
 	o, ok := s.Services.Get(id)
 	if ok {
 		l = steer.Undrained(s.State, &o.Spec)
-		s.lefts[id] = l
+		s.undrained[id] = l
 	}
 	return l, ok
 }
 
 // formerID returns the ID that a service had before the change: its own, or that of a deleted service that had one of
 // its names, as after a rename.
-func (l look) before(svc *policy.Service) (id string, ok bool) {
-	if id = svc.ID(); l.was.Services.Has(id) {
+func (ck checker) formerID(svc *policy.Service) (id string, ok bool) {
+	if id = svc.ID(); ck.before.Services.Has(id) {
 		return id, true
 	}
 	for _, n := range svc.Owners() {
-		if id, ok = l.gone[n]; ok {
+		if id, ok = ck.deleted[n]; ok {
 			return id, true
 		}
 	}
@@ -177,7 +179,7 @@ func (l look) before(svc *policy.Service) (id string, ok bool) {
 }
 
 // deletedServices maps each name of the deleted services to the service's ID.
-func goneOf(before, after *policy.State) map[policy.Name]string {
+func deletedServices(before, after *policy.State) map[policy.Name]string {
 	if before.Services.Sum() == after.Services.Sum() {
 		return nil
 	}
@@ -193,26 +195,26 @@ func goneOf(before, after *policy.State) map[policy.Name]string {
 }
 
 // maxListed is how many items a message lists.
-const most = 4
+const maxListed = 4
 
 // summarize joins the first maxListed items and counts the rest, or returns "none".
-func some(list []string) string {
+func summarize(list []string) string {
 	if len(list) == 0 {
 		return "none"
 	}
-	if len(list) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(list[:most], ", "), len(list)-most)
+	if len(list) > maxListed {
+		return fmt.Sprintf("%s and %d more", strings.Join(list[:maxListed], ", "), len(list)-maxListed)
 	}
 	return strings.Join(list, ", ")
 }
 
 // liftAdvice returns lead followed by advice such as "lift the drain c17 of region/us first", for the matching controls
 // that were already in force. It is empty if there are none.
-func (l look) liftable(lead string, which func(policy.Control) bool) message.Text {
+func (ck checker) liftAdvice(lead string, match func(policy.Control) bool) message.Text {
 	var list []string
 	first := int64(0)
-	for id, c := range l.was.Controls.All {
-		if !l.is.Controls.Has(id) || !c.Acts() || !takesOut(c) || !which(c) {
+	for id, c := range ck.before.Controls.All {
+		if !ck.after.Controls.Has(id) || !c.Acts() || !removesTraffic(c) || !match(c) {
 			continue
 		}
 		list = append(list, fmt.Sprintf("the %s %s of %s", c.Action, id, c.Target))
@@ -224,10 +226,10 @@ func (l look) liftable(lead string, which func(policy.Control) bool) message.Tex
 		return message.Text{}
 	}
 	if first != 0 {
-		return message.Sprintf("%s lift %s first, or wait until one of them ends at %s", lead, some(list), untilText(first))
+		return message.Sprintf("%s lift %s first, or wait until one of them ends at %s", lead, summarize(list), untilText(first))
 	}
-	return message.Sprintf("%s lift %s first", lead, some(list))
+	return message.Sprintf("%s lift %s first", lead, summarize(list))
 }
 
 // removesTraffic reports whether a control's action takes clients away from its target.
-func takesOut(c policy.Control) bool { return c.Action != policy.ForceUp }
+func removesTraffic(c policy.Control) bool { return c.Action != policy.ForceUp }

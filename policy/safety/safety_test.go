@@ -16,7 +16,7 @@ var (
 )
 
 // baseState returns a state with a service in three regions. Only eu and ap have IPv6.
-func base() *policy.State {
+func baseState() *policy.State {
 	s := policy.NewState()
 	pool := func(name, region string, endpoints ...policy.Endpoint) policy.Branch {
 		s.Regions.Set(region, policy.Object[policy.Region]{Spec: policy.Region{Name: region, Provider: "p-" + region, AZs: []string{"a", "b"}}})
@@ -42,7 +42,7 @@ func drain(s *policy.State, targets ...string) *policy.State {
 }
 
 // withRecordType returns a copy of s in which the endpoint "POOL/NAME" has a record of the type.
-func records(s *policy.State, id, typ string) *policy.State {
+func withRecordType(s *policy.State, id, typ string) *policy.State {
 	s = s.Clone()
 	pool, name, _ := strings.Cut(id, "/")
 	o, _ := s.Pools.Get(pool)
@@ -57,7 +57,7 @@ func records(s *policy.State, id, typ string) *policy.State {
 }
 
 // withRule returns a copy of s with the safety rule.
-func rule(s *policy.State, r policy.SafetyRule) *policy.State {
+func withRule(s *policy.State, r policy.SafetyRule) *policy.State {
 	s = s.Clone()
 	s.SafetyRules.Set(r.Name, policy.Object[policy.SafetyRule]{Spec: r})
 	return s
@@ -74,30 +74,30 @@ func TestDrain(t *testing.T) {
 		targets []string
 		refused []string // fragments of the rejection; nil if allowed
 	}{
-		{"one region of three", base(), []string{"region/us"}, nil},
-		{"the last but one", drain(base(), "region/us"), []string{"region/eu"}, nil},
-		{"the last region", drain(base(), "region/us", "region/eu"), []string{"region/ap"}, []string{"service www.example.com", "no undrained IPv4 endpoint", "no undrained IPv6 endpoint"}},
-		{"all at once by provider", drain(base(), "provider/p-us", "provider/p-eu"), []string{"provider/p-ap"}, []string{"IPv4", "IPv6"}},
-		{"the last of one family, though the other has more", drain(base(), "region/eu"), []string{"endpoint/ap/a"}, []string{"no undrained IPv6 endpoint left"}},
-		{"a family that had nothing left before", drain(base(), "region/eu", "region/ap"), []string{"endpoint/us/a"}, nil},
-		{"what is drained already", drain(base(), "region/us", "region/eu", "region/ap"), []string{"pool/us"}, nil},
-		{"one AZ", drain(base(), "region/eu", "region/ap"), []string{"az/us/a"}, nil},
-		{"the other AZ", drain(base(), "region/eu", "region/ap", "az/us/a"), []string{"az/us/b"}, []string{"no undrained IPv4"}},
+		{"one region of three", baseState(), []string{"region/us"}, nil},
+		{"the last but one", drain(baseState(), "region/us"), []string{"region/eu"}, nil},
+		{"the last region", drain(baseState(), "region/us", "region/eu"), []string{"region/ap"}, []string{"service www.example.com", "no undrained IPv4 endpoint", "no undrained IPv6 endpoint"}},
+		{"all at once by provider", drain(baseState(), "provider/p-us", "provider/p-eu"), []string{"provider/p-ap"}, []string{"IPv4", "IPv6"}},
+		{"the last of one family, though the other has more", drain(baseState(), "region/eu"), []string{"endpoint/ap/a"}, []string{"no undrained IPv6 endpoint left"}},
+		{"a family that had nothing left before", drain(baseState(), "region/eu", "region/ap"), []string{"endpoint/us/a"}, nil},
+		{"what is drained already", drain(baseState(), "region/us", "region/eu", "region/ap"), []string{"pool/us"}, nil},
+		{"one AZ", drain(baseState(), "region/eu", "region/ap"), []string{"az/us/a"}, nil},
+		{"the other AZ", drain(baseState(), "region/eu", "region/ap", "az/us/a"), []string{"az/us/b"}, []string{"no undrained IPv4"}},
 
-		{"the last that carries a type", records(base(), "us/a", "MX"), []string{"endpoint/us/a"}, []string{"no undrained MX endpoint left"}},
-		{"the last but one that carries it", records(records(base(), "us/a", "MX"), "eu/a", "MX"), []string{"region/us"}, nil},
-		{"a type that nobody carried undrained", drain(records(base(), "us/a", "MX"), "endpoint/us/a"), []string{"region/us"}, nil},
+		{"the last that carries a type", withRecordType(baseState(), "us/a", "MX"), []string{"endpoint/us/a"}, []string{"no undrained MX endpoint left"}},
+		{"the last but one that carries it", withRecordType(withRecordType(baseState(), "us/a", "MX"), "eu/a", "MX"), []string{"region/us"}, nil},
+		{"a type that nobody carried undrained", drain(withRecordType(baseState(), "us/a", "MX"), "endpoint/us/a"), []string{"region/us"}, nil},
 
-		{"rule kept", rule(base(), keep(2)), []string{"region/us"}, nil},
-		{"rule broken", rule(drain(base(), "region/us"), keep(2)), []string{"region/eu"}, []string{`safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (ap)`}},
-		{"rule of that very service", rule(drain(base(), "region/us"), policy.SafetyRule{Name: "keep", Service: www, AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, []string{"1 would be left"}},
-		{"rule of another service", rule(drain(base(), "region/us"), policy.SafetyRule{Name: "keep", Service: policy.MustName("x"), AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, nil},
-		{"rule for drills", rule(drain(base(), "region/us"), keep(2, "drill")), []string{"region/eu"}, nil},
-		{"rule for operators", rule(drain(base(), "region/us"), keep(2, "drill", "operator")), []string{"region/eu"}, []string{"keep"}},
-		{"broken before and no worse", rule(drain(base(), "region/us", "region/eu"), keep(3)), []string{"endpoint/us/a"}, nil},
-		{"part of a region leaves the region", rule(base(), keep(3)), []string{"endpoint/us/a"}, nil},
-		{"the rest of it does not", rule(drain(base(), "endpoint/us/a"), keep(3)), []string{"endpoint/us/b"}, []string{"2 would be left (ap, eu)"}},
-		{"none would be left", rule(drain(base(), "region/us", "region/eu"), keep(1)), []string{"region/ap"}, []string{"0 would be left (none)"}},
+		{"rule kept", withRule(baseState(), keep(2)), []string{"region/us"}, nil},
+		{"rule broken", withRule(drain(baseState(), "region/us"), keep(2)), []string{"region/eu"}, []string{`safety rule "keep" requires 2 undrained regions for service www.example.com; 1 would be left (ap)`}},
+		{"rule of that very service", withRule(drain(baseState(), "region/us"), policy.SafetyRule{Name: "keep", Service: www, AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, []string{"1 would be left"}},
+		{"rule of another service", withRule(drain(baseState(), "region/us"), policy.SafetyRule{Name: "keep", Service: policy.MustName("x"), AtLeast: &policy.AtLeast{Regions: 2}}), []string{"region/eu"}, nil},
+		{"rule for drills", withRule(drain(baseState(), "region/us"), keep(2, "drill")), []string{"region/eu"}, nil},
+		{"rule for operators", withRule(drain(baseState(), "region/us"), keep(2, "drill", "operator")), []string{"region/eu"}, []string{"keep"}},
+		{"broken before and no worse", withRule(drain(baseState(), "region/us", "region/eu"), keep(3)), []string{"endpoint/us/a"}, nil},
+		{"part of a region leaves the region", withRule(baseState(), keep(3)), []string{"endpoint/us/a"}, nil},
+		{"the rest of it does not", withRule(drain(baseState(), "endpoint/us/a"), keep(3)), []string{"endpoint/us/b"}, []string{"2 would be left (ap, eu)"}},
+		{"none would be left", withRule(drain(baseState(), "region/us", "region/eu"), keep(1)), []string{"region/ap"}, []string{"0 would be left (none)"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := Check(c.before, drain(c.before, c.targets...), For{})
@@ -121,7 +121,7 @@ func TestDrain(t *testing.T) {
 
 // Draining a dead region is always allowed while an undrained endpoint remains.
 func TestDrainIgnoresHealth(t *testing.T) {
-	s := base()
+	s := baseState()
 	for name, o := range s.Pools.All {
 		o.Spec.Monitor = "m"
 		s.Pools.Set(name, o)
@@ -141,7 +141,7 @@ func TestDrainIgnoresHealth(t *testing.T) {
 
 // Of 10,000 services, a drain checks only those that it may empty, in order.
 func TestDrainOfManyServices(t *testing.T) {
-	s := base()
+	s := baseState()
 	var want []string
 	for i := range 10_000 {
 		svc := policy.Service{Name: policy.MustName(fmt.Sprintf("s%05d.example.com", i)), Steer: policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "us"}}, {Steering: policy.Steering{Pool: "eu"}}}}}
@@ -152,7 +152,7 @@ func TestDrainOfManyServices(t *testing.T) {
 		s.Services.Set(svc.ID(), policy.Object[policy.Service]{Spec: svc})
 	}
 	var got []string
-	for id := range (look{was: side{State: s}, is: side{State: drain(s, "region/us")}}).suspects() {
+	for id := range (checker{before: stateView{State: s}, after: stateView{State: drain(s, "region/us")}}).affectedServices() {
 		got = append(got, id)
 	}
 	if !slices.Equal(got, want) {

@@ -30,11 +30,11 @@ type Standing struct {
 // whether an endpoint is up. acting holds the current effects of rules for automation, by rule name.
 func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, acting map[string][]steer.Kept) []Standing {
 	list := []Standing{}
-	at := newSide(s)
+	at := newStateView(s)
 	for name, o := range s.SafetyRules.All {
 		rule := &o.Spec
 		v := Standing{Rule: name, State: Satisfied, Wants: rule.Wants(), Says: []string{}}
-		say := func(state, format string, args ...any) {
+		report := func(state, format string, args ...any) {
 			if v.State == Satisfied || v.State == AtLimit && state != AtLimit || state == Broken || state == Acting && v.State != Broken {
 				v.State = state
 			}
@@ -42,39 +42,39 @@ func Standings(s *policy.State, now int64, up func(pool, endpoint string) bool, 
 		}
 		for _, m := range at.measures(rule, s.Services.Refs) {
 			switch {
-			case m.short > 0 && rule.CountsHealth() && strings.HasPrefix(m.of, healthyPrefix):
-				say(Unhealthy, "it %s", m.text)
-			case m.short > 0:
-				say(Broken, "it %s", m.text)
-			case m.spare < 1 && (m.of != "together" || m.spare == 0):
-				say(AtLimit, "%s; nothing more can be drained", m.text)
+			case m.shortfall > 0 && rule.CountsHealth() && strings.HasPrefix(m.key, healthyPrefix):
+				report(Unhealthy, "it %s", m.text)
+			case m.shortfall > 0:
+				report(Broken, "it %s", m.text)
+			case m.headroom < 1 && (m.key != "together" || m.headroom == 0):
+				report(AtLimit, "%s; nothing more can be drained", m.text)
 			}
 		}
 		if rule.AtLeast != nil && !rule.CountsHealth() {
-			for _, text := range at.ill(rule, up) {
-				say(Unhealthy, "%s", text)
+			for _, text := range at.unhealthyShortfalls(rule, up) {
+				report(Unhealthy, "%s", text)
 			}
 		}
 		for _, kept := range acting[name] {
 			if kept.Acts {
-				say(Acting, "%s", kept.Text)
+				report(Acting, "%s", kept.Text)
 			} else {
-				say(Unhealthy, "%s", kept.Text)
+				report(Unhealthy, "%s", kept.Text)
 			}
 		}
-		closed(rule, s, now, say)
+		reportTimingLimits(rule, s, now, report)
 		list = append(list, v)
 	}
 	return list
 }
 
 // unhealthyShortfalls describes the minimums of a rule that are missed when endpoints that are down count as drained.
-func (s side) ill(rule *policy.SafetyRule, up func(pool, endpoint string) bool) (texts []string) {
+func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, endpoint string) bool) (texts []string) {
 	out := steer.Out(s.State, "")
 	in := func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) && up(p.Name, e.Name) }
-	note := func(pools []string, whose string, svc *policy.Service) {
-		for _, m := range atLeast(rule.AtLeast, steer.ReachOf(s.State, pools, in), whose, svc) {
-			if m.short > 0 {
+	note := func(pools []string, subject string, svc *policy.Service) {
+		for _, m := range atLeastMeasures(rule.AtLeast, steer.ReachOf(s.State, pools, in), subject, svc) {
+			if m.shortfall > 0 {
 				texts = append(texts, "counting endpoints that are down, it "+m.text.String())
 			}
 		}
@@ -99,18 +99,18 @@ func (s side) ill(rule *policy.SafetyRule, up func(pool, endpoint string) bool) 
 }
 
 // reportTimingLimits calls report for each gate, minBetween or freeze clause that blocks changes to controls now.
-func closed(rule *policy.SafetyRule, s *policy.State, now int64, say func(state, format string, args ...any)) {
+func reportTimingLimits(rule *policy.SafetyRule, s *policy.State, now int64, report func(state, format string, args ...any)) {
 	if rule.Gate != "" {
 		if sw, _ := s.Switches.Get(rule.Gate); !sw.On {
-			say(AtLimit, "the switch %s is off", rule.Gate)
+			report(AtLimit, "the switch %s is off", rule.Gate)
 		}
 	}
 	if last, ok := s.Paces.Get(rule.Name); ok && rule.MinBetween > 0 && now-last < int64(rule.MinBetween) {
-		say(AtLimit, "a control changed at %s; the next change is allowed at %s", clockText(last), untilText(last+int64(rule.MinBetween)))
+		report(AtLimit, "a control changed at %s; the next change is allowed at %s", clockText(last), untilText(last+int64(rule.MinBetween)))
 	}
 	for _, f := range rule.Freeze {
 		if end, in := f.Until(time.Unix(0, now)); in {
-			say(AtLimit, "frozen until %s", untilText(end.UnixNano()))
+			report(AtLimit, "frozen until %s", untilText(end.UnixNano()))
 		}
 	}
 }

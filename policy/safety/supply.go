@@ -8,7 +8,7 @@ import (
 )
 
 // availability summarizes the endpoints under a steering branch. The sets have a bit for each policy.AnswerKind.
-type supply struct {
+type availability struct {
 	has       uint16 // all endpoints
 	addressed uint16 // endpoints other than aliases
 	undrained uint16
@@ -18,19 +18,19 @@ type supply struct {
 
 	controls, holding []*policy.Control // as in Outage
 
-	general bool   // some pool is not for writers
-	vacant  string // a pool that gets writers and has no primary
-	pinned  bool   // the branch follows one pool's primary, whatever its state
+	general            bool   // some pool is not for writers
+	poolWithoutPrimary string // a pool that gets writers and has no primary
+	pinned             bool   // the branch follows one pool's primary, whatever its state
 }
 
 // add merges b into a.
-func (a *supply) add(b supply) {
+func (a *availability) add(b availability) {
 	a.has, a.addressed, a.undrained = a.has|b.has, a.addressed|b.addressed, a.undrained|b.undrained
 	a.working, a.held, a.yielding = a.working|b.working, a.held|b.held, a.yielding|b.yielding
 	a.controls, a.holding = union(a.controls, b.controls), union(a.holding, b.holding)
 	a.general = a.general || b.general
-	if a.vacant == "" {
-		a.vacant = b.vacant
+	if a.poolWithoutPrimary == "" {
+		a.poolWithoutPrimary = b.poolWithoutPrimary
 	}
 }
 
@@ -44,7 +44,7 @@ func union(list, more []*policy.Control) []*policy.Control {
 }
 
 // failing returns the kinds of answer for which clients get no working endpoint.
-func (a *supply) failing() uint16 {
+func (a *availability) failing() uint16 {
 	served := a.working | a.held&^a.undrained // with nothing undrained, drained endpoints are served
 	if served == 0 {
 		return a.has
@@ -53,36 +53,36 @@ func (a *supply) failing() uint16 {
 }
 
 // outageFinder finds outages under one set of controls.
-type survey struct {
-	measured
+type outageFinder struct {
+	healthView
 	forces policy.Forces
-	pools  map[string]supply
+	pools  map[string]availability
 
-	fence  supply // of the current service: the first fenced branch that is failing
-	resort supply // of the current service: its last resorts
+	fence  availability // of the current service: the first fenced branch that is failing
+	resort availability // of the current service: its last resorts
 }
 
 // service returns the outage of a service, if it has one.
-func (v *survey) service(svc *policy.Service) (o Outage, ok bool) {
-	v.fence, v.resort = supply{}, supply{}
-	all := v.branch(&svc.Steer, 1)
-	v.lastResort(svc.LastResort, 1)
-	all.undrained |= v.resort.undrained &^ v.resort.working // a failed last resort still comes before drained endpoints
+func (finder *outageFinder) service(svc *policy.Service) (o Outage, ok bool) {
+	finder.fence, finder.resort = availability{}, availability{}
+	all := finder.branch(&svc.Steer, 1)
+	finder.addLastResort(svc.LastResort, 1)
+	all.undrained |= finder.resort.undrained &^ finder.resort.working // a failed last resort still comes before drained endpoints
 	if all.failing() == 0 {
-		all, o.Fenced = v.fence, true
+		all, o.Fenced = finder.fence, true
 	}
 	kinds := all.failing()
 	if kinds == 0 {
 		return o, false
 	}
-	if !all.general && all.vacant != "" {
-		p, _ := v.state.Primaries.Get(all.vacant)
-		return Outage{Pool: all.vacant, Since: p.Lost}, true
+	if !all.general && all.poolWithoutPrimary != "" {
+		p, _ := finder.state.Primaries.Get(all.poolWithoutPrimary)
+		return Outage{Pool: all.poolWithoutPrimary, Since: p.Lost}, true
 	}
 	if kinds != all.has {
 		o.Kind = policy.AnswerKind(bits.TrailingZeros16(kinds)).String()
 	}
-	o.Resort, o.GaveWay = v.resort.working&kinds != 0, all.yielding&kinds == kinds
+	o.Resort, o.GaveWay = finder.resort.working&kinds != 0, all.yielding&kinds == kinds
 	if all.held&kinds != 0 {
 		o.Holding = all.holding
 	}
@@ -93,34 +93,34 @@ func (v *survey) service(svc *policy.Service) (o Outage, ok bool) {
 }
 
 // addLastResort adds a last resort's endpoints to those of the current service's last resorts.
-func (v *survey) lastResort(r *policy.LastResort, depth int) {
+func (finder *outageFinder) addLastResort(r *policy.LastResort, depth int) {
 	if r != nil && r.Mode == "" {
-		fence := v.fence
-		v.resort.add(v.branch(&r.Steering, depth+1))
-		v.fence = fence
+		fence := finder.fence
+		finder.resort.add(finder.branch(&r.Steering, depth+1))
+		finder.fence = fence
 	}
 }
 
 // branch returns the availability of a steering tree, and notes its last resorts and its first failing fenced branch.
-func (v *survey) branch(t *policy.Steering, depth int) (all supply) {
+func (finder *outageFinder) branch(t *policy.Steering, depth int) (all availability) {
 	if t == nil || depth > policy.MaxDepth {
 		return all
 	}
-	v.lastResort(t.LastResort, depth)
+	finder.addLastResort(t.LastResort, depth)
 	kind, children := t.Kind()
 	switch kind {
 	case "pool":
-		return v.leaf(t)
+		return finder.leaf(t)
 	case "template":
-		return v.branch(v.state.Template(t.Template), depth+1)
+		return finder.branch(finder.state.Template(t.Template), depth+1)
 	}
 	for i := range children {
-		one := v.branch(&children[i].Steering, depth+1)
+		one := finder.branch(&children[i].Steering, depth+1)
 		if kind == "failover" && i == 0 && one.pinned {
 			return one
 		}
-		if t.Fence && one.failing() != 0 && v.fence.failing() == 0 {
-			v.fence = one
+		if t.Fence && one.failing() != 0 && finder.fence.failing() == 0 {
+			finder.fence = one
 		}
 		all.add(one)
 	}
@@ -129,19 +129,19 @@ func (v *survey) branch(t *policy.Steering, depth int) (all supply) {
 
 // leaf returns the availability of a branch that names a pool. Writers stay with its primary even while that is
 // drained.
-func (v *survey) leaf(t *policy.Steering) supply {
-	o := v.state.Pools.Ref(t.Pool)
+func (finder *outageFinder) leaf(t *policy.Steering) availability {
+	o := finder.state.Pools.Ref(t.Pool)
 	if o == nil {
-		return supply{}
+		return availability{}
 	}
-	all := v.pool(&o.Spec)
-	p, known := v.state.Primaries.Get(t.Pool)
-	if !known || t.Role != policy.RolePrimary && !v.wantsPrimary(&o.Spec) {
+	all := finder.pool(&o.Spec)
+	p, known := finder.state.Primaries.Get(t.Pool)
+	if !known || t.Role != policy.RolePrimary && !finder.wantsPrimary(&o.Spec) {
 		return all
 	}
-	writers := supply{has: all.has, addressed: all.addressed, undrained: all.has, pinned: t.Role == policy.RolePrimary && p.Endpoint != ""}
+	writers := availability{has: all.has, addressed: all.addressed, undrained: all.has, pinned: t.Role == policy.RolePrimary && p.Endpoint != ""}
 	if p.Lost != 0 {
-		writers.vacant = t.Pool
+		writers.poolWithoutPrimary = t.Pool
 	} else {
 		writers.working = all.has
 	}
@@ -149,11 +149,11 @@ func (v *survey) leaf(t *policy.Steering) supply {
 }
 
 // wantsPrimary reports whether any monitor of the pool requires the primary role.
-func (v *survey) wantsPrimary(pool *policy.Pool) bool {
+func (finder *outageFinder) wantsPrimary(pool *policy.Pool) bool {
 	for i := range pool.Endpoints {
 		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
 		for _, name := range names {
-			if o := v.state.Monitors.Ref(name); o != nil && o.Spec.WantsPrimary() {
+			if o := finder.state.Monitors.Ref(name); o != nil && o.Spec.WantsPrimary() {
 				return true
 			}
 		}
@@ -162,16 +162,16 @@ func (v *survey) wantsPrimary(pool *policy.Pool) bool {
 }
 
 // pool returns the availability of a pool's endpoints, which it caches.
-func (v *survey) pool(pool *policy.Pool) supply {
-	all, ok := v.pools[pool.Name]
+func (finder *outageFinder) pool(pool *policy.Pool) availability {
+	all, ok := finder.pools[pool.Name]
 	if ok {
 		return all
 	}
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
-		f, kinds := v.forces.On(pool, e), kindsOf(v.state, e)
-		works := f.Up != "" || v.of(pool, e).Status != policy.Down
-		one := supply{has: kinds, general: true}
+		f, kinds := finder.forces.On(pool, e), kindsOf(finder.state, e)
+		works := f.Up != "" || finder.endpointHealth(pool, e).Status != policy.Down
+		one := availability{has: kinds, general: true}
 		if !e.Alias() {
 			one.addressed = kinds
 		}
@@ -179,7 +179,7 @@ func (v *survey) pool(pool *policy.Pool) supply {
 			one.undrained = kinds
 		}
 		if f.Drained != "" || f.Down != "" {
-			one.controls = v.forces.Removing(pool, e)
+			one.controls = finder.forces.Removing(pool, e)
 		}
 		switch {
 		case works && one.controls == nil:
@@ -192,6 +192,6 @@ func (v *survey) pool(pool *policy.Pool) supply {
 		}
 		all.add(one)
 	}
-	v.pools[pool.Name] = all
+	finder.pools[pool.Name] = all
 	return all
 }
