@@ -14,7 +14,7 @@ const (
 	nowhere = "\x07invalid\x00" // the name server of a catalog (RFC 9432 section 4)
 )
 
-// Catalogs maps each catalog that Meridian produces to the names of its settings, in order.
+// Catalogs maps each catalog zone that Meridian produces to the sorted names of the transfer settings that name it.
 func Catalogs(s *policy.State) map[policy.Name][]string {
 	catalogs := map[policy.Name][]string{}
 	for name, o := range s.ZoneTransfers.Refs {
@@ -25,6 +25,7 @@ func Catalogs(s *policy.State) map[policy.Name][]string {
 	return catalogs
 }
 
+// catalogsOf returns the catalog zones that list a zone as a member.
 func catalogsOf(s *policy.State, zone policy.Name) (catalogs []policy.Name) {
 	for _, t := range s.TransfersOf(zone) {
 		if t.Catalog != "" {
@@ -34,7 +35,8 @@ func catalogsOf(s *policy.State, zone policy.Name) (catalogs []policy.Name) {
 	return catalogs
 }
 
-// EmptyCatalog is a catalog without its members. Queries see only this much, so that they cannot discover zones.
+// EmptyCatalog returns a catalog zone without its members. Queries see only this much, so that they cannot discover
+// zones.
 func EmptyCatalog(e *policy.Edition) *policy.Zone {
 	const refresh, retry, expire, minimum = 3600, 600, 1<<31 - 2, 0
 	soa := []byte(nowhere + nowhere)
@@ -48,8 +50,8 @@ func EmptyCatalog(e *policy.Edition) *policy.Zone {
 	return z
 }
 
-// catalog lists the zones that share a setting with it. A member's label never changes, because a new label would
-// make secondaries discard the zone (RFC 9432 section 5.4).
+// catalog returns the full catalog zone for e. Its members are the zones that share a transfer setting with it. A
+// member's label never changes, because a new label would make secondaries discard the zone (RFC 9432 section 5.4).
 func catalog(s *policy.State, e *policy.Edition) *policy.Zone {
 	z := EmptyCatalog(e)
 	shared := func(setting string) bool { _, ok := slices.BinarySearch(e.Transfers, setting); return ok }

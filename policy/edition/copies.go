@@ -6,16 +6,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Copy is a steered name that secondaries serve too.
+// Copy is a steered name that secondaries serve too, with its endpoints split by whether they are leaving the answers.
 type Copy struct {
 	Name    policy.Name
-	Edition *policy.Edition // of its zone
+	Edition *policy.Edition // the version of the name's zone
 	Service *policy.Service
-	Leaving map[string]*policy.Endpoint // by ID, the service's endpoints that were asked about
+	Leaving map[string]*policy.Endpoint // the service's endpoints that the query names, by ID
 	Others  []*policy.Endpoint
 }
 
-// Copies goes through the transferred names whose services use an endpoint of a window.
+// Copies iterates over the transferred names whose services use one of the endpoints in a TTL window query.
 func Copies(s *policy.State, q policy.WindowQuery) iter.Seq[Copy] {
 	return func(yield func(Copy) bool) {
 		if s.Flats.Len() == 0 || len(q.Endpoints) == 0 {
@@ -37,6 +37,7 @@ func Copies(s *policy.State, q policy.WindowQuery) iter.Seq[Copy] {
 	}
 }
 
+// splitEndpoints sorts the service's endpoints into c.Leaving and c.Others.
 func (c *Copy) split(s *policy.State, leaving map[string]bool) {
 	c.Leaving = map[string]*policy.Endpoint{}
 	for pool := range s.PoolsOf(c.Service) {

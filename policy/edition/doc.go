@@ -1,9 +1,12 @@
-// Package edition decides what secondaries get of a zone, and when its serial rises.
+// Package edition manages zone versions: it decides which records secondaries get for a zone, and when its serial
+// rises.
 //
 // One serial always stands for one content. Health changes all the time, so transfers never read it. They read
-// State.Flats, which holds each steered name as plain record sets and changes only together with the serial.
-// Settle brings both up to date within an operator's change. After a verdict or a drain, the leader finds what is
-// Stale and has every node Refresh it.
+// State.Flats, which holds each steered name as plain RRsets ("flat records") and changes only together with the
+// serial. [Settle] updates both within an operator's change. After a verdict or a drain, the leader finds the outdated
+// services with [Stale] and has every node call [Refresh].
 //
-// All of this runs inside change.Apply, so its results are data format: changing them needs a feature level.
+// All of this runs inside change.Apply, so its results are part of the data format: changing them needs a feature
+// level. The package must not depend on node-local state, a clock or the network. Start reading at update.go, then
+// version.go.
 package edition

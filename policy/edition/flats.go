@@ -10,15 +10,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// scope selects the services whose flat records may have changed.
+// A selection is a set of services whose flat records may have changed.
 type scope struct {
 	all      bool
-	services []string             // in order
-	pools    map[string]bool      // all services that use one of these
-	zones    map[policy.Name]bool // all services with a name in or below one of these
+	services []string             // sorted IDs
+	pools    map[string]bool      // selects every service that uses one of these pools
+	zones    map[policy.Name]bool // selects every service with a name in or below one of these zones
 }
 
-// each goes through the selected services.
+// each calls visit for each selected service.
 func (c scope) each(s *policy.State, visit func(*policy.Service)) {
 	for _, id := range c.services {
 		if o := s.Services.Ref(id); o != nil && !c.all {
@@ -35,6 +35,7 @@ func (c scope) each(s *policy.State, visit func(*policy.Service)) {
 	}
 }
 
+// matches reports whether c.zones or c.pools selects svc.
 func (c scope) reaches(s *policy.State, svc *policy.Service) bool {
 	for _, name := range svc.Owners() {
 		for ; name != "" && len(c.zones) > 0; name = name.Parent() {
@@ -51,7 +52,7 @@ func (c scope) reaches(s *policy.State, svc *policy.Service) bool {
 	return false
 }
 
-// declared selects the services that a change of the configuration or of flattened addresses concerns.
+// affectedByConfig selects the services affected by a change to the configuration or to flattened addresses.
 func declared(was, is *policy.State) scope {
 	c := scope{
 		all:      was.Templates.Sum() != is.Templates.Sum() || was.Regions.Sum() != is.Regions.Sum(),
@@ -73,7 +74,7 @@ func declared(was, is *policy.State) scope {
 	return c
 }
 
-// observed selects the services that a change of health or controls concerns.
+// affectedByHealth selects the services affected by a change of health or controls.
 func observed(was, is *policy.State) scope {
 	broad := func(s *policy.State) [7]uint64 {
 		return [7]uint64{s.Controls.Sum(), s.Monitors.Sum(), s.Providers.Sum(), s.SafetyRules.Sum(), s.Pools.Sum(), s.Regions.Sum(), s.Templates.Sum()}
@@ -81,7 +82,7 @@ func observed(was, is *policy.State) scope {
 	if was == nil || broad(was) != broad(is) {
 		return scope{all: true}
 	}
-	// Names that were evaluated in between may have seen a drain that has ended since.
+	// Names that were evaluated between the two states may reflect a drain that has since ended.
 	var names []policy.Name
 	for _, key := range is.Flats.Touched(was.Flats) {
 		names = append(names, policy.NameOfKey(key))
@@ -95,7 +96,8 @@ func observed(was, is *policy.State) scope {
 	return c
 }
 
-// outdated goes through the names of a service whose entry in State.Flats is wrong, with the right one or nil.
+// eachOutdated calls visit for each name of svc whose entry in State.Flats is wrong. want is the correct entry, or nil
+// if there should be none.
 func (e *evaluator) outdated(svc *policy.Service, visit func(key string, want *policy.Flat)) {
 	for _, name := range svc.Owners() {
 		var want *policy.Flat
@@ -110,6 +112,7 @@ func (e *evaluator) outdated(svc *policy.Service, visit func(key string, want *p
 	}
 }
 
+// refresh recomputes the entries of s.Flats for the selected services.
 func (c scope) refresh(s *policy.State) {
 	e := newEvaluator(s)
 	c.each(s, func(svc *policy.Service) {
@@ -123,7 +126,7 @@ func (c scope) refresh(s *policy.State) {
 	})
 }
 
-// Stale lists the services whose flat records no longer match their health. checked is nil, or an earlier state whose
+// Stale returns the services whose flat records no longer match their health. checked is nil, or an earlier state whose
 // stale services have been refreshed.
 func Stale(checked, s *policy.State) (services []string) {
 	if s.Flats.Len() == 0 {
@@ -136,7 +139,7 @@ func Stale(checked, s *policy.State) (services []string) {
 	return slices.Compact(services)
 }
 
-// Refresh brings the flat records of some services, or all, up to date. Settle then raises the serials.
+// Refresh recomputes the flat records of the given services, or of all services. [Settle] then raises the serials.
 func Refresh(s *policy.State, services []string, all bool) {
 	scope{all: all, services: services}.refresh(s)
 }

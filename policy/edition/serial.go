@@ -9,17 +9,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Add raises a serial. It skips 0, which some servers take for "no zone" (RFC 2136 section 7.11).
+// Add returns serial + by. It skips 0, which some servers take to mean "no zone" (RFC 2136 section 7.11).
 func Add(serial, by uint32) uint32 { return max(serial+by, 1) }
 
-// Leap raises a serial past those that a lost cluster may have used in the time since it was recorded.
+// Leap returns a serial beyond any that a lost cluster may have used in the time since serial was recorded.
 func Leap(serial uint32, since time.Duration) uint32 {
 	const least, perSecond, most = 10_000, 10, 1 << 30
 	return Add(serial, uint32(min(least+perSecond*max(0, int64(since/time.Second)), most)))
 }
 
-// Exported is a zone with the serial that it is served under, so that another server can continue from it.
-// A fetched zone stays as its primary sent it.
+// Exported returns z with the serial that it is served under, so that another server can continue from it. A secondary
+// zone is returned as its primary sent it.
 func Exported(s *policy.State, z *policy.Zone) *policy.Zone {
 	if s.Fetched.Has(z.Name.Key()) {
 		return z
@@ -32,6 +32,7 @@ func sameRecords(a, b *policy.Zone) bool {
 	return withSerial(a, b.Serial()).Owners.Sum() == b.Owners.Sum()
 }
 
+// withSerial returns z with the given SOA serial. It copies z if the serial differs.
 func withSerial(z *policy.Zone, serial uint32) *policy.Zone {
 	if z.Serial() == serial {
 		return z
@@ -55,6 +56,7 @@ func SignsAlike(a, b *policy.Signing) bool {
 		reflect.DeepEqual(signingKeys(a), signingKeys(b))
 }
 
+// signingKeys returns the keys that currently sign, with only the fields that affect signatures.
 func signingKeys(s *policy.Signing) (keys []policy.ZoneKey) {
 	for _, k := range s.Keys {
 		if k.SignsKeys || k.SignsZone {
@@ -64,10 +66,12 @@ func signingKeys(s *policy.Signing) (keys []policy.ZoneKey) {
 	return keys
 }
 
-// renewals is how often transferred signatures are brought up to date within their validity: daily by default.
+// renewalsPerValidity is how many times transferred signatures are renewed within their validity period: daily by
+// default.
 const renewals = 14
 
-// Renewable lists the zones whose signatures are due at a Unix time. Zones with the same validity are due together.
+// Renewable returns the keys of the zones whose signatures are due for renewal at the Unix time now. Zones with the
+// same validity are due together.
 func Renewable(s *policy.State, now int64) (keys []string) {
 	for key, signing := range s.Signings.Refs {
 		period := max(1, int64(time.Duration(signing.Validity)/time.Second)/renewals)
@@ -78,7 +82,7 @@ func Renewable(s *policy.State, now int64) (keys []string) {
 	return keys
 }
 
-// Renew moves the signatures that are due to a Unix time. Settle then raises the serials.
+// Renew sets the signing time of the zones that are due to the Unix time now. [Settle] then raises the serials.
 func Renew(s *policy.State, now int64) {
 	for _, key := range Renewable(s, now) {
 		e, _ := s.Editions.Get(key)

@@ -8,15 +8,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// settlement follows one change through to the serials.
+// An updater derives the new zone versions and serials from the states before (was) and after (is) one change.
 type settlement struct {
 	was, is   *policy.State
-	byPattern map[policy.Name][]string // names of the settings that list each zone or wildcard; nil until needed
+	byPattern map[policy.Name][]string // transfer settings by the zone or wildcard that they list; built lazily
 	changed   map[string]bool          // keys of zones and catalogs whose generated records differ
-	moved     map[policy.Name]bool     // zones whose steered names all need a look
+	moved     map[policy.Name]bool     // zones whose steered names must all be reevaluated
 }
 
-// Settle raises the serial of every managed zone whose content differs between two states. It changes is.
+// Settle raises the serial of every managed zone whose content differs between two states. It modifies is.
 func Settle(was, is *policy.State) {
 	if is.Editions.Len()+is.ZoneTransfers.Len() == 0 {
 		return
@@ -37,13 +37,14 @@ func Settle(was, is *policy.State) {
 	}
 }
 
+// put stores e in the new state unless it is unchanged.
 func (s *settlement) put(e policy.Edition) {
 	if key := e.Zone.Key(); !reflect.DeepEqual(&e, s.is.Editions.Ref(key)) {
 		s.is.Editions.Set(key, e)
 	}
 }
 
-// cover records which settings apply to each zone.
+// assignSettings records which transfer settings apply to each zone. touched holds the keys of the edited zones.
 func (s *settlement) cover(touched []string) {
 	for _, key := range touched {
 		if s.was.Zones.Has(key) != s.is.Zones.Has(key) {
@@ -60,6 +61,8 @@ func (s *settlement) cover(touched []string) {
 	}
 }
 
+// assignZoneSettings records which transfer settings apply to one zone, and marks the catalogs that it joins or leaves
+// as changed.
 func (s *settlement) coverZone(name policy.Name) {
 	z, exists := s.is.Zones.Get(name.Key())
 	old, managed := s.is.Editions.Get(name.Key())
@@ -89,7 +92,7 @@ func (s *settlement) coverZone(name policy.Name) {
 	}
 }
 
-// settings lists the names of the settings that cover a zone, in order.
+// settingsFor returns the sorted names of the transfer settings that cover a zone.
 func (s *settlement) settings(zone policy.Name) []string {
 	if s.byPattern == nil {
 		s.byPattern = map[policy.Name][]string{}
@@ -107,7 +110,7 @@ func (s *settlement) settings(zone policy.Name) []string {
 	return slices.Compact(names)
 }
 
-// coverCatalogs gives each catalog an edition. A new one starts at the current Unix time.
+// updateCatalogs gives each catalog zone a version. A new catalog's serial starts at the current Unix time.
 func (s *settlement) coverCatalogs() {
 	catalogs := Catalogs(s.is)
 	for name := range Catalogs(s.was) {
@@ -127,7 +130,8 @@ func (s *settlement) coverCatalogs() {
 	}
 }
 
-// flatten brings State.Flats in line with the configuration, and notes the zones in which it differs.
+// updateFlats brings State.Flats in line with the configuration, and marks the zones whose flat records differ as
+// changed.
 func (s *settlement) flatten() {
 	if s.is.ZoneTransfers.Len()+s.is.Flats.Len() == 0 {
 		return
@@ -152,7 +156,7 @@ func (s *settlement) flatten() {
 	}
 }
 
-// raised is an edition with the serial that the change gives it.
+// withNextSerial returns e with the serial and signing time that it has after the change.
 func (s *settlement) raised(key string, e policy.Edition) policy.Edition {
 	old, managed := s.was.Editions.Get(key)
 	before, existed := s.was.Zones.Get(key)

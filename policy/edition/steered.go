@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// evaluator turns the services of one state into plain record sets.
+// An evaluator turns the services of one state into plain RRsets.
 type evaluator struct {
 	state      *policy.State
 	domains    func() map[string]string
@@ -20,6 +20,7 @@ type evaluator struct {
 	pools      map[poolUse]*steer.Pool
 }
 
+// poolKey identifies a resolved pool in the evaluator's cache.
 type poolUse struct {
 	pool    string
 	service string // "" unless the service has controls of its own
@@ -37,11 +38,13 @@ func newEvaluator(s *policy.State) *evaluator {
 	return e
 }
 
+// flat returns the State.Flats entry for a name of svc in the given zone.
 func (e *evaluator) flat(zone policy.Name, svc *policy.Service, follows bool) policy.Flat {
 	return policy.Flat{Zone: zone, Sets: e.sets(svc, follows), Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).Alias)}
 }
 
-// sets lists everything that a client without a location may get. Unless follows is set, all endpoints count as available.
+// rrsets returns every record that a client without a location may get from svc. Unless followHealth is set, all
+// endpoints count as available.
 func (e *evaluator) sets(svc *policy.Service, follows bool) (sets []policy.RRset) {
 	own := ""
 	if id := svc.ID(); follows && e.controlled["service/"+id] {
@@ -73,11 +76,13 @@ func (e *evaluator) sets(svc *policy.Service, follows bool) (sets []policy.RRset
 		sets = append(sets, set)
 	}
 	if alias != "" && !slices.ContainsFunc(sets, func(set policy.RRset) bool { return len(set.Data) > 0 }) {
-		return []policy.RRset{{Type: policy.TypeCNAME, TTL: ttl, Data: [][]byte{[]byte(alias)}}} // a CNAME stands alone
+		return []policy.RRset{{Type: policy.TypeCNAME, TTL: ttl, Data: [][]byte{[]byte(alias)}}} // a CNAME cannot coexist with other records
 	}
 	return sets
 }
 
+// pool returns the resolved pool for key, or nil if there is no such pool. It ignores shares and ramps, which plain
+// RRsets cannot express.
 func (e *evaluator) pool(use poolUse) *steer.Pool {
 	o := e.state.Pools.Ref(use.pool)
 	if p := e.pools[use]; p != nil || o == nil {
@@ -107,7 +112,8 @@ func (e *evaluator) pool(use poolUse) *steer.Pool {
 	return p
 }
 
-// healthy is a member that is up and not drained. A database primary stays one, because writes sent elsewhere are lost.
+// asHealthy returns a copy of m that is up and not drained. A database primary keeps its role, because writes sent
+// elsewhere are lost.
 func healthy(m *steer.Member) steer.Member {
 	up := steer.Member{
 		ID: m.ID, Region: m.Region, Weight: m.Weight, Has: m.Has, Alias: m.Alias,
@@ -119,7 +125,8 @@ func healthy(m *steer.Member) steer.Member {
 	return up
 }
 
-// unlocated is the class of clients without a location: geo tries its default first, and the rest is document order.
+// unlocatedClass returns the class of clients without a location: a geo branch tries its default first, and all other
+// children keep their configured order.
 func unlocated(tree *steer.Tree) (class steer.Class) {
 	for _, n := range tree.Ordered {
 		regroup(n)
@@ -136,7 +143,8 @@ func unlocated(tree *steer.Tree) (class steer.Class) {
 	return class
 }
 
-// regroup joins children whose places differ only by rounding. Processors round differently, and all nodes must agree.
+// mergeRoundedGroups puts children whose places differ only by rounding in the same group. Processors round
+// differently, and all nodes must agree.
 func regroup(n *steer.Node) {
 	const degrees = 1e-9
 	for i, child := range n.Children {
@@ -151,7 +159,7 @@ func regroup(n *steer.Node) {
 	}
 }
 
-// Answers is what an endpoint answers with.
+// Answers returns the CNAME or the RRsets that an endpoint is answered with.
 func Answers(s *policy.State, e *policy.Endpoint) steer.Answers {
 	if e.Alias() {
 		return steer.Answers{CNAME: e.Hostname}
@@ -159,14 +167,14 @@ func Answers(s *policy.State, e *policy.Endpoint) steer.Answers {
 	var a steer.Answers
 	addresses := [2]policy.RRset{e.AddressSet(policy.IPv4), e.AddressSet(policy.IPv6)}
 	if e.Flattens() {
-		addresses, _ = s.Flatten(e.Hostname) // without any, the endpoint is no candidate; Warnings says why
+		addresses, _ = s.Flatten(e.Hostname) // without addresses the endpoint is not a candidate; snapshot warnings give the reason
 	}
 	for _, set := range addresses {
 		if len(set.Data) > 0 {
 			a.Sets = append(a.Sets, set)
 		}
 	}
-	records, _ := zonefile.Records(e) // checked where they came in; Warnings tells of what this version cannot read
+	records, _ := zonefile.Records(e) // validated on input; snapshot warnings report records that this version cannot parse
 	a.Sets = append(a.Sets, records...)
 	return a
 }

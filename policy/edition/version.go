@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Flatten is a zone as secondaries get it, before signing: with the served apex, and steered names as plain records.
-// It costs time for each steered name, not for each record.
+// Flatten returns a zone as secondaries get it, before signing: with the served apex, and with steered names as plain
+// records. Its cost grows with the number of steered names, not of records.
 func Flatten(s *policy.State, z *policy.Zone) *policy.Zone {
 	flat := z.Copy()
 	replace(flat, z.Name, s.ServedApex(z))
@@ -32,7 +32,8 @@ func Flatten(s *policy.State, z *policy.Zone) *policy.Zone {
 	return flat
 }
 
-// overlay puts steered records in place of those that they clash with, unless a delegation or DNAME hides the name.
+// overlay replaces the records of z that conflict with a steered name's records, unless a delegation or DNAME hides the
+// name.
 func overlay(z *policy.Zone, name policy.Name, steered policy.Flat) {
 	if _, _, hidden := policy.Lookup(z.Owners, z.Name, name); hidden {
 		return
@@ -49,6 +50,7 @@ func overlay(z *policy.Zone, name policy.Name, steered policy.Flat) {
 	}
 }
 
+// replaceOwner replaces all RRsets at name with sets.
 func replace(z *policy.Zone, name policy.Name, sets []policy.RRset) {
 	if o := z.Owner(name); o != nil {
 		for _, old := range o.RRsets {
@@ -60,8 +62,9 @@ func replace(z *policy.Zone, name policy.Name, sets []policy.RRset) {
 	}
 }
 
+// put stores an RRset in z, or deletes it if it has no data.
 func put(z *policy.Zone, name policy.Name, set policy.RRset) {
-	_ = z.Set(name, set) // the name is in the zone, and the records were validated when they came in
+	_ = z.Set(name, set) // the name is in the zone, and the records were validated on input
 }
 
 // Version is a transferred zone or catalog at one serial.
@@ -70,23 +73,24 @@ type Version struct {
 	state *policy.State
 }
 
-// VersionOf finds what a state transfers under a name.
+// VersionOf returns the version of a zone or catalog in s. ok is false if it is not transferred.
 func VersionOf(s *policy.State, zone policy.Name) (v Version, ok bool) {
 	e, _ := s.Editions.Get(zone.Key())
 	return Version{e, s}, e.Transferred()
 }
 
-// Essence is the part of a state that its versions depend on. Keeping it lets the rest be freed.
+// Essence returns the part of a state that its zone versions depend on. Keeping only this part lets the rest be freed.
 func Essence(s *policy.State) *policy.State {
 	return &policy.State{Header: s.Header, Zones: s.Zones, Editions: s.Editions, Flats: s.Flats, Signings: s.Signings, Fetched: s.Fetched}
 }
 
+// static returns the zone's stored records, without steered names.
 func (v Version) static() *policy.Zone {
 	z, _ := v.state.Zones.Get(v.Zone.Key())
 	return z
 }
 
-// Records is the content before signing.
+// Records returns the zone's content before signing.
 func (v Version) Records() *policy.Zone {
 	if v.Catalog {
 		return catalog(v.state, &v.Edition)
@@ -94,7 +98,7 @@ func (v Version) Records() *policy.Zone {
 	return Flatten(v.state, v.static())
 }
 
-// SOA is the SOA of Records, without the cost of the rest.
+// SOA returns the SOA RRset of [Version.Records] without building the rest of the zone.
 func (v Version) SOA() policy.RRset {
 	if v.Catalog {
 		return *EmptyCatalog(&v.Edition).SOA()
@@ -103,7 +107,7 @@ func (v Version) SOA() policy.RRset {
 	return *apex.Find(policy.TypeSOA)
 }
 
-// Signing is how Meridian signs the records, or nil.
+// Signing returns the zone's DNSSEC state, or nil if Meridian does not sign it.
 func (v Version) Signing() *policy.Signing {
 	if v.Catalog {
 		return nil
@@ -111,8 +115,8 @@ func (v Version) Signing() *policy.Signing {
 	return v.state.Signings.Ref(v.Zone.Key())
 }
 
-// Touched lists, in order, the keys of the names at which Records may differ from an earlier version's.
-// Not ok: it cannot tell, because one of them is a catalog.
+// Touched returns the sorted keys of the names whose records may differ from those of an earlier version. ok is false
+// if either version is a catalog, whose differences are not tracked.
 func (v Version) Touched(earlier Version) (keys []string, ok bool) {
 	if v.Catalog || earlier.Catalog {
 		return nil, false

@@ -12,18 +12,17 @@ import (
 // KindASN is the kind of data that [LoadASN] reads.
 const KindASN = "asn"
 
-// ASNs maps every address to the number of its autonomous system, 0 where that is not known. It is immutable.
+// ASNs maps every address to its autonomous system number, or to 0 if that is unknown. It is immutable.
 type ASNs struct {
 	source Source
 	space[uint32]
 }
 
-// LoadASN reads an ASN database in the MMDB format: GeoLite2-ASN, GeoIP2-ISP,
-// DB-IP's, and those of other makers whose records have a number, or a text
-// like "AS64500", under autonomous_system_number, as_number or asn. name is
-// the file's, for messages and for Source. The bytes are not needed afterwards.
+// LoadASN reads an ASN database in the MMDB format: GeoLite2-ASN, GeoIP2-ISP, DB-IP, or that of any vendor whose
+// records have a number, or a string like "AS64500", under autonomous_system_number, as_number or asn. name is the file
+// name, used in messages and in the Source. LoadASN does not retain data.
 //
-// The error, of kind [policy.Invalid], names the file, what is wrong with it and what to do.
+// The error, of kind [policy.Invalid], names the file, the problem and the remedy.
 func LoadASN(name string, data []byte) (*ASNs, error) {
 	reader, err := open(data)
 	if err != nil {
@@ -49,7 +48,7 @@ func LoadASN(name string, data []byte) (*ASNs, error) {
 	return &ASNs{source: w.source(name, KindASN), space: newSpace(w.v4, w.v6)}, nil
 }
 
-// readASN is the AS number of a record, 0 if it has none.
+// readASN returns the AS number in a record, or 0 if it has none.
 func readASN(result maxminddb.Result) (uint32, error) {
 	var fields any
 	if err := result.Decode(&fields); err != nil {
@@ -64,27 +63,27 @@ func readASN(result maxminddb.Result) (uint32, error) {
 			n = uint64(max(v, 0))
 		case string:
 			v = strings.TrimPrefix(strings.ToUpper(v), "AS")
-			n, _ = strconv.ParseUint(v, 10, 32) // what is no number is none
+			n, _ = strconv.ParseUint(v, 10, 32) // a string that is not a number counts as no AS
 		}
-		if n > 0 && n < uint64(inEmbedding) { // RFC 7300 keeps the largest number from being anybody's
+		if n > 0 && n < uint64(inEmbedding) { // RFC 7300 reserves the largest number
 			return uint32(n), nil
 		}
 	}
 	return 0, nil
 }
 
-// Source says where the numbers come from.
+// Source describes the database that the numbers were loaded from.
 func (a *ASNs) Source() Source { return a.source }
 
-// WithASNs is the table with AS numbers, in place of those it has. What
-// overrides say about an AS number holds by the new ones. nil takes them away.
+// WithASNs returns a copy of t that uses the given AS numbers, or none if asns is nil. Overrides by AS number are
+// reapplied with the new numbers.
 func (t *Table) WithASNs(asns *ASNs) *Table {
 	data := *t.withoutOverrides()
 	data.asns = asns
 	return data.Override(t.overrides)
 }
 
-// ASNSource says where the table's AS numbers come from, if it has any.
+// ASNSource describes the table's ASN database. ok is false if it has none.
 func (t *Table) ASNSource() (s Source, ok bool) {
 	if t.asns == nil {
 		return Source{}, false

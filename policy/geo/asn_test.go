@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestLoadASN reads the record shapes of several makers.
+// TestLoadASN reads the record layouts of several vendors.
 func TestLoadASN(t *testing.T) {
 	number := func(n uint32) mmdbtype.DataType {
 		return mmdbtype.Map{"autonomous_system_number": mmdbtype.Uint32(n), "autonomous_system_organization": str("Example")}
@@ -24,7 +24,7 @@ func TestLoadASN(t *testing.T) {
 		netip.MustParsePrefix("203.0.113.128/25"): mmdbtype.Map{"as_number": str("64503")},
 		netip.MustParsePrefix("100.64.0.0/24"):    mmdbtype.Map{"traits": number(4200000000)},
 		netip.MustParsePrefix("100.64.1.0/24"):    mmdbtype.Map{"asn": str("none")},
-		netip.MustParsePrefix("100.64.2.0/24"):    number(1<<32 - 1), // is nobody's, RFC 7300
+		netip.MustParsePrefix("100.64.2.0/24"):    number(1<<32 - 1), // reserved by RFC 7300
 		netip.MustParsePrefix("2001:db8::/32"):    number(64500),
 	}))
 	if err != nil {
@@ -68,7 +68,8 @@ func TestLoadASNNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
-// TestOverrides: longer over shorter, prefixes over AS numbers, both over the data.
+// TestOverrides checks precedence: a longer prefix beats a shorter one, a prefix beats an AS number, and both beat the
+// database.
 func TestOverrides(t *testing.T) {
 	data := tableOf(t, []entry{{netip.MustParsePrefix("192.0.0.0/16"), "US"}, {netip.MustParsePrefix("2a02::/16"), "US"}})
 	asns := asnsOf(t, []entry{{netip.MustParsePrefix("192.0.0.0/22"), "64500"}, {netip.MustParsePrefix("2a02::/32"), "64500"}})
@@ -78,7 +79,7 @@ func TestOverrides(t *testing.T) {
 		{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Place: Place{Country: "FR"}},
 		{Prefix: netip.MustParsePrefix("2002:c000:280::/41"), Place: frankfurt}, // 6to4 of 192.0.2.128/25
 		{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Place: Place{Country: "BR"}},
-		{Prefix: netip.MustParsePrefix("2002:c000:201:5::/64"), Place: Place{Country: "BR"}}, // holds no client
+		{Prefix: netip.MustParsePrefix("2002:c000:201:5::/64"), Place: Place{Country: "BR"}}, // matches no client
 		{ASN: 64500, Place: Place{Country: "BR"}},
 		{Prefix: netip.MustParsePrefix("10.1.2.3/8"), Place: Place{Continent: "AN"}},
 	})
@@ -104,7 +105,7 @@ func TestOverrides(t *testing.T) {
 	if f := table.WithASNs(nil).Find(netip.MustParseAddr("192.0.3.1")); f.Place != place(t, "US") || f.ASN != 0 {
 		t.Errorf("without AS numbers: %+v", f)
 	}
-	// An overriding place that the data has too is the same place, and no scope ends between the two.
+	// An override that names a place of the database reuses that place, so no scope ends between the two.
 	if n := len(data.Override([]Override{{Prefix: netip.MustParsePrefix("192.1.0.0/16"), Place: Place{Country: "US"}}}).Places()); n != len(data.Places()) {
 		t.Errorf("%d places", n)
 	}

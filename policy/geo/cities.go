@@ -27,8 +27,10 @@ type City struct {
 // ID identifies the city for FindCity: "DE/Berlin" or "US-OR/Portland".
 func (c City) ID() string { return c.area() + "/" + c.City }
 
+// area returns the country code, with the subdivision if there is one: "DE" or "US-OR".
 func (c City) area() string { return strings.TrimSuffix(c.Country+"-"+c.Subdivision, "-") }
 
+// cities returns the built-in city list, largest first. It is parsed on first use.
 var cities = sync.OnceValue(func() (list []City) {
 	for line := range strings.Lines(cityData) {
 		fields := strings.Split(line, "\t")
@@ -43,7 +45,7 @@ var cities = sync.OnceValue(func() (list []City) {
 	return list
 })
 
-// plainLetters covers the letters that Unicode does not decompose.
+// plainLetters maps the letters that Unicode does not decompose to ASCII.
 var plainLetters = strings.NewReplacer("ł", "l", "ø", "o", "đ", "d", "ð", "d", "ı", "i", "ß", "ss", "æ", "ae", "-", " ")
 
 // foldName removes case, accents and punctuation.

@@ -13,11 +13,11 @@ import (
 	"github.com/maxmind/mmdbwriter/mmdbtype"
 )
 
-// cityNetworks is about what GeoLite2-City has; a fifth of them are IPv6.
+// cityNetworks is roughly the number of networks in GeoLite2-City. A fifth of them are IPv6.
 const cityNetworks = 3_700_000
 
-// cityFile is a synthetic City database: networks of /18 to /26 side by side from
-// 1.0.0.0 on, and of /28 to /48 from 2400:: on, in 100,000 places. Making it takes the most part of a minute.
+// cityFile returns a synthetic City database with 100,000 places. It has adjacent IPv4 networks from 1.0.0.0 on, and
+// adjacent IPv6 networks from 2400:: on. Building it takes most of a minute.
 var cityFile = sync.OnceValue(func() []byte {
 	r := rand.New(rand.NewPCG(3, 7))
 	w, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "GeoLite2-City", IncludeReservedNetworks: true, DisableIPv4Aliasing: true, KeyGenerator: byCity{}})
@@ -55,6 +55,7 @@ var cityFile = sync.OnceValue(func() []byte {
 	return written(w)
 })
 
+// cityTable returns the table loaded from cityFile.
 var cityTable = sync.OnceValue(func() *Table {
 	table, err := Load(cityFile(), "city.mmdb")
 	if err != nil {
@@ -63,15 +64,15 @@ var cityTable = sync.OnceValue(func() *Table {
 	return table
 })
 
-// byCity tells the records apart, which is cheaper than a hash of them.
+// cityKeyGenerator lets mmdbwriter identify records by city name, which is cheaper than hashing them.
 type byCity struct{}
 
 func (byCity) Key(v mmdbtype.DataType) ([]byte, error) {
 	return []byte(v.(mmdbtype.Map)["city"].(mmdbtype.Map)["names"].(mmdbtype.Map)["en"].(mmdbtype.String)), nil
 }
 
-// BenchmarkCityLoad says how long a node takes to load a City database, and what
-// it keeps of it in memory once the file's bytes are gone.
+// BenchmarkCityLoad measures the time to load a City database, and the memory that the table uses without the file's
+// bytes.
 func BenchmarkCityLoad(b *testing.B) {
 	file := cityFile()
 	heap := func() float64 {
@@ -115,7 +116,8 @@ func BenchmarkCityLookup(b *testing.B) {
 	}
 }
 
-// BenchmarkCityDivide makes the classes of a "nearest of six", by places alone and with 100 prefixes besides.
+// BenchmarkCityDivide builds the client classes of a nearest branch with six regions, by place alone and with 100
+// prefixes.
 func BenchmarkCityDivide(b *testing.B) {
 	table := cityTable()
 	regions := []Point{{39, -77}, {50, 8}, {1, 104}, {-23, -46}, {-34, 151}, {35, 139}}

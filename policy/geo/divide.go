@@ -6,37 +6,38 @@ import (
 	"slices"
 )
 
-// Part is the addresses that have a place, an AS number and a prefix in common, for [Table.Divide].
+// Part is the set of addresses that share a place, an AS number and a prefix. [Table.Divide] returns one for each
+// combination that occurs.
 type Part struct {
 	Place     uint32 // index into Places
-	ASN       uint32 // one of those asked for; 0 is any other
-	Prefix    int    // the most specific of those asked for, by index; -1 is none
+	ASN       uint32 // one of the requested AS numbers, or 0 for any other
+	Prefix    int    // index of the most specific requested prefix, or -1
 	Class     uint16
-	Addresses float64 // how many IPv4 addresses that is
-	Nets      float64 // and how many IPv6 networks of /48, without those that carry IPv4 addresses
+	Addresses float64 // number of IPv4 addresses
+	Nets      float64 // number of IPv6 /48 networks, except those that embed IPv4 addresses
 }
 
-// Divide folds addresses into classes by their place, by which of asns their
-// AS number is (0 if none) and by the most specific of prefixes that holds them
-// (-1 if none; the first of equal ones). class gives a class, below
-// [MaxClasses], to each such triple. It is asked once for each: first for (0, 0, -1), which
-// is where the zero Addr is, then for all others as they first occur, by address and IPv4 first.
-// The parts are the triples that occur, in that order. Prefixes of IPv6 addresses
-// that carry IPv4 addresses count as those of the IPv4 addresses.
+// Divide groups all addresses into classes by three properties: their place, their AS number if it is in asns
+// (otherwise 0), and the index of the most specific of prefixes that contains them (the first of equal prefixes, or
+// -1). IPv6 prefixes that embed IPv4 addresses count as the IPv4 prefix.
 //
-// It goes through all runs once (tens of milliseconds for a country table, tenths of a
-// second for a city one), so it is for when places change, never for a change of health.
+// class assigns a class below [MaxClasses] to each such triple. It is called once per triple: first for (0, 0, -1), the
+// triple of the zero Addr, and then in order of first occurrence by address, IPv4 first. The returned parts are the
+// triples that occur, in that order.
 //
-// It panics on a class out of range: that is a mistake of the caller, not of the data.
+// Divide scans all runs once, which takes tens of milliseconds for a country table and tenths of a second for a city
+// table. Call it when places change, never for a change of health.
+//
+// It panics if a class is out of range, which is a bug in the caller and not in the data.
 func (t *Table) Divide(prefixes []netip.Prefix, asns []uint32, class func(place, asn uint32, prefix int) uint16) (*Classes, []Part) {
 	d := divider{class: class, plain: make([]int32, len(t.places)), others: map[triple]int32{}}
 	sides4, sides6 := d.sides(t, prefixes, asns)
 	c := &Classes{none: d.parts[d.part(0, 0)].Class}
-	var v4 space[uint16] // of which only v4 is there
+	var v4 space[uint16] // only its IPv4 half is used
 	v4.v4.reserve(len(t.v4.starts) + len(sides4.starts))
 	c.v6.reserve(len(t.v6.starts) + len(sides6.starts))
 
-	var since uint32 // when the part that we are in began
+	var since uint32 // first address of the current part
 	in := int32(-1)
 	zip4(&t.v4, &sides4, func(start, place, side uint32) {
 		if in >= 0 {
@@ -62,18 +63,18 @@ func (t *Table) Divide(prefixes []netip.Prefix, asns []uint32, class func(place,
 		in, since6 = d.part(place, side), start
 		c.v6.append(start, d.parts[in].Class)
 	})
-	d.parts[in].Nets += word{}.minus(since6).nets() // 2^128 is 0 here; the last part begins after the embeddings
+	d.parts[in].Nets += word{}.minus(since6).nets() // 2^128 wraps to 0; the last part begins after the embeddings
 	c.v6.finish()
 
 	if p := &d.parts[0]; p.Addresses == 0 && p.Nets == 0 {
-		d.parts = d.parts[1:] // it does not occur
+		d.parts = d.parts[1:] // no address has the triple (0, 0, -1)
 	}
 	return c, d.parts
 }
 
-// Fold is [Table.Divide] by place alone, in the memory of two octets a place and without going through the addresses again:
-// where there are very many ways to divide a table. Its prefixes are those of places, so that scopes are longer than they have to be where
-// neighbouring places have one class. parts are what Divide gave without prefixes and AS numbers.
+// Fold is like [Table.Divide] by place alone, but needs only two bytes per place and does not scan the addresses. Use
+// it when a table must be divided in very many ways. Lookups return the prefix of the place, so scopes are longer than
+// necessary where neighbouring places share a class. parts must be the result of Divide without prefixes or AS numbers.
 func (t *Table) Fold(parts []Part, class func(place, asn uint32, prefix int) uint16) (*Classes, []Part) {
 	c := &Classes{table: t, of: make([]uint16, len(t.places))}
 	c.none = class(0, 0, -1)
@@ -92,24 +93,25 @@ func (t *Table) Fold(parts []Part, class func(place, asn uint32, prefix int) uin
 	return c, list
 }
 
-// nets are that many addresses in networks of /48.
+// nets48 converts a number of IPv6 addresses to a number of /48 networks.
 func (w word) nets() float64 { return float64(w.hi)*0x1p-16 + float64(w.lo)*0x1p-80 }
 
-// divider numbers the triples of Divide as they come.
+// A divider assigns a Part to each triple of [Table.Divide] in order of first occurrence.
 type divider struct {
 	class  func(place, asn uint32, prefix int) uint16
 	parts  []Part
-	plain  []int32 // by place, of the triples without AS number and prefix: nearly all of the space; 1 more than the index of the part
+	plain  []int32 // part index + 1, by place, for triples without AS number or prefix (nearly all addresses)
 	others map[triple]int32
-	pairs  []pair // by side; the first is none of either
+	pairs  []pair // by match index; the first has neither AS number nor prefix
 }
 
-// pair is an AS number and 1 more than the index of a prefix.
+// match is a requested AS number (or 0) and the index + 1 of a requested prefix (or 0).
 type pair struct{ asn, prefix uint32 }
 
+// partKey identifies a part by its place and its index in divider.matches.
 type triple struct{ place, side uint32 }
 
-// sides maps every address to a pair by its index. IPv6 addresses that carry IPv4 addresses are inEmbedding.
+// matchRuns maps every address to an index into d.matches. IPv6 addresses that embed IPv4 addresses map to inEmbedding.
 func (d *divider) sides(t *Table, prefixes []netip.Prefix, asns []uint32) (v4 runs4[uint32], v6 runs6[uint32]) {
 	byASN := map[uint32]uint32{}
 	for _, n := range asns {
@@ -130,7 +132,7 @@ func (d *divider) sides(t *Table, prefixes []netip.Prefix, asns []uint32) (v4 ru
 	return v4, v6.carve(embeddingSpans(), inEmbedding)
 }
 
-// part is the index of a triple's part, which gets its class when it comes for the first time.
+// part returns the index of the part for a place and match. It creates and classifies the part on first use.
 func (d *divider) part(place, side uint32) int32 {
 	if side == 0 && d.plain[place] > 0 {
 		return d.plain[place] - 1
@@ -138,7 +140,7 @@ func (d *divider) part(place, side uint32) int32 {
 	return d.rarer(place, side)
 }
 
-// rarer is part for what is not plain, or new; it stands alone so that part can be inlined.
+// partSlow handles new parts and those with an AS number or prefix. It is separate so that part can be inlined.
 func (d *divider) rarer(place, side uint32) int32 {
 	if i, ok := d.others[triple{place, side}]; ok {
 		return i

@@ -13,18 +13,18 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Classify divides by places alone, with a class for each by its index.
+// Classify divides the table by place alone. classOf holds the class of each place.
 func (t *Table) Classify(classOf []uint16) *Classes {
 	c, _ := t.Divide(nil, nil, func(place, _ uint32, _ int) uint16 { return classOf[place] })
 	return c
 }
 
-// world is an oracle for all that a table knows, by looking at every line.
+// model is a reference implementation of Table that scans every entry.
 type world struct {
-	data, asns oracle // countries, and AS numbers in texts
+	data, asns oracle // countries, and AS numbers as strings
 	overrides  []Override
-	prefixes   []netip.Prefix // those asked for
-	numbers    []uint32       // those asked for
+	prefixes   []netip.Prefix // passed to Divide
+	numbers    []uint32       // passed to Divide
 }
 
 var numbers = []uint32{64500, 64501, 64502, 4200000000}
@@ -60,10 +60,10 @@ func drawWorld(t *rapid.T) world {
 
 func drawPrefix(t *rapid.T, label string) netip.Prefix {
 	a := drawAddr(t, label)
-	return netip.PrefixFrom(a, rapid.IntRange(0, a.BitLen()).Draw(t, label+" length")) // with bits behind it, as people write them
+	return netip.PrefixFrom(a, rapid.IntRange(0, a.BitLen()).Draw(t, label+" length")) // not masked, as users may write it
 }
 
-// table is the world's table, through MMDB files.
+// table builds the real Table for the model by writing and loading MMDB files.
 func (w *world) table(t fatal) *Table {
 	t.Helper()
 	table := Nowhere()
@@ -76,6 +76,7 @@ func (w *world) table(t fatal) *Table {
 	return table.Override(w.overrides)
 }
 
+// asnsOf loads an ASN database whose numbers are in the entries' country fields.
 func asnsOf(t fatal, entries []entry) *ASNs {
 	t.Helper()
 	records := map[netip.Prefix]mmdbtype.DataType{}
@@ -89,7 +90,8 @@ func asnsOf(t fatal, entries []entry) *ASNs {
 	return asns
 }
 
-// holds says whether a client is in a prefix, and how long the prefix is where the client is looked up.
+// prefixMatches reports whether p contains the client a, and returns the length of p in the family that a is looked up
+// in.
 func holds(p netip.Prefix, a netip.Addr) (length int, ok bool) {
 	x, _, _ := Normalize(a, a.BitLen())
 	if x.Is6() || p.Addr().Is4() {
@@ -106,7 +108,7 @@ func holds(p netip.Prefix, a netip.Addr) (length int, ok bool) {
 	return 0, false
 }
 
-// longest is the index of the longest of n prefixes that holds a client, the first of equal ones, or -1.
+// longestMatch returns the index of the longest of n prefixes that contains a, the first of equal ones, or -1.
 func longest(n int, prefix func(i int) netip.Prefix, a netip.Addr) int {
 	best, at := -1, -1
 	for i := range n {
@@ -121,7 +123,7 @@ func longest(n int, prefix func(i int) netip.Prefix, a netip.Addr) int {
 
 func label(p Place) string { return p.Country + "/" + p.City }
 
-// find is where a client is, by its AS number and by which override.
+// find returns the place and AS number of a client, and the override that applies to it.
 func (w *world) find(a netip.Addr) (place string, asn uint32, override string) {
 	_, _ = fmt.Sscan(w.asns.country(a), &asn)
 	at := longest(len(w.overrides), func(i int) netip.Prefix { return w.overrides[i].Prefix }, a)
@@ -134,7 +136,7 @@ func (w *world) find(a netip.Addr) (place string, asn uint32, override string) {
 	return label(w.overrides[at].Place), asn, w.overrides[at].String()
 }
 
-// sort is what Divide tells clients apart by.
+// clientKey holds the properties by which Divide distinguishes clients.
 type sort struct {
 	place  string
 	asn    uint32
@@ -149,7 +151,7 @@ func (w *world) sort(a netip.Addr) sort {
 	return sort{place, asn, longest(len(w.prefixes), func(i int) netip.Prefix { return w.prefixes[i] }, a)}
 }
 
-// lines are all prefixes that make a difference, as those that clients are looked up in.
+// boundaries returns every prefix that can affect a lookup, normalized to the family that clients are looked up in.
 func (w *world) lines() oracle {
 	lines := slices.Concat(w.data, w.asns)
 	add := func(p netip.Prefix) {
@@ -157,7 +159,7 @@ func (w *world) lines() oracle {
 			return
 		}
 		p = p.Masked()
-		for x := range 2 { // an address behind, an address in front: one of them finds the IPv4 prefix
+		for x := range 2 { // the first or the last address yields the IPv4 prefix
 			a, length, shift := Normalize([]netip.Addr{p.Addr(), last(p)}[x], 128)
 			if p.Addr().Is6() && length == 32 && p.Bits() >= shift && p.Bits() <= shift+32 {
 				lines = append(lines, entry{prefix: netip.PrefixFrom(a, p.Bits()-shift).Masked()})
@@ -175,7 +177,7 @@ func (w *world) lines() oracle {
 	return lines
 }
 
-// clients are some at edges and some anywhere.
+// drawClients draws some addresses at prefix boundaries and some elsewhere.
 func (w *world) clients(t *rapid.T) []netip.Addr {
 	o := w.lines()
 	clients := append(o.edges(netip.IPv4Unspecified()), o.edges(netip.IPv6Unspecified())...)
@@ -189,7 +191,7 @@ func (w *world) clients(t *rapid.T) []netip.Addr {
 	return clients
 }
 
-// TestFindAgreesWithEveryLine holds overrides and AS numbers against the oracle.
+// TestFindMatchesModel compares overrides and AS numbers with the reference model.
 func TestFindAgreesWithEveryLine(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
@@ -213,7 +215,7 @@ func TestFindAgreesWithEveryLine(t *testing.T) {
 	})
 }
 
-// TestDivideAgreesWithEveryLine holds classes and scopes against the oracle.
+// TestDivideMatchesModel compares classes and scopes with the reference model.
 func TestDivideAgreesWithEveryLine(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
@@ -253,7 +255,8 @@ func TestDivideAgreesWithEveryLine(t *testing.T) {
 	})
 }
 
-// TestPartsAreAllOfTheSpace counts every stretch of addresses between two lines, in order.
+// TestPartsCoverAddressSpace checks the sizes and the order of the parts by counting every range between two prefix
+// boundaries.
 func TestPartsAreAllOfTheSpace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
@@ -305,7 +308,7 @@ func TestPartsAreAllOfTheSpace(t *testing.T) {
 				count(nets, addrOf(from), math.Ldexp(float64(n.hi), 64-80)+math.Ldexp(float64(n.lo), -80))
 			}
 		}
-		if first := (sort{"/", 0, -1}); slices.Contains(order, first) { // it is asked for first
+		if first := (sort{"/", 0, -1}); slices.Contains(order, first) { // Divide classifies it first
 			order = slices.Insert(slices.DeleteFunc(order, func(s sort) bool { return s == first }), 0, first)
 		}
 		var got []sort

@@ -1,25 +1,22 @@
-// Package geo says where an address is and how much of the address space
-// around it is at the same place.
+// Package geo locates IP addresses, and finds the widest prefix around an address that has the same location. It opens
+// no files and knows nothing of services or health. Start reading at table.go.
 //
-// A [Table] maps every address to a place. It comes from the country data that
-// is embedded in the binary ([Embedded]) or from the bytes of a MaxMind City or
-// Country file ([Load]); this package opens no files. [Table.Divide] folds the
-// places into the classes that a steering policy tells apart, by AS numbers and
-// prefixes too if it asks for any, and [Classes.Lookup] is the one call a DNS query
-// makes: an address in, its class and the RFC 7871 scope out, without an allocation.
+// A [Table] maps every address to a place. It comes from the country data embedded in the binary ([Embedded]) or from
+// the bytes of a MaxMind City or Country file ([Load]). [Table.Divide] groups the places into the classes that a
+// steering policy distinguishes, also by AS number and prefix if the policy uses them. [Classes.Lookup] is the only
+// call that a DNS query makes: it returns an address's class and RFC 7871 scope without allocating.
 //
-// AS numbers ([LoadASN]) and what the operator knows better ([Table.Override]) are
-// laid over a table; [Table.Find] says what is known of an address and on whose word.
+// AS numbers ([LoadASN]) and the operator's corrections ([Table.Override]) are layered over a table. [Table.Find]
+// returns everything known about an address, and its source.
 //
-// Both keep the address space as runs: maximal stretches of neighbouring
-// addresses with one value. The widest prefix around an address that lies in
-// its run is the scope that RFC 7871 section 7.2.1 wants from a de-aggregated
-// prefix tree, so that scopes never overlap: with 1.2.0.0/20 at A and
-// 1.2.3.0/24 at B, the rest of A is answered as /23, /24, /22, /21.
+// Tables and classes store the address space as runs: maximal ranges of adjacent addresses with one value. The widest
+// prefix around an address that lies within its run is the scope that RFC 7871 section 7.2.1 requires of a
+// de-aggregated prefix tree, so scopes never overlap: with 1.2.0.0/20 at A and 1.2.3.0/24 at B, the rest of A is
+// answered as /23, /24, /22 and /21.
 //
-// IPv6 addresses that carry an IPv4 address (see [Normalize]) are where their
-// IPv4 address is. Lookup does that for whole addresses by itself, and counts
-// them as places of their own when it says how wide a prefix around another IPv6 address is.
+// An IPv6 address that embeds an IPv4 address (see [Normalize]) has the location of that IPv4 address. Lookup handles
+// this for whole addresses, and treats the embedding prefixes as separate places when it computes the scope of any
+// other IPv6 address.
 //
-// [Distance], [Biased] and [Order] turn places into an order of candidates.
+// [Distance], [Biased] and [Rank] order candidates by their distance from a client.
 package geo

@@ -28,9 +28,9 @@ var countryData []byte
 
 var embedded = sync.OnceValues(func() (*Table, error) { return decodeCountries(countryData, countryDataSum) })
 
-// Embedded is the country data of DB-IP (CC BY 4.0) that the binary carries, so
-// that a newcomer has geo-proximity with no download. It is decoded once and then shared. Whoever shows
-// results of it shows the attribution and the link of its Source too, as the license asks.
+// Embedded returns the DB-IP country data (CC BY 4.0) built into the binary, which makes geo-proximity work without a
+// download. The table is decoded once and then shared. The license requires callers that show its results to show the
+// attribution and link of its Source too.
 //
 // An error means that the binary is damaged.
 func Embedded() (*Table, error) { return embedded() }
@@ -41,7 +41,7 @@ type country struct {
 	point           Point
 }
 
-// CountryPlace is the place of a whole country, by its ISO 3166-1 alpha-2 code in upper case.
+// CountryPlace returns the place of a whole country, given its ISO 3166-1 alpha-2 code in upper case.
 func CountryPlace(code string) (Place, bool) {
 	i, ok := slices.BinarySearchFunc(countries, code, func(c country, code string) int { return strings.Compare(c.code, code) })
 	if !ok {
@@ -50,15 +50,16 @@ func CountryPlace(code string) (Place, bool) {
 	return Place{Country: countries[i].code, Continent: countries[i].continent, Point: countries[i].point, Located: true}, true
 }
 
-// countryMagic begins the embedded form, under gzip. After it come, as
-// unsigned varints unless said otherwise: the build time in Unix seconds; the number of
-// networks; the number of countries, and their codes in two bytes each; the number
-// of IPv4 runs, what each adds to the start of the one before, and their countries in
-// a byte each (0 is none); the same for IPv6, where what is added is written by appendDelta.
+// countryMagic starts the embedded country data, inside the gzip stream. These fields follow, as unsigned varints
+// unless noted:
+//   - the build time in Unix seconds, and the number of networks;
+//   - the number of countries, and their two-byte codes;
+//   - the number of IPv4 runs, the delta between consecutive starts, and one country byte per run (0 for none);
+//   - the same for IPv6, with deltas encoded by appendDelta.
 const countryMagic = "MERIDIAN-COUNTRY-1\n"
 
-// EncodeCountries is a table of countries in the form that [Embedded] reads. It
-// keeps the build time, the number of networks and the countries. policy/geo/gen makes the embedded data with it.
+// EncodeCountries encodes a country table in the format that [Embedded] reads. It keeps the build time, the number of
+// networks and the countries. policy/geo/gen uses it to produce the embedded data.
 func (t *Table) EncodeCountries() ([]byte, error) {
 	var b []byte
 	var codes []string
@@ -92,7 +93,7 @@ func (t *Table) EncodeCountries() ([]byte, error) {
 		before6 = start
 	}
 	for _, place := range t.v6.values {
-		if place == inEmbedding { // newTable puts it back
+		if place == inEmbedding { // newTable restores it
 			place = 0
 		}
 		b = append(b, indexOf[place])
@@ -112,7 +113,7 @@ func (t *Table) EncodeCountries() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// decodeCountries reads what EncodeCountries made, if it has the SHA-256 sum (in hex).
+// decodeCountries verifies data against a hex SHA-256 sum, and decodes the format of [Table.EncodeCountries].
 func decodeCountries(data []byte, sum string) (*Table, error) {
 	if got := sha256.Sum256(data); hex.EncodeToString(got[:]) != sum {
 		return nil, policy.Errorf(policy.Invalid, "the embedded country data has SHA-256 %x and not %s: the binary is damaged, or it was built without running policy/geo/gen/rebuild.sh to its end", got, sum)
@@ -124,6 +125,7 @@ func decodeCountries(data []byte, sum string) (*Table, error) {
 	return table, nil
 }
 
+// decodeRuns decodes the format of [Table.EncodeCountries] without verifying a checksum.
 func decodeRuns(data []byte) (*Table, error) {
 	z, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
@@ -159,12 +161,13 @@ func decodeRuns(data []byte) (*Table, error) {
 	return newTable(source, places, v4, v6), nil
 }
 
-// decoder takes values off b; it remembers in bad that there was not enough, or that something made no sense.
+// A decoder consumes values from b. It sets bad if the input is truncated or invalid.
 type decoder struct {
 	b   []byte
 	bad bool
 }
 
+// take consumes the next n bytes.
 func (d *decoder) take(n int) []byte {
 	if n < 0 || n > len(d.b) {
 		d.bad, d.b = true, nil
@@ -185,7 +188,7 @@ func (d *decoder) uvarint() uint64 {
 	return v
 }
 
-// count is a number of things of a byte at least.
+// count reads a number of items, each of which takes at least one of the remaining bytes.
 func (d *decoder) count() int {
 	n := d.uvarint()
 	if n > uint64(len(d.b)) {
@@ -195,6 +198,7 @@ func (d *decoder) count() int {
 	return int(n)
 }
 
+// runs4 reads the IPv4 runs. places is the number of valid place indexes.
 func (d *decoder) runs4(places int) runs4[uint32] {
 	starts := make([]uint32, d.count())
 	var sum uint64
@@ -211,6 +215,7 @@ func (d *decoder) runs4(places int) runs4[uint32] {
 	return r
 }
 
+// runs6 reads the IPv6 runs. places is the number of valid place indexes.
 func (d *decoder) runs6(places int) runs6[uint32] {
 	starts := make([]word, d.count())
 	var sum word
@@ -228,7 +233,7 @@ func (d *decoder) runs6(places int) runs6[uint32] {
 	return r
 }
 
-// values are the places of n runs, a byte each.
+// values reads the place indexes of n runs, one byte each.
 func (d *decoder) values(n, places int) []byte {
 	v := d.take(n)
 	d.bad = d.bad || n == 0

@@ -80,7 +80,7 @@ func TestEveryEmbeddedCountryHasAPlace(t *testing.T) {
 	}
 }
 
-// TestCountries looks at countries whose middle is easily got wrong.
+// TestCountries checks countries whose centroid is easy to get wrong.
 func TestCountries(t *testing.T) {
 	if !slices.IsSortedFunc(countries, func(a, b country) int { return strings.Compare(a.code, b.code) }) {
 		t.Error("countries are not in order, and are searched as if they were")
@@ -92,10 +92,10 @@ func TestCountries(t *testing.T) {
 	}{
 		{"DE", "EU", Point{51, 10}, 100},
 		{"FJ", "OC", Point{-17.8, 178}, 100}, // on both sides of the antimeridian
-		{"RU", "EU", Point{56, 50}, 500},     // people, not land
-		{"US", "NA", Point{39, -92}, 300},    // so are the people of the US
+		{"RU", "EU", Point{56, 50}, 500},     // weighted by population, not area
+		{"US", "NA", Point{39, -92}, 300},    // likewise
 		{"KI", "OC", Point{1.4, 173}, 500},   // Tarawa, with Kiritimati across the antimeridian
-		{"CL", "SA", Point{-33.5, -71}, 200}, // far from the middle of a long country
+		{"CL", "SA", Point{-33.5, -71}, 200}, // far from the geometric centre of a long country
 		{"EG", "AF", Point{30, 31}, 200},
 		{"AQ", "AN", Point{-77.85, 166.67}, 50},
 		{"UM", "OC", Point{19.28, 166.65}, 10}, // placed by hand
@@ -118,7 +118,7 @@ func TestDamagedEmbeddedDataIsRefused(t *testing.T) {
 	if _, err := decodeCountries(damaged, countryDataSum); policy.KindOf(err) != policy.Invalid || !strings.Contains(err.Error(), "SHA-256") {
 		t.Errorf("one bit flipped: %v", err)
 	}
-	// Behind the checksum the decoder still trusts nothing.
+	// The decoder must also reject damaged input that has a matching checksum.
 	table := tableOf(t, []entry{{netip.MustParsePrefix("192.0.2.0/24"), "DE"}, {netip.MustParsePrefix("2a02::/16"), "FR"}})
 	good, err := table.EncodeCountries()
 	if err != nil {
@@ -169,7 +169,7 @@ func TestEncodeCountriesRefusesCities(t *testing.T) {
 	}
 }
 
-// byContinent are classes as a document with regions in three continents has them.
+// byContinent returns the class of each place for a configuration with regions on three continents.
 func byContinent(table *Table) []uint16 {
 	number := map[string]uint16{"": 0, "EU": 1, "AF": 1, "NA": 2, "SA": 2, "AS": 3, "OC": 3, "AN": 3}
 	classOf := make([]uint16, len(table.Places()))
@@ -190,7 +190,7 @@ func TestLookupDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// randomClients spreads over IPv4, and over the IPv6 that is in use.
+// randomClients returns n addresses spread over all of IPv4, or over the IPv6 ranges in use.
 func randomClients(n int, is4 bool) []netip.Addr {
 	table, err := Embedded()
 	if err != nil {

@@ -5,14 +5,14 @@ import (
 	"net/netip"
 )
 
-// span is a stretch of IPv6 addresses, both ends included.
+// span is an inclusive range of IPv6 addresses.
 type span struct{ first, last word }
 
-// embeddings are the IPv6 prefixes whose addresses carry an IPv4 address:
-// where it stands in the 128 bits, and whether its bits are flipped.
+// embeddings lists the IPv6 prefixes whose addresses embed an IPv4 address, with its position in the 128 bits and
+// whether its bits are inverted.
 var embeddings = [...]struct {
 	span
-	shift   int // bits of the address before the IPv4 address
+	shift   int // number of bits before the IPv4 address
 	flipped bool
 }{
 	{span{word{0, 0xffff << 32}, word{0, 0xffff<<32 | 0xffffffff}}, 96, false},         // ::ffff:0:0/96, IPv4-mapped, RFC 4291 section 2.5.5.2
@@ -21,7 +21,7 @@ var embeddings = [...]struct {
 	{span{word{0x2002 << 48, 0}, word{0x2002ffff_ffffffff, ^uint64(0)}}, 16, false},    // 2002::/16, 6to4, RFC 3056 section 2
 }
 
-// embeddingSpans are the prefixes alone, in order.
+// embeddingSpans returns the address ranges of embeddings, in order.
 func embeddingSpans() []span {
 	spans := make([]span, len(embeddings))
 	for i, e := range embeddings {
@@ -30,7 +30,7 @@ func embeddingSpans() []span {
 	return spans
 }
 
-// extract is the IPv4 address that an IPv6 address carries.
+// extractIPv4 returns the IPv4 address embedded in x, and the number of bits before it.
 func extract(x word) (a uint32, shift int, ok bool) {
 	for i := range embeddings {
 		e := &embeddings[i]
@@ -49,16 +49,14 @@ func extract(x word) (a uint32, shift int, ok bool) {
 	return 0, 0, false
 }
 
-// Normalize gives the IPv4 address that an IPv6 address carries, when bits (the
-// SOURCE PREFIX-LENGTH of an EDNS Client Subnet option, 128 for a whole
-// address) covers all 32 bits of it: IPv4-mapped (::ffff:0:0/96), NAT64
-// (64:ff9b::/96), Teredo (2001::/32, the flipped client address in the last 32
-// bits) and 6to4 (2002::/16). It then answers a length of 32, and shift is what to
-// add to a length in IPv4 to say it in the IPv6 address: 96, 96, 96 and 16.
-// Any other address comes back as it is, with its bits and a shift of 0.
+// Normalize returns the IPv4 address embedded in an IPv6 address, if bits covers all 32 bits of it. bits is the SOURCE
+// PREFIX-LENGTH of an EDNS Client Subnet option, or 128 for a whole address. The embeddings are IPv4-mapped
+// (::ffff:0:0/96), NAT64 (64:ff9b::/96), Teredo (2001::/32, with the inverted client address in the last 32 bits) and
+// 6to4 (2002::/16). length is then 32, and shift converts an IPv4 prefix length to the IPv6 one: 16 for 6to4, otherwise
+// 96. Any other address is returned unchanged, with its bits and a shift of 0.
 //
-// [Classes.Lookup] and [Table.Lookup] agree with it and need no call of it.
-// It is for what else looks at the client: whether it is private, or what "sticky" hashes on.
+// [Classes.Lookup] and [Table.Lookup] normalize addresses themselves. Normalize is for other uses of the client
+// address, such as the test for private networks and the sticky hash.
 func Normalize(a netip.Addr, bits int) (addr netip.Addr, length, shift int) {
 	if !a.Is6() {
 		return a, bits, 0
@@ -70,17 +68,20 @@ func Normalize(a netip.Addr, bits int) (addr netip.Addr, length, shift int) {
 	return addr4(x), 32, shift
 }
 
+// addr4 converts a number to an IPv4 address.
 func addr4(x uint32) netip.Addr {
 	var b [4]byte
 	binary.BigEndian.PutUint32(b[:], x)
 	return netip.AddrFrom4(b)
 }
 
+// toUint128 converts an IPv6 address to a number.
 func wordOf(a netip.Addr) word {
 	b := a.As16()
 	return word{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])}
 }
 
+// toUint32 converts an IPv4 address to a number.
 func number4(a netip.Addr) uint32 {
 	b := a.As4()
 	return binary.BigEndian.Uint32(b[:])

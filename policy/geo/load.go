@@ -14,13 +14,12 @@ import (
 	"github.com/oschwald/maxminddb-golang/v2"
 )
 
-// Load reads a City or Country database in MaxMind's MMDB format: GeoLite2,
-// GeoIP2, DB-IP, and those of other makers whose records have a country code
-// under country.iso_code, country_code or country. A place's point is the
-// record's own, or else the population-weighted middle of its country. name is
-// the file's, for messages and for Source. The bytes are not needed afterwards.
+// Load reads a City or Country database in MaxMind's MMDB format: GeoLite2, GeoIP2, DB-IP, or that of any vendor whose
+// records have a country code under country.iso_code, country_code or country. A place gets the record's coordinates,
+// or else the population-weighted centroid of its country. name is the file name, used in messages and in the Source.
+// Load does not retain mmdb.
 //
-// The error, of kind [policy.Invalid], names the file, what is wrong with it and what to do.
+// The error, of kind [policy.Invalid], names the file, the problem and the remedy.
 func Load(mmdb []byte, name string) (*Table, error) {
 	reader, err := open(mmdb)
 	if err != nil {
@@ -48,6 +47,7 @@ func Load(mmdb []byte, name string) (*Table, error) {
 	return newTable(source, l.list, w.v4, w.v6), nil
 }
 
+// openMMDB opens a database, with helpful errors for empty and compressed files.
 func open(mmdb []byte) (*maxminddb.Reader, error) {
 	switch {
 	case len(mmdb) == 0:
@@ -64,8 +64,8 @@ func open(mmdb []byte) (*maxminddb.Reader, error) {
 	return reader, nil
 }
 
-// readerOf chooses how records are read: geoip2's City where geoip2 knows the
-// type (it holds all that a Country record has), else by the field names that other makers use.
+// recordReader returns the function that decodes a database's records. It uses geoip2's City record, a superset of
+// Country, for the database types that geoip2 knows, and other vendors' field names otherwise.
 func readerOf(mmdb []byte, databaseType string) (func(maxminddb.Result) (record, error), error) {
 	known, err := geoip2.OpenBytes(mmdb)
 	var unknown geoip2.UnknownDatabaseTypeError
@@ -82,13 +82,14 @@ func readerOf(mmdb []byte, databaseType string) (func(maxminddb.Result) (record,
 	return readCity, nil
 }
 
-// record is a Place before its country is looked up.
+// record holds the location fields of a database record, before its country's defaults are applied.
 type record struct {
 	country, continent, subdivision, city string
 	lat, lon                              float64
 	located                               bool
 }
 
+// readCity decodes a record in MaxMind's City or Country layout.
 func readCity(result maxminddb.Result) (record, error) {
 	var c geoip2.City
 	if err := result.Decode(&c); err != nil {
@@ -96,7 +97,7 @@ func readCity(result maxminddb.Result) (record, error) {
 	}
 	r := record{country: c.Country.ISOCode, continent: c.Continent.Code, city: c.City.Names.English}
 	if r.country == "" {
-		// Where the maker cannot say where the network is used, who registered it is the best guess there is.
+		// If the vendor does not know where the network is used, the country of registration is the best guess.
 		r.country = c.RegisteredCountry.ISOCode
 	}
 	if len(c.Subdivisions) > 0 {
@@ -110,7 +111,7 @@ func readCity(result maxminddb.Result) (record, error) {
 	return r, nil
 }
 
-// readLoose reads the records of makers that geoip2 does not know.
+// readGeneric decodes a record from a vendor that geoip2 does not know, by trying common field names.
 func readLoose(result maxminddb.Result) (record, error) {
 	var fields any
 	if err := result.Decode(&fields); err != nil {
@@ -126,7 +127,7 @@ func readLoose(result maxminddb.Result) (record, error) {
 		subdivision: text(m, "subdivisions.iso_code", "subdivisions.names.en", "region_code", "state1", "region"),
 		city:        text(m, "city.names.en", "city"),
 	}
-	if len(r.country) != 2 { // "country" is a name in some
+	if len(r.country) != 2 { // some vendors put a name in "country"
 		r.country = ""
 	}
 	if len(r.continent) != 2 {
@@ -138,7 +139,7 @@ func readLoose(result maxminddb.Result) (record, error) {
 	return r, nil
 }
 
-// text is the first of the dotted paths that leads to a text.
+// stringField returns the first non-empty string found at one of the dotted paths.
 func text(m map[string]any, paths ...string) string {
 	for _, path := range paths {
 		if s, ok := walk(m, path).(string); ok && s != "" {
@@ -148,7 +149,7 @@ func text(m map[string]any, paths ...string) string {
 	return ""
 }
 
-// angle is the first of the dotted paths that leads to a number, or to a text that is one.
+// floatField returns the first number, or numeric string, found at one of the dotted paths.
 func angle(m map[string]any, paths ...string) (float64, bool) {
 	for _, path := range paths {
 		switch v := walk(m, path).(type) {
@@ -169,7 +170,7 @@ func angle(m map[string]any, paths ...string) (float64, bool) {
 	return 0, false
 }
 
-// walk follows a dotted path through maps, and through the first entries of lists.
+// fieldAt returns the value at a dotted path, or nil. It descends into maps and into the first element of lists.
 func walk(v any, path string) any {
 	for path != "" {
 		var key string
@@ -186,17 +187,17 @@ func walk(v any, path string) any {
 	return v
 }
 
-// places are the places of a database, each once.
+// A placeSet collects the distinct places of a database.
 type places struct {
 	read    func(maxminddb.Result) (record, error)
 	indexOf map[Place]uint32
 	list    []Place
-	strings map[string]string // one copy of each, none of them inside the file's bytes
-	located bool              // some record has a point of its own
-	country bool              // some record has a country or a point
+	strings map[string]string // interned copies, which do not alias the file's bytes
+	located bool              // some record has its own coordinates
+	country bool              // some record has a country or coordinates
 }
 
-// place is the index of a record's place.
+// add decodes a record and returns the index of its place, adding the place if it is new.
 func (l *places) place(result maxminddb.Result) (uint32, error) {
 	r, err := l.read(result)
 	if err != nil {
@@ -232,7 +233,7 @@ func (l *places) intern(s string) string {
 	return s
 }
 
-// completed is a place with what its country says, where it does not say that itself: the continent, and the middle.
+// withCountryDefaults returns p with a missing continent or point taken from its country.
 func (p Place) completed() Place {
 	if middle, ok := CountryPlace(p.Country); ok {
 		if !p.Located {

@@ -19,7 +19,7 @@ import (
 
 func str(s string) mmdbtype.DataType { return mmdbtype.String(s) }
 
-// cityRecord is a record as MaxMind writes it.
+// cityRecord returns a record in MaxMind's City layout.
 func cityRecord(country, continent, subdivision, city string, lat, lon float64) mmdbtype.DataType {
 	return mmdbtype.Map{
 		"country":      mmdbtype.Map{"iso_code": str(country)},
@@ -35,11 +35,11 @@ func TestLoadCity(t *testing.T) {
 		netip.MustParsePrefix("192.0.2.0/25"):   cityRecord("US", "NA", "VA", "Ashburn", 39.04, -77.49),
 		netip.MustParsePrefix("192.0.2.128/25"): cityRecord("US", "NA", "CA", "San Jose", 37.34, -121.89),
 		netip.MustParsePrefix("2001:db8::/33"):  cityRecord("US", "NA", "VA", "Ashburn", 39.04, -77.49),
-		netip.MustParsePrefix("198.51.100.0/24"): mmdbtype.Map{ // a country, and nothing closer
+		netip.MustParsePrefix("198.51.100.0/24"): mmdbtype.Map{ // only a country
 			"country": mmdbtype.Map{"iso_code": str("DE")}, "continent": mmdbtype.Map{"code": str("EU")}},
-		netip.MustParsePrefix("203.0.113.0/24"): mmdbtype.Map{ // an owner, and no place of use
+		netip.MustParsePrefix("203.0.113.0/24"): mmdbtype.Map{ // only the country of registration
 			"registered_country": mmdbtype.Map{"iso_code": str("AU")}},
-		netip.MustParsePrefix("100.64.0.0/24"): mmdbtype.Map{ // a continent, which is no point
+		netip.MustParsePrefix("100.64.0.0/24"): mmdbtype.Map{ // only a continent, which has no coordinates
 			"continent": mmdbtype.Map{"code": str("EU")}},
 	})
 	table, err := Load(file, "city.mmdb")
@@ -68,12 +68,12 @@ func TestLoadCity(t *testing.T) {
 			t.Errorf("%s is at %+v, want %+v", client, got, want)
 		}
 	}
-	if len(table.Places()) != 6 || table.Places()[0] != (Place{}) { // none, and five different ones: Ashburn is there twice
+	if len(table.Places()) != 6 || table.Places()[0] != (Place{}) { // no place, and five distinct ones: Ashburn occurs twice
 		t.Errorf("places %+v", table.Places())
 	}
 }
 
-// TestLoadOthers reads the record shapes of other makers.
+// TestLoadOtherVendors reads the record layouts of other vendors.
 func TestLoadOthers(t *testing.T) {
 	japan, _ := CountryPlace("JP")
 	osaka := Place{"JP", "AS", "Osaka", "Osaka", Point{34.5, 135.5}, true}
@@ -124,7 +124,7 @@ func TestLoadIPv4Only(t *testing.T) {
 	}
 }
 
-// TestLoadWideNetwork: a network that covers ::/96 is where IPv4 is too.
+// TestLoadWideNetwork checks that a network that covers ::/96 also locates all of IPv4.
 func TestLoadWideNetwork(t *testing.T) {
 	for _, wide := range []string{"::/0", "::/1", "::/64", "::/96"} {
 		table := tableOf(t, []entry{{netip.MustParsePrefix(wide), "FR"}})
@@ -140,7 +140,7 @@ func TestLoadWideNetwork(t *testing.T) {
 	}
 }
 
-// TestLoadAgreesWithMaxMindsReader looks random addresses up in both.
+// TestLoadAgreesWithMaxMindsReader looks up random addresses in both implementations.
 func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 1871))
 	records := map[netip.Prefix]mmdbtype.DataType{}
@@ -218,8 +218,8 @@ func TestLoadNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
-// TestLoadStopsInATangledTree: every node of a damaged tree leads twice to the
-// next, so that there are 2^32 ways to the end of it.
+// TestLoadRejectsExponentialTree uses a damaged search tree in which both branches of every node lead to the next node,
+// giving 2^32 paths.
 func TestLoadStopsInATangledTree(t *testing.T) {
 	file := writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-Country", IPVersion: 4, RecordSize: 24}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("192.0.2.1/32"): countryRecord("DE")})
@@ -250,7 +250,7 @@ func TestLoadStopsInATangledTree(t *testing.T) {
 	}
 }
 
-// FuzzLoad: whatever the bytes are, there is a table or an error, and the table answers. So it is with AS numbers.
+// FuzzLoad checks that Load and LoadASN return either an error or a usable table for any input.
 func FuzzLoad(f *testing.F) {
 	f.Add(writeMMDB(f, mmdbwriter.Options{DatabaseType: "GeoLite2-City"}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("192.0.2.0/24"):  cityRecord("US", "NA", "VA", "Ashburn", 39.04, -77.49),

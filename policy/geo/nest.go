@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// plainPrefix is a prefix as clients are looked up in it: what carries IPv4
-// addresses is a prefix of IPv4. Not ok: no client is ever looked up in it, for it
-// is one network of a 6to4 site, whose clients are all where their one IPv4 address is, or it
-// stops short of the IPv4 address, like a part of Teredo's servers.
+// normalizePrefix returns p in the form that clients are looked up in: an IPv6 prefix that embeds IPv4 addresses
+// becomes an IPv4 prefix. ok is false if no client can match p. That is the case for one subnet of a 6to4 site, whose
+// clients are all located by the site's IPv4 address, and for a prefix that ends before the IPv4 address begins, such
+// as a range of Teredo servers.
 func plainPrefix(p netip.Prefix) (plain netip.Prefix, ok bool) {
 	if !p.IsValid() {
 		return p, false
@@ -26,23 +26,23 @@ func plainPrefix(p netip.Prefix) (plain netip.Prefix, ok bool) {
 	if p.Bits() < shift || p.Bits() > shift+32 {
 		return p, false
 	}
-	return netip.PrefixFrom(addr4(x), p.Bits()-shift).Masked(), true // Teredo's flips the zeros behind the prefix too
+	return netip.PrefixFrom(addr4(x), p.Bits()-shift).Masked(), true // Teredo also inverts the zeros after the prefix
 }
 
-// Inhabited says whether any client is ever looked up in a prefix.
+// Inhabited reports whether any client address can match p once it has been normalized (see [Normalize]).
 func Inhabited(p netip.Prefix) bool {
 	_, ok := plainPrefix(p)
 	return ok
 }
 
-// labelled is a prefix as a stretch of addresses, with a label; of IPv4 only lo is used.
+// labelledSpan is the address range of a prefix, with a label. IPv4 ranges use only the low 64 bits.
 type labelled struct {
 	span
 	label uint32
 }
 
-// nest labels every address with 1 more than the index of the longest prefix that
-// holds it, and 0 where none does; of equal prefixes it is the first. The runs have no index yet.
+// longestMatchRuns labels every address with the index + 1 of the longest prefix that contains it, or 0 if none does.
+// The first of equal prefixes wins. The returned runs have no search index yet.
 func nest(prefixes []netip.Prefix) (v4 runs4[uint32], v6 runs6[uint32]) {
 	var list4, list6 []labelled
 	for i, p := range prefixes {
@@ -68,22 +68,22 @@ func nest(prefixes []netip.Prefix) (v4 runs4[uint32], v6 runs6[uint32]) {
 	return v4, v6
 }
 
-// flatten lays stretches that nest over one another, the inner ones on top. What
-// it gives is in order, each from its first address to the next one's.
+// flattenSpans turns nested spans into a sorted list of disjoint ones, with inner spans taking precedence. Each result
+// extends from its first address to the start of the next.
 func flatten(list []labelled) []labelled {
-	slices.SortStableFunc(list, func(a, b labelled) int { // what holds another comes before it
+	slices.SortStableFunc(list, func(a, b labelled) int { // outer spans first
 		return cmp.Or(a.first.compare(b.first), b.last.compare(a.last))
 	})
 	list = slices.CompactFunc(list, func(a, b labelled) bool { return a.span == b.span })
 	out := []labelled{{}}
 	begin := func(first word, label uint32) {
 		if out[len(out)-1].first == first {
-			out = out[:len(out)-1] // nothing is left of that one
+			out = out[:len(out)-1] // the previous span is completely covered
 		}
 		out = append(out, labelled{span: span{first: first}, label: label})
 	}
 	var open []labelled
-	end := func() { // the innermost that is open
+	end := func() { // closes the innermost open span
 		last := open[len(open)-1].last
 		open = open[:len(open)-1]
 		switch {

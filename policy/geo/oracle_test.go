@@ -13,19 +13,19 @@ import (
 	"pgregory.net/rapid"
 )
 
-// entry is a line of a map in a test: a prefix and the country there.
+// entry maps a prefix to a country in a test database.
 type entry struct {
 	prefix  netip.Prefix
 	country string
 }
 
-// fatal is what testing.T and rapid.T have in common here.
+// testingT is the subset of testing.T and rapid.T that the helpers need.
 type fatal interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// writeMMDB makes a database of records; the longest prefix wins.
+// writeMMDB builds a database from records. The longest prefix wins.
 func writeMMDB(t fatal, options mmdbwriter.Options, records map[netip.Prefix]mmdbtype.DataType) []byte {
 	t.Helper()
 	options.IncludeReservedNetworks = true
@@ -54,22 +54,23 @@ func ipNet(p netip.Prefix) *net.IPNet {
 	return &net.IPNet{IP: p.Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())}
 }
 
+// serialize returns the bytes of a database.
 func written(tree *mmdbwriter.Tree) []byte {
 	var b bytes.Buffer
 	if _, err := tree.WriteTo(&b); err != nil {
-		panic(err) // memory cannot fail to be written to
+		panic(err) // writing to memory cannot fail
 	}
 	return b.Bytes()
 }
 
-// effective is the length of a prefix in the tree of an IPv6 database.
+// treeDepth returns the length of a prefix in the search tree of an IPv6 database.
 func effective(p netip.Prefix) int { return p.Bits() + 128 - p.Addr().BitLen() }
 
 func countryRecord(code string) mmdbtype.DataType {
 	return mmdbtype.Map{"country": mmdbtype.Map{"iso_code": mmdbtype.String(code)}}
 }
 
-// tableOf is the table of a map, through an MMDB file of MaxMind's Country type.
+// tableOf builds a Table from entries by writing and loading a Country database.
 func tableOf(t fatal, entries []entry) *Table {
 	t.Helper()
 	records := map[netip.Prefix]mmdbtype.DataType{}
@@ -83,10 +84,11 @@ func tableOf(t fatal, entries []entry) *Table {
 	return table
 }
 
-// oracle answers by looking at every entry of a map.
+// An oracle answers lookups by scanning every entry.
 type oracle []entry
 
-// country is the longest match; an IPv6 address that carries an IPv4 address is where that is.
+// country returns the country of the longest matching prefix. An IPv6 address that embeds an IPv4 address is looked up
+// by the latter.
 func (o oracle) country(a netip.Addr) string {
 	if v4, _, _ := Normalize(a, a.BitLen()); v4.Is4() {
 		a = v4
@@ -100,9 +102,9 @@ func (o oracle) country(a netip.Addr) string {
 	return country
 }
 
-// edges are all addresses of a's family at which the country may change. Of
-// the many Teredo servers and ports, before which all of IPv4 stands, a's are enough: every
-// other prefix of Teredo has all of IPv4 in it, or is within one of theirs.
+// edges returns the addresses of a's family at which the country may change. Teredo repeats all of IPv4 for every
+// server and port, but those of a are enough: any other Teredo prefix either contains all of IPv4 or lies within one
+// such copy.
 func (o oracle) edges(a netip.Addr) []netip.Addr {
 	is4 := a.Is4()
 	var edges []netip.Addr
@@ -130,7 +132,8 @@ func (o oracle) edges(a netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(edges, func(a netip.Addr) bool { return !a.IsValid() || !is4 && wordOf(a).hi == 0 && wordOf(a).lo>>32 == 0 })
 }
 
-// embed is an IPv4 prefix as the IPv6 prefixes that carry it; Teredo's with the server and port of near, if it is of Teredo.
+// embed returns the IPv6 prefixes that embed an IPv4 prefix. The Teredo prefix uses the server and port of near, if
+// near is a Teredo address.
 func embed(p netip.Prefix, near netip.Addr) []netip.Prefix {
 	teredo := wordOf(near)
 	if teredo.hi>>32 != 0x20010000 {
@@ -146,8 +149,8 @@ func embed(p netip.Prefix, near netip.Addr) []netip.Prefix {
 	}
 }
 
-// widest is the length of the widest prefix around a in which class is one, by
-// trying all; it changes at edges only.
+// widest returns the length of the widest prefix around a in which class is constant, by trying every length. class may
+// change only at edges.
 func widest[T comparable](a netip.Addr, edges []netip.Addr, class func(netip.Addr) T) int {
 	want := class(a)
 	for bits := range a.BitLen() {
@@ -173,6 +176,7 @@ func addrOf(w word) netip.Addr {
 	return netip.AddrFrom16(b)
 }
 
+// lastAddr returns the last address of p.
 func last(p netip.Prefix) netip.Addr {
 	if p.Addr().Is4() {
 		b := binary.BigEndian.AppendUint32(nil, number4(p.Addr())|uint32(uint64(1)<<(32-p.Bits())-1))
@@ -181,6 +185,7 @@ func last(p netip.Prefix) netip.Addr {
 	return addrOf(lastOf(wordOf(p.Addr()), p.Bits()))
 }
 
+// addrAfter returns the first address after p.
 func after(p netip.Prefix) netip.Addr { return last(p).Next() }
 
 var (
@@ -194,7 +199,7 @@ var (
 	codes = []string{"DE", "FR", "US", "JP", "BR"}
 )
 
-// drawAddr is an address near one of the bases, where the entries are too.
+// drawAddr draws an address near one of the bases, where the entries are too.
 func drawAddr(t *rapid.T, label string) netip.Addr {
 	a := rapid.SampledFrom(bases).Draw(t, label)
 	keep := rapid.IntRange(0, a.BitLen()).Draw(t, label+" keeps")
@@ -208,6 +213,7 @@ func drawAddr(t *rapid.T, label string) netip.Addr {
 	return a
 }
 
+// drawOracle draws a random set of entries.
 func drawMap(t *rapid.T) oracle {
 	var o oracle
 	seen := map[netip.Prefix]bool{}
@@ -215,7 +221,7 @@ func drawMap(t *rapid.T) oracle {
 		a := drawAddr(t, "entry")
 		bits := rapid.IntRange(0, a.BitLen()).Draw(t, "length")
 		p := netip.PrefixFrom(a, bits).Masked()
-		if seen[p] || p.Addr() == netip.IPv6Unspecified() { // ::/96 is IPv4 in the file; TestLoadWideNetwork has it
+		if seen[p] || p.Addr() == netip.IPv6Unspecified() { // ::/96 is IPv4 in the file; see TestLoadWideNetwork
 			continue
 		}
 		seen[p] = true
@@ -227,12 +233,12 @@ func drawMap(t *rapid.T) oracle {
 	return o
 }
 
-// TestLookupIsTheWidestUniformPrefix holds Table and Classes against the oracle.
+// TestLookupIsTheWidestUniformPrefix compares Table and Classes with the oracle.
 func TestLookupIsTheWidestUniformPrefix(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := drawMap(t)
 		table := tableOf(t, o)
-		// Countries fold into few classes, some of them into that of no place.
+		// Countries map to a few classes, one of which is also that of no place.
 		classOf := map[string]uint16{"": 0}
 		for _, code := range codes {
 			classOf[code] = rapid.Uint16Range(0, 3).Draw(t, "class of "+code)
@@ -272,8 +278,8 @@ func TestLookupIsTheWidestUniformPrefix(t *testing.T) {
 	})
 }
 
-// TestOneClassInsideAScope is the promise to a resolver's cache: whoever is
-// inside a prefix that was answered gets the same class and the same prefix.
+// TestOneClassInsideAScope checks the guarantee that resolver caches rely on: every address inside a returned scope
+// gets the same class and scope.
 func TestOneClassInsideAScope(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := drawMap(t)

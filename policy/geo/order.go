@@ -8,7 +8,7 @@ import (
 // EarthRadius is the mean radius of the Earth in kilometres (IUGG).
 const EarthRadius = 6371.0088
 
-// Distance is the great-circle distance in kilometres, by the haversine formula.
+// Distance returns the great-circle distance in kilometres, by the haversine formula.
 func Distance(a, b Point) float64 {
 	const rad = math.Pi / 180
 	sinLat := math.Sin((b.Lat - a.Lat) * rad / 2)
@@ -17,9 +17,9 @@ func Distance(a, b Point) float64 {
 	return 2 * EarthRadius * math.Asin(math.Sqrt(min(h, 1))) // rounding takes antipodes above 1
 }
 
-// Biased is a distance as a bias of -99 to 99 makes it look, by Route 53's
-// arithmetic: a positive bias b draws clients, d*(1-b/100); a negative one
-// repels them, d/(1+b/100), so that -50 makes 100 km look like 200. A bias out of range counts as the nearest one in it.
+// Biased returns a distance adjusted by a bias of -99 to 99, using Route 53's formula. A positive bias b attracts
+// clients: d*(1-b/100). A negative one repels them: d/(1+b/100), so -50 makes 100 km count as 200. A bias out of range
+// is clamped.
 func Biased(km float64, bias int) float64 {
 	bias = max(-99, min(bias, 99))
 	if bias < 0 {
@@ -28,24 +28,22 @@ func Biased(km float64, bias int) float64 {
 	return km * (1 - float64(bias)/100)
 }
 
-// Candidate is something that clients may be near: the place of a region or of a branch.
+// Candidate is the location of a region or branch that clients can be steered to.
 type Candidate struct {
 	Point   Point
-	Located bool // Point means something
+	Located bool // whether Point is set
 	Bias    int  // -99 to 99, see [Biased]
 }
 
-// DefaultNearest is how many candidates are put in order of distance when nothing else is asked for.
+// DefaultNearest is the default number of candidates that [Rank] sorts by cost.
 const DefaultNearest = 3
 
-// SameDistance is how many kilometres two candidates may differ in biased
-// distance and still be as near as each other.
+// SameDistance is the difference in biased distance, in kilometres, up to which two candidates count as equally near.
 const SameDistance = 1.0
 
-// Rank ranks at most 256 candidates by their costs, none of them negative, as indices into
-// cost. First come the k cheapest, where among those within same of the cheapest that is
-// left the first in cost goes first; then the others as they stand, those of infinite cost
-// last. k below 1 means [DefaultNearest].
+// Rank orders at most 256 candidates by their non-negative costs, and returns their indexes. The k cheapest come first;
+// among candidates within same of the cheapest remaining one, the lowest index wins. The others follow in their
+// original order, with those of infinite cost last. k below 1 means [DefaultNearest].
 func Rank(cost []float64, k int, same float64) []uint8 {
 	cost = slices.Clone(cost[:min(len(cost), 256)])
 	order := make([]uint8, 0, len(cost))

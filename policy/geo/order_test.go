@@ -55,7 +55,7 @@ func TestDistanceIsTheAngleBetweenVectors(t *testing.T) {
 	})
 }
 
-// TestBiased has the examples of Route 53's documentation.
+// TestBiased checks the examples in Route 53's documentation.
 func TestBiased(t *testing.T) {
 	for _, c := range []struct {
 		km   float64
@@ -96,7 +96,7 @@ func TestRank(t *testing.T) {
 	}
 }
 
-// TestRankKeepsItsPromises checks what holds for any costs.
+// TestRankProperties checks Rank's documented order for random costs.
 func TestRankKeepsItsPromises(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		// Few costs, so that ties are common.
@@ -106,7 +106,7 @@ func TestRankKeepsItsPromises(t *testing.T) {
 		if len(order) != len(cost) {
 			t.Fatalf("%v is not an order of %d candidates", order, len(cost))
 		}
-		var left, unknown []int // as they stand
+		var left, unknown []int // in their original order
 		for i, c := range cost {
 			if math.IsInf(c, 1) {
 				unknown = append(unknown, i)

@@ -5,16 +5,15 @@ import (
 	"net/netip"
 )
 
-// Override puts the addresses of a prefix, or those of an autonomous system, at a
-// place, whatever the data says: an office behind a tunnel, a private network, a
-// resolver whose clients are elsewhere.
+// Override assigns the addresses of a prefix or an autonomous system to a place, regardless of the database. Examples
+// are an office behind a tunnel, a private network, or a resolver whose clients are elsewhere.
 type Override struct {
-	Prefix netip.Prefix // valid, or else
-	ASN    uint32       // above 0
-	Place  Place        // without a continent or a point it gets those of its country
+	Prefix netip.Prefix // the addresses to override, if valid
+	ASN    uint32       // used if Prefix is invalid; must be above 0
+	Place  Place        // a missing continent or point defaults to the country's
 }
 
-// String is what the override is about: "192.0.2.0/24" or "AS64500".
+// String returns the override's subject: "192.0.2.0/24" or "AS64500".
 func (o *Override) String() string {
 	if o.Prefix.IsValid() {
 		return o.Prefix.Masked().String()
@@ -22,11 +21,10 @@ func (o *Override) String() string {
 	return fmt.Sprintf("AS%d", o.ASN)
 }
 
-// Override is the table with these overrides, in place of those it has. A longer
-// prefix wins over a shorter one, any prefix over an AS number, both over the
-// data, and the first of two for the same addresses over the second. A prefix
-// of IPv6 addresses that carry IPv4 addresses counts as that of the IPv4 addresses,
-// for that is how clients are looked up. An AS number takes a table that knows them.
+// Override returns a copy of t whose overrides are replaced by list. A longer prefix wins over a shorter one, any
+// prefix over an AS number, and both over the database. Of two overrides for the same addresses, the first wins. An
+// IPv6 prefix that embeds IPv4 addresses counts as the IPv4 prefix, because clients are looked up that way. Overrides
+// by AS number need a table with AS numbers.
 func (t *Table) Override(list []Override) *Table {
 	data := t.withoutOverrides()
 	if len(list) == 0 {
@@ -50,7 +48,7 @@ func (t *Table) Override(list []Override) *Table {
 	return o
 }
 
-// withoutOverrides is the table of the data alone.
+// withoutOverrides returns the underlying table that has only the database's places.
 func (t *Table) withoutOverrides() *Table {
 	if t.data != nil {
 		return t.data
@@ -58,9 +56,9 @@ func (t *Table) withoutOverrides() *Table {
 	return t
 }
 
-// overriding maps every address to 1 more than the index of the override that decides there, 0 where none does.
+// overrideRuns maps every address to the index + 1 of the override that applies to it, or to 0 if none does.
 func (t *Table) overriding(list []Override) (v4 runs4[uint32], v6 runs6[uint32]) {
-	prefixes := make([]netip.Prefix, len(list)) // those of an AS number stay invalid, and hold nobody
+	prefixes := make([]netip.Prefix, len(list)) // invalid for overrides by AS number, so they match nothing
 	byASN := map[uint32]uint32{}
 	for i, o := range list {
 		prefixes[i] = o.Prefix
@@ -76,7 +74,7 @@ func (t *Table) overriding(list []Override) (v4 runs4[uint32], v6 runs6[uint32])
 	})
 }
 
-// placesWith are the table's places and those of the overrides, which are placeOf.
+// placesWith returns the table's places extended by those of the overrides, and the index of each override's place.
 func (t *Table) placesWith(list []Override) (places []Place, placeOf []uint32) {
 	indexOf := map[Place]uint32{}
 	for _, o := range list {
@@ -99,8 +97,8 @@ func (t *Table) placesWith(list []Override) (places []Place, placeOf []uint32) {
 	return places, placeOf
 }
 
-// over joins what is known about an address besides its place: the value of its AS
-// number, 0 for one that is not in byASN, and 1 more than the index of the longest of prefixes that holds it.
+// combineRuns maps every address to join(asn, prefix). asn is the value in byASN for the address's AS number, or 0.
+// prefix is the index + 1 of the longest of prefixes that contains the address, or 0.
 func (t *Table) over(byASN map[uint32]uint32, prefixes []netip.Prefix, join func(asn, prefix uint32) uint32) (v4 runs4[uint32], v6 runs6[uint32]) {
 	prefix4, prefix6 := nest(prefixes)
 	asn4, asn6 := runs4[uint32]{starts: []uint32{0}, values: []uint32{0}}, runs6[uint32]{starts: []word{{}}, values: []uint32{0}}
@@ -112,16 +110,17 @@ func (t *Table) over(byASN map[uint32]uint32, prefixes []netip.Prefix, join func
 	return v4, v6
 }
 
-// Finding is all that a table knows about an address.
+// Finding is everything that a table knows about an address.
 type Finding struct {
 	Place    Place
-	ASN      uint32       // of the autonomous system, 0 if that is not known
-	Bits     int          // the length of the widest prefix around the address that is all at the place
-	Override string       // the override that decided: "192.0.2.0/24" or "AS64500"; "" when the data did
-	Network  netip.Prefix // the widest prefix around the address that the data has in one place, whatever the overrides say
+	ASN      uint32       // autonomous system number, or 0 if unknown
+	Bits     int          // length of the widest prefix around the address that has the same place
+	Override string       // the override that applied, "192.0.2.0/24" or "AS64500"; "" if none did
+	Network  netip.Prefix // the widest prefix around the address with one place in the database, ignoring overrides
 }
 
-// Find is for people who want to know why; it agrees with Lookup. The zero Addr has the zero Finding.
+// Find is like [Table.Lookup], but also returns the details that explain the result. It returns the zero Finding for
+// the zero Addr.
 func (t *Table) Find(a netip.Addr) Finding {
 	if !a.IsValid() {
 		return Finding{}

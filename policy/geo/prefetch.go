@@ -6,15 +6,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/prefetch"
 )
 
-// Prefetch loads what looking up an address will read: three places in memory, each of which leads to the next. Call
-// Start, Cell and Runs in that order, with other work in between.
+// Prefetch loads the memory that [Classes.Lookup] will read for an address into the CPU cache. That is a chain of three
+// dependent reads, so call Start, Cell and Runs in that order, with other work in between.
 type Prefetch struct {
 	in      *ranges // nil: there is nothing to load
 	cell    *uint32
 	address uint32
 }
 
-// Start begins with an address in some classes, which may be nil.
+// Start prefetches the /16 entry for address a in c, which may be nil.
 func (p *Prefetch) Start(c *Classes, a netip.Addr) {
 	if p.in = nil; c != nil && c.of == nil && a.Is4() {
 		p.in, p.address = c.v4, number4(a)
@@ -22,7 +22,7 @@ func (p *Prefetch) Start(c *Classes, a netip.Addr) {
 	}
 }
 
-// Cell is the second step.
+// Cell prefetches the address's cell. Call it after Start.
 func (p *Prefetch) Cell() {
 	if p.in != nil {
 		p.cell = p.in.cell(p.address)
@@ -30,11 +30,11 @@ func (p *Prefetch) Cell() {
 	}
 }
 
-// Runs is the last step.
+// Runs prefetches the cell's runs, if it has several. Call it after Cell.
 func (p *Prefetch) Runs() {
 	if p.in != nil && *p.cell&several != 0 {
 		run := p.in.runs[*p.cell&^several:]
 		prefetch.Line(&run[0])
-		prefetch.Line(&run[2]) // a cell has two runs or more, and the one after
+		prefetch.Line(&run[2]) // such a cell has at least two runs and a sentinel
 	}
 }

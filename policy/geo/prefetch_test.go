@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Prefetch stays within its tables, also in the last cell, and skips what they do not cover.
+// Prefetch stays within its tables, even in the last cell, and skips IPv6 addresses.
 func TestPrefetch(t *testing.T) {
 	classes := &Classes{v4: newRanges(&runs4[uint16]{starts: []uint32{0, 5, 1<<32 - 1}, values: []uint16{1, 2, 3}})}
 	var p Prefetch

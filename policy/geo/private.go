@@ -6,13 +6,13 @@ import (
 	"slices"
 )
 
-// Private are networks that no route leads to from outside and that somebody has named: those who are in them are
-// known by it, though the same addresses are in use elsewhere.
+// Private is the set of non-routable networks that the configuration names. Clients in them are identified by their
+// subnet, even though the same addresses are in use elsewhere.
 type Private struct {
-	widest []netip.Prefix // none lies in another; by address
+	widest []netip.Prefix // disjoint, sorted by address
 }
 
-// NewPrivate keeps of the prefixes those that reach into networks that are not global.
+// NewPrivate returns the set of those prefixes that overlap a network that is not globally routable.
 func NewPrivate(named ...[]netip.Prefix) Private {
 	var list []netip.Prefix
 	for _, p := range slices.Concat(named...) {
@@ -32,7 +32,7 @@ func NewPrivate(named ...[]netip.Prefix) Private {
 	return Private{widest}
 }
 
-// Find gives the length of the widest named network that holds a subnet. It allocates nothing.
+// Find returns the length of the widest network in the set that contains the subnet a/bits. It does not allocate.
 func (p *Private) Find(a netip.Addr, bits int) (length int, ok bool) {
 	a, bits, shift := Normalize(a, bits)
 	after, same := slices.BinarySearchFunc(p.widest, a, func(p netip.Prefix, a netip.Addr) int { return p.Addr().Compare(a) })
@@ -46,7 +46,7 @@ func (p *Private) Find(a netip.Addr, bits int) (length int, ok bool) {
 	return in.Bits() + shift, in.Bits() <= bits && in.Contains(a)
 }
 
-// Named are the prefixes that the table's overrides are about; no table has none.
+// Named returns the prefixes of the table's overrides. t may be nil.
 func (t *Table) Named() (list []netip.Prefix) {
 	if t == nil {
 		return nil

@@ -2,30 +2,31 @@ package geo
 
 import "math/bits"
 
-// ranges is runs4 for the classes that queries look up: a few octets more for each run, and two or three places in memory to
-// look at in place of six. The addresses of a /16 are in as many cells as there are runs, a power of 2. A cell in one run has the
-// result; any other leads to its runs.
+// classTable4 is the IPv4 lookup table that queries use to find a class. Compared with runs4 it takes a few more bytes
+// per run, and needs two or three memory reads instead of six. Each /16 is split into about as many cells as it has
+// runs, rounded to a power of 2. A cell that lies within one run holds the result, and any other points to its runs.
 type ranges struct {
-	nets  [1 << 16]uint32 // by /16: where its cells begin, and in the last 5 bits how many bits of the address tell them apart
-	cells []uint32        // as found, or several and where in runs the first is
-	runs  []rangeFrom     // those of a cell, and the one after
+	nets  [1 << 16]uint32 // by /16: index of its first cell << 5 | number of address bits that select the cell
+	cells []uint32        // a packResult value, or multiRun | index of the cell's first run
+	runs  []rangeFrom     // each cell's runs, followed by a sentinel
 }
 
-// rangeFrom is a run, from its first address on.
+// cellRun is the first address and the class of a run that overlaps a cell.
 type rangeFrom struct {
 	start uint32
 	class uint16
-	last  bool // of a cell; it is there for its start
+	last  bool // sentinel after a cell's runs; only start is valid
 }
 
+// multiRun flags a cell that spans several runs.
 const several = 1 << 31
 
-// found is a result as cells have it: a class, and the length of the widest prefix.
+// packResult encodes a class and the length of its widest prefix as a cell value.
 func found(class uint16, length int) uint32 { return uint32(class)<<8 | uint32(length) }
 
 func newRanges(r *runs4[uint16]) *ranges {
 	t := new(ranges)
-	run := 0 // the one that the address which we are at is in
+	run := 0 // index of the run that contains the current address
 	reach := func(address uint32) int {
 		for run+1 < len(r.starts) && r.starts[run+1] <= address {
 			run++
@@ -36,7 +37,7 @@ func newRanges(r *runs4[uint16]) *ranges {
 		from, end := reach(net<<16), 0
 		for end = from; end+1 < len(r.starts) && r.starts[end+1] <= net<<16|0xffff; end++ {
 		}
-		width := bits.Len(uint(end - from)) // of none 0
+		width := bits.Len(uint(end - from)) // 0 if the /16 is one run
 		t.nets[net] = uint32(len(t.cells))<<5 | uint32(width)
 		for cell := range uint32(1) << width {
 			first := net<<16 | cell<<(16-width)
@@ -50,7 +51,7 @@ func newRanges(r *runs4[uint16]) *ranges {
 			for ; i < len(r.starts) && r.starts[i] <= last; i++ {
 				t.runs = append(t.runs, rangeFrom{start: r.starts[i], class: r.values[i]})
 			}
-			next := rangeFrom{last: true} // 0 is after the last address
+			next := rangeFrom{last: true} // a start of 0 stands for the end of the address space
 			if i < len(r.starts) {
 				next.start = r.starts[i]
 			}
@@ -61,13 +62,13 @@ func newRanges(r *runs4[uint16]) *ranges {
 	return t
 }
 
-// cell is the cell of x.
+// cell returns the cell that contains x.
 func (t *ranges) cell(x uint32) *uint32 {
 	net := t.nets[x>>16]
 	return &t.cells[net>>5+x<<16>>(32-net&31)]
 }
 
-// lookup is the class at x and the length of the widest prefix around x that has it.
+// lookup returns the class of x and the length of the widest prefix around x that has that class.
 func (t *ranges) lookup(x uint32) (class uint16, length int) {
 	cell := *t.cell(x)
 	if cell&several == 0 {
@@ -80,8 +81,8 @@ func (t *ranges) lookup(x uint32) (class uint16, length int) {
 	return run[0].class, between(x, run[0].start, run[1].start)
 }
 
-// between is the length of the widest prefix around x that begins no earlier than start and ends before next. 0 as start is the first
-// address, and as next the one after the last.
+// widestPrefix returns the length of the widest prefix around x that lies within [start, next). A next of 0 stands for
+// the end of the address space.
 func between(x, start, next uint32) (length int) {
 	if start > 0 {
 		length = bits.LeadingZeros32(x^(start-1)) + 1

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Ranges give what the runs do that they are made of, however crowded a few of them are.
+// A classTable4 gives the same results as the runs that it was built from, even where they are dense.
 func TestRangesAreTheRuns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var runs runs4[uint16]

@@ -6,18 +6,19 @@ import (
 	"sync"
 )
 
-// index narrows the search for a run down by the top 64 bits of the address,
-// its key: by 16 bits, and then by as many more as there are runs to tell apart,
-// for most of the space is empty and a few 16-bit prefixes are crowded.
+// A runIndex narrows the search for a run by the top 64 bits of the address, called the key. It uses the first 16 bits,
+// and then as many more as that prefix needs to separate its runs, because most of the address space is empty and a few
+// 16-bit prefixes are dense.
 type index struct {
-	offset []uint32 // where in fine the entries of a 16-bit prefix begin; their number is a power of 2
-	fine   []uint32 // the run in which an entry's first address is; one more for the last run
+	offset []uint32 // start in fine of each 16-bit prefix's entries, whose number is a power of 2
+	fine   []uint32 // the run that contains each entry's first address, followed by the last run
 }
 
-// oneRun is the index of a single run, which all single runs share.
+// singleRunIndex returns the index shared by all address spaces that are one run.
 var oneRun = sync.OnceValue(func() index { return buildIndex(1, nil) })
 
-// newIndex makes the index of n runs; begins gives the first key that run i has begun by.
+// newIndex returns the index of n runs. begins returns the smallest key whose first address is at or after the start of
+// run i.
 func newIndex(n int, begins func(i int) uint64) index {
 	if n == 1 {
 		return oneRun()
@@ -25,6 +26,7 @@ func newIndex(n int, begins func(i int) uint64) index {
 	return buildIndex(n, begins)
 }
 
+// buildIndex is newIndex without the shortcut for a single run.
 func buildIndex(n int, begins func(i int) uint64) index {
 	x := index{offset: make([]uint32, 1<<16+1), fine: make([]uint32, 0, 1<<16+1)}
 	next := func(run int) (key uint64, ok bool) {
@@ -38,7 +40,7 @@ func buildIndex(n int, begins func(i int) uint64) index {
 	for p := range uint64(1 << 16) {
 		x.offset[p] = uint32(len(x.fine))
 		end := p<<48 | (1<<48 - 1)
-		if !more || key > end { // as nearly everywhere: the prefix is in one run
+		if !more || key > end { // the common case: the prefix lies within one run
 			x.fine = append(x.fine, uint32(run))
 			continue
 		}
@@ -46,7 +48,7 @@ func buildIndex(n int, begins func(i int) uint64) index {
 			run++
 			key, more = next(run)
 		}
-		last := run // of the runs that begin before the next prefix
+		last := run // the last run that begins before the next prefix
 		for last+1 < n && begins(last+1) <= end {
 			last++
 		}
@@ -64,7 +66,7 @@ func buildIndex(n int, begins func(i int) uint64) index {
 	return x
 }
 
-// around are the first and the last run that an address with this key can be in.
+// bounds returns the first and last run that can contain an address with the given key.
 func (x *index) around(key uint64) (low, high int) {
 	p := key >> 48
 	first := x.offset[p]
@@ -75,18 +77,19 @@ func (x *index) around(key uint64) (low, high int) {
 
 func (x *index) bytes() int { return 4 * (len(x.offset) + len(x.fine)) }
 
-// runs4 is the IPv4 address space as runs: run i has values[i] from starts[i]
-// to the address before starts[i+1]. The first start is 0 and no two neighbours have one value.
+// runs4 stores the IPv4 address space as runs: run i has values[i] from starts[i] up to the address before starts[i+1].
+// The first start is 0, and adjacent runs have different values.
 type runs4[V uint16 | uint32] struct {
 	starts []uint32
 	values []V
 	index  index
 }
 
-// reserve makes room for n runs.
+// reserve allocates capacity for n runs.
 func (r *runs4[V]) reserve(n int) { r.starts, r.values = make([]uint32, 0, n), make([]V, 0, n) }
 
-// append adds a run that begins at start, which is above every start before it.
+// append adds a run that begins at start, which must be above all earlier starts. It extends the last run if the value
+// is the same.
 func (r *runs4[V]) append(start uint32, v V) {
 	if n := len(r.values); n == 0 || r.values[n-1] != v {
 		r.starts = append(r.starts, start)
@@ -94,16 +97,16 @@ func (r *runs4[V]) append(start uint32, v V) {
 	}
 }
 
-// finish makes the index, after the last append.
+// finish builds the search index. Call it after the last append.
 func (r *runs4[V]) finish() {
-	r.starts, r.values = slices.Clone(r.starts), slices.Clone(r.values) // gives back what append took in advance
+	r.starts, r.values = slices.Clone(r.starts), slices.Clone(r.values) // release spare capacity
 	r.index = newIndex(len(r.starts), func(i int) uint64 { return uint64(r.starts[i]) << 32 })
 }
 
-// lookup is the value at x and the length of the widest prefix around x inside its run.
+// lookup returns the value at x and the length of the widest prefix around x that lies within its run.
 func (r *runs4[V]) lookup(x uint32) (v V, length int) {
 	low, high := r.index.around(uint64(x) << 32)
-	for low < high { // the last run that begins at or before x
+	for low < high { // find the last run that begins at or before x
 		middle := int(uint(low+high+1) >> 1)
 		if r.starts[middle] <= x {
 			low = middle
@@ -114,7 +117,7 @@ func (r *runs4[V]) lookup(x uint32) (v V, length int) {
 	return r.values[low], r.around(low, x)
 }
 
-// around is the length of the widest prefix around x inside its run i: it leaves out the address before the run and the one after it.
+// prefixLen returns the length of the widest prefix around x that lies within run i.
 func (r *runs4[V]) around(i int, x uint32) int {
 	next := uint32(0)
 	if i+1 < len(r.starts) {
@@ -128,15 +131,15 @@ func (r *runs4[V]) bytes() int {
 	return 4*len(r.starts) + bits.Len64(uint64(^v))/8*len(r.values) + r.index.bytes()
 }
 
-// uniform says whether the whole space is one run, and of what.
+// uniform reports whether the whole address space is one run, and returns its value.
 func (r *runs4[V]) uniform() (v V, ok bool) { return r.values[0], len(r.values) == 1 }
 
-// zip goes through the stretches of addresses in which each of two rows of runs
-// has one value, in order. Both begin at the first address there is.
+// zip merges two lists of runs. It calls visit, in address order, for each range in which both lists have a constant
+// value. Both lists must begin at the first address.
 func zip[A any](less func(a, b A) bool, aStarts []A, a []uint32, bStarts []A, b []uint32, visit func(start A, a, b uint32)) {
 	j := 0
 	for i, start := range aStarts {
-		if j+1 < len(bStarts) && !less(start, bStarts[j+1]) { // only at the same start: an earlier one was visited below
+		if j+1 < len(bStarts) && !less(start, bStarts[j+1]) { // the starts are equal: an earlier one was visited below
 			j++
 		}
 		visit(start, a[i], b[j])
@@ -172,7 +175,7 @@ func (r *runs6[V]) append(start word, v V) {
 }
 
 func (r *runs6[V]) finish() {
-	r.starts, r.values = slices.Clone(r.starts), slices.Clone(r.values) // gives back what append took in advance
+	r.starts, r.values = slices.Clone(r.starts), slices.Clone(r.values) // release spare capacity
 	r.index = newIndex(len(r.starts), func(i int) uint64 {
 		if start := r.starts[i]; start.lo == 0 || start.hi == ^uint64(0) {
 			return start.hi
@@ -206,7 +209,7 @@ func (r *runs6[V]) bytes() int {
 	return 16*len(r.starts) + bits.Len64(uint64(^v))/8*len(r.values) + r.index.bytes()
 }
 
-// carve puts v at each of the spans, which are in order and do not touch, whatever was there.
+// overwrite returns a copy of r with the value v throughout the spans, which must be sorted and not adjacent.
 func (r *runs6[V]) carve(spans []span, v V) runs6[V] {
 	out := runs6[V]{starts: make([]word, 0, len(r.starts)+2*len(spans)), values: make([]V, 0, len(r.starts)+2*len(spans))}
 	for i, start := range r.starts {
@@ -214,7 +217,7 @@ func (r *runs6[V]) carve(spans []span, v V) runs6[V] {
 		if i+1 < len(r.starts) {
 			end = r.starts[i+1].previous()
 		}
-		whole := false // the rest of the run is under a span
+		whole := false // whether a span covers the rest of the run
 		for len(spans) > 0 && spans[0].first.atMost(end) && !whole {
 			s := spans[0]
 			if start.less(s.first) {

@@ -2,18 +2,19 @@ package geo
 
 import "net/netip"
 
-// space is all of the address space, IPv4 and IPv6, as runs. Where an IPv6
-// address carries an IPv4 address it has the value of that address: there v6 has the
-// largest number, which is no value, or else the one value that all of IPv4 has.
+// addrMap maps all IPv4 and IPv6 addresses to values, stored as runs. An IPv6 address that embeds an IPv4 address has
+// the value of that address. In those ranges v6 holds the maximum of V as a marker, or the IPv4 value if all of IPv4
+// has the same one.
 type space[V uint16 | uint32] struct {
 	v4 runs4[V]
 	v6 runs6[V]
 }
 
-// inEmbedding is that number where places are kept, and whatever else needs 32 bits.
+// inEmbedding marks the IPv6 ranges that embed IPv4 addresses in runs of 32-bit values.
 const inEmbedding = ^uint32(0)
 
-// newSpace finishes a space: v4 and v6 cover all of theirs, in order. What v6 has in the embeddings does not matter.
+// newAddrMap builds an addrMap from runs that cover each whole address family. It ignores the values of v6 in the
+// embeddings.
 func newSpace[V uint16 | uint32](v4 runs4[V], v6 runs6[V]) space[V] {
 	s := space[V]{v4: v4}
 	s.v4.finish()
@@ -22,15 +23,15 @@ func newSpace[V uint16 | uint32](v4 runs4[V], v6 runs6[V]) space[V] {
 	return s
 }
 
-// embedded is what v6 has in the embeddings, once v4 is there.
+// embeddingValue returns the value that v6 must hold in the embeddings. s.v4 must be complete.
 func (s *space[V]) embedded() V {
 	if v, ok := s.v4.uniform(); ok {
-		return v // no need to look, and the prefixes around it become wider
+		return v // saves a lookup, and widens the neighbouring prefixes
 	}
 	return ^V(0)
 }
 
-// everywhere is a space of one value.
+// uniformAddrMap returns an addrMap in which every address has the value v.
 func everywhere[V uint16 | uint32](v V) space[V] {
 	var v4 runs4[V]
 	var v6 runs6[V]
@@ -39,8 +40,7 @@ func everywhere[V uint16 | uint32](v V) space[V] {
 	return newSpace(v4, v6)
 }
 
-// lookup is the value at an address, which is not the zero one, and the length
-// of the widest prefix around it that has that value throughout.
+// lookup returns the value at a, which must be valid, and the length of the widest prefix around a that has that value.
 func (s *space[V]) lookup(a netip.Addr) (v V, bits int) {
 	if a.Is4() {
 		return s.v4.lookup(number4(a))

@@ -11,68 +11,67 @@ type Point struct {
 	Lon float64 `json:"lon"` // degrees east, -180 to 180
 }
 
-// Place is where a network is, as far as the data says.
+// Place is the location of a network, in as much detail as the database has.
 type Place struct {
 	Country     string `json:"country,omitempty"`     // ISO 3166-1 alpha-2, upper case; XK is Kosovo
 	Continent   string `json:"continent,omitempty"`   // AF AN AS EU NA OC SA
 	Subdivision string `json:"subdivision,omitempty"` // ISO 3166-2 without the country, "VA"; or its name where the data has no code
 	City        string `json:"city,omitempty"`        // name in English
-	Point       Point  `json:"point"`                 // of the city, or the population-weighted middle of the country
-	Located     bool   `json:"located"`               // Point means something
+	Point       Point  `json:"point"`                 // of the city, or the population-weighted centroid of the country
+	Located     bool   `json:"located"`               // whether Point is set
 }
 
-// Source says where a Table's data comes from, for people to see.
+// Source describes the database behind a Table, for display.
 type Source struct {
-	Name        string    `json:"name"`        // the file's, or "DB-IP Country Lite"
-	Type        string    `json:"type"`        // what the file calls itself: "GeoLite2-City"
-	Kind        string    `json:"kind"`        // "city" if networks have points of their own, else "country"
-	Built       time.Time `json:"built"`       // when the data was made, UTC
-	Attribution string    `json:"attribution"` // to be shown with the data, as its license asks
-	Link        string    `json:"link"`        // what the attribution links to, or ""
-	Networks    int       `json:"networks"`    // that the data has a place for
+	Name        string    `json:"name"`        // the file name, or "DB-IP Country Lite"
+	Type        string    `json:"type"`        // the database type in the file's metadata: "GeoLite2-City"
+	Kind        string    `json:"kind"`        // "city" if networks have their own coordinates, else "country"
+	Built       time.Time `json:"built"`       // when the database was built, in UTC
+	Attribution string    `json:"attribution"` // text that the license requires to be shown with the data
+	Link        string    `json:"link"`        // URL for the attribution, or ""
+	Networks    int       `json:"networks"`    // number of networks that have a record
 }
 
-// The kinds of data.
+// Values of Source.Kind.
 const (
 	KindCity    = "city"
 	KindCountry = "country"
 )
 
-// Table maps every address to a place, by index: 0 is "no place". It may also
-// know the AS number of an address ([Table.WithASNs]), and have some addresses put elsewhere
-// than its data says ([Table.Override]). It is immutable.
+// Table maps every address to the index of a place, where 0 means no place. It may also hold AS numbers
+// ([Table.WithASNs]) and overrides of the database's places ([Table.Override]). It is immutable.
 type Table struct {
 	source Source
 	places []Place
 	space[uint32]
-	asns *ASNs // nil: none are known
+	asns *ASNs // nil without an ASN database
 
 	data      *Table // the table without the overrides; nil if there are none
 	overrides []Override
-	by        space[uint32] // 1 more than the index of the override that decides, 0 where the data does
+	by        space[uint32] // index + 1 of the override that applies, or 0
 }
 
-// MaxClasses is how many classes [Table.Divide] can tell apart; the largest is one less.
+// MaxClasses is the number of classes that [Table.Divide] can distinguish. Classes are numbered from 0.
 const MaxClasses = 1<<16 - 1
 
-// newTable is a table of data: v4 and v6 cover all of their space, in order.
+// newTable returns a table without overrides. v4 and v6 must each cover their whole address family.
 func newTable(source Source, places []Place, v4 runs4[uint32], v6 runs6[uint32]) *Table {
 	return &Table{source: source, places: places, space: newSpace(v4, v6)}
 }
 
-// Nowhere is the table of who has no data: every address is at no place, until an override says otherwise.
+// Nowhere returns a table for nodes without a database: no address has a place unless an override gives it one.
 func Nowhere() *Table {
 	return &Table{source: Source{Name: "no geographic data"}, places: []Place{{}}, space: everywhere(uint32(0))}
 }
 
-// Source says where the data comes from.
+// Source describes the database that the table was loaded from.
 func (t *Table) Source() Source { return t.source }
 
-// Places are the places by index; the caller does not change them. The first is no place.
+// Places returns the places by index. The first is the zero Place. The caller must not modify the slice.
 func (t *Table) Places() []Place { return t.places }
 
-// Bytes is about how much memory the table takes, without the places. What a
-// table with overrides shares with the one without them counts in both.
+// Bytes returns the table's approximate size in memory, without the places. Memory that a table with overrides shares
+// with its underlying table counts for both.
 func (t *Table) Bytes() int {
 	n := t.space.bytes()
 	if t.asns != nil {
@@ -84,9 +83,8 @@ func (t *Table) Bytes() int {
 	return n
 }
 
-// Lookup is the index of the place of an address, and the length of the widest
-// prefix around the address that is all at that place, in the address's own
-// family: 0 to 32, or 0 to 128. The zero Addr is at no place.
+// Lookup returns the index of an address's place, and the length of the widest prefix around the address that has that
+// place. The length is in the address's own family: 0 to 32, or 0 to 128. The zero Addr has no place.
 func (t *Table) Lookup(a netip.Addr) (place uint32, bits int) {
 	if !a.IsValid() {
 		return 0, 0
@@ -94,24 +92,22 @@ func (t *Table) Lookup(a netip.Addr) (place uint32, bits int) {
 	return t.lookup(a)
 }
 
-// Classes maps every address to a class. It is immutable.
+// Classes maps every address to a client class. It is immutable.
 type Classes struct {
-	none uint16 // of the zero Addr
+	none uint16 // the class of the zero Addr
 	v4   *ranges
-	v6   runs6[uint16] // as in space
+	v6   runs6[uint16] // embeddings are marked as in addrMap
 
-	table *Table   // of folded ones: an address has the class of its place
-	of    []uint16 // by place
+	table *Table   // set by Fold: an address has the class of its place in this table
+	of    []uint16 // set by Fold: the class of each place
 }
 
-// Lookup is the class of an address and the length of the widest prefix around
-// the address whose addresses all have that class, in the address's own family:
-// the SCOPE PREFIX-LENGTH of RFC 7871 for an answer that depends on the class
-// alone. It does not allocate. The zero Addr has the class of no place, no AS number and no prefix.
+// Lookup returns the class of an address, and the length of the widest prefix around it whose addresses all have that
+// class, in the address's own family. That length is the RFC 7871 SCOPE PREFIX-LENGTH of an answer that depends only on
+// the class. Lookup does not allocate. The zero Addr has the class of no place, no AS number and no prefix.
 //
-// The prefix can be longer than what an EDNS Client Subnet option gave: the
-// class then is that of the prefix's first address, and RFC 7871 section 7.3.1 has
-// the resolver keep the answer for just that prefix.
+// The prefix can be longer than the subnet in an EDNS Client Subnet option. The class is then that of the subnet's
+// first address, and RFC 7871 section 7.3.1 makes the resolver cache the answer for just that prefix.
 func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 	if !a.IsValid() {
 		return c.none, 0
@@ -132,7 +128,8 @@ func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 	return class, bits
 }
 
-// Bytes is about how much memory the classes take, without the table that folded ones look into.
+// Bytes returns the approximate size of the classes in memory, without the table that the result of [Table.Fold] refers
+// to.
 func (c *Classes) Bytes() int {
 	if c.of != nil {
 		return 2 * len(c.of)

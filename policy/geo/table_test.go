@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestScopesOfRFC7871 is the example of section 7.2.1.
+// TestScopesOfRFC7871 checks the example in section 7.2.1.
 func TestScopesOfRFC7871(t *testing.T) {
 	table := tableOf(t, []entry{
 		{netip.MustParsePrefix("1.2.0.0/20"), "DE"},
@@ -66,10 +66,10 @@ func TestEmbeddedIPv4IsWhereItsIPv4AddressIs(t *testing.T) {
 		{"64:ff9b::192.0.2.33", "DE", 96 + 24},
 		{"2002:c000:221::1", "DE", 16 + 24},
 		{"2001:0:4136:e378:8000:63bf:3fff:fdde", "DE", 96 + 24},
-		{"2001:0:4136:e300::", "", 96 + 3}, // the flipped address is cut off: nothing wider than it may be answered
-		{"2003::1", "FR", 16},              // 2002::/16 is not France's, so 2002::/15 is no scope
-		{"2001:1::", "FR", 32},             // nor is 2001::/32
-		{"2001:db8::1", "FR", 21},          // 2001:800::/21, as 2001::/20 has Teredo in it
+		{"2001:0:4136:e300::", "", 96 + 3}, // the inverted address is cut off, so no wider scope is valid
+		{"2003::1", "FR", 16},              // 2002::/16 is not in France, so the scope cannot be 2002::/15
+		{"2001:1::", "FR", 32},             // likewise for 2001::/32
+		{"2001:db8::1", "FR", 21},          // 2001:800::/21, because 2001::/20 contains Teredo
 		{"64:ff9b::1:0:0", "", 96},
 		{"2a02::", "FR", 5},                // 2800::/5
 		{"::ffff:203.0.113.1", "", 96 + 5}, // 200.0.0.0/5

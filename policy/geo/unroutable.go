@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// notGlobal are the prefixes that no route leads to from outside: what RFC
-// 6890 and the IANA registries that it made do not call global, and multicast.
+// notGlobal lists the prefixes that are not globally routable according to RFC 6890 and its IANA registries, and the
+// multicast ranges.
 var notGlobal = func() (list []netip.Prefix) {
 	for _, text := range []string{
 		"0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12",
@@ -20,7 +20,7 @@ var notGlobal = func() (list []netip.Prefix) {
 	return list
 }()
 
-// routable says of each first octet of an IPv4 address that routes lead to all that begins with it.
+// routable records, for each first byte of an IPv4 address, whether that whole /8 is globally routable.
 var routable = func() (is [256]bool) {
 	for octet := range is {
 		all := netip.PrefixFrom(netip.AddrFrom4([4]byte{byte(octet)}), 8)
@@ -29,8 +29,8 @@ var routable = func() (is [256]bool) {
 	return is
 }()
 
-// Unroutable says whether all of a subnet lies where no route leads, looking
-// through IPv6 addresses that carry an IPv4 address. It allocates nothing.
+// Unroutable reports whether the subnet a/bits lies entirely within a network that is not globally routable. An IPv6
+// address that embeds an IPv4 address is judged by the latter. Unroutable does not allocate.
 func Unroutable(a netip.Addr, bits int) bool {
 	a, bits, _ = Normalize(a, bits)
 	if a.Is4() && routable[a.As4()[0]] {

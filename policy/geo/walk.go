@@ -9,11 +9,11 @@ import (
 	"github.com/oschwald/maxminddb-golang/v2"
 )
 
-// walker turns the networks of a database into runs of numbers, which stand for what their records say.
+// A walker converts the networks of an MMDB database into runs, with a number for each record.
 type walker struct {
 	reader   *maxminddb.Reader
-	value    func(maxminddb.Result) (uint32, error) // of a record; 0 where there is none
-	records  map[uintptr]uint32                     // value by the offset of the record: many networks share one
+	value    func(maxminddb.Result) (uint32, error) // maps a record to its number; 0 stands for no data
+	records  map[uintptr]uint32                     // caches value by record offset, since many networks share a record
 	networks int
 
 	v4    runs4[uint32]
@@ -23,12 +23,13 @@ type walker struct {
 	full6 bool
 }
 
+// run reads every network of the database into w.v4 and w.v6.
 func (w *walker) run() error {
 	w.records = map[uintptr]uint32{}
 	options := []maxminddb.NetworksOption{maxminddb.IncludeNetworksWithoutData()}
 	if all := w.reader.Lookup(netip.IPv4Unspecified()).Prefix(); !all.Addr().Is4() || all.Bits() == 0 {
-		// Networks leaves out what points to where IPv4 begins, taking it for an
-		// alias of IPv4. With all of IPv4 in one record, that is every other network with the same record.
+		// Networks skips every pointer to the start of the IPv4 subtree as an alias of IPv4. If all of IPv4 is one
+		// record, that would drop all other networks with the same record.
 		options = append(options, maxminddb.IncludeAliasedNetworks())
 	}
 	leaves := uint(0)
@@ -36,8 +37,8 @@ func (w *walker) run() error {
 		if err := result.Err(); err != nil {
 			return fmt.Errorf("its search tree is damaged: %v; download it again", err)
 		}
-		// A tree has one leaf more than it has nodes. If there are more, branches
-		// lead back to one another, and walking them all may not end in our lifetime.
+		// A tree has one more leaf than it has nodes. More leaves mean that branches share subtrees, and the walk could
+		// take exponential time.
 		if leaves++; leaves > w.reader.Metadata.NodeCount+1 {
 			return errors.New("its search tree is damaged: it has more leaves than its nodes allow; download it again")
 		}
@@ -64,7 +65,7 @@ func (w *walker) run() error {
 	return nil
 }
 
-// add puts a network after those before it; what is between them has the value 0.
+// add appends a network, which must follow all earlier ones. The gap before it gets the value 0.
 func (w *walker) add(prefix netip.Prefix, v uint32) {
 	if prefix.Addr().Is4() {
 		first := uint64(number4(prefix.Addr()))
@@ -87,7 +88,7 @@ func (w *walker) add(prefix netip.Prefix, v uint32) {
 	w.next6, w.full6 = last.next(), last == lastWord
 }
 
-// lastOf is the last address of a prefix.
+// lastOf returns the last address of an IPv6 prefix.
 func lastOf(first word, length int) word {
 	if length >= 64 {
 		return word{first.hi, first.lo | ^uint64(0)>>(length-64)}
@@ -95,6 +96,7 @@ func lastOf(first word, length int) word {
 	return word{first.hi | ^uint64(0)>>length, ^uint64(0)}
 }
 
+// source describes the database, with the attribution that its license requires.
 func (w *walker) source(name, kind string) Source {
 	m := w.reader.Metadata
 	s := Source{Name: name, Type: m.DatabaseType, Kind: kind, Built: m.BuildTime().UTC(), Networks: w.networks}

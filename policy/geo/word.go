@@ -6,7 +6,7 @@ import (
 	"math/bits"
 )
 
-// word is an IPv6 address as a number.
+// uint128 is an IPv6 address as a number.
 type word struct{ hi, lo uint64 }
 
 var lastWord = word{^uint64(0), ^uint64(0)}
@@ -31,7 +31,7 @@ func (w word) next() word { return w.plus(word{0, 1}) }
 
 func (w word) previous() word { return w.minus(word{0, 1}) }
 
-// commonLength is the length of the longest prefix that two addresses share.
+// commonPrefixLen returns the length of the longest prefix that two addresses share.
 func (w word) commonLength(x word) int {
 	if d := w.hi ^ x.hi; d != 0 {
 		return bits.LeadingZeros64(d)
@@ -60,9 +60,9 @@ func (w word) shiftLeft(n int) word {
 	return word{w.hi<<n | w.lo>>(64-n), w.lo << n}
 }
 
-// appendDelta writes a number as a byte that counts its trailing zeros, for
-// prefixes end in long rows of them, and what is left of it without them. The
-// byte's top bit says that this has a high half, which then comes first.
+// appendDelta appends a compact encoding of w: a byte with the number of trailing zero bits, which prefixes have many
+// of, and then the remaining bits as varints. The top bit of the first byte is set if they have a high half, which then
+// comes first.
 func appendDelta(b []byte, w word) []byte {
 	zeros := 0
 	if w != (word{}) {
@@ -77,7 +77,7 @@ func appendDelta(b []byte, w word) []byte {
 	return binary.AppendUvarint(b, w.lo)
 }
 
-// delta reads what appendDelta wrote.
+// delta decodes a number written by appendDelta.
 func (d *decoder) delta() word {
 	zeros := d.take(1)
 	if d.bad {

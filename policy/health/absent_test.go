@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// poll is a world of one check and vantages of a letter each: u and d say up and down, a abstains,
-// s is silent, and x is absent. A digit after the letter is the region.
+// parseVantages builds one check and its vantages from pairs of characters. The first is the vote: u (up), d (down), a
+// (abstains), s (silent) or x (absent). The second is the region.
 func votes(text string) ([]policy.Check, []Heard, Rule) {
 	rule := Rule{Reachable: true}
 	var heard []Heard
@@ -26,24 +26,25 @@ func votes(text string) ([]policy.Check, []Heard, Rule) {
 	return []policy.Check{{ID: "web/a@m", Revision: 1}}, heard, rule
 }
 
-// Absent agents do not count; meanwhile down needs votes from two regions, if those who vote stand in several.
+// Absent agents do not count. While any are absent, a down verdict needs votes from two regions if the voters span
+// several.
 func TestVerdictsWithoutTheAbsent(t *testing.T) {
 	for _, c := range []struct {
 		votes  string
 		quorum string
 		down   bool
 	}{
-		{"d1d2d3s4s5s6", "", false}, // silent for a moment only
+		{"d1d2d3s4s5s6", "", false}, // silent, but not absent yet
 		{"d1d2d3x4x5x6", "", true},
 		{"d1d2s3x4x5x6", "", true},
 		{"d1s2s3x4x5x6", "", false}, // a majority of the nodes has to vote
 		{"d1d1u2x4", "", false},
 		{"d1d1u2", "", true}, // nobody is absent
 		{"d1d1d2x4", "", true},
-		{"d1d1u1x4", "", true}, // all who vote stand in one region
-		{"d1d1s2x4", "", true}, // and so do those who are left
+		{"d1d1u1x4", "", true}, // all voters are in one region
+		{"d1d1s2x4", "", true}, // so are the remaining voters
 		{"d1d1a2x4", "", true},
-		{"d1d1u2x4", "2", true}, // two were asked for, wherever they are
+		{"d1d1u2x4", "2", true}, // an explicit quorum of two ignores regions
 	} {
 		checks, heard, rule := votes(c.votes)
 		checks[0].Monitor.Quorum.Agree = c.quorum
@@ -56,7 +57,7 @@ func TestVerdictsWithoutTheAbsent(t *testing.T) {
 	}
 }
 
-// An island goes by all whom it hears, also by an agent that was absent when there was a leader last.
+// In island mode every reachable vantage counts, even an agent that the last leader marked absent.
 func TestIslandHearsTheAbsent(t *testing.T) {
 	checks, heard, rule := votes("u1d2x3")
 	heard = append(heard, Heard{Vantage: rule.Assigned[2].ID, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down}}})

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// Vantages lists who may be assigned to checks: every member, in order of ids.
+// Vantages returns all members as vantages, sorted by ID.
 func Vantages(s *policy.State) []Assigned {
 	var list []Assigned
 	for id, m := range s.Members.All {
@@ -23,18 +23,18 @@ func Vantages(s *policy.State) []Assigned {
 	return list
 }
 
-// Assign says for each check which of the vantages probe it, by their places in
-// the list; nil stands for all of them. A vantage whose budget is spent, by the
-// checks in order of ids, is passed over for the next one that the rule allows. A
-// rule that finds nobody assigns all, and one that finds nobody with any budget
-// left goes by itself alone, so that nothing goes unprobed. Nobody probes for a signal.
-// Who is absent keeps its checks for when it is back, and others take them over.
+// Assign returns, for each check, the indexes of the vantages that probe it. nil means all vantages.
+//
+// Checks consume probe budgets in order of their IDs. A vantage whose budget is spent is skipped for the next one that
+// the monitor's rule allows. So that no check goes unprobed, a rule that matches no vantage assigns all of them, and
+// one that matches none with budget left ignores budgets. Signal checks get no vantages. An absent vantage keeps its
+// checks for when it returns, and others take them over meanwhile.
 func Assign(s *policy.State, checks []policy.Check, vantages []Assigned) [][]int32 {
 	type group struct {
 		region string
 		rule   policy.VantageRule
 	}
-	known := map[group][]int32{} // checks of one group share their list
+	known := map[group][]int32{} // checks of one group share a list
 	orders := map[string][]int32{}
 	left := budgets(vantages)
 	of := make([][]int32, len(checks))
@@ -64,10 +64,10 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Assigned) [][]int
 	return of
 }
 
-// purse is what each vantage has left of its budget, in probes a second.
+// probeBudgets holds each vantage's remaining budget, in probes per second.
 type purse []float64
 
-// budgets is nil when no vantage has one.
+// newProbeBudgets returns the vantages' full budgets, or nil if no vantage has a limit.
 func budgets(vantages []Assigned) purse {
 	var p purse
 	for i, v := range vantages {
@@ -84,7 +84,7 @@ func budgets(vantages []Assigned) purse {
 	return p
 }
 
-// assign picks among those who can pay for a check, and lets them pay.
+// assign selects vantages for a check, preferring those with enough budget left, and charges them for it.
 func (p purse) assign(c *policy.Check, order []int32, vantages []Assigned) []int32 {
 	cost := rate(c)
 	var able []int32
@@ -103,11 +103,11 @@ func (p purse) assign(c *policy.Check, order []int32, vantages []Assigned) []int
 	return list
 }
 
-// rate is how many probes a second a check takes of a vantage.
+// probeRate returns the probes per second that a check costs each of its vantages.
 func rate(c *policy.Check) float64 { return 1 / time.Duration(c.Monitor.Interval).Seconds() }
 
-// Rates are the probes a second that vantages are given, by their places in the
-// list. Checks that share a target share its probes, which this does not count.
+// Rates returns the probes per second assigned to each vantage. of is the result of [Assign]. Rates ignores that checks
+// with the same target share their probes.
 func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
 	rates := make([]float64, len(vantages))
 	for i := range checks {
@@ -121,8 +121,9 @@ func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
 	return rates
 }
 
-// assign goes by a rule among the vantages in an order of preference. Who is absent
-// takes nobody's place; where nobody else is found there is nobody.
+// selectVantages returns the sorted indexes of the vantages that a rule selects from order, which lists them by
+// preference. Absent vantages are included but do not count towards the rule's numbers. The result is nil if only
+// absent vantages match.
 func assign(order []int32, region string, rule policy.VantageRule, vantages []Assigned) []int32 {
 	var list []int32
 	take := func(n int, which func(Assigned) bool) {
@@ -153,8 +154,8 @@ func assign(order []int32, region string, rule policy.VantageRule, vantages []As
 	return slices.Compact(list)
 }
 
-// byDistance orders vantages by how far they are from a region: those in it
-// first, then by kilometres, then those without a place; among equals in order of ids.
+// byDistance returns the indexes of the vantages sorted by distance from a region: first those in it, then by
+// kilometres, then those without a place. Ties keep the order of IDs.
 func byDistance(s *policy.State, region string, vantages []Assigned) []int32 {
 	place := func(name string) (geo.Point, bool) {
 		if r := s.Region(name); r != nil {

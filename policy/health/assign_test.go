@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A vantage is given no more than its budget, the next one in order takes what it
-// cannot, and what nobody can pay for is probed all the same.
+// A vantage gets no more probes than its budget, and the next one takes the rest. Checks beyond all budgets are still
+// probed.
 func TestAssignWithinBudgets(t *testing.T) {
 	s := policy.NewState()
 	for name, iata := range map[string]string{"eu": "FRA", "us": "IAD"} {
@@ -29,12 +29,12 @@ func TestAssignWithinBudgets(t *testing.T) {
 	for _, c := range []struct {
 		n    int
 		rule policy.VantageRule
-		want []float64 // probes a second at each
+		want []float64 // probes per second at each vantage
 	}{
 		{1, policy.VantageRule{Nearest: 1}, []float64{1, 0, 0}},
 		{6, policy.VantageRule{Nearest: 1}, []float64{2, 3, 1}},
 		{4, policy.VantageRule{}, []float64{2, 3, 4}},
-		{6, policy.VantageRule{SameRegion: true}, []float64{5, 6, 0}}, // the rule wins over the budgets when both cannot be
+		{6, policy.VantageRule{SameRegion: true}, []float64{5, 6, 0}}, // the rule wins when it conflicts with the budgets
 	} {
 		checks := checksOf(c.n, c.rule)
 		of := Assign(s, checks, vantages)
@@ -54,7 +54,7 @@ func TestAssignWithinBudgets(t *testing.T) {
 	}
 }
 
-// Others take over the checks of an agent that is absent, which keeps them for when it is back.
+// Other vantages take over the checks of an absent agent, which stays assigned for when it returns.
 func TestAssignWithoutTheAbsent(t *testing.T) {
 	s := policy.NewState()
 	for id, m := range map[string]policy.Member{"1": {Region: "eu", Agent: true, Absent: true}, "2": {Region: "eu"}, "3": {Region: "us"}, "4": {Region: "ap", Agent: true, Absent: true}} {
@@ -69,12 +69,12 @@ func TestAssignWithoutTheAbsent(t *testing.T) {
 		for _, c := range []struct {
 			region string
 			rule   policy.VantageRule
-			want   string // ids; "" all
+			want   string // vantage IDs; "" for all
 		}{
 			{"eu", policy.VantageRule{Nearest: 1}, "12"},
 			{"eu", policy.VantageRule{Nearest: 2}, "123"},
 			{"eu", policy.VantageRule{SameRegion: true}, "12"},
-			{"ap", policy.VantageRule{SameRegion: true}, ""}, // nobody is there who could: all
+			{"ap", policy.VantageRule{SameRegion: true}, ""}, // no present vantage matches, so all are assigned
 		} {
 			got := ""
 			for _, i := range Assign(s, []policy.Check{{Region: c.region, Monitor: policy.Monitor{Interval: policy.Duration(time.Second), Vantages: c.rule}}}, vantages)[0] {
@@ -106,7 +106,7 @@ func TestAssign(t *testing.T) {
 	for _, c := range []struct {
 		region string
 		rule   policy.VantageRule
-		want   string // ids; "" all
+		want   string // vantage IDs; "" for all
 	}{
 		{"eu", policy.VantageRule{}, ""},
 		{"eu", policy.VantageRule{SameRegion: true}, "14"},
@@ -116,7 +116,7 @@ func TestAssign(t *testing.T) {
 		{"eu", policy.VantageRule{Nearest: 1, Others: 1}, "15"},
 		{"us", policy.VantageRule{Nearest: 2}, "25"},
 		{"ap", policy.VantageRule{Nearest: 100}, "123456"},
-		{"nowhere", policy.VantageRule{SameRegion: true}, ""}, // nobody is there: all
+		{"nowhere", policy.VantageRule{SameRegion: true}, ""}, // no vantage matches, so all are assigned
 		{"nowhere", policy.VantageRule{Nearest: 2}, "12"},
 		{"", policy.VantageRule{Others: 1}, "1"},
 	} {

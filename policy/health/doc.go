@@ -1,11 +1,11 @@
-// Package health holds the rules by which probe results become verdicts, as pure
-// functions over values: no clock, no goroutine, no randomness.
+// Package health holds the rules that turn probe results into verdicts. They are pure functions over values, with no
+// clock, goroutine, network or randomness.
 //
-// There are two stages. A Track turns one vantage's samples of one check into a
-// settled opinion by rise and fall. Judge turns the opinions of all assigned
-// vantages into the cluster's verdict by quorum, and Step does so for every check
-// at once and returns only the edges, the verdicts that differ from those in State.
+// There are two stages. A [Track] turns one vantage's samples of one check into an opinion, using the monitor's rise
+// and fall. [Judge] turns the opinions of all assigned vantages into the cluster's verdict by quorum. [Step] does so
+// for every check and returns only the edges: the verdicts that differ from those in the state. Start reading at
+// track.go, then step.go.
 //
-// The same Step runs on every node over the same inputs. The leader's edges go
-// through Raft; a node without a leader keeps its own to itself (island mode).
+// Every node runs the same Step on the same inputs. The leader's edges go through Raft. A node without a leader applies
+// its edges only locally (island mode).
 package health

@@ -8,23 +8,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// judged is an endpoint as its failure domains count it.
+// domainMember is an endpoint that counts towards the downWhen rules of its failure domains.
 type judged struct {
-	in   []string // the domains that have a rule, the smallest first
-	down bool     // by its verdicts, or with a smaller domain
+	in   []string // its domains that have a rule, smallest first
+	down bool     // by its verdicts, or because a smaller domain is down
 }
 
-// Domains are the failure domains that count as down, as targets ("region/us-east"),
-// each with why. down names checks that this node alone holds to be down (island mode).
+// Domains returns the failure domains that count as down, as a map from target ("region/us-east") to reason. down holds
+// the checks that only this node considers down (island mode). The result is nil if no domain has a rule.
 //
-// A domain counts as down when at least its downWhen of its endpoints are, by their
-// verdicts or with a smaller domain of theirs. Those count that have a weight and a
-// monitor. nil when there is no rule.
+// A domain counts as down when at least its downWhen share of endpoints is down, by their verdicts or because a smaller
+// domain is. Only endpoints with a weight and a monitor count.
 func Domains(s *policy.State, down map[string]bool) map[string]string {
 	return DomainsAssuming(s, down, nil)
 }
 
-// DomainsAssuming is Domains if endpoints, by their ids, were up or down whatever their verdicts say.
+// DomainsAssuming is like [Domains], but the statuses in assumed, by endpoint ID, replace those endpoints' verdicts.
 func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]policy.Status) map[string]string {
 	if !ruled(s) {
 		return nil
@@ -63,7 +62,8 @@ func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]p
 	return found
 }
 
-// tally finds the domains of one kind that count as down, and takes all in them for down.
+// markDownDomains adds the domains of one kind that count as down to found, and marks all their endpoints in list as
+// down.
 func tally(s *policy.State, list []judged, kind string, found map[string]string) {
 	type count struct{ all, down int }
 	counts := map[string]count{}
@@ -89,7 +89,7 @@ func tally(s *policy.State, list []judged, kind string, found map[string]string)
 	}
 }
 
-// ruled says whether any failure domain has a rule.
+// hasDomainRules reports whether any failure domain has a downWhen rule.
 func ruled(s *policy.State) bool {
 	if s.Providers.Len() > 0 {
 		return true
@@ -102,7 +102,7 @@ func ruled(s *policy.State) bool {
 	return false
 }
 
-// downWhen is the rule of a domain, 0 when it has none.
+// downWhen returns the downWhen threshold of a failure domain, or 0 if it has none.
 func downWhen(s *policy.State, id string) policy.Percent {
 	t, err := policy.ParseTarget(id)
 	if err != nil {

@@ -50,6 +50,7 @@ func (b *ballotBox) electorate(check int) *electorate {
 	return &b.last.electorate
 }
 
+// elect computes the electorate of a check with the given vantages and quorum.
 func (b *ballotBox) elect(assigned []int32, q policy.Quorum) electorate {
 	e := electorate{voters: filter(assigned, func(i int32) bool { return !b.rule.Assigned[i].Absent }), fewer: b.rule.fewer}
 	if slices.ContainsFunc(e.voters, b.missing) {
@@ -70,7 +71,8 @@ func (b *ballotBox) elect(assigned []int32, q policy.Quorum) electorate {
 // missing reports whether a vantage is silent or abstains.
 func (b *ballotBox) missing(i int32) bool { return b.blank[i].Absent != Pending }
 
-// complete returns e, without the agents of lost domains if it cannot decide with them, and reports whether the result can decide.
+// tryComplete returns e, without the agents of lost domains if it cannot decide with them, and reports whether the
+// result can decide.
 func (b *ballotBox) complete(e electorate, q policy.Quorum) (electorate, bool) {
 	if b.canDecide(e, q) {
 		return e, true
@@ -146,8 +148,9 @@ func (b *ballotBox) lostDomain(v *Assigned) string {
 	return ""
 }
 
-// deferToAssigned voids the stand-ins' votes for down while most of the check's own voters say up, or while one that has
-// just started may still break a tie. Stand-ins may have no route to an endpoint that they were never meant to probe.
+// deferToAssigned voids the stand-ins' votes for down while most of the check's own voters vote up, or while one that
+// has just started may still break a tie. Stand-ins may have no route to an endpoint that they were never meant to
+// probe.
 func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
 	lead, pending := 0, false
 	for k, i := range e.voters {

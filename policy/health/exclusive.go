@@ -6,17 +6,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// claim is what was judged of a check whose monitor is exclusive.
+// A claim is the provisional verdict on a check whose monitor is exclusive.
 type claim struct {
 	check   int
 	prev, v policy.Verdict
-	claims  bool // the vantages agree that it is up
+	claims  bool // the vantages agree that the endpoint is up
 }
 
-// settle lets at most one endpoint of a pool be up by an exclusive monitor
-// (fencing). Who is up stays up while it claims to be; others that claim the same
-// wait, and all of them name their rivals. Of several that claim it
-// while nobody is up none is let up: there is no telling which is right.
+// resolveExclusive lets at most one endpoint per pool be up under an exclusive monitor (fencing), and returns the
+// resulting edges. An endpoint that is up stays up while it passes. Others that pass wait, and each lists its rivals.
+// If several pass while none is up, all stay down, because the right one cannot be determined.
 func settle(checks []policy.Check, claims []claim, box *ballotBox, now int64) (edges []policy.Edge) {
 	for len(claims) > 0 {
 		group := claims[:1]
@@ -39,8 +38,9 @@ func settle(checks []policy.Check, claims []claim, box *ballotBox, now int64) (e
 	return edges
 }
 
+// resolveExclusiveGroup applies resolveExclusive's rule to the claims of one pool and monitor.
 func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64) (edges []policy.Edge) {
-	holder, claiming := -1, 0 // the one who was up first, if any is
+	holder, claiming := -1, 0 // holder is the endpoint that has been up longest, if any
 	for i, c := range group {
 		if c.prev.Status == policy.Up && c.v.Status == policy.Up && (holder < 0 || c.prev.Since < group[holder].prev.Since) {
 			holder = i
@@ -65,7 +65,7 @@ func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64
 			v.Waits = ""
 		}
 		if v.Waits == policy.WaitsForPenalty && i != holder && (holder >= 0 || claiming > 1) {
-			v.Waits = "" // it would not be up without the penalty either
+			v.Waits = "" // it would be down even without the penalty
 		}
 		v.Rivals = nil
 		for j, other := range group {
@@ -74,15 +74,15 @@ func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64
 			}
 		}
 		if changed(c.prev, v) {
-			v.Ballots = cast(box.of(c.check)) // not those of prev, which is frozen
+			v.Ballots = cast(box.of(c.check)) // copy: the ballots of prev are immutable
 			edges = append(edges, box.edge(c.check, c.prev, v))
 		}
 	}
 	return edges
 }
 
-// foremost finds among those that claim to be the primary the one that was promoted last, or that the cluster's manager names.
-// -1: nobody tells.
+// choosePrimary returns the index of the claimant that the cluster manager names or that was promoted last. It returns
+// -1 if neither decides.
 func foremost(group []claim, holder int) int {
 	var standings []policy.Standing
 	var places []int

@@ -8,74 +8,72 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Why a vantage's ballot does not count (policy.Ballot.Absent).
+// Reasons why a vantage's ballot does not count (policy.Ballot.Absent).
 const (
 	Silent   = "silent"   // no report within Rule.FreshFor
-	Abstains = "abstains" // its reference targets do not answer: it may be cut off itself
-	Pending  = "pending"  // it reports, but has not settled on the check as it is now
+	Abstains = "abstains" // its reference targets do not answer, so it may be cut off
+	Pending  = "pending"  // it reports, but has no opinion on the check's current revision
 )
 
 // The flap penalty (I-10).
 const (
 	firstPenalty = policy.Duration(5 * time.Second)
 	maxPenalty   = policy.Duration(5 * time.Minute)
-	calm         = policy.Duration(60 * time.Second) // up for that long halves the penalty
+	calm         = policy.Duration(60 * time.Second) // being up for this long halves the penalty
 )
 
-// Rule says how opinions become verdicts.
+// Rule holds the parameters for turning opinions into verdicts.
 type Rule struct {
-	// Assigned are the vantages that should vote. A quorum counts against all of
-	// them, whether they are heard or not: one of one never decides for three.
+	// Assigned lists the vantages that should vote. A quorum is counted against all of them, whether or not they
+	// report, so one vantage never decides for three.
 	Assigned []Assigned
-	// Of says which of them should vote on each check, by their places in Assigned, in
-	// the order of the checks; nil, for one or for all, stands for everybody.
+	// Of holds, for each check in order, the indexes into Assigned of its voters. A nil entry, or a nil Of, means all
+	// vantages.
 	Of [][]int32
-	// Only are those of Assigned that count as assigned at all (island mode); nil: all who are not absent.
+	// Only marks the vantages in Assigned that count in island mode. If it is nil, all that are not absent count.
 	Only []bool
-	// FreshFor is how old a report may be. Zero stands for DefaultFreshFor.
+	// FreshFor is the maximum age of a report. Zero means DefaultFreshFor.
 	FreshFor policy.Duration
-	// Reachable says that some reference target of the judging node answers.
-	// When false, nothing changes: a blind judge freezes its verdicts.
+	// Reachable is true if some reference target of the judging node answers. Otherwise the node may be cut off, and
+	// its verdicts are frozen.
 	Reachable bool
-	// OnlyRemove lets through nothing but edges to down (island mode).
+	// OnlyRemove allows only changes to down (island mode).
 	OnlyRemove bool
-	// Began is the State clock at which the judge became leader. A signal that was
-	// given before is not held to be stale at once: while there was no leader, nobody could give it again.
+	// Began is the state clock at which the judging node became leader. Signals set before then get a grace period
+	// before they count as stale, because they could not be renewed without a leader.
 	Began int64
 
-	// Roles says that the roles of database servers are judged too, which takes policy.FeatureRoles.
+	// Roles enables verdicts on the roles of database servers. It requires policy.FeatureRoles.
 	Roles bool
 
 	legacyRoles bool // the cluster is below policy.FeatureFailover
-	fewer       bool // some agents are left out of the count; ballotBox finds out
+	fewer       bool // some agents are left out of the count; set by ballotBox
 }
 
-// DefaultFreshFor is how long a report counts: five of the usual one-second periods.
+// DefaultFreshFor is how long a report counts by default: five reporting periods of one second.
 const DefaultFreshFor = policy.Duration(5 * time.Second)
 
-// Assigned is a vantage that should vote.
+// Assigned describes a vantage that should vote.
 type Assigned struct {
-	ID    string // member id, as in policy.Report.Vantage
-	Label string // of its node, as ballots show it
-	// Where it is, for quorums by failure domain; "" where that is not known.
+	ID    string // member ID, as in policy.Report.Vantage
+	Label string // node name, as shown in ballots
+	// The vantage's location, for quorums by failure domain. Unknown parts are "".
 	Region, Provider, Continent string
-	Budget                      int  // probes a second at the most; 0: any
-	Absent                      bool // it was silent for so long that no quorum counts it
-	Node                        bool // it is no agent: it always counts, and stands in for missing vantages
+	Budget                      int  // maximum probes per second; 0 for no limit
+	Absent                      bool // silent for so long that no quorum counts it
+	Node                        bool // a node, not an agent: it always counts, and stands in for missing vantages
 }
 
-// Quorum is how many of n assigned vantages must vote: more than half.
+// Quorum returns how many of n assigned vantages must vote: more than half.
 func Quorum(n int) int { return n/2 + 1 }
 
-// Judge is the verdict on a check after one look at the ballots, one for each
-// assigned vantage. differs says whether that is worth a replicated entry: its
-// status, revision, ramp, rivals or what it waits for differ from prev. When nothing changed, prev is
-// returned as it was; ballots alone never change a verdict, so that the log does
-// not follow noise. The ballots are copied. now is the State clock in nanoseconds.
+// Judge returns the verdict on a check, given one ballot for each assigned vantage. differs reports whether the verdict
+// needs a replicated entry: its status, revision, ramp, rivals, role or wait reason differs from prev. Otherwise Judge
+// returns prev unchanged. Different ballots alone never change a verdict, which keeps noise out of the log. The ballots
+// are copied. now is the state clock in nanoseconds.
 //
-// Without a quorum on the check's current revision the verdict stays, also when
-// voters are tied. So a new endpoint is unknown until its first quorum, and an
-// edited monitor keeps the last verdict until the new one has one.
+// Without a quorum on the check's current revision, or on a tie, the verdict stays. A new endpoint is therefore unknown
+// until its first quorum, and an edited monitor keeps the last verdict until the new revision has one.
 func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rule Rule, now int64) (v policy.Verdict, differs bool) {
 	if !rule.Reachable {
 		return prev, false
@@ -86,7 +84,7 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	}
 	v = next(prev, check.Monitor, agreed, now)
 	v.Check, v.Revision = check.ID, check.Revision
-	if !check.Monitor.Exclusive { // any more
+	if !check.Monitor.Exclusive { // it may have been exclusive before
 		if v.Rivals = nil; v.Waits == policy.WaitsForRival {
 			v.Waits = ""
 		}
@@ -108,13 +106,13 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	return v, true
 }
 
-// changed says whether two verdicts differ in what is worth a replicated entry.
+// verdictChanged reports whether two verdicts differ enough to need a replicated entry.
 func changed(a, b policy.Verdict) bool {
 	return a.Status != b.Status || a.Revision != b.Revision || a.Ramp != b.Ramp || a.Waits != b.Waits || !slices.Equal(a.Rivals, b.Rivals) ||
 		!sameStanding(a.Standing, b.Standing)
 }
 
-// cast is a copy of ballots as a verdict keeps them.
+// storedBallots returns a copy of ballots without the fields that verdicts do not store.
 func cast(ballots []policy.Ballot) []policy.Ballot {
 	list := slices.Clone(ballots)
 	for i := range list {
@@ -123,8 +121,8 @@ func cast(ballots []policy.Ballot) []policy.Ballot {
 	return list
 }
 
-// count is what the vantages agree on, or unknown: too few vote, they are tied, or
-// those who say down do not come from as many failure domains as the quorum asks for.
+// countVotes returns the status that the vantages agree on. It returns Unknown if too few vote, if they are tied, or if
+// the votes for down come from fewer failure domains than the quorum requires.
 func count(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
 	up, down := 0, 0
 	for i := range ballots {
@@ -137,7 +135,7 @@ func count(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
 		}
 	}
 	voted := up + down
-	// A number beyond those who are assigned would never be reached, and nothing fail over.
+	// Cap the requirement at the number of vantages, or it could never be met and nothing would fail over.
 	switch need := min(quorum.Need(voted), len(ballots)); {
 	case len(ballots) == 0 || voted < Quorum(len(ballots)):
 		return policy.Unknown
@@ -152,8 +150,8 @@ func count(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
 	return policy.Up
 }
 
-// quorum is what it takes to call a check down. While some are absent a majority is of
-// fewer, and may be of one place alone: so it has to come from two regions, if those who vote stand in several.
+// quorum returns the quorum needed to mark a check down. While agents are left out, a majority is smaller and could
+// come from a single location, so it must span two regions if the voters do.
 func (r *Rule) quorum(q policy.Quorum, ballots []policy.Ballot) policy.Quorum {
 	if !r.fewer || !q.Majority() {
 		return q
@@ -173,7 +171,7 @@ func (r *Rule) quorum(q policy.Quorum, ballots []policy.Ballot) policy.Quorum {
 	return q
 }
 
-// spread says whether those who vote down come from as many domains as a quorum asks for.
+// spansDomains reports whether the votes for down come from as many regions, providers and continents as q requires.
 func spread(ballots []policy.Ballot, q policy.Quorum) bool {
 	if q.Regions+q.Providers+q.Continents == 0 {
 		return true
@@ -192,13 +190,14 @@ func spread(ballots []policy.Ballot, q policy.Quorum) bool {
 		different(func(b *policy.Ballot) string { return b.Continent }) >= q.Continents
 }
 
-// next moves a verdict one step towards what the majority says. It is a circuit
-// breaker: closed (up), open (down until hold-down and penalty are over), half
-// open (up with part of the weight while the ramp lasts). Only a signal that is stale
-// says unknown, which what is down comes to as it does to up: it may then be served.
+// advanceVerdict moves a verdict one step towards the majority's status. It works like a circuit breaker: closed (up),
+// open (down until the hold-down and penalty are over) and half open (up with part of its weight during the ramp).
+//
+// majority is Unknown only for a stale signal. An unknown endpoint may be served, so going from down to unknown has the
+// same conditions as going up.
 func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64) policy.Verdict {
 	if v.Waits == policy.WaitsForPenalty {
-		v.Waits = "" // unless it still does, below
+		v.Waits = "" // set again below if it still applies
 	}
 	switch {
 	case v.Status == policy.Unknown && majority == policy.Unknown:
@@ -214,7 +213,7 @@ func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64)
 	case v.Status == policy.Up && majority == policy.Down:
 		v.Penalty = flap(v, now)
 		v.Status, v.Since, v.PenaltyAt = policy.Down, now, now
-		v.Ramp = 100 // of no meaning while down, but tier 2 must not find weights of zero
+		v.Ramp = 100 // unused while down, but fallback tiers must not see a weight of zero
 	case v.Status == policy.Down && majority != policy.Down:
 		switch {
 		case elapsed(v.Since, now) < max(m.HoldDown, v.Penalty):
@@ -233,14 +232,13 @@ func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64)
 	return v
 }
 
-// Held reports whether the monitor's holdDown or manual resume keeps a verdict down, whatever the probes say.
+// Held reports whether the monitor's holdDown or manual resume keeps a verdict down, regardless of probe results.
 func Held(v policy.Verdict, m policy.Monitor, now int64) bool {
 	return v.Status == policy.Down && (elapsed(v.Since, now) < m.HoldDown || m.Resume == policy.Manual && !v.Resumed)
 }
 
-// flap is the penalty of an endpoint that goes from up to down now. The first
-// failure of a calm endpoint has none; each further one within a minute of the
-// recovery, or while a penalty is remembered, doubles it.
+// flapPenalty returns the penalty for an endpoint that goes from up to down now. The first failure of a stable endpoint
+// has none. A failure within a minute of recovery gets firstPenalty, and one while a penalty remains doubles it.
 func flap(v policy.Verdict, now int64) policy.Duration {
 	if p := Remembered(v, now); p > 0 {
 		return min(2*p, maxPenalty)
@@ -252,8 +250,8 @@ func flap(v policy.Verdict, now int64) policy.Duration {
 	return 0
 }
 
-// Remembered is what is left of a verdict's flap penalty: while not down, each minute
-// of calm halves it, and less than the first penalty is forgotten; while down it stands.
+// Remembered returns what remains of a verdict's flap penalty. Each minute that the verdict is not down halves it, and
+// a remainder below the first penalty becomes 0. It does not decay while the verdict is down.
 func Remembered(v policy.Verdict, now int64) policy.Duration {
 	p := v.Penalty
 	if v.Status != policy.Down {
@@ -266,14 +264,14 @@ func Remembered(v policy.Verdict, now int64) policy.Duration {
 	return p
 }
 
-// ramp is the share of weight in percent at a time after recovery: 10 at once,
-// then steps of 10, and 100 when the whole ramp is over.
+// rampPercent returns the percentage of its weight that an endpoint has at the time since after its recovery. It starts
+// at 10, rises in steps of 10, and reaches 100 after the duration over.
 func ramp(over, since policy.Duration) int {
 	if over <= 0 || since >= over {
 		return 100
 	}
-	return 10 + 10*int(9*since/over) // nine steps, so that the last falls on the end
+	return 10 + 10*int(9*since/over) // nine steps, so that the last one ends the ramp
 }
 
-// elapsed is the time between two readings of the State clock, never negative.
+// elapsed returns the time between two readings of the state clock. It is never negative.
 func elapsed(from, to int64) policy.Duration { return policy.Duration(max(0, to-from)) }

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// poll makes ballots: u up, d down, s silent, a abstains, p pending.
+// parseBallots returns one ballot per letter: u up, d down, s silent, a abstains, p pending.
 func poll(votes string) []policy.Ballot {
 	list := make([]policy.Ballot, len(votes))
 	for i, c := range votes {
@@ -47,12 +47,12 @@ func TestQuorum(t *testing.T) {
 		{policy.Up, "dds", policy.Down},
 		{policy.Up, "ddu", policy.Down},
 		{policy.Up, "duu", policy.Up},
-		{policy.Up, "dus", policy.Up}, // a tie keeps what was
+		{policy.Up, "dus", policy.Up}, // a tie keeps the verdict
 		{policy.Down, "dus", policy.Down},
 		{policy.Unknown, "dus", policy.Unknown},
 		{policy.Up, "daa", policy.Up}, // abstaining is not voting
 		{policy.Up, "dda", policy.Down},
-		{policy.Up, "dpp", policy.Up}, // neither is having no opinion yet
+		{policy.Up, "dpp", policy.Up}, // a pending vantage does not vote either
 		{policy.Up, "aaa", policy.Up},
 		{policy.Up, "sss", policy.Up},
 		{policy.Up, "", policy.Up},
@@ -72,7 +72,7 @@ func TestQuorum(t *testing.T) {
 	}
 }
 
-// act is one moment of a script: what the vantages say at a time, and the verdict that must be there afterwards.
+// scriptStep is one step of a script: the votes at a time, and the verdict expected afterwards.
 type act struct {
 	at      time.Duration
 	vote    string
@@ -81,7 +81,7 @@ type act struct {
 	penalty time.Duration
 }
 
-// run plays a script on a verdict of one check, from a State clock of one hour.
+// runScript applies a script to the verdict of one check, starting at a state clock of one hour.
 func run(t *testing.T, m policy.Monitor, script []act) policy.Verdict {
 	t.Helper()
 	c := check
@@ -130,9 +130,9 @@ func TestRecovery(t *testing.T) {
 			{118 * s, "uuu", policy.Up, 100, 10 * s},
 			{119 * s, "ddd", policy.Down, 100, 20 * s},
 			{139 * s, "uuu", policy.Up, 100, 20 * s},
-			{200 * s, "ddd", policy.Down, 100, 20 * s}, // a minute of calm: 10 s remembered, doubled
+			{200 * s, "ddd", policy.Down, 100, 20 * s}, // up for a minute: 10 s remain, and are doubled
 			{220 * s, "uuu", policy.Up, 100, 20 * s},
-			{400 * s, "ddd", policy.Down, 100, 0}, // three minutes of calm: forgotten
+			{400 * s, "ddd", policy.Down, 100, 0}, // up for three minutes: no penalty remains
 			{400 * s, "uuu", policy.Up, 100, 0},
 		})
 	})
@@ -231,8 +231,8 @@ func TestOnlyRemove(t *testing.T) {
 	}
 }
 
-// For any sequence of ballots: nothing flips without a quorum that agrees,
-// recoveries keep the hold-down, and edges come only with a change.
+// For any sequence of ballots, the status changes only with an agreeing quorum, recoveries respect the hold-down, and
+// an edge is reported only for a change.
 func TestJudgeProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := check
@@ -280,7 +280,7 @@ func TestJudgeProperties(t *testing.T) {
 	})
 }
 
-// I-10: whatever the probes say, an endpoint comes back at most once in a hold-down.
+// I-10: regardless of probe results, an endpoint recovers at most once per hold-down.
 func TestFlappingIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := check

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// An Outcome says how a monitor reaches its verdicts after a region or provider is lost. Later values are worse.
+// An Outcome classifies how a monitor reaches its verdicts after a region or provider is lost. Later values are worse.
 type Outcome int
 
 // The outcomes.
@@ -58,7 +58,8 @@ func Losses(s *policy.State) []Loss {
 	return list
 }
 
-// representatives returns enough checks to cover every assignment. Without budgets, that is one for each monitor and region.
+// representativeChecks returns enough checks to cover every assignment. Without budgets, that is one for each monitor
+// and region.
 func representatives(s *policy.State, vantages []Assigned) (checks []policy.Check) {
 	if budgets(vantages) != nil {
 		return s.Checks()
@@ -83,7 +84,7 @@ func representatives(s *policy.State, vantages []Assigned) (checks []policy.Chec
 	return checks
 }
 
-// lose returns each monitor's Loss for one domain.
+// simulateLoss returns each monitor's Loss for one domain.
 func lose(s *policy.State, checks []policy.Check, rule Rule, domain string) []Loss {
 	var heard []Heard
 	var voters, votersLeft, nodesLeft int
@@ -168,6 +169,7 @@ func DescribeLosses(losses []Loss, outcomes ...Outcome) (list []string) {
 	return list
 }
 
+// consequence describes the outcome for a warning, with advice where there is any.
 func (o Outcome) consequence(within policy.Duration) string {
 	switch o {
 	case Prompt:

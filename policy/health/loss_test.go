@@ -30,8 +30,8 @@ func cluster(members string, m policy.Monitor) *policy.State {
 	return s
 }
 
-// vote lets the members that are not silent (s) say up (u) or down (d) if they probe the endpoint, and returns the verdict.
-// A member that is pending (p) has no opinion yet.
+// verdictAfter returns the verdict on the endpoint, given one letter per member: up (u), down (d), silent (s) or no
+// opinion yet (p). A member votes only if it probes the endpoint.
 func vote(s *policy.State, says string) policy.Status {
 	checks, vantages := s.Checks(), Vantages(s)
 	rule := Rule{Assigned: vantages, Of: Assign(s, checks, vantages), Reachable: true}

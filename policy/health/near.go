@@ -6,11 +6,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Near says of each check how long its verdict takes to change at the least, by
-// the samples that vantages have already taken against it, an interval or confirm each
-// (gdnsd's rule, over a quorum). It lists only checks that have such samples: for
-// the others the monitor's own fall and rise say it. only, by the places of the
-// checks, are those that are asked about.
+// Near returns the minimum time until each check's verdict can change, given the samples that already contradict it.
+// Each missing sample takes one interval, or the confirm spacing (gdnsd's rule, applied to a quorum). Checks without
+// contradicting samples are omitted, since the monitor's fall and rise give their time. Only the checks whose index is
+// set in only are considered.
 func Near(s *policy.State, checks []policy.Check, only []bool, heard []Heard, rule Rule) map[string]policy.Duration {
 	if !rule.Reachable {
 		return nil // verdicts are frozen
@@ -36,7 +35,8 @@ func Near(s *policy.State, checks []policy.Check, only []bool, heard []Heard, ru
 	return near
 }
 
-// samples is how many more a verdict needs to change; not ok: as many as when none speaks against it.
+// samplesUntilChange returns how many more samples a verdict needs to change. ok is false if that is still the
+// monitor's full fall or rise.
 func (b *ballotBox) samples(check int, verdict policy.Status, m policy.Monitor) (n int, ok bool) {
 	full := m.Fall
 	switch verdict {
@@ -45,7 +45,7 @@ func (b *ballotBox) samples(check int, verdict policy.Status, m policy.Monitor) 
 	case policy.Down:
 		full = m.Rise
 	}
-	var left []int // of each vantage that votes, until it speaks against the verdict
+	var left []int // samples that each voter needs before it contradicts the verdict
 	for _, i := range b.voters(check) {
 		if list := b.reports[i]; check < len(list) && list[check].Status != policy.Unknown {
 			o := &list[check]
@@ -63,9 +63,9 @@ func (b *ballotBox) samples(check int, verdict policy.Status, m policy.Monitor) 
 	}
 	need := min(max(1, m.Quorum.Need(votes)), votes)
 	if verdict == policy.Down && !m.Quorum.Majority() {
-		need = votes - need + 1 // it is up when too few say down
+		need = votes - need + 1 // it goes up once too few vote down
 	}
 	slices.Sort(left)
-	n = max(1, left[need-1]) // what has agreed already is about to be told
+	n = max(1, left[need-1]) // a quorum that already agrees is about to be recorded
 	return n, n < full
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestNear: how many samples a verdict still needs, over the vantages that vote.
+// TestNear checks how many samples a verdict still needs to change, across its voters.
 func TestNear(t *testing.T) {
 	const up, down, none = policy.Up, policy.Down, policy.Unknown
 	type vantage struct {
@@ -20,7 +20,7 @@ func TestNear(t *testing.T) {
 		verdict policy.Status
 		quorum  string
 		heard   []vantage
-		want    int // samples; 0: as without any
+		want    int // samples; 0 if the check is omitted
 	}{
 		{"calm", up, "", []vantage{{up, 0}, {up, 0}, {up, 0}}, 0},
 		{"one alone does not count", up, "", []vantage{{up, 5}, {up, 0}, {up, 0}}, 0},

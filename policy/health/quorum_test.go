@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// where votes: a letter for each vantage (u, d, or s silent), of regions r1, r2, ...;
-// the first two are of provider p1 and continent EU, the others each of their own.
+// parseLocatedBallots returns one ballot per letter (u up, d down, s silent), each from a different region. The first
+// two vantages share a provider and a continent, and the others each have their own.
 func pollFrom(votes string) []policy.Ballot {
 	var list []policy.Ballot
 	for i, v := range votes {
@@ -37,9 +37,9 @@ func TestQuorums(t *testing.T) {
 		{q(""), "ddu", policy.Down}, {q(""), "uud", policy.Up}, {q(""), "du", policy.Unknown}, {q(""), "dss", policy.Unknown}, {q(""), "dds", policy.Down},
 		{q("majority"), "ddduu", policy.Down}, {q("majority"), "", policy.Unknown}, {q("majority"), "uuddu", policy.Up},
 		{q("all"), "ddu", policy.Up}, {q("all"), "ddd", policy.Down}, {q("all"), "dds", policy.Down}, {q("all"), "dss", policy.Unknown},
-		{q("any"), "uud", policy.Down}, {q("any"), "uuu", policy.Up}, {q("any"), "dss", policy.Unknown}, // one alone does not decide for three
+		{q("any"), "uud", policy.Down}, {q("any"), "uuu", policy.Up}, {q("any"), "dss", policy.Unknown}, // one vantage does not decide for three
 		{q("2"), "dduuu", policy.Down}, {q("2"), "duuuu", policy.Up}, {q("2"), "ddsss", policy.Unknown}, {q("3"), "dduuu", policy.Up}, {q("5"), "ddd", policy.Down}, {q("5"), "ddu", policy.Up}, {q("all"), "du", policy.Up},
-		{policy.Quorum{Providers: 2}, "ddu", policy.Unknown}, // both of p1: nothing changes
+		{policy.Quorum{Providers: 2}, "ddu", policy.Unknown}, // both have provider p1
 		{policy.Quorum{Providers: 2}, "udd", policy.Down}, {policy.Quorum{Providers: 2}, "uud", policy.Up},
 		{policy.Quorum{Providers: 2, Continents: 2}, "ddd", policy.Down}, {policy.Quorum{Regions: 3}, "ddu", policy.Unknown}, {policy.Quorum{Regions: 2}, "ddu", policy.Down},
 		{policy.Quorum{Agree: "any", Continents: 2}, "uduu", policy.Unknown},
@@ -50,8 +50,7 @@ func TestQuorums(t *testing.T) {
 	}
 }
 
-// A check that waits for an operator comes up when one says so, and not before; the
-// next failure holds it again.
+// With manual resume, a check comes up only after an operator resumes it, and the next failure holds it down again.
 func TestManualResume(t *testing.T) {
 	check := policy.Check{ID: "web/a@m", Revision: 1, Monitor: policy.Monitor{Resume: policy.Manual}}
 	v, now := policy.Verdict{Check: check.ID, Ramp: 100}, int64(1e12)
@@ -74,8 +73,8 @@ func TestManualResume(t *testing.T) {
 	step("uuu", "down", policy.WaitsForOperator)
 }
 
-// By an exclusive monitor one endpoint of a pool is up at most, and it is the one
-// that was first: a second that claims to be primary waits, and both say so.
+// Under an exclusive monitor at most one endpoint of a pool is up: the first to pass. A second one that passes waits,
+// and each lists the other as a rival.
 func TestExclusive(t *testing.T) {
 	s := policy.NewState()
 	var checks []policy.Check
@@ -119,7 +118,7 @@ func TestExclusive(t *testing.T) {
 	for i := range checks[:3] {
 		checks[i].Monitor.Exclusive = true
 	}
-	step("uuuu", "d!! u!! d!! u") // who was up first stays
+	step("uuuu", "d!! u!! d!! u") // the endpoint that was up first stays up
 	before, _ := s.Verdicts.Get("db/b@m")
 	ballots := slices.Clone(before.Ballots)
 	step("uudu", "d! u! d u")
@@ -130,6 +129,6 @@ func TestExclusive(t *testing.T) {
 		t.Errorf("a judge that is blind changes %+v", edges)
 	}
 	step("dddu", "d d d u")
-	step("uudu", "d! d! d u") // both at once: there is no telling
+	step("uudu", "d! d! d u") // both pass at once, so neither is chosen
 	step("dudu", "d u d u")
 }

@@ -9,28 +9,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Lookup is what a vantage was told of a host name by its own resolver. The zero Lookup is that of one who was not heard.
+// Lookup is the result of resolving a hostname with a vantage's own resolver. The zero Lookup means that the vantage
+// did not report.
 type Lookup struct {
-	Addresses []netip.Addr `json:"addresses,omitempty"` // IPv4 first, in order
+	Addresses []netip.Addr `json:"addresses,omitempty"` // sorted, IPv4 first
 	TTL       uint32       `json:"ttl,omitempty"`
-	Owner     policy.Name  `json:"owner,omitempty"` // whose addresses they are, after CNAMEs
-	Error     string       `json:"error,omitempty"` // why there are none
+	Owner     policy.Name  `json:"owner,omitempty"` // the name that has the addresses, after following CNAMEs
+	Error     string       `json:"error,omitempty"` // why there are no addresses
 }
 
-// Said is the Lookup of a vantage by its label.
+// Said is a Lookup with the label of the vantage that made it.
 type Said struct {
 	Vantage string
 	Lookup
 }
 
 const (
-	quickly  = 10 * time.Minute // a change that comes so soon after the one before is a quick one
-	calmDown = 10 * time.Second // until the third of quick changes; it doubles with each more
+	quickly  = 10 * time.Minute // a change within this time of the previous one counts as quick
+	calmDown = 10 * time.Second // hold time after the first quick change; doubles with each further one
 	calmMost = 5 * time.Minute
-	calmTTL  = time.Minute // between changes of the TTL alone
+	calmTTL  = time.Minute // minimum time between changes of the TTL alone
 )
 
-// rest is how long the addresses of a name stay that has changed quickly so many times.
+// holdTime returns how long a name keeps its addresses after the given number of consecutive quick changes.
 func rest(quick int) time.Duration {
 	if quick == 0 {
 		return 0
@@ -38,12 +39,12 @@ func rest(quick int) time.Duration {
 	return min(calmMost, calmDown<<min(quick-1, 10))
 }
 
-// Resolve settles what a host name stands for, from what every vantage was told, and says whether that is
-// other than before. It takes answers from more than half of them to change an address, and half or fewer to call it
-// failing; then the last addresses stay. now is State's clock.
+// Resolve combines the vantages' lookups of a hostname into its next Resolution, and reports whether that differs from
+// was. Changing the addresses takes answers from more than half of the vantages. If more than half report but at most
+// half get an answer, the name is marked as failing and keeps its last addresses. now is the state clock.
 //
-// A name whose answers change all the time is followed ever more slowly, down to once in five minutes: each change goes
-// through the log, and such addresses are good for longer than they are named.
+// A name whose answers keep changing is updated with exponential backoff, down to once in five minutes. Each change
+// goes through the log, and such addresses stay valid for longer than they are advertised.
 func Resolve(was policy.Resolution, said []Said, now int64) (next policy.Resolution, changed bool) {
 	var answers []Lookup
 	failed, why := 0, ""
@@ -60,7 +61,7 @@ func Resolve(was policy.Resolution, said []Said, now int64) (next policy.Resolut
 	next = was
 	if 2*len(answers) <= len(said) {
 		if 2*(len(answers)+failed) <= len(said) || was.Failing != 0 {
-			return was, false // too few were heard, or it is known
+			return was, false // too few reported, or it is already marked as failing
 		}
 		next.Failing, next.Error = now, Clip(fmt.Sprintf("%d of %d vantages get no answer; %s", len(said)-len(answers), len(said), why))
 		return next, true
@@ -88,10 +89,11 @@ func Resolve(was policy.Resolution, said []Said, now int64) (next policy.Resolut
 	return next, next.At != was.At || next.Failing != was.Failing
 }
 
-// off says whether a TTL is another, and not the same one counted down a little.
+// ttlDiffers reports whether two TTLs differ by more than a tenth, which a resolver's countdown would not explain.
 func off(a, b uint32) bool { return max(a, b)-min(a, b) > max(a, b)/10 }
 
-// agreed are the addresses of a name, family by family. A family that fewer than half have is left out.
+// agreedAddresses returns the addresses that the lookups agree on, for each family. It omits a family that fewer than
+// half of them have.
 func agreed(answers []Lookup, held []netip.Addr) (list []netip.Addr) {
 	for _, v4 := range []bool{true, false} {
 		of := func(all []netip.Addr) (some []netip.Addr) {
@@ -115,9 +117,9 @@ func agreed(answers []Lookup, held []netip.Addr) (list []netip.Addr) {
 	return list
 }
 
-// elected are the addresses that more than half of the vantages have. When there is none, because the name
-// rotates or answers each place by itself, it is the whole set of one vantage: the one that most have, among
-// those the one nearest to what is held, so that nothing changes without need.
+// electAddresses returns the addresses that more than half of the sets contain. If there are none, because the name
+// rotates or depends on the location, it returns the most common whole set. Ties go to the set that overlaps most with
+// held, to avoid needless changes.
 func elected(sets [][]netip.Addr, held []netip.Addr) (list []netip.Addr) {
 	votes := map[netip.Addr]int{}
 	for _, set := range sets {

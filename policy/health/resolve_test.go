@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// told is what vantages say, one word for each: addresses with commas, "-" for one that was not heard, or what went wrong.
+// parseLookups returns one lookup per word: comma-separated addresses, "-" for a vantage that did not report, or an
+// error in upper case.
 func told(text string) (said []Said) {
 	for i, word := range strings.Fields(text) {
 		v := Said{Vantage: fmt.Sprint("ns", i+1)}
@@ -44,7 +45,7 @@ func shown(r policy.Resolution) string {
 	return text
 }
 
-// TestResolve: what vantages are told of a host name, and what is made of it.
+// TestResolve checks how the vantages' lookups of a hostname are combined.
 func TestResolve(t *testing.T) {
 	for _, c := range []struct{ was, said, want string }{
 		{"", "1.1.1.1 1.1.1.1 -", "1.1.1.1"},
@@ -57,8 +58,8 @@ func TestResolve(t *testing.T) {
 		{"", "NXDOMAIN NXDOMAIN NXDOMAIN", " failing: 3 of 3 vantages get no answer; ns1: NXDOMAIN"},
 		{"1.1.1.1", "1.1.1.1 1.1.1.1,::1 1.1.1.1,::1", "1.1.1.1,::1"},
 		{"1.1.1.1,::1", "1.1.1.1 1.1.1.1 1.1.1.1,::1", "1.1.1.1"},
-		{"", "1.1.1.1,2.2.2.2 2.2.2.2,3.3.3.3 3.3.3.3,1.1.1.1", "1.1.1.1,2.2.2.2,3.3.3.3"}, // each has two of three
-		{"", "1.1.1.1 2.2.2.2 3.3.3.3", "1.1.1.1"},                                         // each place has its own
+		{"", "1.1.1.1,2.2.2.2 2.2.2.2,3.3.3.3 3.3.3.3,1.1.1.1", "1.1.1.1,2.2.2.2,3.3.3.3"}, // two of three vantages have each
+		{"", "1.1.1.1 2.2.2.2 3.3.3.3", "1.1.1.1"},                                         // each location gets a different address
 		{"3.3.3.3", "1.1.1.1 2.2.2.2 3.3.3.3", "3.3.3.3"},
 		{"3.3.3.3", "1.1.1.1 1.1.1.1 2.2.2.2 3.3.3.3", "1.1.1.1"},
 		{"4.4.4.4,::4", "1.1.1.1,::4 2.2.2.2,::4 3.3.3.3,::4", "1.1.1.1,::4"},
@@ -74,7 +75,7 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-// TestResolveTTL: a TTL that a resolver counts down is no news, and another one is.
+// TestResolveTTL checks that a TTL counted down by a resolver is not a change, and that a different TTL is.
 func TestResolveTTL(t *testing.T) {
 	was, _ := Resolve(policy.Resolution{}, told("1.1.1.1"), int64(time.Hour))
 	for ttl, want := range map[uint32]uint32{60: 60, 57: 60, 30: 30, 300: 300} {
@@ -86,7 +87,8 @@ func TestResolveTTL(t *testing.T) {
 	}
 }
 
-// TestResolveCalms: a name that has others each time changes the log ever more rarely, and one that changes once is followed at once.
+// TestResolveBacksOff checks that a constantly changing name is written to the log less and less often, and that a
+// single change is applied at once.
 func TestResolveCalms(t *testing.T) {
 	var at []time.Duration
 	r, now := policy.Resolution{}, time.Hour
@@ -108,7 +110,8 @@ func TestResolveCalms(t *testing.T) {
 
 const quicklyOver = quickly + time.Second
 
-// TestResolveKeeps: whatever vantages say, a name that has addresses never loses them all, and what most agree on is never left out in the end.
+// TestResolveKeepsAddresses checks that a name never loses all its addresses, and that it eventually has every address
+// that a majority reports.
 func TestResolveKeeps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		address := rapid.Custom(func(t *rapid.T) netip.Addr {

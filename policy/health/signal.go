@@ -6,12 +6,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// catchUp is how long a new leader waits for signals that grew stale before it
-// could be given any.
+// signalGracePeriod is how long a new leader waits for signals that went stale before it could accept any.
 const catchUp = 30 * time.Second
 
-// judgeSignal is Judge for a check that goes by a signal of the state: there are
-// no vantages, and a judge that reaches nothing itself can read the state all the same.
+// judgeSignal is like Judge for a check that follows a signal in the state. It needs no vantages, and works even if the
+// judging node's reference targets are unreachable.
 func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule Rule, now int64) (v policy.Verdict, differs bool) {
 	r := s.ReadSignal(&check.Monitor, now)
 	says := r.Says
@@ -20,7 +19,7 @@ func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule
 	}
 	v = next(prev, check.Monitor, says, now)
 	v.Check, v.Revision = check.ID, check.Revision
-	if v.Rivals = nil; v.Waits == policy.WaitsForRival { // of what the monitor was before
+	if v.Rivals = nil; v.Waits == policy.WaitsForRival { // left over from when the monitor was exclusive
 		v.Waits = ""
 	}
 	if !changed(prev, v) {

@@ -9,13 +9,13 @@ import (
 
 const second = int64(time.Second)
 
-// billing is a check by a signal that counts for 60 s.
+// signalCheck returns a check that follows the signal "ok".
 func billing(m policy.Monitor, whenStale string) policy.Check {
 	m.Name, m.Signal = "billing", &policy.SignalCheck{Name: "ok", WhenStale: whenStale}
 	return policy.Check{ID: "web/a@billing", Revision: 7, Monitor: m.WithDefaults()}
 }
 
-// signalled is a state with a signal that was given, and steps it.
+// signalFixture is a state with one signal check.
 type signalled struct {
 	*testing.T
 	s     *policy.State
@@ -23,11 +23,12 @@ type signalled struct {
 	rule  Rule
 }
 
+// setSignal sets the signal at a time in seconds. It stays fresh for 60 s.
 func (x *signalled) give(status policy.Status, at int64) {
 	x.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: status, Reason: "why", At: at * second, MaxAge: policy.Duration(60 * second)})
 }
 
-// at is the verdict after a look at a time in seconds.
+// stepAt runs Step at a time in seconds, stores the edges and returns the verdict.
 func (x *signalled) at(now int64) policy.Verdict {
 	for _, e := range Step(x.s, []policy.Check{x.check}, nil, x.rule, now*second) {
 		x.s.Verdicts.Set(e.Check, e.Verdict)
@@ -36,6 +37,7 @@ func (x *signalled) at(now int64) policy.Verdict {
 	return v
 }
 
+// want runs Step at a time in seconds and checks the resulting status.
 func (x *signalled) want(now int64, status policy.Status) {
 	x.Helper()
 	if v := x.at(now); v.Status != status {
@@ -44,7 +46,7 @@ func (x *signalled) want(now int64, status policy.Status) {
 }
 
 func TestSignalVerdicts(t *testing.T) {
-	for whenStale, want := range map[string][3]policy.Status{ // never given; stale after up; stale after down
+	for whenStale, want := range map[string][3]policy.Status{ // never set; stale after up; stale after down
 		"":                  {policy.Unknown, policy.Up, policy.Down},
 		policy.StaleKeep:    {policy.Unknown, policy.Up, policy.Down},
 		policy.StaleUp:      {policy.Up, policy.Up, policy.Up},
@@ -71,7 +73,7 @@ func TestSignalVerdicts(t *testing.T) {
 	}
 }
 
-// What the verdict was made of is told in the one ballot, and nothing is told twice.
+// A signal's verdict has one ballot that explains it, and repeating a step yields no second edge.
 func TestSignalBallot(t *testing.T) {
 	x := &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleDown)}
 	wants := func(now int64, text string) {
@@ -94,7 +96,8 @@ func TestSignalBallot(t *testing.T) {
 	}
 }
 
-// A judge that reaches nothing reads the state all the same; an island, which can be given nothing, lets it be.
+// A leader with unreachable reference targets still judges signals. A node in island mode, which cannot receive
+// signals, leaves their verdicts alone.
 func TestSignalBlindAndIsland(t *testing.T) {
 	x := &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleDown)}
 	x.give(policy.Up, 100)
@@ -107,7 +110,7 @@ func TestSignalBlindAndIsland(t *testing.T) {
 	x.want(500, policy.Down)
 }
 
-// A leader that has just begun does not hold against a signal that nobody could give it before.
+// A new leader grants a grace period to signals that could not be renewed before it was elected.
 func TestSignalNewLeader(t *testing.T) {
 	x := &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleDown)}
 	x.give(policy.Up, 100)
@@ -115,14 +118,14 @@ func TestSignalNewLeader(t *testing.T) {
 	x.rule.Began = 500 * second
 	x.want(529, policy.Up)
 	x.want(530, policy.Down)
-	x.rule.Began = 595 * second // it was given to this leader, so its time counts
+	x.rule.Began = 595 * second // set under this leader, so there is no grace period
 	x.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: 600 * second, MaxAge: policy.Duration(10 * second)})
 	x.want(609, policy.Up)
 	x.want(610, policy.Down)
 }
 
-// Hold-down, penalty, ramp and manual resume are those of every verdict; what is
-// unknown in between is no way around them.
+// Hold-down, penalty, ramp and manual resume apply to signals as to any verdict. Passing through unknown does not
+// bypass them.
 func TestSignalComesBack(t *testing.T) {
 	m := policy.Monitor{HoldDown: policy.Duration(20 * second), Ramp: policy.Duration(90 * second)}
 	x := &signalled{T: t, s: policy.NewState(), check: billing(m, policy.StaleUnknown)}
@@ -142,7 +145,7 @@ func TestSignalComesBack(t *testing.T) {
 	}
 	x.want(91, policy.Unknown) // stale
 	x.give(policy.Up, 92)
-	if v := x.at(92); v.Ramp != 40 { // it was in its ramp
+	if v := x.at(92); v.Ramp != 40 { // the ramp resumes where it was
 		t.Errorf("given again: %+v", v)
 	}
 	// Down soon after a recovery, through unknown or not, is a flap.
@@ -153,7 +156,7 @@ func TestSignalComesBack(t *testing.T) {
 		t.Errorf("a flap: %+v", v)
 	}
 
-	// A penalty is worn off by calm, which is not being down.
+	// A penalty decays while the verdict is not down, including while it is unknown.
 	for unknownFor, want := range map[int64]policy.Duration{1: 40 * policy.Duration(second), 61: 20 * policy.Duration(second)} {
 		x = &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleUnknown)}
 		x.s.Verdicts.Set(x.check.ID, policy.Verdict{Check: x.check.ID, Status: policy.Up, Revision: 7, Ramp: 100, Penalty: 40 * policy.Duration(second), PenaltyAt: 1})
@@ -178,11 +181,11 @@ func TestSignalComesBack(t *testing.T) {
 	x.want(2, policy.Unknown)
 }
 
-// Nobody is assigned to a signal, and checks beside it are judged as ever.
+// A signal check has no vantages, and does not affect the probed checks next to it.
 func TestSignalBesideProbes(t *testing.T) {
 	s, checks, heard, rule := world(1, policy.Down)
 	c := billing(policy.Monitor{}, policy.StaleKeep)
-	c.ID = checks[0].ID + "x" // right after
+	c.ID = checks[0].ID + "x" // sorts directly after the first check
 	checks = append(checks, c)
 	rule.Of = Assign(s, checks, rule.Assigned)
 	if rule.Of[0] != nil || rule.Of[1] == nil || len(rule.Of[1]) != 0 {

@@ -6,9 +6,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Spare is how many more vantages may go until some check has too few votes for
-// a verdict; under zero, so many have to come back first. Who is heard and does not
-// abstain counts as voting, though a new check may take its time to be probed.
+// Spare returns how many more vantages can be lost before some check has too few votes for a verdict. A negative result
+// is the number that must return first. Every vantage that reports and does not abstain counts as a voter, although it
+// may not have probed a new check yet.
 func Spare(checks []policy.Check, heard []Heard, rule Rule) int {
 	box := newBallotBox(rule, checks, heard)
 	left := func(voters []int32) int {

@@ -68,6 +68,7 @@ func standbysOf(s *policy.State, svc *policy.Service) (monitor *policy.Monitor, 
 	return monitor, standbys
 }
 
+// probeHosts returns the addresses or the hostname at which an endpoint is probed.
 func probeHosts(e *policy.Endpoint) (hosts []string) {
 	if e.Probe != nil && e.Probe.Address.IsValid() {
 		return []string{e.Probe.Address.String()}

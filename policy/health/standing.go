@@ -2,10 +2,10 @@ package health
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// stand is what a majority of those who vote holds of a server's role.
+// agreedRole returns a database server's replication status according to a majority of the voters.
 //
-// A primary that the majority does not see any more is none at once: writers stay with it all the same, until another one
-// is promoted, and then it must not stand against that one. A replica stays one until it is down, so that one lost probe
+// A primary loses its role as soon as the majority stops seeing it. Writers stay with it until another server is
+// promoted, and it must not compete with that one. A replica keeps its role until it is down, so that one lost probe
 // does not cost it its readers.
 func stand(prev *policy.Standing, status policy.Status, ballots []policy.Ballot) *policy.Standing {
 	voted, routers, roles := 0, 0, map[string]int{}
@@ -38,7 +38,7 @@ func stand(prev *policy.Standing, status policy.Status, ballots []policy.Ballot)
 	return &is
 }
 
-// of is what those say together who see a server in a role.
+// mergeRoleBallots combines the replication statuses in the ballots that report the given role.
 func of(role string, ballots []policy.Ballot) policy.Standing {
 	is := policy.Standing{Role: role}
 	all, decided, lagging, hidden := 0, 0, 0, 0
@@ -65,7 +65,7 @@ func of(role string, ballots []policy.Ballot) policy.Standing {
 	return is
 }
 
-// legacyStanding returns s as it is stored below policy.FeatureFailover, where a router counts as a primary.
+// legacyRole returns s as it is stored below policy.FeatureFailover, where a router counts as a primary.
 func legacyStanding(s *policy.Standing) *policy.Standing {
 	if s == nil || !s.Hidden && !s.Router {
 		return s
@@ -78,6 +78,7 @@ func legacyStanding(s *policy.Standing) *policy.Standing {
 	return &old
 }
 
+// sameRole reports whether two replication statuses are equal. Either may be nil.
 func sameStanding(a, b *policy.Standing) bool {
 	return a == b || a != nil && b != nil && *a == *b
 }

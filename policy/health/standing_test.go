@@ -7,7 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ballotsOf reads votes: p(rimary), r(eplica), l(agging replica), - (up, no role seen), x (silent).
+// parseRoleBallots returns one ballot per character: p primary, r replica, l lagging replica, - up without a role, x
+// silent.
 func ballotsOf(text string) (list []policy.Ballot) {
 	for _, c := range text {
 		b := policy.Ballot{Status: policy.Up}
@@ -45,7 +46,7 @@ func TestStand(t *testing.T) {
 	}
 }
 
-// A role changes with one sample, and whether a replica lags goes by rise and fall.
+// A role changes with one sample, but a replica's lagging flag follows rise and fall.
 func TestTrackOfRoles(t *testing.T) {
 	m := policy.Monitor{Fall: 3, Rise: 2}
 	var track Track

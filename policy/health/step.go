@@ -7,34 +7,33 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Heard is the last report a node has of a vantage.
+// Heard is the latest report that a node has received from a vantage.
 type Heard struct {
-	Vantage    string          // member id
-	Node       string          // label of its node
-	Age        policy.Duration // since it was received, by this node's monotonic clock
-	Abstaining bool            // it says so itself
-	// Opinions are its opinions of the checks, one for each, in their order. The
-	// zero Opinion stands where it has none of the check at its present revision.
+	Vantage    string          // member ID
+	Node       string          // name of the vantage's node
+	Age        policy.Duration // time since it was received, by this node's monotonic clock
+	Abstaining bool            // as reported by the vantage
+	// Opinions has one entry per check, in the order of the checks. It is the zero Opinion where the vantage has none
+	// for the check's current revision.
 	Opinions []policy.Opinion
 }
 
-// Step judges every check and returns the edges, in order of check ids. Those that
-// go by a signal are judged by the state alone, and not at all in island mode: who
-// has no leader can be given no signal, so that their age says nothing.
+// Step judges every check and returns the edges (changed verdicts), sorted by check ID. Signal checks are judged from
+// the state alone. They are skipped in island mode, where signals cannot be renewed and their age means nothing.
 //
-// checks are in order of ids, as State.Checks lists them, and so is what was
-// heard. now is the State clock in nanoseconds. Step reads s.Verdicts and changes
-// nothing. It always goes through the whole table, whatever its content.
+// checks must be sorted by ID, as State.Checks returns them, and the opinions in heard must be in the same order. now
+// is the state clock in nanoseconds. Step does not modify s. It always scans the whole table, so its cost does not
+// depend on the outcome.
 //
-// In island mode, where edges are not committed, a caller that wants them to
-// last sets them in a Clone of the state and steps that next time.
+// In island mode edges are not committed. A caller that wants them to persist stores them in a Clone of the state and
+// passes that to the next Step.
 func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now int64) []policy.Edge {
 	rule.Roles = s.Feature >= policy.FeatureRoles
 	rule.legacyRoles = s.Feature < policy.FeatureFailover
 	box := newBallotBox(rule, checks, heard)
 	var edges []policy.Edge
 	var claims []claim
-	at := 0 // the check whose turn it is
+	at := 0 // index of the next check to judge
 	island := rule.Only != nil || rule.OnlyRemove
 	judge := func(prev policy.Verdict) {
 		if checks[at].Monitor.Signal != nil {
@@ -54,7 +53,7 @@ func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now 
 		at++
 	}
 	fresh := func() { judge(policy.Verdict{Check: checks[at].ID, Ramp: 100}) }
-	// Both lists are in order of check ids: one pass over the two.
+	// Both lists are sorted by check ID, so one merge pass is enough.
 	for id, prev := range s.Verdicts.All {
 		for at < len(checks) && checks[at].ID < id {
 			fresh()
@@ -73,16 +72,16 @@ func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now 
 	return edges
 }
 
-// edge is a verdict that differs from prev, with what the vantages saw.
+// edge returns the Edge from prev to v, and adds the vantages' error texts to v's ballots.
 func (b *ballotBox) edge(check int, prev, v policy.Verdict) policy.Edge {
 	b.explain(check, v.Ballots)
 	return policy.Edge{Verdict: v, Was: prev.Status}
 }
 
-// ballotBox collects the ballots of one check after the other.
+// A ballotBox builds the ballots of one check at a time from the vantages' reports.
 type ballotBox struct {
-	blank     []policy.Ballot    // what each assigned vantage says when it has no opinion
-	reports   [][]policy.Opinion // of the assigned vantages that may vote, in order of checks
+	blank     []policy.Ballot    // each vantage's ballot when it has no opinion
+	reports   [][]policy.Opinion // by vantage, then check; nil for a vantage that cannot vote
 	rule      Rule
 	checks    []policy.Check
 	everybody []int32
@@ -119,7 +118,7 @@ func newBallotBox(rule Rule, checks []policy.Check, heard []Heard) *ballotBox {
 	return b
 }
 
-// youngest is the last that was heard of a vantage, or nil.
+// latestReport returns the most recent report from a vantage, or nil.
 func youngest(heard []Heard, id string) *Heard {
 	var found *Heard
 	for i := range heard {
@@ -130,7 +129,7 @@ func youngest(heard []Heard, id string) *Heard {
 	return found
 }
 
-// of lists the ballots on a check; they are valid until the next call.
+// ballotsFor returns the ballots on a check. They are valid until the next call.
 func (b *ballotBox) of(check int) []policy.Ballot {
 	b.ballots = b.ballots[:0]
 	e := b.electorate(check)
@@ -147,11 +146,11 @@ func (b *ballotBox) of(check int) []policy.Ballot {
 	return b.ballots
 }
 
-// voters are the vantages that should vote on a check.
+// voters returns the indexes of the vantages that should vote on a check.
 func (b *ballotBox) voters(check int) []int32 { return b.electorate(check).voters }
 
-// explain puts what the vantages saw into ballots on a check. Only those of
-// edges need it: there are few, and making texts costs more than judging does.
+// addErrors fills in the vantages' error texts in the ballots on a check. Only edges need them, which are rare, and
+// formatting costs more than judging.
 func (b *ballotBox) explain(check int, ballots []policy.Ballot) {
 	for k, i := range b.voters(check) {
 		if list := b.reports[i]; check < len(list) && k < len(ballots) {

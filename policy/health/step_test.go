@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// judgeAll is the oracle of Step: it looks everything up by key, one check at a time.
+// judgeAll is a reference implementation of Step that looks up each check by key.
 func judgeAll(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now int64) []policy.Edge {
 	var edges []policy.Edge
 	for _, c := range checks {
@@ -64,7 +64,7 @@ func TestStepAgainstOracle(t *testing.T) {
 					Check: id, Status: rapid.SampledFrom(statuses).Draw(t, "was"), Revision: some.Draw(t, "wasRevision"), Ramp: 100,
 				})
 			}
-			if rapid.IntRange(0, 4).Draw(t, "kept") > 0 { // else its verdict outlived it
+			if rapid.IntRange(0, 4).Draw(t, "kept") > 0 { // otherwise the verdict outlives its check
 				c := policy.Check{ID: id, Revision: some.Draw(t, "revision")}
 				c.Key = policy.CheckKey(c.ID, c.Revision)
 				checks = append(checks, c)
@@ -104,7 +104,7 @@ func TestStepAgainstOracle(t *testing.T) {
 	})
 }
 
-// A new leader inherits the verdicts and flips nothing until a quorum reports to it.
+// A new leader inherits the verdicts and changes none until a quorum reports to it.
 func TestNewLeaderWaitsForQuorum(t *testing.T) {
 	c := policy.Check{ID: "web/a@m", Revision: 1}
 	s := policy.NewState()
@@ -126,7 +126,7 @@ func TestNewLeaderWaitsForQuorum(t *testing.T) {
 	}
 }
 
-// A mass failure makes one edge a check and then silence, and costs no more than calm does to go through.
+// A mass failure produces one edge per check, and none in later steps.
 func TestMassFailure(t *testing.T) {
 	s, checks, heard, rule := world(2000, policy.Down)
 	edges := Step(s, checks, heard, rule, int64(time.Hour))
@@ -141,7 +141,8 @@ func TestMassFailure(t *testing.T) {
 	}
 }
 
-// world is a state in which n checks are up, and three vantages that say otherwise or not.
+// uniformCluster returns a state in which n checks are up, and three vantages that report the given status for all of
+// them.
 func world(n int, says policy.Status) (*policy.State, []policy.Check, []Heard, Rule) {
 	s := policy.NewState()
 	var checks []policy.Check

@@ -8,32 +8,31 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// MaxError is the longest error text, in octets, that a sample or a ballot carries.
+// MaxError is the maximum length, in bytes, of the error text in a sample or ballot.
 const MaxError = 120
 
-// Track is one vantage's settled opinion of one check: rise and fall over the
-// samples the vantage took itself. It is a value; the zero Track knows nothing.
-// A check whose revision changes starts again from the zero Track.
+// Track derives one vantage's opinion of one check by applying rise and fall to the vantage's own samples. It is a
+// value type, and the zero Track has no opinion. A check whose revision changes starts again from the zero Track.
 type Track struct {
 	status  policy.Status
-	against int // samples in a row that speak against status
+	against int // consecutive samples that contradict status
 	cause   policy.Cause
 	detail  uint16
 	latency uint32 // microseconds
 
-	standing policy.Standing // of the last sample; whether it lags goes by rise and fall too
+	standing policy.Standing // from the last sample, except that Lagging follows rise and fall
 	lag      policy.Duration
-	lagging  int // samples in a row that speak against standing.Lagging
+	lagging  int // consecutive samples that contradict replication.Lagging
 }
 
-// Next is the track after one more sample.
+// Next returns the track after one more sample.
 //
-// The first success of an unknown track settles it up at once, so that a fresh
-// node or a new endpoint serves soon; everything else needs proof: rule.Fall
-// failures in a row to go down, rule.Rise successes in a row to come back up.
-// A refused sample is no evidence about the target: it leaves nothing but the reason.
-// Nor is the failure of a vantage that is cut off: were it to count, all targets
-// would be voted down at the moment in which the vantage has its network back.
+// An unknown track goes up with its first success, so that a new node or endpoint serves soon. Otherwise it takes
+// rule.Fall consecutive failures to go down, and rule.Rise consecutive successes to come back up.
+//
+// A refused sample is no evidence about the target, so it resets the track and keeps only the cause. So does a failure
+// while the vantage is cut off: if it counted, the vantage would vote every target down the moment its network
+// returned.
 func (t Track) Next(s policy.Sample, rule policy.Monitor) Track {
 	switch failed := s.OK == rule.Invert; {
 	case s.Refused:
@@ -58,13 +57,13 @@ func (t Track) Next(s policy.Sample, rule policy.Monitor) Track {
 		t.status, t.against = says, 0
 	}
 	if t.status == policy.Up && s.OK {
-		t.cause, t.detail = policy.CauseNone, 0 // healthy: an old failure explains nothing
+		t.cause, t.detail = policy.CauseNone, 0 // healthy, so the old failure is irrelevant
 	}
 	return t
 }
 
-// seen takes in what a sample says of a server's role. That changes at once, since writers have to follow a promotion; who
-// falls behind for a moment does not lose its readers.
+// withRole returns the track with the database role from a sample. The role changes at once, because writers must
+// follow a promotion. The lagging flag follows rise and fall, so a replica that falls behind briefly keeps its readers.
 func (t Track) seen(s policy.Sample, rule policy.Monitor) Track {
 	was := t.standing
 	if t.standing, t.lag = s.Standing, s.Lag; s.Standing.Role != policy.RoleReplica {
@@ -87,6 +86,7 @@ func (t Track) seen(s policy.Sample, rule policy.Monitor) Track {
 	return t
 }
 
+// causeOf returns the cause of a failed sample, or CauseOther if it has none.
 func causeOf(s policy.Sample) policy.Cause {
 	if s.Cause == policy.CauseNone {
 		return policy.CauseOther
@@ -94,7 +94,7 @@ func causeOf(s policy.Sample) policy.Cause {
 	return s.Cause
 }
 
-// Opinion is what the track says of the check it belongs to.
+// Opinion returns the track's current opinion of its check.
 func (t Track) Opinion(check policy.Check) policy.Opinion {
 	return policy.Opinion{
 		Key: check.Key, Status: t.status, Against: uint8(min(t.against, math.MaxUint8)), Cause: t.cause, Detail: t.detail, Latency: t.latency,
@@ -105,11 +105,11 @@ func (t Track) Opinion(check policy.Check) policy.Opinion {
 // Against returns the number of consecutive samples that contradict Status.
 func (t Track) Against() int { return t.against }
 
-// Status is what the track has settled on.
+// Status returns the status that rise and fall have established.
 func (t Track) Status() policy.Status { return t.status }
 
-// Clip cuts an error text to MaxError octets without splitting a character. The
-// result is a copy when it was cut, so that a long text is not kept alive.
+// Clip truncates an error text to MaxError bytes without splitting a character. A truncated result is a copy, so that
+// it does not keep the long text in memory.
 func Clip(text string) string {
 	if len(text) <= MaxError {
 		return text

@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// play feeds a track one sample a character: + is a success, - a failure, ! a
-// refusal, ~ a failure and # a success while the vantage abstains. It returns the status after each, as u, d or ?.
+// play feeds a track one sample per character: + is a success, - a failure and ! a refusal; ~ is a failure and # a
+// success while the vantage abstains. It returns the status after each sample, as u, d or ?.
 func play(samples string, rule policy.Monitor) string {
 	var t Track
 	var b strings.Builder
@@ -53,7 +53,7 @@ func TestTrack(t *testing.T) {
 	}
 }
 
-// An inverted monitor takes a cut network for a success: that is no evidence either.
+// An inverted monitor sees a network outage as a success, which is no evidence either.
 func TestTrackOfAnInvertedMonitor(t *testing.T) {
 	rule := policy.Monitor{Fall: 1, Rise: 1, Invert: true}
 	track := Track{}.Next(policy.Sample{}, rule)
@@ -96,8 +96,7 @@ func TestTrackKeepsWhatExplainsIt(t *testing.T) {
 	}
 }
 
-// The oracle looks at the whole history: a track's status is decided by the last
-// run that was long enough, read from the front.
+// The reference model rescans the whole history: the last long enough run of equal samples decides the status.
 func TestTrackAgainstHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fall, rise := rapid.IntRange(1, 5).Draw(t, "fall"), rapid.IntRange(1, 5).Draw(t, "rise")

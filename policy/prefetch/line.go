@@ -2,4 +2,5 @@
 
 package prefetch
 
+// line executes the processor's prefetch instruction for address. It is implemented in assembly.
 func line(address uintptr)

@@ -2,4 +2,5 @@
 
 package prefetch
 
+// line does nothing on this architecture.
 func line(uintptr) {}

@@ -19,29 +19,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// globe is a synthetic City database and what is in it, by prefix.
+// syntheticDB is a generated City database, with its contents kept for reference.
 type globe struct {
-	spots   []*[2]float64 // latitude and longitude; nil has none
-	codes   []string      // of countries, by spot
+	spots   []*[2]float64 // latitude and longitude; nil for a record without coordinates
+	codes   []string      // country code of each spot
 	spot    map[netip.Prefix]int
-	lengths [2][]int // of prefixes that there are, IPv4 and IPv6, the longest first
+	lengths [2][]int // prefix lengths in use, for IPv4 and IPv6, longest first
 	file    []byte
 }
 
-// The regions: on both sides of the antimeridian, near both poles, and two 300 m apart.
+// accuracyRegions lie on both sides of the antimeridian and near both poles, and two are only 300 m apart.
 var accuracyRegions = [6][2]float64{
 	{-17.7554, 177.4434}, // Nadi
 	{-13.83, -171.75},    // Apia, across the antimeridian from it
 	{78.2461, 15.4656},   // Longyearbyen
 	{-77.8419, 166.6863}, // McMurdo
 	{50.1109, 8.6821},    // Frankfurt
-	{50.1136, 8.6821},    // 300 m north of it, which is no difference
+	{50.1136, 8.6821},    // 300 m north of it, which counts as the same distance
 }
 
-// spots are places of all sorts. Each has a record of its own in the file.
+// drawSpots generates n locations, including difficult ones. Each gets its own record in the file.
 func (g *globe) drawSpots(r *rand.Rand, n int) {
 	add := func(lat, lon float64) { g.spots, g.codes = append(g.spots, &[2]float64{lat, lon}), append(g.codes, "") }
-	for i := range accuracyRegions { // as far from one region as from another, give or take some 3 km
+	for i := range accuracyRegions { // equidistant from two regions, within about 3 km
 		for j := range i {
 			a, b := vector(accuracyRegions[i][0], accuracyRegions[i][1]), vector(accuracyRegions[j][0], accuracyRegions[j][1])
 			for range n / 100 {
@@ -79,7 +79,7 @@ func (g *globe) drawSpots(r *rand.Rand, n int) {
 	}
 }
 
-// makeGlobe draws a database of so many prefixes, which nest.
+// newSyntheticDB generates a database with the given number of nested prefixes.
 func makeGlobe(t *testing.T, prefixes int) *globe {
 	t.Helper()
 	r := rand.New(rand.NewPCG(1871, 7871))
@@ -100,7 +100,7 @@ func makeGlobe(t *testing.T, prefixes int) *globe {
 		}
 		records[i] = m
 	}
-	// The wide ones go in first, so that the narrow ones stay; most are narrow.
+	// Insert wide prefixes first, so that they do not overwrite the narrow ones. Most are narrow.
 	shares := []int{8: 1, 12: 2, 16: 7, 20: 40, 22: 150, 24: 800}
 	for bits := len(shares) - 1; bits >= 0; bits-- {
 		if shares[bits] > 0 {
@@ -112,7 +112,7 @@ func makeGlobe(t *testing.T, prefixes int) *globe {
 		for range share * prefixes / 2000 {
 			list = append(list, netip.PrefixFrom(drawV4(r), bits).Masked(), netip.PrefixFrom(drawV6(r), bits+8).Masked())
 		}
-		slices.SortFunc(list, netip.Prefix.Compare) // the writer takes half the time so
+		slices.SortFunc(list, netip.Prefix.Compare) // sorted input halves the writer's time
 		for _, p := range list {
 			i := r.IntN(len(records))
 			g.spot[p] = i
@@ -129,7 +129,7 @@ func makeGlobe(t *testing.T, prefixes int) *globe {
 	return g
 }
 
-// spotKey tells records apart by their city, which is cheap.
+// spotKey lets mmdbwriter identify records by city name, which is cheaper than hashing them.
 type spotKey struct{}
 
 func (spotKey) Key(v mmdbtype.DataType) ([]byte, error) {
@@ -140,13 +140,14 @@ func drawV4(r *rand.Rand) netip.Addr {
 	return netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, r.Uint32())))
 }
 
-// drawV6 is an address of 2a00::/8.
+// drawV6 returns a random address in 2a00::/8.
 func drawV6(r *rand.Rand) netip.Addr {
 	b := binary.BigEndian.AppendUint64(nil, 0x2a<<56|r.Uint64()>>8)
 	return netip.AddrFrom16([16]byte(binary.BigEndian.AppendUint64(b, r.Uint64())))
 }
 
-// point is where the longest prefix puts an address; a country's middle is the code's own.
+// point returns the coordinates of the longest prefix that contains a. For a record with only a country it uses
+// geo.CountryPlace.
 func (g *globe) point(a netip.Addr) (p [2]float64, located bool) {
 	family := 0
 	if a.Is6() {
@@ -167,7 +168,8 @@ func (g *globe) point(a netip.Addr) (p [2]float64, located bool) {
 	return p, false
 }
 
-// Great circles by unit vectors, as the product does not go about it.
+// vector returns the unit vector of a point. The test computes distances from vectors, so that it shares no formula
+// with the product.
 func vector(lat, lon float64) [3]float64 {
 	lat, lon = lat*math.Pi/180, lon*math.Pi/180
 	return [3]float64{math.Cos(lat) * math.Cos(lon), math.Cos(lat) * math.Sin(lon), math.Sin(lat)}
@@ -177,12 +179,13 @@ func sum(a, b [3]float64) [3]float64 { return [3]float64{a[0] + b[0], a[1] + b[1
 
 func length(a [3]float64) float64 { return math.Sqrt(a[0]*a[0] + a[1]*a[1] + a[2]*a[2]) }
 
+// kilometres returns the great-circle distance between two unit vectors.
 func kilometres(a, b [3]float64) float64 {
 	cross := [3]float64{a[1]*b[2] - a[2]*b[1], a[2]*b[0] - a[0]*b[2], a[0]*b[1] - a[1]*b[0]}
 	return 6371.0088 * math.Atan2(length(cross), a[0]*b[0]+a[1]*b[1]+a[2]*b[2])
 }
 
-// accuracyState is six regions with a pool and an endpoint each, whose address ends in 1 more than the region's index.
+// accuracyState returns a state with six regions, each with one endpoint whose address ends in the region's index + 1.
 func accuracyState() *policy.State {
 	s := policy.NewState()
 	s.Index = 1
@@ -199,9 +202,9 @@ func accuracyState() *policy.State {
 	return s
 }
 
-// TestNearestIsNearest: for 100,000 addresses the region that answers is the one
-// that an independent computation finds, by a database of a million prefixes. Of
-// those within 1 km of the nearest it is the first of the document, and so it is for who has no place.
+// TestNearestMatchesIndependentDistance checks, for 100,000 addresses and a database of a million prefixes, that the
+// answering region is the one that an independent computation finds. Among regions within 1 km of the nearest, and for
+// clients without a place, the first in the configuration wins.
 func TestNearestIsNearest(t *testing.T) {
 	prefixes := 1_000_000
 	if testing.Short() {

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// aliasWarnings tells of surprises in a service that has both hostnames and addresses.
+// aliasWarnings returns warnings for a service that has both hostname and address endpoints.
 func (svc *Service) aliasWarnings(tree *steer.Tree) (list []string) {
 	if path := tree.Divides(); path != "" {
 		list = append(list, fmt.Sprintf("service %s: %s divides clients between addresses and a hostname. A CNAME holds for every type, so each client network or resolver always gets the same one of the two, and the weights hold only over many of them; set resolve: flatten on the hostname to divide every query", svc.ID, path))
@@ -18,7 +18,7 @@ func (svc *Service) aliasWarnings(tree *steer.Tree) (list []string) {
 	return list
 }
 
-// explainSplit says whether this client gets an alias or addresses. tmp has the sets of the outcome.
+// explainSplit adds to x whether this client gets an alias or addresses. tmp holds the answer sets of o.
 func (x *Explanation) explainSplit(svc, tmp *Service, o *outcome, q ExplainQuery) {
 	x.Reasons = append(x.Reasons, "each client network gets either a hostname or addresses, the same for every type, because a CNAME holds for all types")
 	who := svc.whom(q.asked())

@@ -7,7 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// likeness is all that decides how a service is answered but for its name. Services that share one are compiled once.
+// serviceKey holds everything except the names that determines a service's answers. Services with equal keys are
+// compiled once.
 type likeness struct {
 	steering policy.SteeringID
 	ttl      policy.TTL
@@ -25,17 +26,17 @@ func likenessOf(svc *policy.Service) likeness {
 	return l
 }
 
-// outcomeTable has a service's outcomes by kind and class. A kind that no endpoint has is empty.
+// outcomeTable holds a service's outcomes by answer kind and client class. It is empty for a kind that no endpoint has.
 type outcomeTable [policy.AnswerKinds][]outcome
 
-// noOutcomes is the table of a service that has yet to be evaluated.
+// noOutcomes is the table of a service that has not been evaluated yet.
 var noOutcomes outcomeTable
 
-// recentOutcomes lets services share equal tables. An outcome names answers by number, so services
-// with different pools in the same regions mostly have the same table.
+// outcomeCache lets services share equal outcome tables. An outcome refers to answers by index, so services with
+// different pools in the same regions usually have equal tables.
 type recentOutcomes [32]atomic.Pointer[outcomeTable]
 
-// share returns a table equal to the given one, which it does not keep.
+// intern returns a shared table equal to the given one. It does not retain its argument.
 func (r *recentOutcomes) share(table *outcomeTable) *outcomeTable {
 	var sum uint64
 	for k, list := range table {

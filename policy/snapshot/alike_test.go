@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestLikenessHasAllOfAService but for its names: services that differ in anything else are not compiled as one.
+// TestServiceKeyCoversAllFields checks that services that differ in any field except their names get different keys.
 func TestLikenessHasAllOfAService(t *testing.T) {
 	var svc policy.Service
 	plain := likenessOf(&svc)
@@ -15,7 +15,7 @@ func TestLikenessHasAllOfAService(t *testing.T) {
 	for i := range v.NumField() {
 		f, name := v.Field(i), v.Type().Field(i).Name
 		switch {
-		case name == "Name" || name == "Names" || name == "Steer": // policy tries each field of the last
+		case name == "Name" || name == "Names" || name == "Steer": // package policy tests each field of Steer
 			continue
 		case f.Kind() == reflect.String:
 			f.SetString("other")

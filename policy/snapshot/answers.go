@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// answers are what a pool's endpoints answer with. Those of prev are taken over
-// while the state holds the very same list, unless zones have part in them.
+// poolAnswers returns the records of each endpoint of a pool. It reuses those of prev if the state still holds the same
+// endpoint slice and no endpoint is flattened, since flattened addresses depend on zones.
 func (s *Snapshot) answers(prev *Snapshot, pool *policy.Pool) []steer.Answers {
 	fixed := true
 	for i := range pool.Endpoints {

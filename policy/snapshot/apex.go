@@ -6,14 +6,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// restyled lists the zones, by key, whose signing, serial or expiry differs between two states. It is in order.
+// zonesWithChangedApex returns the sorted keys of the zones whose signing, serial or expiry differs between two states.
 func restyled(was, is *policy.State) []string {
 	keys := slices.Concat(is.Signings.Touched(was.Signings), is.Editions.Touched(was.Editions), refetched(was, is))
 	slices.Sort(keys)
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return !is.Zones.Has(key) })
 }
 
-// finish lays the served serial and keys over the apex, and notes what queries need to know of the zone as a whole.
+// updateApex puts the served serial and keys at the apex, and sets the zone-wide fields that queries read.
 func (z *Zone) finish(s *policy.State) {
 	key := z.Name.Key()
 	fetched := s.Fetched.Ref(key)
@@ -39,7 +39,7 @@ func (z *Zone) finish(s *policy.State) {
 	z.Presigned = fetched != nil && z.Signing == nil && z.Apex.Find(policy.TypeRRSIG) != nil
 }
 
-// soaMinimum is the MINIMUM field, the last of the RDATA (RFC 1035 section 3.3.13).
+// soaMinimum returns the MINIMUM field, the last in an SOA's RDATA (RFC 1035 section 3.3.13).
 func soaMinimum(rdata []byte) uint32 {
 	if len(rdata) < 4 {
 		return 0

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// manyServices is a state of n services of which each has two pools of its own, and 64 share three more.
+// manyServices returns a state with n services. Each has one pool of its own, and every 64 services share three more.
 func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *policy.State {
 	s := policy.NewState()
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA", "ap": "SIN"} {
@@ -46,6 +46,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 
 func nearestOf(b ...policy.Branch) policy.Steering { return policy.Steering{Nearest: b} }
 
+// flipVerdict returns a copy of s in which endpoint a of a pool has the opposite verdict.
 func flip(s *policy.State, pool string) *policy.State {
 	next := s.Clone()
 	next.Index++
@@ -63,7 +64,7 @@ func embedded(t testing.TB) *geo.Table {
 	return table
 }
 
-// TestFlipCompilesWhatDependsOnIt: a verdict compiles the services of its pool, and no other.
+// TestVerdictRecompilesOnlyDependents checks that a verdict recompiles the services that use its pool, and no others.
 func TestFlipCompilesWhatDependsOnIt(t *testing.T) {
 	state := manyServices(200, nearestOf)
 	s, err := Compile(nil, state, Local{Geo: embedded(t)})
@@ -86,7 +87,7 @@ func TestFlipCompilesWhatDependsOnIt(t *testing.T) {
 	}
 }
 
-// TestDecideAllocatesNothing, whatever the branch.
+// TestDecideAllocatesNothing covers every kind of branch.
 func TestDecideAllocatesNothing(t *testing.T) {
 	for name, q := range decisions(t) {
 		if n := testing.AllocsPerRun(100, func() { q.s.Decide(q.q) }); n != 0 {
@@ -100,7 +101,7 @@ type decision struct {
 	q Query
 }
 
-// decisions are a query for each kind of branch and option.
+// decisionCases returns a snapshot and a query for each kind of branch and option.
 func decisions(t testing.TB) map[string]decision {
 	de := &policy.Match{Countries: []string{"DE"}, CIDRs: []netip.Prefix{netip.MustParsePrefix("91.10.0.0/16")}}
 	list := map[string]decision{}
@@ -144,7 +145,7 @@ func BenchmarkDecide(b *testing.B) {
 	}
 }
 
-// BenchmarkCompileFlip is a verdict that one service depends on, and one that 64 do, among many services.
+// BenchmarkCompileFlip measures recompiling after a verdict that affects 1 or 64 of many services.
 func BenchmarkCompileFlip(b *testing.B) {
 	for _, n := range []int{100, 10_000, 100_000} {
 		state := manyServices(n, nearestOf)

@@ -16,7 +16,7 @@ func (s *Snapshot) addCatalogs() {
 	}
 }
 
-// catalogsDiffer reports whether a catalog has come, gone or changed between two states.
+// catalogsDiffer reports whether a catalog was added, removed or changed between two states.
 func catalogsDiffer(was, is *policy.State) bool {
 	return slices.ContainsFunc(is.Editions.Touched(was.Editions), func(key string) bool {
 		before, _ := was.Editions.Get(key)

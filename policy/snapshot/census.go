@@ -9,14 +9,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// parcel is the IPv4 addresses of a country in one class of a geography. Only what has a place counts, as in effects.
+// countryBlock counts the IPv4 addresses of one country in one client class. As in effects, only addresses with a place
+// count.
 type parcel struct {
 	country   string
 	class     uint16
 	addresses float64
 }
 
-// parcelsOf adds up parts, in order of classes, then countries.
+// countryBlocksOf sums parts into blocks, sorted by class and then country.
 func parcelsOf(places []geo.Place, parts []geo.Part) (list []parcel) {
 	type key struct {
 		country string
@@ -37,19 +38,20 @@ func parcelsOf(places []geo.Place, parts []geo.Part) (list []parcel) {
 	return list
 }
 
-// census is how many addresses each country has by a geographic table. It is taken when it is first asked for.
+// A census counts each country's addresses in a geolocation table. It is computed on first use.
 type census struct {
 	once      sync.Once
 	parts     []geo.Part // by place
-	countries []parcel   // of class 0 all
+	countries []parcel   // all with class 0
 	total     float64
 }
 
+// load computes the census for t on the first call, and returns c.
 func (c *census) of(t *geo.Table) *census {
 	c.once.Do(func() {
 		_, c.parts = t.Divide(nil, nil, func(uint32, uint32, int) uint16 { return 0 })
 		if c.countries = parcelsOf(t.Places(), c.parts); len(c.countries) == 0 {
-			c.countries = []parcel{{addresses: 1}} // no data: everybody is one
+			c.countries = []parcel{{addresses: 1}} // without data, all clients form one block
 		}
 		for _, p := range c.countries {
 			c.total += p.addresses
@@ -58,7 +60,7 @@ func (c *census) of(t *geo.Table) *census {
 	return c
 }
 
-// parcelsIn are the parcels of a geography, with the census that they add up to.
+// countryBlocksIn returns the blocks of a classifier, and the census that they add up to.
 func (s *Snapshot) parcelsIn(g *geography) ([]parcel, *census) {
 	c := s.census.of(s.geo)
 	if g.classes == nil || len(g.parcels) == 0 {

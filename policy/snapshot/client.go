@@ -11,22 +11,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// client is all that steering can know of whom an answer is for.
+// client holds everything that steering can know about the client of a query.
 type client struct {
 	place geo.Place
 	asn   uint32
-	// prefixes are those that a tree asks for and that the client is in, the longest first.
+	// prefixes holds the tree's prefixes that contain the client, longest first.
 	prefixes []netip.Prefix
 }
 
-// asker is a branch whose order of children depends on the client.
+// A ranker orders the children of one nearest, latency or geo branch for a client.
 type asker struct {
 	kind       string
-	candidates []geo.Candidate // of nearest and latency
-	regions    [][]string      // of latency: whose round-trip times count for a child
-	fence      bool            // of geo
-	fallback   int             // of geo: the default, or -1
-	match      map[string]int  // of geo: the child that an entry is for, by its text
+	candidates []geo.Candidate // for nearest and latency: each child's place
+	regions    [][]string      // for latency: the regions whose round-trip times count for each child
+	fence      bool            // for geo
+	fallback   int             // for geo: index of the default child, or -1
+	match      map[string]int  // for geo: child index by the text of a match entry
 }
 
 func newAsker(n *steer.Node) asker {
@@ -60,10 +60,12 @@ func newAsker(n *steer.Node) asker {
 	return a
 }
 
-// A country and a continent may have the same letters (NA, SA, AF, AS).
+// continentText returns the match key of a continent. It has a prefix because some countries have the same code (NA,
+// SA, AF, AS).
 func continentText(code string) string { return "continent " + code }
 
-// best lists the children of geo that match a client, the most specific match first, with what matched.
+// geoMatches returns the children of a geo branch that match a client, most specific first, and the entry that matched
+// each.
 func (a *asker) best(c *client) (children []int, by []string) {
 	try := func(text string) {
 		if i, ok := a.match[text]; ok && !slices.Contains(children, i) {
@@ -89,7 +91,7 @@ func (a *asker) best(c *client) (children []int, by []string) {
 	return children, by
 }
 
-// geo is the order in which a client tries the children of geo.
+// geoOrder returns the order in which a client tries the children of a geo branch.
 func (a *asker) geo(c *client) []uint8 {
 	matched, _ := a.best(c)
 	order := []uint8{}
@@ -114,25 +116,24 @@ func (a *asker) geo(c *client) []uint8 {
 	return order
 }
 
-// kmPerMs is how far away a place counts for each millisecond of round-trip
-// time, where a branch of latency has measurements of some places only: light in
-// fibre covers 100 km there and back in one, and fibre takes detours.
+// kmPerMs converts distance to round-trip time when a latency branch has measurements for only some children. Light in
+// fibre covers 100 km there and back in a millisecond, and fibre takes detours.
 const kmPerMs = 50
 
-// sameLatency is how many milliseconds two children may differ in and still be as near as each other.
+// sameLatency is the difference, in milliseconds, up to which two children count as equally fast.
 const sameLatency = 1.0
 
-// leg is what a child of nearest or latency costs a client.
+// childCost is the distance or latency from a client to one child of a nearest or latency branch.
 type leg struct {
-	km       float64 // great-circle distance; infinite where a place is not known
-	ms       float64 // measured; 0: no measurement
-	measured string  // the subject of the measurement
-	region   string  // and its region
-	at       int64   // and when, by the State's clock
-	cost     float64 // what counts: kilometres of nearest, milliseconds of latency, with the bias
+	km       float64 // great-circle distance; infinite if either place is unknown
+	ms       float64 // measured round-trip time, or 0
+	measured string  // subject of the measurement, or ""
+	region   string  // region of the measurement
+	at       int64   // time of the measurement, on the state clock
+	cost     float64 // the value to rank by: km or ms, with the bias applied
 }
 
-// legs are the costs of a branch's children. Where nothing is measured, latency goes by distance.
+// costs returns the cost of each child for a client. A latency branch uses distance where it has no measurement.
 func (a *asker) legs(c *client, rtt *latencies) []leg {
 	legs := make([]leg, len(a.candidates))
 	measured := false
@@ -161,7 +162,7 @@ func (a *asker) legs(c *client, rtt *latencies) []leg {
 	return legs
 }
 
-// order is the order in which a client tries the branch's children, and what they cost; geo has no costs.
+// order returns the order in which a client tries the branch's children, and their costs. A geo branch has no costs.
 func (a *asker) order(c *client, rtt *latencies) ([]uint8, []leg) {
 	if a.kind == "geo" {
 		return a.geo(c), nil
@@ -178,14 +179,14 @@ func (a *asker) order(c *client, rtt *latencies) ([]uint8, []leg) {
 	return geo.Rank(cost, geo.DefaultNearest, same), legs
 }
 
-// latencies are the measured round-trip times, by what they are of.
+// latencies holds the measured round-trip times by subject (a prefix, AS number or country).
 type latencies struct {
-	sum uint64 // tells tables apart
+	sum uint64 // hash of State.Latencies
 	of  map[string][]policy.RTT
 }
 
-// best finds the least round-trip time from a client to any of some regions: of
-// the longest prefix that has one, then of the AS number, then of the country.
+// lowest stores in l the lowest round-trip time from a client to any of the regions. It uses the longest prefix that
+// has one, then the AS number, then the country.
 func (t *latencies) best(c *client, regions []string, l *leg) {
 	if t == nil {
 		return
@@ -211,6 +212,7 @@ func (t *latencies) best(c *client, regions []string, l *leg) {
 	}
 }
 
+// longestFirst orders prefixes by descending length, then by address.
 func longestFirst(a, b netip.Prefix) int {
 	return cmp.Or(cmp.Compare(b.Bits(), a.Bits()), a.Addr().Compare(b.Addr()))
 }

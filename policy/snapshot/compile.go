@@ -12,23 +12,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Local is what only this node knows; it is outside State and its hash.
+// Local holds the inputs that only this node has. They are not part of the State or its hash.
 type Local struct {
 	Geo        *geo.Table                 // nil: no client has a place
-	Down       map[string]bool            // checks that this node holds to be down while it has no leader
-	Passing    map[string]steer.Fallback  // how this node ranks checks that are down, in island mode
-	Writers    map[string]steer.Writers   // what this node knows of primaries beyond the state, by pool
-	Near       map[string]policy.Duration // how soon checks may change, of those that samples speak against (health.Near)
-	Controls   []policy.Control           // in force on this node alone, beside those of the state
+	Down       map[string]bool            // checks that this node considers down while it has no leader
+	Passing    map[string]steer.Fallback  // this node's ranks for checks that are down, in island mode
+	Writers    map[string]steer.Writers   // this node's own view of database primaries, by pool
+	Near       map[string]policy.Duration // time until each check with contradicting samples may change; see [health.Near]
+	Controls   []policy.Control           // controls on this node only, in addition to the state's
 	Expired    []string                   // secondary zones, by key, that expired while this node had no leader
-	Generation uint64                     // grows when anything in Local changes at the same index
+	Generation uint64                     // increases when any other field changes at the same index
 }
 
-// Compile makes a state ready for queries. It takes over from prev (which may
-// be nil) whatever has not changed: geography is computed anew only when
-// places or what is known of clients change, a service only when its own
-// specification or a pool of its own does. A change of verdicts or of pools
-// alone looks at nothing but what depends on them.
+// Compile builds the snapshot of a state. It reuses whatever has not changed since prev, which may be nil. Client
+// classes are recomputed only when places or client data change, and a service only when its own configuration or one
+// of its pools does. A change to verdicts or pools alone touches only the services that depend on them.
 func Compile(prev *Snapshot, state *policy.State, local Local) (*Snapshot, error) {
 	if prev == nil {
 		prev = &Snapshot{State: policy.NewState()}
@@ -43,6 +41,8 @@ func Compile(prev *Snapshot, state *policy.State, local Local) (*Snapshot, error
 	return s, err
 }
 
+// compileWith does the work of Compile with folded or divided classifiers. It returns errRefold if their number calls
+// for the other mode.
 func compileAs(prev *Snapshot, state *policy.State, local Local, folds bool) (*Snapshot, error) {
 	state = state.WithControls(local.Controls).WithExpired(local.Expired)
 	s := &Snapshot{
@@ -90,17 +90,18 @@ func compileAs(prev *Snapshot, state *policy.State, local Local, folds bool) (*S
 	return s, nil
 }
 
+// poolInputs returns the inputs for resolving a pool that are not in the state.
 func (s *Snapshot) beside() steer.Beside {
 	return steer.Beside{Down: s.local.Down, Passing: s.local.Passing, Writers: s.local.Writers, Near: s.local.Near, Domains: s.domains}
 }
 
-// index finds pools and services by name. It stands until the next whole compilation.
+// nameIndex maps the names of pools and services to their list indexes. It is shared until the next full compilation.
 type index struct {
 	pools, services map[string]int32
-	entangled       bool // a pool may depend on others: they share a region's capacity
+	entangled       bool // some region has a capacity, so its pools depend on each other
 }
 
-// controlled lists the services with controls of their own, by id; nil when there is none.
+// servicesWithControls returns the IDs of the services that a control targets directly, or nil if there are none.
 func controlled(s *policy.State) (own map[string]bool) {
 	for _, c := range s.Controls.All {
 		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == "service" {
@@ -113,9 +114,9 @@ func controlled(s *policy.State) (own map[string]bool) {
 	return own
 }
 
-// poolsOf gives the pools as a service uses them: those of everybody, or where it has controls of
-// its own such as are made for it alone. What they say of verdicts is the same, so that one of its own looks otherwise
-// only when everybody's does.
+// poolsOf returns a lookup function for a service's pools. These are the shared pools, unless the service has its own
+// controls and gets private copies. The copies reflect the same verdicts, so a verdict changes a copy only if it
+// changes the shared pool.
 func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(name string) *steer.Pool {
 	if !s.own[id] {
 		return s.pool
@@ -139,6 +140,7 @@ func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(n
 	return func(name string) *steer.Pool { return pools[name] }
 }
 
+// pool returns the named pool, or nil.
 func (s *Snapshot) pool(name string) *steer.Pool {
 	if i, ok := s.poolPlace(name); ok {
 		return s.pools.At(i)
@@ -146,7 +148,7 @@ func (s *Snapshot) pool(name string) *steer.Pool {
 	return nil
 }
 
-// lastPool is a pool as it was last compiled, be it for a snapshot before.
+// lastPool returns the most recently built version of a pool, possibly from an earlier snapshot, or nil.
 func (s *Snapshot) lastPool(name string) *steer.Pool {
 	if i, ok := s.poolPlace(name); ok {
 		return s.pools.Last(i)
@@ -154,6 +156,7 @@ func (s *Snapshot) lastPool(name string) *steer.Pool {
 	return nil
 }
 
+// serviceByID returns a service, evaluating it if necessary, or nil.
 func (s *Snapshot) serviceByID(id string) *Service {
 	if i, ok := s.place(id); ok {
 		return s.Services.At(i)
@@ -161,7 +164,7 @@ func (s *Snapshot) serviceByID(id string) *Service {
 	return nil
 }
 
-// place is where a service is in Services.
+// serviceIndex returns the index of a service in s.Services.
 func (s *Snapshot) place(id string) (i int32, ok bool) {
 	if i, ok = s.moved[id]; !ok && s.index != nil {
 		i, ok = s.index.services[id]
@@ -169,10 +172,10 @@ func (s *Snapshot) place(id string) (i int32, ok bool) {
 	return i, ok && i != nowhere
 }
 
-// nowhere is the place of a service that was deleted.
+// deletedIndex is the index of a service that was deleted.
 const nowhere = -1
 
-// poolPlace is where a pool is in pools.
+// poolIndex returns the index of a pool in s.pools.
 func (s *Snapshot) poolPlace(name string) (i int32, ok bool) {
 	if i, ok = s.newPools[name]; !ok && s.index != nil {
 		i, ok = s.index.pools[name]
@@ -180,8 +183,8 @@ func (s *Snapshot) poolPlace(name string) (i int32, ok bool) {
 	return i, ok
 }
 
-// world settles what is known of clients: the geographic data under the
-// overrides of the document, and the measured round-trip times.
+// loadClientData sets the geolocation table, with the configured overrides applied, and the measured round-trip times.
+// It reuses those of prev if they are unchanged.
 func (s *Snapshot) world(prev *Snapshot) {
 	s.geo, s.census = prev.geo, prev.census
 	if s.geo == nil || prev.local.Geo != s.local.Geo || prev.State.Places.Sum() != s.State.Places.Sum() {
@@ -201,6 +204,7 @@ func (s *Snapshot) world(prev *Snapshot) {
 	}
 }
 
+// placeOverrides converts the configured places to geolocation overrides.
 func overrides(s *policy.State) (list []geo.Override) {
 	for _, o := range s.Places.All {
 		p := geo.Place{Country: o.Spec.Country, Continent: o.Spec.Continent, Subdivision: o.Spec.Subdivision, City: o.Spec.City}

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Count counts endpoints by what answers go by, and the services that have not all of theirs.
+// Count counts the endpoints by effective status, and lists the services that have unavailable endpoints, worst first.
 func (s *Snapshot) Count() (e policy.EndpointCount, list policy.ServiceCount) {
 	for _, p := range s.pools.All() {
 		for i := range p.Members {
@@ -42,7 +42,7 @@ func (s *Snapshot) Count() (e policy.EndpointCount, list policy.ServiceCount) {
 	return e, list
 }
 
-// spared says whether a pool's panic has a member serve that is down.
+// servedByPanic reports whether a member is down but served because its pool is in panic mode.
 func spared(p *steer.Pool, m *steer.Member) bool {
 	for k := range policy.AnswerKinds {
 		if m.Has[k] && p.Spares(m, k) {

@@ -7,7 +7,7 @@ import (
 )
 
 func TestCount(t *testing.T) {
-	state := manyServices(2, nearestOf) // 2 pools of 2 endpoints of their own, and 3 that both share
+	state := manyServices(2, nearestOf) // each service has its own pool of 2 endpoints, and they share 3 more
 	verdict := func(pool, endpoint string, status policy.Status, ramp int) {
 		check := pool + "/" + endpoint + "@m"
 		state.Verdicts.Set(check, policy.Verdict{Check: check, Status: status, Ramp: ramp})

@@ -12,20 +12,20 @@ import (
 // of the snapshot and the query, takes no lock and allocates nothing.
 func (s *Snapshot) Decide(q Query) Decision { return s.Services.At(q.Service).Decide(&q) }
 
-// PrefetchService starts to load what Services.At will read.
+// PrefetchService prefetches the memory that Services.At(i) will read.
 func (s *Snapshot) PrefetchService(i int32) {
 	if c := s.Services.chunks[i>>chunkBits].Load(); c != nil {
 		prefetch.Line(&c.made[i&inChunk])
 	}
 }
 
-// Classes is where Decide looks clients up, or nil.
+// Classes returns the table in which Decide looks up clients, or nil if all clients form one class.
 func (svc *Service) Classes() *geo.Classes { return svc.geo.classes }
 
-// Declined is the Decision.Set of a writer whom this node refuses.
+// Declined is the value of Decision.Set when this node refuses to answer a database writer.
 const Declined = -2
 
-// oneClient is the network that counts as one client of a service that is not sticky.
+// defaultSticky gives the prefix lengths that identify a client of a service that is not sticky.
 var oneClient = policy.Sticky{}.WithDefaults()
 
 // decideSplit decides between aliases and addresses by the client's network alone. A resolver uses a cached CNAME for
@@ -45,7 +45,7 @@ func (svc *Service) decideSplit(q *Query, who *whom, o *outcome, scope uint8) De
 	return d
 }
 
-// Decide is [Snapshot.Decide] for a service that is at hand.
+// Decide is like [Snapshot.Decide] for a service that the caller has already looked up. It ignores q.Service.
 func (svc *Service) Decide(q *Query) Decision {
 	if len(svc.classes[q.Kind]) == 0 {
 		return Decision{Set: -1, TTL: svc.TTL}

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Services of every kind of branch and option, drawn at random.
+// This file generates random services with every kind of branch and option.
 
 func drawService(t *rapid.T, s *policy.State, i int) policy.Service {
 	var pools []string
@@ -37,6 +37,7 @@ func drawService(t *rapid.T, s *policy.State, i int) policy.Service {
 	return svc
 }
 
+// hasAlias reports whether any endpoint of a service is answered as a CNAME.
 func aliases(s *policy.State, svc *policy.Service) bool {
 	for name := range s.PoolsOf(svc) {
 		p, _ := s.Pools.Get(name)
@@ -121,7 +122,7 @@ var (
 	worldwide = []string{"NA", "EU", "AS", "SA"}
 )
 
-// drawNet is a network near the clients of drawClient, of either family.
+// drawNet draws an IPv4 or IPv6 network near the clients of drawClient.
 func drawNet(t *rapid.T) netip.Prefix {
 	r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "net"), 4))
 	a, bits := base4(r), rapid.IntRange(6, 30).Draw(t, "bits")
@@ -132,7 +133,7 @@ func drawNet(t *rapid.T) netip.Prefix {
 	return netip.PrefixFrom(a, bits).Masked()
 }
 
-// drawMatch is entries that no other branch of the same geo has.
+// drawMatch draws match entries that no other child of the same geo branch has taken.
 func drawMatch(t *rapid.T, taken map[string]bool) *policy.Match {
 	m := &policy.Match{}
 	take := func(what string) bool {
@@ -154,7 +155,7 @@ func drawMatch(t *rapid.T, taken map[string]bool) *policy.Match {
 	return m
 }
 
-// drawMeasured puts in what is known beside the configuration: overrides of places, round-trip times, loads.
+// drawMeasured adds random place overrides, round-trip times and loads to s.
 func drawMeasured(t *rapid.T, s *policy.State) {
 	for range rapid.IntRange(0, 2).Draw(t, "overrides") {
 		o := policy.PlaceOverride{CIDR: drawNet(t), Country: rapid.SampledFrom(countries).Draw(t, "country")}
@@ -179,7 +180,7 @@ func drawMeasured(t *rapid.T, s *policy.State) {
 	}
 }
 
-// always says whether a tree has an answer for everybody: nothing in it gives no data on purpose.
+// alwaysAnswers reports whether a service answers every client, because it has no fence and no nodata last resort.
 func always(s *policy.State, svc *policy.Service) bool {
 	if r := svc.LastResort; r != nil && (r.Mode == policy.ResortNoData || r.Mode == "" && !unfenced(s, &r.Steering)) {
 		return false
@@ -187,6 +188,7 @@ func always(s *policy.State, svc *policy.Service) bool {
 	return unfenced(s, &svc.Steer)
 }
 
+// unfenced reports whether a branch and its children have no fence and no nodata last resort.
 func unfenced(s *policy.State, b *policy.Steering) bool {
 	if b.Template != "" && !unfenced(s, s.Template(b.Template)) || b.Fence {
 		return false

@@ -12,56 +12,56 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Effect is what a change does to the answers for one name, for clients all over
-// the world: each part of the IPv4 address space that has a place counts by its size.
+// Effect describes how a change alters one service's answers for clients worldwide. Each located part of the IPv4
+// address space is weighted by its size.
 type Effect struct {
 	Service string  `json:"service"`
 	Type    string  `json:"type"`           // the RR type that was compared, "A" where the service has it
 	Moved   float64 `json:"moved"`          // share of all clients whose answer changes, 0 to 1
-	Moves   []Move  `json:"moves"`          // the largest first
-	More    int     `json:"more,omitempty"` // moves that are not listed
+	Moves   []Move  `json:"moves"`          // largest first
+	More    int     `json:"more,omitempty"` // number of moves omitted from Moves
 
 	unlisted []Move
 }
 
-// AllMoves is Moves and those that are not listed there.
+// AllMoves returns Moves and the moves omitted from it.
 func (e *Effect) AllMoves() []Move { return slices.Concat(e.Moves, e.unlisted) }
 
-// Move is clients of a country that go from one place to another.
+// Move describes clients of one country whose answer changes from one region or endpoint to another.
 type Move struct {
-	Country   string  `json:"country"`   // ISO 3166-1; "" where it is not known
-	From      string  `json:"from"`      // region, or endpoint where the region is the same; "nothing" for no answer
-	To        string  `json:"to"`        //
-	Share     float64 `json:"share"`     // of all clients
-	OfCountry float64 `json:"ofCountry"` // of the country's clients
+	Country   string  `json:"country"`   // ISO 3166-1; "" if unknown
+	From      string  `json:"from"`      // a region, or an endpoint for a move within a region; "nothing" for no answer
+	To        string  `json:"to"`        // as From
+	Share     float64 `json:"share"`     // share of all clients
+	OfCountry float64 `json:"ofCountry"` // share of the country's clients
 }
 
-// Bounds on effects, so that no plan takes minutes.
+// Limits on effects, so that no plan takes minutes.
 const (
-	maxEffects = 100 // services that are compared
-	maxMoves   = 30  // of one service
+	maxEffects = 100 // services listed
+	maxMoves   = 30  // moves listed per service
 )
 
-// world is a sample of the address space: one address of each /18 that has a place.
+// addressSample is a sample of the IPv4 address space: one address from each /18, if it has a place.
 type world struct {
 	addresses []netip.Addr
 	countries []string
-	of        map[string]float64 // how many samples a country has
+	of        map[string]float64 // number of samples in each country
 	counted   map[[2]*geography][]cohort
 }
 
-// cohort is the samples of a country that are in one class before a change and in one after it.
+// A cohort counts the samples of one country that share a class before a change and a class after it.
 type cohort struct {
 	country  string
 	was, now uint16
 	samples  float64
 }
 
-// maxCounted bounds the pairs of geographies whose cohorts are remembered.
+// maxCachedCohorts limits the pairs of classifiers whose cohorts are cached.
 const maxCounted = 256
 
-// cohorts divides the sample for a service, either version of which may be nil. They come in a fixed order, because
-// sums of fractions depend on it.
+// cohorts groups the sample by its classes in two versions of a service, either of which may be nil. The order is
+// fixed, because floating-point sums depend on it.
 func (w *world) cohorts(was, is *Service) []cohort {
 	var key [2]*geography
 	for i, svc := range []*Service{was, is} {
@@ -97,10 +97,10 @@ func (w *world) cohorts(was, is *Service) []cohort {
 	return list
 }
 
-// inWorld goes through the addresses of the sample, each with the number of its place.
+// sampleAddresses iterates over the addresses of the sample, each with the index of its place.
 func (s *Snapshot) inWorld(yield func(addr netip.Addr, place int) bool) {
 	for i := range uint32(1 << 18) {
-		a := i<<14 | uint32(mix(uint64(i)))>>18 // anywhere in it, and always there
+		a := i<<14 | uint32(mix(uint64(i)))>>18 // a fixed pseudo-random address in the /18
 		addr := netip.AddrFrom4([4]byte{byte(a >> 24), byte(a >> 16), byte(a >> 8), byte(a)})
 		if at, _ := s.geo.Lookup(addr); at != 0 && !yield(addr, int(at)) {
 			return
@@ -108,13 +108,13 @@ func (s *Snapshot) inWorld(yield func(addr netip.Addr, place int) bool) {
 	}
 }
 
-// Client is one of the sample, and what kind of answer it asks for.
+// Client is a sample client address and the kind of answer that it asks for.
 type Client struct {
 	Address netip.Addr
 	Kind    policy.AnswerKind
 }
 
-// ClientOf is a client of the sample that is answered with an endpoint of a service.
+// ClientOf returns a sample client that a service can answer with the given endpoint.
 func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 	svc := s.serviceByID(service)
 	if svc == nil {
@@ -144,6 +144,7 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 	return c, false
 }
 
+// newAddressSample collects the sample for the snapshot's geolocation table.
 func (s *Snapshot) sample() *world {
 	w := &world{of: map[string]float64{}, counted: map[[2]*geography][]cohort{}}
 	places := s.geo.Places()
@@ -152,15 +153,15 @@ func (s *Snapshot) sample() *world {
 		w.countries = append(w.countries, places[at].Country)
 		w.of[places[at].Country]++
 	}
-	if len(w.addresses) == 0 { // no data: everybody is one
+	if len(w.addresses) == 0 { // without data, one address stands for all clients
 		w.addresses, w.countries = []netip.Addr{netip.AddrFrom4([4]byte{})}, []string{""}
 		w.of[""] = 1
 	}
 	return w
 }
 
-// EffectsFrom says whose answers differ from those of another snapshot, service by
-// service. more is how many services differ beyond those that were compared.
+// EffectsFrom returns the effect on each service whose answers differ from those in before, largest first. It lists at
+// most 100 services. more is the number of further changed services, which were not compared.
 func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
 	return s.effectsFrom(before, maxEffects)
 }
@@ -172,9 +173,10 @@ func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
 	return list
 }
 
+// effectsFrom implements EffectsFrom with a limit on the number of effects.
 func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more int) {
 	var w *world
-	known := map[[2]*steer.Tree]Effect{} // services that are steered alike have the same effect
+	known := map[[2]*steer.Tree]Effect{} // services that share a tree have the same effect
 	for _, id := range s.Differing(before) {
 		if len(list) == limit {
 			more++
@@ -202,8 +204,8 @@ func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more
 	return list, more
 }
 
-// Differing are the services that differ from those of another snapshot, or may: the
-// same compiled service was taken over when nothing that it rests on has changed.
+// Differing returns the sorted IDs of the services whose answers may differ from those in before. It omits services
+// whose compiled form was reused because none of their inputs changed.
 func (s *Snapshot) Differing(before *Snapshot) (list []string) {
 	names := map[string]bool{}
 	for _, snap := range []*Snapshot{before, s} {
@@ -219,7 +221,7 @@ func (s *Snapshot) Differing(before *Snapshot) (list []string) {
 	return list
 }
 
-// Healthy is how many endpoints of a service are up and not drained, and how many it has.
+// Healthy returns how many endpoints of a service are up and not drained, and how many it has.
 func (s *Snapshot) Healthy(service string) (up, all int) {
 	svc := s.serviceByID(service)
 	if svc == nil {
@@ -236,7 +238,8 @@ func (s *Snapshot) Healthy(service string) (up, all int) {
 	return up, all
 }
 
-// effect compares one service, either of which may be nil.
+// serviceEffect compares two versions of a service, either of which may be nil, for the first kind of answer that one
+// of them has.
 func effect(id string, was, is *Service, w *world) Effect {
 	k := policy.IPv4
 	for k < policy.AnswerKinds && (was == nil || !was.tree.Serves[k]) && (is == nil || !is.tree.Serves[k]) {
@@ -248,6 +251,7 @@ func effect(id string, was, is *Service, w *world) Effect {
 	return effectOn(id, was, is, k, w)
 }
 
+// effectForKind compares two versions of a service for one kind of answer.
 func effectOn(id string, was, is *Service, k policy.AnswerKind, w *world) Effect {
 	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}}
 	flows := map[Move]float64{}
@@ -258,13 +262,13 @@ func effectOn(id string, was, is *Service, k policy.AnswerKind, w *world) Effect
 		if known[c] == nil {
 			known[c] = flow(was.mixture(k, p.was), is.mixture(k, p.now))
 		}
-		for move, part := range known[c] { // each once
+		for move, part := range known[c] { // keys are distinct, so map order does not affect the sums
 			flows[Move{Country: p.country, From: move[0], To: move[1]}] += part * p.samples
 		}
 	}
 	for m, n := range flows {
 		m.Share, m.OfCountry = min(n/float64(len(w.addresses)), 1), min(n/w.of[m.Country], 1)
-		e.Moved = min(e.Moved+m.Share, 1) // adding up fractions leaves crumbs
+		e.Moved = min(e.Moved+m.Share, 1) // clamp rounding errors
 		e.Moves = append(e.Moves, m)
 	}
 	slices.SortFunc(e.Moves, func(a, b Move) int {
@@ -277,10 +281,10 @@ func effectOn(id string, was, is *Service, k policy.AnswerKind, w *world) Effect
 	return e
 }
 
-// answered is who answers, in which regions.
+// answerKey identifies an answer by its endpoints and their regions.
 type answered struct{ endpoints, regions string }
 
-// mixture is the distribution of a class.
+// distribution returns the probability of each answer for a client class. svc may be nil.
 func (svc *Service) mixture(k policy.AnswerKind, class uint16) map[answered]float64 {
 	m := map[answered]float64{}
 	if svc == nil || !svc.tree.Serves[k] || len(svc.classes[k][class].sets) == 0 {
@@ -295,8 +299,8 @@ func (svc *Service) mixture(k policy.AnswerKind, class uint16) map[answered]floa
 	return m
 }
 
-// flow is what goes from where to where when one distribution takes the place
-// of another, by the fewest moves: what both have stays.
+// minimalMoves returns the share of clients that moves between each pair of regions or endpoints when one distribution
+// replaces another. It assumes that the share common to both stays where it is.
 func flow(was, is map[answered]float64) map[[2]string]float64 {
 	var from, to []answered
 	loses, gains, total := map[answered]float64{}, map[answered]float64{}, 0.0

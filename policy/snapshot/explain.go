@@ -19,22 +19,23 @@ import (
 type ExplainQuery struct {
 	Name   policy.Name
 	Type   uint16
-	Client netip.Prefix // a whole address, or as much of it as EDNS Client Subnet tells
-	// Told says that a resolver tells of Client, as it always does of a subnet. Resolver is that one's address, which may be
-	// invalid: the answer is for it where nobody can know the subnet.
+	Client netip.Prefix // a whole address, or an EDNS Client Subnet prefix
+	// Told is true if Client comes from a resolver's EDNS Client Subnet option, which is implied if it is not a single
+	// address. Resolver is that resolver's address, and may be invalid. It replaces a private subnet that the
+	// configuration does not name.
 	Told     bool
 	Resolver netip.Addr
-	// Somebody is asked about instead of Client where it is set: anybody in a country or behind an AS number.
+	// Somebody, if set, replaces Client with an arbitrary client in a country or an autonomous system.
 	Somebody policy.Subject
 	// City narrows Somebody, which must be its country, to one city.
 	City *geo.City
-	// Assume changes the world for this question: "down:TARGET" and "up:TARGET" are verdicts; "drain:TARGET",
-	// "force-up:TARGET", "force-down:TARGET" and "share:TARGET=20" are controls that count before all others. TARGET
-	// is as in a control ("region/us-east").
+	// Assume lists hypothetical conditions for this query. "down:TARGET" and "up:TARGET" are verdicts. "drain:TARGET",
+	// "force-up:TARGET", "force-down:TARGET" and "share:TARGET=20" are controls that take precedence over all others.
+	// TARGET is written as in a control ("region/us-east").
 	Assume []string
 }
 
-// asked is what a service decides by.
+// query returns the equivalent Query for Decide, without a service or kind.
 func (q *ExplainQuery) asked() *Query {
 	return &Query{Client: q.Client.Addr(), Bits: q.Client.Bits(), Told: q.Told || !q.Client.IsSingleIP(), Resolver: q.Resolver}
 }
@@ -65,7 +66,7 @@ type Explanation struct {
 	Position     policy.Position `json:"position"`
 }
 
-// ExplainedPlace is where the client is taken to be, and on whose word.
+// ExplainedPlace is the client's presumed location and the source of that information.
 type ExplainedPlace struct {
 	Country     string  `json:"country,omitempty"`
 	Continent   string  `json:"continent,omitempty"`
@@ -88,33 +89,33 @@ type Share struct {
 	Regions     []string `json:"regions,omitempty"`
 }
 
-// Leg is how far it is from the client to a child of a nearest or latency branch.
+// Leg is the distance or latency from the client to one child of a nearest or latency branch.
 type Leg struct {
 	Branch string  `json:"branch"`
 	Km     float64 `json:"km"`               // great-circle distance
-	Ms     float64 `json:"ms,omitempty"`     // of latency: the measured round-trip time, if there is one
-	Biased float64 `json:"biased"`           // what counts, km or ms, as the branch's bias makes it look
-	Source string  `json:"source,omitempty"` // of latency: where Ms comes from, or why the distance counts
+	Ms     float64 `json:"ms,omitempty"`     // for latency: the measured round-trip time, if any
+	Biased float64 `json:"biased"`           // the value ranked by, in km or ms, with the branch's bias applied
+	Source string  `json:"source,omitempty"` // for latency: where Ms comes from, or why distance is used
 }
 
-// Standing is an endpoint's health as it entered the decision.
+// Standing describes an endpoint's health and controls as the decision used them.
 type Standing struct {
 	Endpoint string           `json:"endpoint"`
 	Region   string           `json:"region,omitempty"`
 	Measured policy.Status    `json:"measured"`
-	Status   policy.Status    `json:"status"`         // as used
+	Status   policy.Status    `json:"status"`         // the effective status
 	Role     string           `json:"role,omitempty"` // of a database server
 	Drained  string           `json:"drained,omitempty"`
-	Forced   string           `json:"forced,omitempty"` // the control that says what Status is
-	Share    *int             `json:"share,omitempty"`  // percent of its usual clients that it keeps; nil: all
-	Shared   string           `json:"shared,omitempty"` // the control that says so
+	Forced   string           `json:"forced,omitempty"` // the control that forces Status
+	Share    *int             `json:"share,omitempty"`  // percentage of its usual clients that it keeps; nil for all
+	Shared   string           `json:"shared,omitempty"` // the control that sets Share
 	Why      string           `json:"why,omitempty"`
 	Quorum   string           `json:"quorum,omitempty"` // "3/3": how many of the assigned vantages agreed
 	Ballots  []policy.Ballot  `json:"ballots,omitempty"`
-	Since    *policy.Duration `json:"for,omitempty"` // how long the verdict has stood, by the State's clock
+	Since    *policy.Duration `json:"for,omitempty"` // age of the verdict, on the state clock
 }
 
-// Explain answers an ExplainQuery. It walks the same code as Compile, with a trace.
+// Explain answers an ExplainQuery. It runs the same evaluation as Compile, with a trace.
 func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 	x := &Explanation{
 		Name: q.Name, Type: zonefile.TypeString(q.Type), Client: q.Client.String(), Assumed: q.Assume, Distribution: []Share{},
@@ -177,6 +178,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 	return x, nil
 }
 
+// explainStatic fills in x for a query that the zone's own records answer.
 func (s *Snapshot) explainStatic(x *Explanation, z *Zone, o *policy.Owner, typ uint16) {
 	set := o.Find(typ)
 	if set == nil {
@@ -194,12 +196,12 @@ func (s *Snapshot) explainStatic(x *Explanation, z *Zone, o *policy.Owner, typ u
 	x.Reasons = append(x.Reasons, fmt.Sprintf("%d %s record(s) of zone %s, the same for every client", len(set.Data), zonefile.TypeString(set.Type), z.Name))
 }
 
-// texts are records' data as in a master file.
+// formatRData returns the master file form of each record's data.
 func texts(typ uint16, data [][]byte) []string {
 	list := make([]string, len(data))
 	for i, d := range data {
 		text, err := zonefile.FormatRData(typ, d)
-		if err != nil { // not what was checked when it came in
+		if err != nil { // the data no longer passes validation
 			text = fmt.Sprintf("unreadable: %v", err)
 		}
 		list[i] = text
@@ -207,6 +209,7 @@ func texts(typ uint16, data [][]byte) []string {
 	return list
 }
 
+// explainSteered fills in x for a query that a service answers, by evaluating tree with a trace.
 func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree, k policy.AnswerKind, q ExplainQuery) {
 	who := s.explainClient(x, svc, q)
 	orders, _ := svc.geo.orderOf(&who)
@@ -271,7 +274,7 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 	s.explainFlattened(x, tree)
 }
 
-// explainSticky says which of the answers is this client's own.
+// explainSticky adds to x which answer this client of a sticky service keeps.
 func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomes, r steer.Result, k policy.AnswerKind, q ExplainQuery) {
 	if q.Somebody != (policy.Subject{}) {
 		x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: each /%d (IPv4) or /%d (IPv6) keeps one of these answers while it is available", svc.sticky.IPv4, svc.sticky.IPv6))
@@ -289,7 +292,7 @@ func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomes, r steer.Resu
 	x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: the client's /%d stays on %s while it is available", length, x.Sticky))
 }
 
-// explainFlattened says where endpoints have addresses from that are not their own.
+// explainFlattened adds to x the addresses and lookup failures of endpoints that flatten a hostname.
 func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 	for _, p := range tree.Pools {
 		o, ok := s.State.Pools.Get(p.Name)
@@ -315,6 +318,7 @@ func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 	}
 }
 
+// explainEndpoint describes the health of member i of a pool.
 func (s *Snapshot) standing(p *steer.Pool, i int, k policy.AnswerKind) Standing {
 	m := &p.Members[i]
 	st := Standing{Endpoint: m.ID, Region: m.Region, Measured: m.Measured, Status: m.Status, Role: m.Role, Drained: m.Drained, Forced: m.Forced, Why: m.Why}
@@ -355,7 +359,7 @@ func placeText(p *ExplainedPlace) string {
 	return fmt.Sprintf("%s (%.2f, %.2f)", strings.Join(parts, ", "), p.Lat, p.Lon)
 }
 
-// assume builds the service's tree as if the assumptions held.
+// treeAssuming builds a service's tree as if the assumptions held.
 func (s *Snapshot) assume(svc *Service, list []string) (*steer.Tree, error) {
 	assumed, controls, err := s.assumed(list)
 	if err != nil {
@@ -387,10 +391,10 @@ func (s *Snapshot) assume(svc *Service, list []string) (*steer.Tree, error) {
 	return tree, err
 }
 
-// assumedID is what controls are called that are only assumed.
+// assumedID is the ID of assumed controls.
 const assumedID = "assumed"
 
-// assumed reads assumptions into verdicts on endpoints, by their ids, and controls. A later one wins.
+// parseAssumptions converts assumptions to statuses, by endpoint ID, and to controls. Later assumptions win.
 func (s *Snapshot) assumed(list []string) (status map[string]policy.Status, controls []policy.Control, err error) {
 	status = map[string]policy.Status{}
 	for i, a := range list {
@@ -430,4 +434,5 @@ func (s *Snapshot) assumed(list []string) (status map[string]policy.Status, cont
 	return status, controls, nil
 }
 
+// assumptionSyntax lists the valid forms for error messages.
 const assumptions = "down:TARGET, up:TARGET, drain:TARGET, force-up:TARGET, force-down:TARGET or share:TARGET=PERCENT"

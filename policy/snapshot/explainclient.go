@@ -11,7 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// explainClient settles whom an explanation is for, and says where that is and on whose word.
+// explainClient determines the client that a query is about, and adds its location, the source of that location and the
+// scope to x.
 func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) client {
 	var who client
 	source := s.geo.Source()
@@ -66,7 +67,7 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 	return who
 }
 
-// explainOrder says why a branch's children stand in the client's order.
+// explainOrder adds to x the matches or distances that order a branch's children for the client.
 func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *asker, who *client) {
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
 	if a.kind == "geo" {
@@ -109,7 +110,7 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 	}
 }
 
-// panics says which pools serve what is down, and why.
+// addPanicReasons adds a reason for each pool that serves down endpoints in panic mode.
 func (x *Explanation) panics(tree *steer.Tree, k policy.AnswerKind) {
 	for _, p := range tree.Pools {
 		if p.Panics(k) {
@@ -118,6 +119,7 @@ func (x *Explanation) panics(tree *steer.Tree, k policy.AnswerKind) {
 	}
 }
 
+// addReasons adds the reasons for the client's location, the branches taken, the tier and the TTL.
 func (x *Explanation) reasons(svc *Service, r steer.Result, ttl uint32, place geo.Place) {
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
 	if len(svc.geo.ask) > 0 {
@@ -146,7 +148,7 @@ func (x *Explanation) reasons(svc *Service, r steer.Result, ttl uint32, place ge
 	}
 }
 
-// scopeReason explains the ECS scope. Only a query for an address has one.
+// addScopeReason explains the ECS scope. Only a query for an address has one.
 func (x *Explanation) scopeReason(svc *Service) {
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Text is the explanation as a person reads it. More sections go before the reasons.
+// Text formats the explanation for people. Any extra sections are inserted before the reasons.
 func (x *Explanation) Text(sections ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s for client %s", x.Name.Both(), x.Type, x.Client)
@@ -91,8 +91,8 @@ func perMille(shares []Share) []float64 {
 	return whole
 }
 
-// note is what there is to say of a leg beside its distance. What counts is
-// milliseconds, not kilometres, where anything was measured.
+// note returns the latency and bias details that follow a leg's distance. If anything was measured, ranking uses
+// milliseconds instead of kilometres.
 func (l Leg) note() string {
 	switch {
 	case l.Ms > 0 && l.Biased != l.Ms:

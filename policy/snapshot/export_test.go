@@ -6,13 +6,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ClassOf is the class a service puts a client in.
+// ClassOf returns a client's class for the service at an index.
 func (s *Snapshot) ClassOf(service int, client netip.Addr) uint16 {
 	class, _ := s.Services.At(int32(service)).geo.lookup(client, client.BitLen())
 	return class
 }
 
-// Reused counts the services that a snapshot has taken over from another as they were.
+// Reused returns the number of services that s reused unchanged from another snapshot.
 func (s *Snapshot) Reused(from *Snapshot) int {
 	n := 0
 	for _, svc := range s.Services.All() {
@@ -23,10 +23,10 @@ func (s *Snapshot) Reused(from *Snapshot) int {
 	return n
 }
 
-// Updated says whether only what depends on some pools, or nothing, was compiled.
+// Updated reports whether s was compiled incrementally and shares its classifiers with its predecessor.
 func (s *Snapshot) Updated() bool { return s.borrowed }
 
-// SameZone says whether two snapshots share a zone.
+// SameZone reports whether two snapshots share a zone.
 func (s *Snapshot) SameZone(other *Snapshot, name policy.Name) bool {
 	return s.zones[name.Key()] == other.zones[name.Key()]
 }

@@ -12,14 +12,14 @@ import (
 // Geographies counts the distinct maps of places in use.
 func (s *Snapshot) Geographies() int { return len(s.maps) }
 
-// TestManyGeographiesAreFolded: beyond a bound services are answered as they are below it, in a small part of the memory,
-// whichever way the state came about.
+// TestManyClassifiersAreFolded checks that beyond maxDivided classifiers, services give the same answers with far less
+// memory, however the state was reached.
 func TestManyGeographiesAreFolded(t *testing.T) {
 	places := []string{"IAD", "FRA", "SIN", "GRU", "JNB", "SYD", "NRT", "LHR", "LAX", "BOM", "DXB", "SCL"}
 	var pools []policy.Pool
 	state := func(services int) *policy.State {
 		var list []policy.Service
-		for n := range services { // each has three of the places, and no two the same
+		for n := range services { // each uses a different three of the places
 			var names []string
 			for i := range places {
 				if want := [3]int{n % 12, (n%12 + 1 + n/12%5) % 12, (n%12 + 6 + n/60%5) % 12}; i == want[0] || i == want[1] || i == want[2] {

@@ -15,31 +15,30 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// geography is how a set of ordered branches divides the world: every address
-// to its class, and every class to the order it puts each branch's children in.
-// Services that ask the same share one.
+// A classifier maps every address to a client class, and every class to an order for the children of each
+// client-dependent branch. Services whose branches use the same client properties share one.
 type geography struct {
 	key     string
 	classes *geo.Classes // nil when there is one class only
-	orders  [][][]uint8  // by class, then by ordered branch; nil before divide
-	first   [][]bool     // by ordered branch and child: does it come first for any place that clients have
-	weight  []float64    // by class: its share of the world's addresses; 0 for a class of no addresses
-	parcels []parcel     // of classes, when there are several
-	extra   []float64    // by class: what its clients lose by their next choice, in the cost of the first ordered branch
+	orders  [][][]uint8  // by class, then by ordered branch; nil until build runs
+	first   [][]bool     // by ordered branch and child: whether any located client tries it first
+	weight  []float64    // each class's share of all IPv4 addresses
+	parcels []parcel     // addresses by class and country
+	extra   []float64    // by class: mean added cost of the second choice in the first branch that has costs
 
-	outcomes recentOutcomes // of the services that have this geography
+	outcomes recentOutcomes // shared by the services that use this classifier
 
 	ask      []asker
 	rtt      *latencies
 	table    *geo.Table
-	prefixes []netip.Prefix // that the branches ask for
-	asns     []uint32       // likewise
-	within   [][]int        // by prefix: itself and those it lies in, the longest first
-	bounded  bool           // who loses less is told apart
-	private  geo.Private    // the networks without a route that the branches or the table's overrides name
+	prefixes []netip.Prefix // prefixes that the branches match or have measurements for
+	asns     []uint32       // AS numbers, likewise
+	within   [][]int        // by prefix: itself and the prefixes that contain it, longest first
+	bounded  bool           // a pool has a capacity, so classes also differ by added cost
+	private  geo.Private    // non-routable networks that the branches or the overrides name
 }
 
-// geographyKey names all that a tree's ordered branches ask about clients.
+// classifierKey returns a string that identifies everything that a tree's ordered branches use to rank clients.
 func geographyKey(t *steer.Tree, rtt *latencies) string {
 	var b strings.Builder
 	for _, n := range t.Ordered {
@@ -69,13 +68,15 @@ func geographyKey(t *steer.Tree, rtt *latencies) string {
 	return b.String()
 }
 
-// maxDivided is how many geographies have the whole address space divided for each, at up to 8 MB and some 20 ms of a country table.
-// When a state has more of them, each that goes by place alone is folded (geo.Table.Fold).
+// maxDivided is the maximum number of classifiers that each get their own address table, which takes up to 8 MB and
+// about 20 ms with country data. With more classifiers, those that depend only on place share the geolocation table
+// (see [geo.Table.Fold]).
 const maxDivided = 64
 
-// errFolds says that a compilation has to begin anew, the other way.
+// errRefold means that the number of classifiers crossed maxDivided, so compilation must restart in the other mode.
 var errFolds = errors.New("the number of geographies has passed a bound")
 
+// classifierFor returns the classifier for a tree. It reuses one from s or prev if possible.
 func (s *Snapshot) geography(prev *Snapshot, t *steer.Tree) *geography {
 	key := geographyKey(t, s.rtt)
 	if g := s.maps[key]; g != nil {
@@ -89,7 +90,7 @@ func (s *Snapshot) geography(prev *Snapshot, t *steer.Tree) *geography {
 	return g
 }
 
-// parts are those of the country table if geographies are folded.
+// foldParts returns the geolocation table's parts by place if classifiers are folded, or else nil.
 func (s *Snapshot) parts() []geo.Part {
 	if !s.folds {
 		return nil
@@ -97,10 +98,10 @@ func (s *Snapshot) parts() []geo.Part {
 	return s.census.of(s.geo).parts
 }
 
-// likewise says whether a snapshot before divides the same addresses in the same way.
+// canReuseClassifiers reports whether prev has the same geolocation table and folding mode.
 func (s *Snapshot) likewise(prev *Snapshot) bool { return prev.geo == s.geo && prev.folds == s.folds }
 
-// keep notes a geography for those that ask for the same, and for the next compilation.
+// addClassifier registers a classifier for other services and for the next compilation.
 func (s *Snapshot) keep(g *geography) {
 	if s.maps[g.key] == g {
 		return
@@ -111,7 +112,7 @@ func (s *Snapshot) keep(g *geography) {
 	s.maps[g.key] = g
 }
 
-// newGeography notes what a tree asks about clients. The world has yet to be divided by it.
+// newClassifier collects the client properties that a tree uses. The caller must call build before any lookup.
 func newGeography(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *geography {
 	g := &geography{key: key, table: table, rtt: rtt, bounded: t.Bounded()}
 	for _, n := range t.Ordered {
@@ -141,14 +142,14 @@ func newGeography(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *
 	return g
 }
 
-// nest finds out which of the prefixes lie in which.
+// nestPrefixes sorts g.prefixes and records in g.within which contain which.
 func (g *geography) nest() {
 	slices.SortFunc(g.prefixes, func(a, b netip.Prefix) int { return -longestFirst(a, b) })
 	g.prefixes = slices.Compact(g.prefixes)
 	at := make(map[netip.Prefix]int, len(g.prefixes))
 	g.within = make([][]int, len(g.prefixes))
 	lengths := map[bool][]int{}
-	for i, p := range g.prefixes { // the shortest first
+	for i, p := range g.prefixes { // shortest first
 		at[p] = i
 		g.within[i] = []int{i}
 		for _, bits := range slices.Backward(lengths[p.Addr().Is4()]) {
@@ -163,7 +164,8 @@ func (g *geography) nest() {
 	}
 }
 
-// divide gives every address its class; parts are those of the table by place if it is to be folded.
+// build assigns every address its class. parts holds the table's parts by place if the classifier is to be folded, and
+// is otherwise nil.
 func (g *geography) divide(parts []geo.Part) {
 	if len(g.ask) == 0 || g.table == nil {
 		orders, _ := g.orderOf(&client{})
@@ -172,7 +174,7 @@ func (g *geography) divide(parts []geo.Part) {
 	}
 	places := g.table.Places()
 	known := map[string]uint16{}
-	var harm [][2]float64 // by class: sums of extra, and of what they are of
+	var harm [][2]float64 // by class: the sum of extra, and the number of terms
 	classOf := func(place, asn uint32, prefix int) uint16 {
 		c := client{place: places[place], asn: asn}
 		if prefix >= 0 {
@@ -188,7 +190,7 @@ func (g *geography) divide(parts []geo.Part) {
 				g.first[j][o[0]] = true
 			}
 		}
-		if g.bounded { // who loses less is shed first, so that they are told apart
+		if g.bounded { // clients with a cheaper alternative are shed first, so they need their own class
 			name = strconv.AppendInt(name, int64(bucket(extra)), 10)
 		}
 		class, ok := known[string(name)]
@@ -200,10 +202,10 @@ func (g *geography) divide(parts []geo.Part) {
 		}
 		harm[class][0] += extra
 		harm[class][1]++
-		return class // beyond the last class: class 0
+		return class // 0 once all classes are used up
 	}
 	var classes *geo.Classes
-	if parts != nil && len(g.prefixes)+len(g.asns) == 0 { // places alone count
+	if parts != nil && len(g.prefixes)+len(g.asns) == 0 { // only places matter
 		classes, parts = g.table.Fold(parts, classOf)
 	} else {
 		classes, parts = g.table.Divide(g.prefixes, g.asns, classOf)
@@ -226,7 +228,8 @@ func (g *geography) divide(parts []geo.Part) {
 	}
 }
 
-// orderOf is the order of each branch for a client, and what the next choice of the first branch with costs would cost more.
+// orderOf returns each branch's order for a client. extra is how much more the second choice costs than the first, in
+// the first branch that has costs.
 func (g *geography) orderOf(c *client) (orders [][]uint8, extra float64) {
 	found := false
 	for i := range g.ask {
@@ -242,10 +245,10 @@ func (g *geography) orderOf(c *client) (orders [][]uint8, extra float64) {
 	return orders, extra
 }
 
-// bucket makes a few steps of what clients lose.
+// costBucket quantizes the added cost of a second choice, to limit the number of classes.
 func bucket(extra float64) int { return min(int(extra/500), 40) }
 
-// lookup gives a client's class and the widest prefix around it that has one class.
+// lookup returns a client's class, and the length of the widest prefix around it that has that class.
 func (g *geography) lookup(client netip.Addr, bits int) (class uint16, scope uint8) {
 	if g.classes == nil || !client.IsValid() {
 		return 0, 0
@@ -255,14 +258,14 @@ func (g *geography) lookup(client netip.Addr, bits int) (class uint16, scope uin
 	return class, uint8(length + shift)
 }
 
-// clientAt is what is known of an address.
+// clientAt returns the place, AS number and matching prefixes of an address.
 func (g *geography) clientAt(addr netip.Addr) client {
 	if g.table == nil {
 		return client{}
 	}
 	f := g.table.Find(addr)
 	c := client{place: f.Place, asn: f.ASN}
-	addr, _, _ = geo.Normalize(addr, addr.BitLen()) // as the classes do, however few of its bits are known
+	addr, _, _ = geo.Normalize(addr, addr.BitLen()) // as Classes.Lookup does, however few bits are known
 	for _, p := range g.prefixes {
 		if p.Contains(addr) {
 			c.prefixes = append(c.prefixes, p)

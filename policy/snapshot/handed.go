@@ -7,16 +7,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Handed calls yield for each endpoint that the service may hand out to some
-// client, with the largest TTL in seconds that it may hand out with it. All
-// kinds of answers count, flattened names and CNAMEs too; where the name stands
-// in a response makes no difference, because glue of static records carries the TTL decided here.
+// Handed calls yield for each endpoint that the service may give to some client, with the largest TTL in seconds that
+// it may have. All kinds of answer count, including flattened names and CNAMEs. The response section makes no
+// difference, because additional records carry the TTL decided here too.
 func (svc *Service) Handed(yield func(endpoint string, ttl uint32)) {
 	for endpoint, ttl := range svc.handed() {
 		yield(endpoint, ttl)
 	}
 }
 
+// servedTTLs returns the largest TTL of each endpoint that the service may answer with.
 func (svc *Service) handed() map[string]uint32 {
 	most := append(make([]uint32, 0, fewSets), make([]uint32, len(svc.Sets))...) // TTL+1 of each set that some class gets
 	for k := range svc.classes {
@@ -46,27 +46,27 @@ func (svc *Service) handed() map[string]uint32 {
 	return found
 }
 
-// Departure is an endpoint that one snapshot hands out for services that are steered alike, and the next one does not, or
-// with a lower TTL.
+// Departure describes an endpoint that leaves the answers of a group of identically steered services between two
+// snapshots, or stays with a lower TTL.
 type Departure struct {
 	Services []Place
 	Endpoint string // "endpoint/web/a"
-	TTL      uint32 // the largest it was handed out with
-	Stays    bool   // it is still handed out, with a lower TTL
+	TTL      uint32 // the largest TTL that it was served with
+	Stays    bool   // it is still served, with a lower TTL
 }
 
-// Place is a service in a snapshot.
+// Place identifies a service by its ID and its index in [Snapshot.Services].
 type Place struct {
 	ID string // "www.example.com"
 	At int32
 }
 
-// Left lists what left the answers from prev to s, at least one service for each. It looks at no service that both have the
-// very same of, and once at those that are steered alike.
+// Left returns the departures between prev and s, each with at least one service. It skips services that both snapshots
+// share, and compares identically steered services only once.
 func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 	type step struct {
-		was, is  *steer.Tree // what services are answered follows from it
-		declared bool        // they are declared otherwise
+		was, is  *steer.Tree // the tree determines the answers
+		declared bool        // the service's configuration changed
 	}
 	groups := map[step][]Place{}
 	first := map[step][2]*Service{}
@@ -87,7 +87,7 @@ func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 		}
 		groups[k] = append(groups[k], Place{old.ID, i})
 	}
-	if prev.index == s.index { // most of its services are in the same places
+	if prev.index == s.index { // most services have the same index in both
 		for i := range prev.Services.Unlike(&s.Services) {
 			if old := prev.Services.At(i); int(i) < s.Services.Len() && s.Services.Last(i).ID == old.ID {
 				compare(i, old, s.Services.At(i))
@@ -115,17 +115,18 @@ func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 	return list
 }
 
-// fewSets is how many answer sets are quicker to look through than to remember.
+// fewSets is the number of answer sets up to which scanning them is cheaper than caching the result.
 const fewSets = 8
 
-// names says whether any answer set of the service has one of the endpoints.
+// hasAnyEndpoint reports whether any answer set of the service contains one of the endpoints.
 func (svc *Service) names(endpoints map[string]bool) bool {
 	return slices.ContainsFunc(svc.Sets, func(a AnswerSet) bool {
 		return slices.ContainsFunc(a.Endpoints, func(e string) bool { return endpoints[e] })
 	})
 }
 
-// Serving calls yield for each service that hands out some of the endpoints now, with the largest TTL.
+// Serving calls yield for each service and each of the endpoints that it currently answers with, passing the largest
+// TTL.
 func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, service, endpoint string, ttl uint32)) {
 	var pools []int32
 	for id := range endpoints {
@@ -135,7 +136,7 @@ func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, servi
 		}
 	}
 	slices.Sort(pools)
-	alike := map[*steer.Tree]map[string]uint32{} // what services of a tree hand out of the endpoints
+	alike := map[*steer.Tree]map[string]uint32{} // by tree: the TTLs of the requested endpoints that it serves
 	for _, i := range s.usersOf(slices.Compact(pools)) {
 		svc := s.Services.At(i)
 		if len(svc.Sets) <= fewSets && !svc.names(endpoints) {
@@ -159,7 +160,7 @@ func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, servi
 	}
 }
 
-// Islanded says whether this node alone holds an endpoint to be down.
+// Islanded reports whether this node considers an endpoint down on its own, in island mode.
 func (s *Snapshot) Islanded(pool, endpoint string) bool {
 	for check := range s.local.Down {
 		if id, _, _ := strings.Cut(check, "@"); id == pool+"/"+endpoint {

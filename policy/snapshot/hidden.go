@@ -9,13 +9,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// hider takes the records that clash with a service out of fetched zones.
+// A hider removes the records that conflict with a service from secondary zones.
 type hider struct {
 	*Snapshot
-	own map[string]bool // the zones that it has copied, by key
+	own map[string]bool // keys of the zones that it has copied
 }
 
-// hide runs after the zones and services are compiled. It costs nothing when only health has changed.
+// hideConflicts hides the records of secondary zones that conflict with services. It runs after zones and services are
+// compiled, and costs nothing when only health has changed.
 func (s *Snapshot) hide(prev *Snapshot) {
 	was, is := prev.State, s.State
 	if is.Fetched.Len()+was.Fetched.Len() == 0 {
@@ -44,7 +45,7 @@ func (s *Snapshot) hide(prev *Snapshot) {
 	}
 }
 
-// show makes a steered name hold exactly its visible record sets.
+// updateOwner makes a steered name hold exactly its visible RRsets.
 func (h hider) show(key string, name policy.Name) {
 	z := h.zones[key]
 	given := z.static.Owner(name)
@@ -72,7 +73,7 @@ func (h hider) show(key string, name policy.Name) {
 	z.SOA = z.Apex.Find(policy.TypeSOA)
 }
 
-// open returns a zone that no other snapshot shares.
+// writableZone returns a copy of a zone that no other snapshot shares.
 func (h hider) open(key string) *Zone {
 	if len(h.own) == 0 {
 		h.zones = maps.Clone(h.zones)
@@ -85,7 +86,7 @@ func (h hider) open(key string) *Zone {
 	return h.zones[key]
 }
 
-// refetched lists the zones, by key, that became or stopped being secondary or expired.
+// zonesWithChangedExpiry returns the keys of the zones that became or stopped being secondary or expired.
 func refetched(was, is *policy.State) []string {
 	return slices.DeleteFunc(is.Fetched.Touched(was.Fetched), func(key string) bool {
 		before, after := was.Fetched.Ref(key), is.Fetched.Ref(key)

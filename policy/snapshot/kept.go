@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Kept is what safety rules for automation do now, by rule: one text for each service and way of acting. A rule acts where
-// some clients are answered by it.
+// Kept returns the current status of the safety rules for automation that are not satisfied, by rule name, with one
+// entry per service and outcome. An entry has Acts set only if the rule determines some client's answer.
 func (s *Snapshot) Kept() map[string][]steer.Kept {
 	all := map[string][]steer.Kept{}
 	for _, svc := range s.Services.All() {

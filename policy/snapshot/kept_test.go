@@ -12,8 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// A safety rule for automation changes an answer only where nothing is available: what is down is never put back beside what
-// is up. And the way in which a state came to be makes no difference to it.
+// A safety rule for automation changes an answer only where nothing is available, so it never serves down endpoints
+// alongside healthy ones. Incremental and full compilation agree on its effect.
 func TestRulesForAutomationPutNothingDeadBesideTheLiving(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		without := drawState(t)
@@ -23,7 +23,7 @@ func TestRulesForAutomationPutNothingDeadBesideTheLiving(t *testing.T) {
 			Name: "keep", AppliesTo: []string{policy.ForAutomation}, AtLeast: &policy.AtLeast{Regions: rapid.IntRange(1, 4).Draw(t, "regions"), Capacity: policy.Percent(rapid.IntRange(0, 90).Draw(t, "share"))},
 		}})
 		plain, kept := compile(t, nil, without, local), compile(t, nil, with, local)
-		again := compile(t, plain, with, local) // on its way from another state
+		again := compile(t, plain, with, local) // compiled incrementally
 		client := drawClient(t)
 		for i, svc := range plain.Services.All() {
 			for _, f := range both {

@@ -10,19 +10,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestLaterIsAsAtOnce: what is made only when somebody asks is what a whole compilation makes at once, whatever changed
-// since it was made last, and whoever asked meanwhile.
+// TestLazyMatchesFullCompile checks that lazily evaluated services equal those of a full compilation, regardless of the
+// changes and queries in between.
 func TestLaterIsAsAtOnce(t *testing.T) {
 	local := Local{Geo: embedded(t)}
 	for seed := range uint64(6) {
 		r := rand.New(rand.NewPCG(seed, 1))
-		state := manyServices(600, nearestOf) // more than two chunks have room for
+		state := manyServices(600, nearestOf) // more than two chunks
 		state.Index = 10
 		s, err := Compile(nil, state, local)
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := "" // of the changes, for whoever reads a failure
+		told := "" // the changes so far, for failure messages
 		for step := range 40 {
 			state = state.Clone()
 			state.Index++
@@ -62,7 +62,7 @@ func TestLaterIsAsAtOnce(t *testing.T) {
 	}
 }
 
-// changeSomething makes one of the changes that leave most of a snapshot as it is, and says which.
+// changeSomething makes a random change that allows incremental compilation, and returns a description of it.
 func changeSomething(r *rand.Rand, s *policy.State) string {
 	own := fmt.Sprintf("own%d", r.IntN(600))
 	shared := fmt.Sprintf("shared%d-%s", r.IntN(9), []string{"us", "eu", "ap"}[r.IntN(3)])

@@ -5,12 +5,13 @@ import (
 	"sync/atomic"
 )
 
-// List is a list in chunks, so that a copy with one other element shares the rest: what a flip costs does not follow how
-// much there is. An element may be made as late as when somebody first asks for it. Its zero value is empty.
+// List is an immutable list whose elements can be built lazily, on first access. It is stored in chunks, and a modified
+// copy shares the chunks that it does not change, so a small change stays cheap however long the list is. It is safe
+// for concurrent use. The zero value is an empty list.
 type List[T any] struct {
 	chunks []atomic.Pointer[chunk[T]]
 	length int
-	// later makes the chunks that AllAnew has left nil. Finish drops it.
+	// lazyChunk creates the chunks that [List.AllAnew] left nil. Finish clears it.
 	later *atomic.Pointer[func(n int) *chunk[T]]
 }
 
@@ -19,18 +20,20 @@ const (
 	inChunk   = 1<<chunkBits - 1
 )
 
+// A chunk holds 256 consecutive elements. Those that are not built yet are nil.
 type chunk[T any] struct {
 	made [1 << chunkBits]atomic.Pointer[T]
-	todo atomic.Pointer[todo[T]] // nil: all are made
+	todo atomic.Pointer[todo[T]] // nil once all elements are built
 }
 
-// todo makes the elements of a chunk that are not made yet.
+// A chunkBuilder builds the missing elements of a chunk from their previous versions.
 type todo[T any] struct {
-	last *[1 << chunkBits]*T // what each place had before; nil: what of has
-	of   *chunk[T]           // all of it is made
+	last *[1 << chunkBits]*T // previous version of each element; if nil, they are in source
+	of   *chunk[T]           // a fully built chunk
 	make func(i int32, last *T) *T
 }
 
+// previous returns the previous version of element i.
 func (t *todo[T]) before(i int32) *T {
 	if t.last == nil {
 		return t.of.made[i&inChunk].Load()
@@ -38,18 +41,18 @@ func (t *todo[T]) before(i int32) *T {
 	return t.last[i&inChunk]
 }
 
-// chunk is the nth chunk. It is made now if it has yet to be.
+// chunk returns chunk n, creating it if necessary.
 func (l *List[T]) chunk(n int) *chunk[T] {
 	if c := l.chunks[n].Load(); c != nil {
 		return c
 	}
-	if later := l.later.Load(); later != nil { // else it was made a moment ago
+	if later := l.later.Load(); later != nil { // nil if a concurrent Finish has just created it
 		l.chunks[n].CompareAndSwap(nil, (*later)(n))
 	}
 	return l.chunks[n].Load()
 }
 
-// resized is a list of n places whose chunks may be replaced. It shares those that l has; further ones are empty.
+// resized returns a list of length n with its own chunk table. It shares l's chunks, and any additional ones are empty.
 func (l *List[T]) resized(n int) List[T] {
 	next := List[T]{length: n, chunks: make([]atomic.Pointer[chunk[T]], (n+inChunk)>>chunkBits)}
 	for c := range next.chunks {
@@ -62,10 +65,10 @@ func (l *List[T]) resized(n int) List[T] {
 	return next
 }
 
-// Len is how many elements there are.
+// Len returns the number of elements.
 func (l *List[T]) Len() int { return l.length }
 
-// At is an element. It is made now if it has yet to be; when several ask at once one of theirs is taken.
+// At returns element i, building it if necessary. Concurrent callers may each build it, but all get the same result.
 func (l *List[T]) At(i int32) *T {
 	if c := l.chunks[i>>chunkBits].Load(); c != nil {
 		if v := c.made[i&inChunk].Load(); v != nil {
@@ -75,15 +78,17 @@ func (l *List[T]) At(i int32) *T {
 	return l.chunk(int(i >> chunkBits)).fill(i)
 }
 
+// buildElem builds and returns element i.
 func (c *chunk[T]) fill(i int32) *T {
 	at := &c.made[i&inChunk]
-	if todo := c.todo.Load(); todo != nil { // else it was made a moment ago
+	if todo := c.todo.Load(); todo != nil { // nil if a concurrent Finish has just built it
 		at.CompareAndSwap(nil, todo.make(i, todo.before(i)))
 	}
 	return at.Load()
 }
 
-// Last is an element as it was last made, be it for a list before. It makes none.
+// Last returns the most recently built version of element i, which may come from an earlier list. It does not build the
+// element.
 func (l *List[T]) Last(i int32) *T {
 	c := l.chunk(int(i >> chunkBits))
 	todo := c.todo.Load()
@@ -93,7 +98,7 @@ func (l *List[T]) Last(i int32) *T {
 	return todo.before(i)
 }
 
-// All goes through the elements.
+// All iterates over the elements, building them as needed.
 func (l *List[T]) All() iter.Seq2[int, *T] {
 	return func(yield func(int, *T) bool) {
 		for i := range l.length {
@@ -104,7 +109,7 @@ func (l *List[T]) All() iter.Seq2[int, *T] {
 	}
 }
 
-// places goes through the places, and makes no element.
+// indexes iterates over the indexes without building any element.
 func (l *List[T]) places(yield func(int32) bool) {
 	for i := range int32(l.length) {
 		if !yield(i) {
@@ -113,7 +118,8 @@ func (l *List[T]) places(yield func(int32) bool) {
 	}
 }
 
-// Finish makes all that is not made yet, and lets go of what that takes. Not ok: more said to stop.
+// Finish builds all remaining elements and releases their previous versions. It calls more periodically, and stops and
+// returns false if more does.
 func (l *List[T]) Finish(more func() bool) (ok bool) {
 	for n := range l.chunks {
 		c := l.chunk(n)
@@ -133,7 +139,7 @@ func (l *List[T]) Finish(more func() bool) (ok bool) {
 	return true
 }
 
-// NewList makes a list of what at gives for 0 to n-1.
+// NewList returns a list of the elements at(0) to at(n-1).
 func NewList[T any](n int, at func(int32) *T) List[T] {
 	l := new(List[T]).resized(n)
 	for i := range n {
@@ -142,7 +148,8 @@ func NewList[T any](n int, at func(int32) *T) List[T] {
 	return l
 }
 
-// LaterList is a list of n elements that are made when they are asked for, given what last has of them.
+// LaterList returns a list of n elements, in which element i is built on first access by build(i, last(i)). last is
+// called immediately.
 func LaterList[T any](n int, last func(int32) *T, make func(i int32, last *T) *T) List[T] {
 	l := new(List[T]).resized(n)
 	for c := range l.chunks {
@@ -155,22 +162,24 @@ func LaterList[T any](n int, last func(int32) *T, make func(i int32, last *T) *T
 	return l
 }
 
-// Longer is a list with n more places, which With or Anew has to fill.
+// Longer returns a copy of l with n more elements, which the caller must set with [List.With] or [List.Anew].
 func (l List[T]) Longer(n int) List[T] { return l.resized(l.length + n) }
 
-// Shorter is a list without its last place.
+// Shorter returns a copy of l without its last element.
 func (l List[T]) Shorter() List[T] {
 	l = l.With([]int32{int32(l.length - 1)}, func(int32) *T { return nil }) // copy the chunk: Finish must not mark the longer list done
 	return l.resized(l.length - 1)
 }
 
-// With is a list with other elements at some places, which are in order. It shares all other chunks.
+// With returns a copy of l in which the element at each of the sorted indexes is at(i). The copy shares all other
+// chunks.
 func (l List[T]) With(places []int32, at func(int32) *T) List[T] {
 	return l.change(places, nil, func(c *chunk[T], i int32) { c.made[i&inChunk].Store(at(i)) })
 }
 
-// Anew is a list in which the elements at some places, which are in order, are made when they are asked for: of what last
-// gives, or with nil of what they were before. It shares all other chunks.
+// Anew returns a copy of l in which the elements at the sorted indexes are rebuilt on first access. The rebuild starts
+// from last(i), or from the old element if last is nil. The copy shares all other chunks. In the affected chunks, build
+// also replaces the function of any element that is still unbuilt.
 func (l List[T]) Anew(places []int32, last func(int32) *T, make func(i int32, last *T) *T) List[T] {
 	return l.change(places, make, func(c *chunk[T], i int32) {
 		if c.made[i&inChunk].Store(nil); last != nil {
@@ -179,15 +188,16 @@ func (l List[T]) Anew(places []int32, last func(int32) *T, make func(i int32, la
 	})
 }
 
-// AllAnew is Anew at all places. Even the chunks are made only when they are asked for.
+// AllAnew is like [List.Anew] for every index. Even the chunks are created only on first access.
 func (l List[T]) AllAnew(again func(i int32, last *T) *T) List[T] {
-	old := l.resized(l.length) // with all its chunks, so that making one does not recurse
+	old := l.resized(l.length) // create all of l's chunks, so that creating a new one does not recurse
 	later := func(n int) *chunk[T] { return old.chunk(n).emptied(again) }
 	l.chunks, l.later = make([]atomic.Pointer[chunk[T]], len(l.chunks)), new(atomic.Pointer[func(int) *chunk[T]])
 	l.later.Store(&later)
 	return l
 }
 
+// edit returns a copy of l with private copies of the chunks that hold the sorted indexes, and calls at for each index.
 func (l List[T]) change(places []int32, make func(i int32, last *T) *T, at func(*chunk[T], int32)) List[T] {
 	l = l.resized(l.length)
 	last := -1
@@ -201,7 +211,7 @@ func (l List[T]) change(places []int32, make func(i int32, last *T) *T, at func(
 	return l
 }
 
-// emptied is a chunk whose elements are all to be made from those of c.
+// invalidated returns a chunk whose elements are all built lazily from those of c.
 func (c *chunk[T]) emptied(make func(i int32, last *T) *T) *chunk[T] {
 	if c.todo.Load() == nil {
 		next := new(chunk[T])
@@ -213,9 +223,9 @@ func (c *chunk[T]) emptied(make func(i int32, last *T) *T) *chunk[T] {
 	return next
 }
 
-// copy is a chunk of its own. With make nil, what is not made yet is made as in the other.
+// copy returns a private copy of c. Missing elements are built by build, or by c's own builder if build is nil.
 func (c *chunk[T]) copy(make func(i int32, last *T) *T) *chunk[T] {
-	next, before := new(chunk[T]), c.todo.Load() // looked at ahead of the elements: where it is nil, all of them are there
+	next, before := new(chunk[T]), c.todo.Load() // load the builder first: if it is nil, all elements are present
 	var later *todo[T]
 	if make != nil {
 		later = &todo[T]{make: make, last: new([1 << chunkBits]*T)}
@@ -237,8 +247,8 @@ func (c *chunk[T]) copy(make func(i int32, last *T) *T) *chunk[T] {
 	return next
 }
 
-// Unlike goes through the places of a list at which another does not have the very same element.
-// It makes the elements that it compares.
+// Unlike iterates over the indexes of l at which other does not hold the same pointer. It skips shared chunks, and
+// builds the elements that it compares.
 func (l *List[T]) Unlike(other *List[T]) iter.Seq[int32] {
 	return func(yield func(int32) bool) {
 		for c := range l.chunks {

@@ -11,22 +11,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// MaxVariants is how many different answers one class of clients may get.
-// Beyond it the least likely ones are left out.
+// MaxVariants is the maximum number of different answers for one class of clients. Beyond it, the least likely ones are
+// dropped.
 const MaxVariants = 256
 
-// outcome is a finished distribution: which sets, and up to which value of Query.Rand each of them reaches.
+// An outcome is the precomputed distribution of answer sets for one kind of answer and one client class.
 type outcome struct {
-	only int32  // one more than the set that everybody gets; 0: there are several, or none; Declined+1: nobody gets any
-	most uint32 // its TTL here
+	only int32  // index + 1 of the set that all clients get; 0 if there are several or none; Declined+1 if the query is refused
+	most uint32 // the TTL of that set
 
 	sets  []int32
-	until []uint64 // until[i] > Rand picks sets[i]; the last is MaxUint64
+	until []uint64 // sets[i] is picked if Query.Rand < thresholds[i]; the last is MaxUint64
 	probs []float64
-	draw  []choice // of a sticky service: instead of until; the first level begins at 0
-	first int      // how many choices the first level has
+	draw  []choice // for a sticky or split outcome, replaces thresholds; starts with the top level
+	first int      // number of choices in the top level
 	ttl   uint32
-	split bool // as in steer.Result: the first level of draw goes by the client, sticky or not
+	split bool // as steer.Result.Split: the top level is chosen by client, even without sticky
 	tier  steer.Tier
 }
 
@@ -35,25 +35,25 @@ func sameOutcome(a, b outcome) bool {
 		slices.Equal(a.sets, b.sets) && slices.Equal(a.until, b.until) && slices.Equal(a.probs, b.probs) && slices.Equal(a.draw, b.draw)
 }
 
-// choice is one of several that a client is drawn to by rendezvous hashing: an answer, or several choices more.
+// A choice is a node in the tree used for rendezvous hashing: either an answer set or a group of further choices.
 type choice struct {
 	seed   uint64
 	weight float64
 	set    int32 // index into Service.Sets, or -1
-	from   int32 // the choices behind it
+	from   int32 // a group's children are choices[from:from+n]
 	n      int32
 }
 
-// setKey is what an answer set is made of: endpoints, each by its pool and member, in the order of their shares.
+// setKey identifies an answer set by its kind and its endpoint IDs, in order.
 type setKey string
 
-// outcomes makes the outcomes of one service.
+// An outcomeBuilder builds the outcomes of one service, and adds their answer sets to it.
 type outcomes struct {
 	svc   *Service
 	known map[setKey]int32
 }
 
-// outcome turns an evaluation into thresholds, adding the answer sets it needs.
+// outcome converts an evaluation result to an outcome, adding the answer sets that it needs.
 func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	picks := r.Picks
 	if len(picks) > MaxVariants {
@@ -101,11 +101,11 @@ func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	return o
 }
 
-// choices lays the tree of shares out level by level.
+// choices flattens a tree of shares into a list, level by level.
 func (b *outcomes) choices(shares []steer.Share, k policy.AnswerKind) []choice {
 	type level struct {
 		shares []steer.Share
-		of     int // the choice that it is behind
+		of     int // index of the parent choice
 	}
 	var list []choice
 	for todo := []level{{shares, -1}}; len(todo) > 0; todo = todo[1:] {
@@ -125,7 +125,7 @@ func (b *outcomes) choices(shares []steer.Share, k policy.AnswerKind) []choice {
 	return list
 }
 
-// set is the index of the answer set of some endpoints.
+// setIndex returns the index of the answer set for picks, adding the set if it is new.
 func (b *outcomes) set(picks []steer.Pick, k policy.AnswerKind) int32 {
 	key := append(make([]byte, 0, 128), byte(k)) // on the stack
 	for _, p := range picks {
@@ -140,6 +140,7 @@ func (b *outcomes) set(picks []steer.Pick, k policy.AnswerKind) int32 {
 	return at
 }
 
+// newAnswerSet merges the records of the picked endpoints into one answer.
 func answerSet(picks []steer.Pick, k policy.AnswerKind, ttl uint32) AnswerSet {
 	a := AnswerSet{Type: k.Type(), TTL: ttl}
 	for _, p := range picks {
@@ -168,12 +169,13 @@ func answerSet(picks []steer.Pick, k policy.AnswerKind, ttl uint32) AnswerSet {
 	return a
 }
 
-// variant is some endpoints that make one answer.
+// A variant is a group of endpoints that form one answer, with its probability.
 type variant struct {
 	picks       []steer.Pick
 	probability float64
 }
 
+// singleVariants returns one variant for each endpoint.
 func single(picks []steer.Pick) []variant {
 	var list []variant
 	for i, p := range picks {
@@ -182,16 +184,16 @@ func single(picks []steer.Pick) []variant {
 	return list
 }
 
-// several puts n endpoints, or all if there are fewer, in each answer. Each is in an
-// answer with n times its probability, and never more than surely: systematic
-// sampling (Madow 1949) has that exactly, with no more variants than endpoints.
+// multiVariants returns variants of n endpoints each, or of all if there are fewer. An endpoint appears with n times
+// its probability, capped at 1. Systematic sampling (Madow 1949) achieves that exactly, with no more variants than
+// endpoints.
 func several(picks []steer.Pick, n int) []variant {
 	n = min(n, len(picks))
 	if n == 0 {
 		return nil
 	}
 	share := inclusion(picks, n)
-	cuts := []float64{0, 1} // where the variant changes, as the start of the sample goes from 0 to 1
+	cuts := []float64{0, 1} // offsets in [0, 1] at which the sample changes
 	end := make([]float64, len(picks))
 	sum := 0.0
 	for i, s := range share {
@@ -221,8 +223,8 @@ func several(picks []steer.Pick, n int) []variant {
 	return list
 }
 
-// inclusion is how likely each endpoint is to be in an answer of n: n times its
-// probability, but at most 1, and what is above that goes to the others.
+// inclusionProbabilities returns the probability of each endpoint appearing in an answer of n endpoints. That is n
+// times its own probability, capped at 1, with the excess shared among the others.
 func inclusion(picks []steer.Pick, n int) []float64 {
 	share := make([]float64, len(picks))
 	left, rest := float64(n), 0.0
@@ -251,12 +253,11 @@ func inclusion(picks []steer.Pick, n int) []float64 {
 	return share
 }
 
-// stick picks for a client by weighted rendezvous hashing, level by level: each
-// choice draws the client by a hash of both, and a change of one choice's weight
-// moves clients to or from that one alone. It does not allocate.
+// stickySet returns a client's answer set by weighted rendezvous hashing, level by level. Changing the weight of one
+// choice moves clients only to or from that choice. It does not allocate.
 func (o *outcome) stick(client uint64) int32 { return o.descend(o.draw[:o.first], client) }
 
-// descend is like stick, but starts at the given level.
+// descend is like stickySet, but starts at the given level.
 func (o *outcome) descend(level []choice, client uint64) int32 {
 	for {
 		best := rendezvous(level, client)
@@ -267,13 +268,13 @@ func (o *outcome) descend(level []choice, client uint64) int32 {
 	}
 }
 
-// rendezvous returns the choice of one level that draws a client.
+// rendezvous returns the choice in one level that wins for a client.
 func rendezvous(level []choice, client uint64) *choice {
 	best, most := &level[0], unit(client, level[0].seed)
 	for i := 1; i < len(level); i++ {
 		c := &level[i]
 		u := unit(client, c.seed)
-		// The least -ln(u)/weight wins; mostly it takes no logarithm to see which.
+		// The smallest -ln(u)/weight wins. Most comparisons need no logarithm.
 		if u > most && c.weight >= best.weight || (u > most || c.weight > best.weight) && math.Log(u)*best.weight > math.Log(most)*c.weight {
 			best, most = c, u
 		}
@@ -281,11 +282,11 @@ func rendezvous(level []choice, client uint64) *choice {
 	return best
 }
 
-// unit hashes a client and a choice to a number between 0 and 1.
+// unitHash hashes a client and a choice's seed to a number between 0 and 1.
 func unit(client, seed uint64) float64 { return (float64(mix(client^seed)>>11) + 0.5) * 0x1p-53 }
 
-// stickyHash is what stands for a client: the network that it is in, in as many
-// bits as count as one client, and no more than are known. It also gives their number, in the address's own family.
+// stickyHash returns the hash of a client's network, truncated to the sticky prefix length or to the known bits if
+// those are fewer. length is the sticky prefix length in the address's own family.
 func stickyHash(k *policy.Sticky, client netip.Addr, bits int) (hash uint64, length uint8) {
 	if !client.IsValid() {
 		return 0, 0
@@ -310,7 +311,7 @@ func stickyHash(k *policy.Sticky, client netip.Addr, bits int) (hash uint64, len
 	return hash, uint8(want + shift)
 }
 
-// hashName is FNV-1a, well mixed.
+// hashName returns the FNV-1a hash of s, passed through mix.
 func hashName(s string) uint64 {
 	h := uint64(14695981039346656037)
 	for i := range len(s) {

@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// TestSeveral: each endpoint is in an answer with n times its probability, and
-// never more than surely; no answer has one twice, or more or fewer than n.
+// TestMultiVariants checks that each endpoint appears with n times its probability, capped at 1, and that every answer
+// has exactly n distinct endpoints.
 func TestSeveral(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 1000), 1, 40).Draw(t, "weights")
@@ -49,7 +49,7 @@ func TestSeveral(t *testing.T) {
 		if math.Abs(sum-1) > 1e-6 {
 			t.Fatalf("the variants add up to %v", sum)
 		}
-		// The plain way: cap at 1, give the rest out again, until nothing is above.
+		// Reference computation: cap at 1 and redistribute the rest until nothing exceeds 1.
 		want, sure := make([]float64, len(picks)), map[int]bool{}
 		for again := true; again; {
 			again = false
@@ -77,7 +77,7 @@ func TestSeveral(t *testing.T) {
 	})
 }
 
-// sharesOf are endpoints of one pool by their weights; a weight of 0 leaves one out.
+// sharesOf returns shares for a pool's members by weight, omitting those of weight 0.
 func sharesOf(p *steer.Pool, weights []int) (list []steer.Share) {
 	total := 0
 	for _, w := range weights {
@@ -100,7 +100,7 @@ func poolOf(name string, n int) *steer.Pool {
 	return p
 }
 
-// drawn is who gets what: the endpoint of each of many client networks.
+// stickyEndpoints returns the endpoint that each of many client networks gets.
 func drawn(shares []steer.Share, clients int) []string {
 	b := outcomes{svc: &Service{}, known: map[setKey]int32{}}
 	o := outcome{draw: b.choices(shares, policy.IPv4), first: len(shares)}
@@ -114,7 +114,7 @@ func drawn(shares []steer.Share, clients int) []string {
 	return list
 }
 
-// TestStickyFitsTheWeights by Pearson's chi-squared test, at five standard deviations.
+// TestStickyFollowsWeights uses Pearson's chi-squared test, at five standard deviations.
 func TestStickyFitsTheWeights(t *testing.T) {
 	p, q := poolOf("p", 5), poolOf("q", 3)
 	weights, other := []int{1, 2, 3, 4, 10}, []int{5, 5, 1}
@@ -141,8 +141,7 @@ func TestStickyFitsTheWeights(t *testing.T) {
 	}
 }
 
-// TestStickyMovesOnlyItsShare: a change of one weight, or of one member, moves
-// clients to it or from it, and nobody between two others at the same level.
+// TestStickyMovesOnlyItsShare checks that changing one member's weight moves clients only to or from that member.
 func TestStickyMovesOnlyItsShare(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 8).Draw(t, "members")
@@ -180,8 +179,8 @@ func TestStickyMovesOnlyItsShare(t *testing.T) {
 	})
 }
 
-// TestStickyFamilies: the same network in any form, and all of it, is one client;
-// bits that are not known make no difference.
+// TestStickyFamilies checks that all addresses of a network, in any embedding, are one client, and that unknown bits
+// are ignored.
 func TestStickyFamilies(t *testing.T) {
 	k := policy.Sticky{}.WithDefaults()
 	of := func(a string, bits int) uint64 {

@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// AppendTypes appends every type that some endpoint of the service can answer with, whatever its health.
+// AppendTypes appends every RR type that some endpoint of the service can answer with, regardless of health.
 func (s *Service) AppendTypes(types []uint16) []uint16 {
 	if s.aliases {
 		types = append(types, policy.TypeCNAME)
@@ -27,8 +27,8 @@ func (s *Service) hasRecords(k policy.AnswerKind) bool {
 	})
 }
 
-// Standbys lists answers that a failover is likely to need: those of each pool by itself. With several endpoints in
-// an answer it assumes equal weights, and adds what a small pool answers when one endpoint fails.
+// Standbys returns the answers that a failover is likely to need: those of each pool by itself. For answers with
+// several endpoints it assumes equal weights, and includes a small pool's answers with any one endpoint missing.
 func (s *Service) Standbys() (sets []AnswerSet) {
 	for _, p := range s.tree.Pools {
 		for k := range policy.AnswerKinds {
@@ -46,6 +46,7 @@ func (s *Service) Standbys() (sets []AnswerSet) {
 	return sets
 }
 
+// standbyVariants returns the variants of one pool for [Service.Standbys].
 func standbyVariants(picks []steer.Pick, answers int) []variant {
 	if answers <= 1 {
 		return single(picks)

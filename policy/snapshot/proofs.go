@@ -6,10 +6,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// isProof reports whether an RRset holds RRSIG, NSEC or NSEC3 records.
 func isProof(set policy.RRset) bool { return policy.IsProof(set.Type) }
 
-// settleProofs hides an earlier signer's RRSIG, NSEC and NSEC3 records while Meridian signs the zone, along with names
-// that have nothing else. Otherwise it shows them. It looks at every name, so it runs only when signing starts or ends.
+// updateProofVisibility hides an earlier signer's RRSIG, NSEC and NSEC3 records while Meridian signs the zone, along
+// with names that have nothing else. Otherwise it shows them. It visits every name, so it runs only when signing starts
+// or ends.
 func (z *Zone) settleProofs() {
 	for key, static := range z.static.Owners.All {
 		if !slices.ContainsFunc(static.RRsets, isProof) {

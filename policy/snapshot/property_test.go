@@ -37,7 +37,7 @@ func explain(t *rapid.T, s *snapshot.Snapshot, svc *snapshot.Service, f policy.A
 	return x
 }
 
-// drawLocal is what a node may know besides the state: data of places, and checks that it holds to be down.
+// drawLocal draws a node's local inputs: geolocation data, island verdicts and local drains.
 func drawLocal(t *rapid.T, s *policy.State, generation uint64) snapshot.Local {
 	l := snapshot.Local{Geo: rapid.SampledFrom(tables()).Draw(t, "table"), Generation: generation}
 	if rapid.IntRange(0, 2).Draw(t, "island") == 0 {
@@ -47,7 +47,7 @@ func drawLocal(t *rapid.T, s *policy.State, generation uint64) snapshot.Local {
 		}
 	}
 	l.Near = drawNear(t, s)
-	for name := range s.Pools.All { // drains of this node alone
+	for name := range s.Pools.All { // drains on this node only
 		if rapid.IntRange(0, 5).Draw(t, "drained here") == 0 {
 			l.Controls = append(l.Controls, policy.Control{ID: policy.LocalID(name), Target: "pool/" + name, Action: policy.Drain})
 		}
@@ -55,7 +55,7 @@ func drawLocal(t *rapid.T, s *policy.State, generation uint64) snapshot.Local {
 	return l
 }
 
-// drawNear is how soon some checks may change.
+// drawNear draws the time until some checks may change.
 func drawNear(t *rapid.T, s *policy.State) map[string]policy.Duration {
 	near := map[string]policy.Duration{}
 	for _, c := range s.Checks() {
@@ -66,24 +66,23 @@ func drawNear(t *rapid.T, s *policy.State) map[string]policy.Duration {
 	return near
 }
 
-// hasAddress says whether an endpoint of a service that is no alias has a family.
+// hasAddress reports whether a service has an endpoint that is not an alias and has an address of family k.
 func hasAddress(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
 	return s.AnyEndpoint(svc, func(e *policy.Endpoint) bool { return !e.Alias() && s.Has(e, k) })
 }
 
-// mixed says whether a service has both aliases and addresses.
+// isMixed reports whether a service has both aliases and addresses.
 func mixed(s *policy.State, svc *policy.Service) bool {
 	return s.AnyEndpoint(svc, (*policy.Endpoint).Alias) && (hasAddress(s, svc, policy.IPv4) || hasAddress(s, svc, policy.IPv6))
 }
 
-// splits says whether clients are divided between aliases and addresses, which goes by their networks.
+// isSplit reports whether an explanation divides clients between aliases and addresses by their network.
 func splits(x *snapshot.Explanation) bool {
 	return slices.ContainsFunc(x.Reasons, func(r string) bool { return strings.Contains(r, "either a hostname or addresses") })
 }
 
-// I-01 on the wire: whatever the weights, drains, verdicts and the node's own
-// opinion, a service that has an endpoint of a family answers it with
-// addresses, and with such as explain states.
+// I-01 on the wire: regardless of weights, drains, verdicts and local inputs, a service with an endpoint of a family
+// answers that family, and the answer is one that Explain lists.
 func TestAnswersAreNeverEmpty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
@@ -121,7 +120,7 @@ func sameSet(a, b []string) bool {
 	return slices.Equal(a, b)
 }
 
-// asked is what a client gets over the wire: the addresses or the target of a CNAME.
+// resolveOnWire sends a packet to a responder, and returns the addresses or the CNAME target in the answer.
 func asked(t *rapid.T, v *answer.View, name policy.Name, f policy.AnswerKind, client netip.Addr, random uint64) []string {
 	q := new(dns.Msg)
 	q.SetQuestion(name.FQDN(), f.Type())
@@ -151,7 +150,7 @@ func asked(t *rapid.T, v *answer.View, name policy.Name, f policy.AnswerKind, cl
 	return list
 }
 
-// Decide draws from the distribution that explain states: exactly from that, and in its proportions.
+// Decide draws from exactly the distribution that Explain reports.
 func TestDecideFitsExplain(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
@@ -180,7 +179,8 @@ func TestDecideFitsExplain(t *testing.T) {
 				const steps = 512
 				for k := range steps {
 					d := s.Decide(snapshot.Query{Service: int32(i), Kind: f, Client: client, Bits: client.BitLen(), Rand: (uint64(k)<<1 | 1) << (64 - 10)})
-					// Explain gives the least of all that may be answered: a flattened host name may have less than the rest.
+					// Explain reports the lowest TTL of all answers, and a flattened hostname may have a lower one than
+					// the rest.
 					flattened := slices.ContainsFunc(svc.Sets, func(a snapshot.AnswerSet) bool { return a.TTL < svc.TTL })
 					if d.TTL > x.TTL && !flattened || d.TTL > svc.TTL || d.Set >= 0 && d.TTL > svc.Sets[d.Set].TTL || d.Scope != x.Scope {
 						t.Fatalf("%s: TTL %d, scope %d\n%s", svc.ID, d.TTL, d.Scope, x.Text())
@@ -191,7 +191,7 @@ func TestDecideFitsExplain(t *testing.T) {
 						t.Fatalf("%s: no data", svc.ID)
 					}
 				}
-				if svc.Spec().Sticky != nil && len(x.Distribution) > 1 { // a client always has the same, and explain says which
+				if svc.Spec().Sticky != nil && len(x.Distribution) > 1 { // a client always gets the answer that Explain names
 					if got := left[x.Sticky]; got > 0 {
 						t.Fatalf("%s: the client has not always had %s\n%s", svc.ID, x.Sticky, x.Text())
 					}
@@ -207,8 +207,8 @@ func TestDecideFitsExplain(t *testing.T) {
 	})
 }
 
-// All clients within a scope that was returned get one distribution, or a
-// resolver's cache would hand one client's answer to another it is wrong for (RFC 7871 section 7.3.1).
+// All clients within a returned scope get the same distribution. Otherwise a resolver's cache would give one client's
+// answer to another for whom it is wrong (RFC 7871 section 7.3.1).
 func TestScopeIsOfOneDistribution(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
@@ -229,7 +229,7 @@ func TestScopeIsOfOneDistribution(t *testing.T) {
 	})
 }
 
-// within is a random address of a prefix.
+// randomAddrIn returns a random address in p.
 func within(r *rand.Rand, p netip.Prefix) netip.Addr {
 	b := p.Addr().AsSlice()
 	for i := range b {
@@ -243,7 +243,7 @@ func within(r *rand.Rand, p netip.Prefix) netip.Addr {
 	return a
 }
 
-// Health, drains and what an island thinks move neither classes nor scopes: a resolver's cache is cut by places alone.
+// Health, drains and island verdicts change neither classes nor scopes, which depend only on places.
 func TestHealthMovesNoClass(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
@@ -273,7 +273,7 @@ func TestHealthMovesNoClass(t *testing.T) {
 	})
 }
 
-// A snapshot made from its predecessor is the one made from nothing, after any series of changes.
+// Incremental compilation gives the same snapshot as a full one, after any series of changes.
 func TestCompileFromPrevious(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
@@ -296,7 +296,8 @@ func TestCompileFromPrevious(t *testing.T) {
 	})
 }
 
-// mutate makes one change as the log does: what an operator changes gets a new revision.
+// mutate makes one random change and returns its kind. As in the log, objects that an operator edits get a new
+// revision.
 func mutate(t *rapid.T, s *policy.State) string {
 	what := rapid.SampledFrom([]string{"verdict", "verdict", "drain", "control", "control", "lift", "pool", "service", "remove", "region", "zone", "unzone", "local", "template", "measured", "rules", "samples"}).Draw(t, "change")
 	switch what {
@@ -337,7 +338,7 @@ func mutate(t *rapid.T, s *policy.State) string {
 	return what
 }
 
-// compare finds what two snapshots say differently.
+// checkSameAnswers fails the test if two snapshots differ in warnings, explanations or decisions.
 func compare(t *rapid.T, a, b *snapshot.Snapshot) {
 	if a.Position != b.Position || a.Services.Len() != b.Services.Len() || a.Geographies() != b.Geographies() {
 		t.Fatalf("%v with %d services and %d geographies, %v with %d and %d", a.Position, a.Services.Len(), a.Geographies(), b.Position, b.Services.Len(), b.Geographies())
@@ -367,7 +368,7 @@ func compare(t *rapid.T, a, b *snapshot.Snapshot) {
 	}
 }
 
-// decided is a decision as text: numbers of sets are a snapshot's own.
+// decisionText formats a decision for comparison, since set indexes differ between snapshots.
 func decided(s *snapshot.Snapshot, q snapshot.Query) string {
 	if k, ok := s.Services.At(q.Service).Kind(q.Kind.Type()); !ok || k != q.Kind {
 		return fmt.Sprintf("nothing: %v %v", k, ok)

@@ -9,45 +9,47 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Reach is who answers whom now, country by country. Each country weighs by its part of the IPv4 addresses that have a place.
+// Reach describes which regions and endpoints currently answer each country. Countries are weighted by their share of
+// the located IPv4 addresses.
 type Reach struct {
 	Service   string         `json:"service,omitempty"`
 	Type      string         `json:"type,omitempty"` // the RR type of the answers
-	Services  int            `json:"services"`       // how many were added up, each counting the same
-	LeftOut   int            `json:"leftOut"`        // services beyond what one call may take
-	Countries []CountryReach `json:"countries"`      // the heaviest first
-	Regions   []ReachShare   `json:"regions"`        // the largest first
+	Services  int            `json:"services"`       // number of services included, with equal weight
+	LeftOut   int            `json:"leftOut"`        // number of services omitted to limit the work
+	Countries []CountryReach `json:"countries"`      // by descending weight
+	Regions   []ReachShare   `json:"regions"`        // largest first
 	Endpoints []ReachShare   `json:"endpoints,omitempty"`
-	More      int            `json:"more,omitempty"` // endpoints that are not listed
+	More      int            `json:"more,omitempty"` // number of endpoints omitted
 	Nothing   float64        `json:"nothing"`        // share of the world that gets no answer
 	Assumed   []string       `json:"assumed,omitempty"`
 	Index     uint64         `json:"index"`
 }
 
-// CountryReach is who answers the clients of one country.
+// CountryReach is the distribution of answers for the clients of one country.
 type CountryReach struct {
-	Country      string       `json:"country"` // ISO 3166-1; "" where it is not known
+	Country      string       `json:"country"` // ISO 3166-1; "" if unknown
 	Weight       float64      `json:"weight"`  // share of the world, 0 to 1
 	Distribution []ReachShare `json:"distribution"`
-	More         int          `json:"more,omitempty"` // of the distribution, not listed
+	More         int          `json:"more,omitempty"` // number of entries omitted from Distribution
 }
 
-// ReachShare is a part that an endpoint or a region has in answers. Several endpoints in one answer have equal parts of it.
+// ReachShare is the share of answers that goes to an endpoint or region. An answer with several endpoints is split
+// evenly between them.
 type ReachShare struct {
 	Endpoint    string  `json:"endpoint,omitempty"`
 	Region      string  `json:"region"`
 	Probability float64 `json:"probability"`
 }
 
-// Bounds on what one Reach says, and on what work it may be.
+// Limits on the size of a Reach and on the work to compute it.
 const (
-	maxReachShares    = 32        // of a country
-	maxReachEndpoints = 200       // of the world
-	maxReachWork      = 4_000_000 // answers looked at, about 0.2 s
+	maxReachShares    = 32        // per country
+	maxReachEndpoints = 200       // in total
+	maxReachWork      = 4_000_000 // answers examined, about 0.2 s
 )
 
-// Reach says who answers each country for one service, if need be under
-// assumptions as of an ExplainQuery. It also gives the service that it looked at, for [Snapshot.ReachFrom].
+// Reach returns the distribution of one service's answers by country, under optional assumptions as in [ExplainQuery].
+// It also returns the service as evaluated, for [Snapshot.ReachFrom].
 func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *Service, error) {
 	svc := s.serviceByID(service)
 	if svc == nil {
@@ -75,13 +77,15 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 	return r, svc, nil
 }
 
-// ReachFrom says whose answers of a type differ from those of a service of the same id in another snapshot, as plans do.
+// ReachFrom returns how the answers of is for an RR type differ from those of the service with the same ID in before,
+// as a plan would report it.
 func (s *Snapshot) ReachFrom(before *Snapshot, is *Service, typ uint16) Effect {
 	k, _ := is.Kind(typ)
 	return effectOn(is.ID, before.serviceByID(is.ID), is, k, s.sample())
 }
 
-// World adds up who answers each country over all services, each counting the same. Which endpoint it is is not said.
+// World returns the distribution of answers by country and region, averaged over all services. It does not list
+// endpoints.
 func (s *Snapshot) World() *Reach {
 	r := &Reach{Index: s.State.Index}
 	groups := map[*geography][]reached{}
@@ -113,7 +117,7 @@ func (s *Snapshot) World() *Reach {
 	return r
 }
 
-// firstKind is the first kind of answer that a service has, or policy.AnswerKinds.
+// firstKind returns the first kind of answer that a service has, or policy.AnswerKinds if it has none.
 func (svc *Service) firstKind() (k policy.AnswerKind) {
 	for k < policy.AnswerKinds && !svc.tree.Serves[k] {
 		k++
@@ -121,13 +125,13 @@ func (svc *Service) firstKind() (k policy.AnswerKind) {
 	return k
 }
 
-// reached is a service, by the kind of answer that is looked at.
+// serviceKind is a service and the kind of answer to count for it.
 type reached struct {
 	svc  *Service
 	kind policy.AnswerKind
 }
 
-// reachTally adds up addresses by country and by who answers them.
+// reachTally sums addresses by country and by the endpoint or region that answers them.
 type reachTally struct {
 	countries map[string]map[ReachShare]float64 // Probability is 0 in the keys
 	weight    map[string]float64
@@ -137,7 +141,8 @@ func newTally() *reachTally {
 	return &reachTally{countries: map[string]map[ReachShare]float64{}, weight: map[string]float64{}}
 }
 
-// reach adds up services of one geography.
+// tallyReach adds services that share the classifier g to w. It counts by endpoint if endpoints is set, and otherwise
+// by region.
 func (s *Snapshot) reach(w *reachTally, g *geography, services []reached, endpoints bool) {
 	parcels, _ := s.parcelsIn(g)
 	for i := 0; i < len(parcels); {
@@ -155,7 +160,7 @@ func (s *Snapshot) reach(w *reachTally, g *geography, services []reached, endpoi
 				into = map[ReachShare]float64{}
 				w.countries[p.country] = into
 			}
-			for _, key := range slices.SortedFunc(maps.Keys(sum), orderShares) { // sums of fractions depend on their order
+			for _, key := range slices.SortedFunc(maps.Keys(sum), orderShares) { // floating-point sums depend on their order
 				into[key] += sum[key] * p.addresses
 			}
 			w.weight[p.country] += p.addresses * float64(len(services))
@@ -163,7 +168,7 @@ func (s *Snapshot) reach(w *reachTally, g *geography, services []reached, endpoi
 	}
 }
 
-// shares adds who answers a class of a service's clients.
+// addShares adds the answer probabilities of one client class to sum.
 func (svc *Service) shares(k policy.AnswerKind, class uint16, endpoints bool, sum map[ReachShare]float64) {
 	o := &svc.classes[k][class]
 	for i, at := range o.sets {
@@ -180,6 +185,7 @@ func (svc *Service) shares(k policy.AnswerKind, class uint16, endpoints bool, su
 	}
 }
 
+// regionOf returns the region of one of the service's endpoints.
 func (svc *Service) regionOf(endpoint string) string {
 	for _, p := range svc.tree.Pools {
 		for i := range p.Members {
@@ -191,7 +197,7 @@ func (svc *Service) regionOf(endpoint string) string {
 	return ""
 }
 
-// into lists what was added up, of a total weight.
+// fill stores the tallies in r, as shares of total.
 func (w *reachTally) into(r *Reach, total float64) {
 	regions, all := map[ReachShare]float64{}, map[ReachShare]float64{}
 	r.Countries, r.Nothing = []CountryReach{}, 1
@@ -209,17 +215,18 @@ func (w *reachTally) into(r *Reach, total float64) {
 		r.Countries = append(r.Countries, c)
 	}
 	slices.SortStableFunc(r.Countries, func(a, b CountryReach) int { return cmp.Compare(b.Weight, a.Weight) })
-	if r.Nothing < 1e-9 { // what adding up fractions leaves
+	if r.Nothing < 1e-9 { // rounding error
 		r.Nothing = 0
 	}
 	r.Regions, _ = listShares(regions, 1, len(regions))
 	r.Endpoints, r.More = listShares(all, 1, maxReachEndpoints)
 }
 
+// topShares returns the largest entries, up to most, as shares of total, and the number omitted.
 func listShares(of map[ReachShare]float64, total float64, most int) (list []ReachShare, more int) {
 	list = []ReachShare{}
 	for key, n := range of {
-		key.Probability = min(n/total, 1) // adding up fractions leaves crumbs
+		key.Probability = min(n/total, 1) // clamp rounding errors
 		list = append(list, key)
 	}
 	slices.SortFunc(list, func(a, b ReachShare) int {
@@ -231,6 +238,7 @@ func listShares(of map[ReachShare]float64, total float64, most int) (list []Reac
 	return list, more
 }
 
+// compareShares orders shares by region, then by endpoint.
 func orderShares(a, b ReachShare) int {
 	return cmp.Or(strings.Compare(a.Region, b.Region), strings.Compare(a.Endpoint, b.Endpoint))
 }

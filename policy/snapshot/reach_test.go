@@ -7,8 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestReachIsWhatIsExplained holds every country's part of a Reach against what anybody of that country is explained,
-// with and without assumptions. The embedded data knows countries only, so that all of one are answered the same.
+// TestReachMatchesExplain compares each country's distribution in a Reach with the explanation for that country, with
+// and without assumptions. The embedded data has only countries, so all clients of a country get the same answers.
 func TestReachIsWhatIsExplained(t *testing.T) {
 	s, err := Compile(nil, manyServices(3, nearestOf), Local{Geo: embedded(t)})
 	if err != nil {
@@ -57,7 +57,7 @@ func TestReachIsWhatIsExplained(t *testing.T) {
 	}
 }
 
-// TestWorldIsTheMeanOfServices, and services beyond the bound are counted.
+// TestWorldIsTheMeanOfServices also checks that a verdict does not recompute the census.
 func TestWorldIsTheMeanOfServices(t *testing.T) {
 	state := manyServices(130, nearestOf)
 	s, err := Compile(nil, state, Local{Geo: embedded(t)})
@@ -88,7 +88,8 @@ func TestWorldIsTheMeanOfServices(t *testing.T) {
 	}
 }
 
-// TestReachWithoutData: everybody is one, and a service of which nothing is left answers nobody.
+// TestReachWithoutData checks that all clients form one group without geolocation data, and that unknown services and
+// types are errors.
 func TestReachWithoutData(t *testing.T) {
 	s, err := Compile(nil, manyServices(1, nearestOf), Local{})
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	maxReasonSteps = 16   // in one reason
-	maxReasons     = 4096 // that are cached
+	maxReasonSteps = 16   // steps listed in one reason
+	maxReasons     = 4096 // reasons cached
 )
 
 // Reasons is a short form of Explain for streams of queries. It traces a tree once for each class of clients.
@@ -26,7 +26,7 @@ type reasonKey struct {
 	class uint16
 }
 
-// For says in one line why a service of the snapshot answers a client's query for a type as it does.
+// For returns a one-line reason for the answer that svc, a service of s, gives to a query for an RR type.
 func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 	kind, ok := svc.Kind(typ)
 	if !ok {
@@ -44,6 +44,7 @@ func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 	return r.known[key]
 }
 
+// reason evaluates a service's tree for one class with a trace, and summarizes it in one line.
 func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16) string {
 	whole := svc.called(svc.ID, svc.spec)
 	whole.tree = s.branches(svc)
@@ -57,7 +58,7 @@ func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16) st
 	return strings.Join(append(x.Reasons, answeredFrom(result)), "; ")
 }
 
-// branchReasons says what each branch used and skipped.
+// addBranchReasons adds a reason for each child that a branch used or skipped.
 func (x *Explanation) branchReasons() {
 	for _, b := range x.Branches {
 		if b.Kind != "pool" && len(b.Kept) > 0 {
@@ -72,6 +73,7 @@ func (x *Explanation) branchReasons() {
 	}
 }
 
+// answeredFrom describes the tier or last resort that a result came from.
 func answeredFrom(r steer.Result) string {
 	if r.Resort != "" && r.Resort != policy.ResortAll {
 		return "answered from: last resort: nothing is available, and lastResort is " + r.Resort

@@ -109,7 +109,7 @@ func explain(t testing.TB, s *Snapshot, name, typ, client string, assume ...stri
 
 const american, german = "8.8.8.8", "91.10.0.1"
 
-// said is a distribution in a line.
+// summarize formats an explanation's distribution, result and TTL as one line.
 func said(x *Explanation) string {
 	var out []string
 	for _, d := range x.Distribution {
@@ -155,7 +155,7 @@ func TestExplainOfRecords(t *testing.T) {
 	}
 }
 
-// What an endpoint answers with is read once; a zone's change reaches who flattens it.
+// Endpoint records are parsed once and reused, but a zone change reaches the endpoints that flatten its names.
 func TestCompileTakesAnswersOver(t *testing.T) {
 	pools := append(twoRegions(), policy.Pool{Name: "flat", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: policy.MustName("alias.example.com"), Resolve: "flatten"}}})
 	state := recordsState(t, pools, service("www.example.com", nearest("us", "eu")), service("flat.example.com", policy.Steering{Pool: "flat"}))
@@ -207,8 +207,8 @@ func TestHintWarnings(t *testing.T) {
 	}
 }
 
-// TestNeverEmpty: for every kind of answer that a service's endpoints have, each
-// client gets one, from an endpoint that has it, whatever is down and drained.
+// TestNeverEmpty checks that every client gets an answer of each kind that the service has, from an endpoint that has
+// it, regardless of verdicts and drains.
 func TestNeverEmpty(t *testing.T) {
 	data := map[policy.AnswerKind]string{policy.MX: "10 m.example.", policy.TXT: "x", policy.SRV: "1 1 1 s.example.", policy.SVCB: "1 s.example.", policy.HTTPS: "1 ."}
 	rapid.Check(t, func(t *rapid.T) {

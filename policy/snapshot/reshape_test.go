@@ -10,7 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// sharingServices has services of two trees in turns. Both have pool shared0-eu, in a branch whose place follows its pools.
+// sharingServices returns a state whose services alternate between two trees. Both use the pool shared0-eu, in a branch
+// whose place is derived from its pools.
 func sharingServices() *policy.State {
 	state := manyServices(20, nearestOf)
 	pool := func(name string) policy.Branch { return policy.Branch{Steering: policy.Steering{Pool: name}} }
@@ -42,7 +43,8 @@ func mustCompile(t *testing.T, prev *Snapshot, state *policy.State) *Snapshot {
 	return s
 }
 
-// An edit that keeps a pool's shape leaves its services for later. Every edit gives what a whole compilation gives.
+// An edit that keeps a pool's shape defers the evaluation of its services. Every edit gives the same result as a full
+// compilation.
 func TestEditedPoolsAreAsCompiledWhole(t *testing.T) {
 	prev := mustCompile(t, nil, sharingServices())
 	prev.Finish(func() bool { return true })
@@ -74,7 +76,7 @@ func TestEditedPoolsAreAsCompiledWhole(t *testing.T) {
 	}
 }
 
-// An alias stands in for both families, so only its form tells it from an endpoint that has them.
+// An alias serves both families, so only its CNAME distinguishes it from a dual-stack endpoint.
 func TestADualStackEndpointThatBecomesAnAlias(t *testing.T) {
 	state := withPoolEdited(sharingServices(), func(p *policy.Pool) { p.Endpoints[0].Addresses = []netip.Addr{netip.MustParseAddr("2001:db8::1")} })
 	s := mustCompile(t, mustCompile(t, nil, state), withPoolEdited(state, toAlias))
@@ -87,7 +89,7 @@ func toAlias(p *policy.Pool) {
 	p.Endpoints[0] = policy.Endpoint{Name: "a", Hostname: policy.MustName("lb.example.net")}
 }
 
-// Services that are steered alike share their answers, but one with a long name may be alone in needing a warning.
+// Identically steered services share their answers, but only the one with a long name may need a size warning.
 func TestPoolWarningsMindEachName(t *testing.T) {
 	state := sharingServices()
 	o, _ := state.Services.Get("s0.example.com")

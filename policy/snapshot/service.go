@@ -10,7 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// service compiles a service but for what its clients are answered, or takes over what prev has of it, if that is not nil.
+// compileService compiles a service without evaluating its answers. It returns old, the service's version in prev or
+// nil, if none of its inputs changed.
 func (s *Snapshot) service(prev *Snapshot, old *Service, id string, o *policy.Object[policy.Service]) (*Service, error) {
 	pool := s.poolsOf(old, id, &o.Spec)
 	if old != nil && !s.kept(&o.Spec) && old.spec == o && s.likewise(prev) && (prev.rtt == s.rtt || !old.measured) &&
@@ -37,25 +38,26 @@ func (s *Snapshot) service(prev *Snapshot, old *Service, id string, o *policy.Ob
 	for _, p := range tree.Pools {
 		svc.aliases = svc.aliases || slices.ContainsFunc(p.Answers, func(a steer.Answers) bool { return a.CNAME != "" })
 	}
-	if shares && !tree.Bounded() { // else its own load has a part in it
+	if shares && !tree.Bounded() { // with a capacity, the service's own load affects its answers
 		s.alike[key] = svc
 	}
 	return svc, nil
 }
 
-// uses says whether the service was compiled with the pools that there are.
+// usesPools reports whether the service was compiled with exactly the pools that pool returns.
 func (svc *Service) uses(pool func(name string) *steer.Pool) bool {
 	return !slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return pool(p.Name) != p })
 }
 
-// called is the service as another is that is steered alike.
+// cloneAs returns a service that shares the compiled form of svc but has another ID and configuration.
 func (svc *Service) called(id string, o *policy.Object[policy.Service]) *Service {
 	other := &Service{details: svc.details}
 	other.ID, other.spec = id, o
 	return other
 }
 
-// again gives a service as its pools are now, from what it was last. What it asks about clients is the same. Queries call it too.
+// refreshService returns the evaluated version of last for the current pools. Its classifier stays the same. It is the
+// build function of s.Services, so queries may call it.
 func (s *Snapshot) again(_ int32, last *Service) *Service {
 	if like, ok := s.trees.Load(last.tree); ok && like.(*Service).tree != last.tree && !s.own[last.ID] { // its pools have changed
 		return like.(*Service).called(last.ID, last.spec)
@@ -64,7 +66,7 @@ func (s *Snapshot) again(_ int32, last *Service) *Service {
 	if !last.uses(pool) {
 		return s.workOut(last, pool)
 	}
-	if !last.ready && last.worked.Load() == nil { // whoever needs it first does so for all snapshots that have it
+	if !last.ready && last.worked.Load() == nil { // the first caller evaluates it for all snapshots that share it
 		last.worked.CompareAndSwap(nil, s.workOut(last, nil))
 	}
 	if worked := last.worked.Load(); worked != nil {
@@ -73,7 +75,7 @@ func (s *Snapshot) again(_ int32, last *Service) *Service {
 	return last
 }
 
-// workOut gives a service with its answers, by other pools than it had if pool is not nil.
+// evaluatedCopy returns a copy of last with its answers evaluated. If pool is not nil, it supplies new pools.
 func (s *Snapshot) workOut(last *Service, pool func(name string) *steer.Pool) *Service {
 	if like, ok := s.trees.Load(last.tree); ok && !s.own[last.ID] {
 		return like.(*Service).called(last.ID, last.spec)
@@ -98,7 +100,7 @@ func (s *Snapshot) workOut(last *Service, pool func(name string) *steer.Pool) *S
 	return svc
 }
 
-// branches is a service's whole tree. A compiled service keeps only the bare one.
+// fullTree rebuilds a service's tree with its branches. A compiled service keeps only the bare tree.
 func (s *Snapshot) branches(svc *Service) *steer.Tree {
 	pools := make(map[string]*steer.Pool, len(svc.tree.Pools))
 	for _, p := range svc.tree.Pools {
@@ -109,7 +111,7 @@ func (s *Snapshot) branches(svc *Service) *steer.Tree {
 	return tree
 }
 
-// rebuild builds the tree of a service that has been compiled before, with the same templates and names of pools.
+// rebuildTree builds the tree of a service that has been compiled before, with the same templates and pool names.
 func (s *Snapshot) rebuild(svc *Service, pool func(name string) *steer.Pool) *steer.Tree {
 	tree, err := steer.Build(svc.Spec(), pool, s.State.Template)
 	if err != nil {
@@ -118,7 +120,7 @@ func (s *Snapshot) rebuild(svc *Service, pool func(name string) *steer.Pool) *st
 	return tree
 }
 
-// divide gives every address its class in each geography that is new.
+// buildClassifiers builds the classes of every new classifier.
 func (s *Snapshot) divide() {
 	for _, g := range s.maps {
 		if g.orders == nil {
@@ -127,7 +129,7 @@ func (s *Snapshot) divide() {
 	}
 }
 
-// workbench is the memory that evaluating a service needs only meanwhile.
+// evalScratch holds reusable buffers for evaluating a service.
 type workbench struct {
 	known  map[setKey]int32
 	sets   []AnswerSet
@@ -137,7 +139,7 @@ type workbench struct {
 
 var workbenches = sync.Pool{New: func() any { return &workbench{known: map[setKey]int32{}} }}
 
-// evaluate works out what each class of a service's clients is answered.
+// evaluate computes a service's answer sets, and the outcome for each kind of answer and client class.
 func (s *Snapshot) evaluate(svc *Service) {
 	w := workbenches.Get().(*workbench)
 	clear(w.known)
@@ -155,7 +157,8 @@ func (s *Snapshot) evaluate(svc *Service) {
 	workbenches.Put(w)
 }
 
-// kept says whether a safety rule for automation is about a service: then more decides than its pools.
+// hasAutomationRule reports whether a safety rule for automation covers a service. Its answers then depend on more than
+// its pools.
 func (s *Snapshot) kept(svc *policy.Service) bool {
 	for _, o := range s.State.SafetyRules.All {
 		if o.Spec.Binds(policy.ForAutomation) && o.Spec.Guards(svc) {
@@ -165,10 +168,10 @@ func (s *Snapshot) kept(svc *policy.Service) bool {
 	return false
 }
 
-// crowds are a service's classes, with what pools that are short of capacity shed of each.
+// weightedClasses returns a service's client classes, with the share of each that overloaded pools shed.
 func (s *Snapshot) crowds(svc *Service) []steer.Crowd { return s.appendCrowds(nil, svc) }
 
-// appendCrowds appends them to an empty list.
+// appendWeightedClasses is like weightedClasses, but appends to list, which must be empty.
 func (s *Snapshot) appendCrowds(list []steer.Crowd, svc *Service) []steer.Crowd {
 	g := svc.geo
 	for i := range g.orders {
@@ -185,28 +188,29 @@ func (s *Snapshot) appendCrowds(list []steer.Crowd, svc *Service) []steer.Crowd 
 	return list
 }
 
-// demand is a service's part in the load of its pools.
+// demand returns a service's share in the load of its pools.
 func (s *Snapshot) demand(service string) steer.Demand {
 	l := s.load(service)
 	return steer.Demand{Load: l.Value, Known: l.Target != "", Sharers: s.sharers}
 }
 
-// sameDemand says whether a service of prev still has the same share of its pools' load.
+// sameDemand reports whether a service of prev still has the same share of its pools' load.
 func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
 	return prev.load(svc.ID) == s.load(svc.ID) &&
 		!slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return prev.sharers(p.Name) != s.sharers(p.Name) })
 }
 
-// load is what was told of a service's own load; the zero Load is nothing.
+// serviceLoad returns the load reported for a service, or the zero Load if there is none.
 func (s *Snapshot) load(service string) policy.Load {
 	l, _ := s.State.Loads.Get("service/" + service)
-	l.At, l.MaxAge = 0, 0 // the age is for expiry alone
+	l.At, l.MaxAge = 0, 0 // the age matters only for expiry
 	return l
 }
 
+// familiesTogether reports whether the service keeps IPv4 and IPv6 answers in the same regions.
 func (svc *Service) together() bool { return svc.spec.Spec.Families != "independent" }
 
-// Regions lists the regions that a service's present answers lie in, for every class and kind, sorted.
+// Regions returns the sorted regions of the service's current answers, over all classes and kinds.
 func (svc *Service) Regions() []string {
 	seen := map[string]bool{}
 	for k := range svc.classes {

@@ -1,7 +1,10 @@
-// Package snapshot compiles a policy.State into what DNS queries need: zones
-// with the steered names laid over them, and for each service, client class
-// and kind of answer a finished distribution. A Snapshot never changes;
-// Decide is a pure function of it and allocates nothing.
+// Package snapshot compiles a policy.State into the form that DNS queries need: zones with the steered names overlaid,
+// and a precomputed distribution of answers for each service, client class and kind of answer. It also explains those
+// answers, compares snapshots, and warns about the configuration.
+//
+// A Snapshot's answers never change, although some are evaluated only on first use. [Snapshot.Decide] is a pure
+// function of the snapshot and the query. The package knows nothing of DNS packets, Raft or the clock. Start reading at
+// snapshot.go, then compile.go and decide.go.
 package snapshot
 
 import (
@@ -18,51 +21,52 @@ import (
 type Snapshot struct {
 	Position policy.Position
 	State    *policy.State
-	Services List[Service] // by Owner.Service - 1
+	Services List[Service] // indexed by Owner.Service - 1
 
 	zones  map[string]*Zone // by Name.Key
 	geo    *geo.Table
 	local  Local
-	census *census // of geo
+	census *census // address counts for geo
 	rtt    *latencies
-	// domains are the failure domains that count as down, as targets, with why.
+	// domains maps each failure domain that counts as down, as a target, to the reason.
 	domains map[string]string
-	// What the next compilation takes over as it is:
+	// The next compilation reuses these fields.
 	pools    List[steer.Pool]
 	index    *index
-	moved    map[string]int32      // places of the services that came, went or moved after index was made
-	newPools map[string]int32      // places of the pools that came after it
-	users    List[users]           // the services that a pool has a part in, by pool
-	own      map[string]bool       // services with controls of their own
-	maps     map[string]*geography // by the places asked for
-	folds    bool                  // there are many geographies, and they are folded
-	borrowed bool                  // maps is the one of the compilation before
+	moved    map[string]int32      // indexes of the services added, deleted or moved since index was built
+	newPools map[string]int32      // indexes of the pools added since then
+	users    List[users]           // by pool index: the services that use it
+	own      map[string]bool       // IDs of the services that have their own controls
+	maps     map[string]*geography // by classifierKey
+	folds    bool                  // there are over maxDivided classifiers, so they are folded
+	borrowed bool                  // classifiers is the previous snapshot's map; clone it before writing
 
-	// alike has what services of one tree share, while it is compiled; trees has it by the tree that they had before.
+	// interned holds the first service compiled for each key, during compilation only. evaluatedByTree maps a service's
+	// previous tree to its evaluated version, so that identically steered services are evaluated once.
 	alike map[likeness]*Service
 	trees *sync.Map
 }
 
-// Zone is a zone with its steered names laid over it.
+// Zone is a zone with its steered names overlaid.
 type Zone struct {
 	Name        policy.Name
 	Owners      *policy.Tree[*policy.Owner] // by Name.Key; Owner.Service is set on steered names
 	Apex        *policy.Owner
 	SOA         *policy.RRset
-	NegativeTTL uint32          // of the SOA in a negative answer (RFC 2308 section 3)
+	NegativeTTL uint32          // TTL of the SOA in a negative answer (RFC 2308 section 3)
 	Signing     *policy.Signing // nil unless Meridian signs the zone
 	Presigned   bool            // it came from its primary with signatures, and is served with those
-	Expired     bool            // its primaries have been gone for too long
+	Expired     bool            // its primaries have been unreachable for too long
 
 	static    *policy.Zone
-	overlaid  []overlay // the steered names laid over static
-	resteered bool      // its steered names differ from overlaid
+	overlaid  []overlay // the steered names overlaid on static
+	resteered bool      // steered names have been edited since overlaid was set
 	managed   bool      // its apex has a serial or keys that static lacks
 }
 
-// Effective is the status that an endpoint of a pool is answered by, its drains
-// aside, and why when that is not its verdicts alone: its failure domain, its
-// pool's panic, or that the node judges by itself. Not ok: the snapshot has no such endpoint.
+// Effective returns an endpoint's effective status, ignoring drains. why gives the reason if verdicts alone do not
+// explain it: a failure domain, the pool's panic mode, or island mode. ok is false if the snapshot has no such
+// endpoint.
 func (s *Snapshot) Effective(pool, endpoint string) (status policy.Status, why string, ok bool) {
 	p := s.pool(pool)
 	if p == nil {
@@ -80,50 +84,50 @@ func (s *Snapshot) Effective(pool, endpoint string) (status policy.Status, why s
 	return 0, "", false
 }
 
-// Finish works out what nobody has asked for yet, unless more says to stop. Until then a snapshot holds on to those before it.
+// Finish evaluates all pools and services that have not been used yet, and stops early if more returns false. Until it
+// completes, the snapshot keeps parts of earlier snapshots in memory.
 func (s *Snapshot) Finish(more func() bool) {
 	if s.pools.Finish(more) && s.Services.Finish(more) {
-		s.trees.Clear() // it has those of the snapshot before
+		s.trees.Clear() // its keys are the previous snapshot's trees
 	}
 }
 
-// Zone is the zone whose apex has exactly this sort key, or nil. It does not allocate.
+// Zone returns the zone whose apex has exactly this sort key, or nil. It does not allocate.
 func (s *Snapshot) Zone(key []byte) *Zone { return s.zones[string(key)] }
 
 // Service is a compiled service.
 type Service struct {
-	// Memo is for what somebody works out of the answers: it is there for as long as they stay the very same.
+	// Memo lets callers cache data derived from the answers. It lasts as long as the answers are unchanged.
 	Memo   atomic.Value
-	worked atomic.Pointer[Service] // where details are not ready: the same service with them, when somebody has asked
+	worked atomic.Pointer[Service] // if ready is false: the evaluated version, once it has been requested
 	details
-	unwarned atomic.Bool // it was found to have no warnings
+	unwarned atomic.Bool // cached: the service has no warnings
 }
 
-// details are what services that are steered alike have in common, but for their names.
+// compiled is the compiled form of a service. Identically steered services differ only in ID and spec.
 type details struct {
-	// What every query looks at comes first.
-	TTL     uint32 // the most
+	// The fields that every query reads come first.
+	TTL     uint32 // the maximum TTL
 	minTTL  uint32
 	geo     *geography
-	sticky  *policy.Sticky // with its defaults; nil: a draw for each query
-	classes *outcomeTable  // shared: do not change it
+	sticky  *policy.Sticky // with defaults applied; nil if each query draws at random
+	classes *outcomeTable  // shared; must not be modified
 
 	ID   string
-	Sets []AnswerSet // the variants; Decision.Set is an index into them
-	// Common is as Memo, but one for all services that share Sets.
+	Sets []AnswerSet // the possible answers; Decision.Set is an index into them
+	// Common is like Memo, but shared by all services that share Sets.
 	Common *atomic.Value
 
 	spec     *policy.Object[policy.Service]
-	tree     *steer.Tree // bare, except while it is evaluated
-	ready    bool        // Sets and classes are worked out
-	measured bool        // round-trip times have a part in it
+	tree     *steer.Tree // bare (see steer.Tree.Bare), except during evaluation
+	ready    bool        // Sets and outcomes have been evaluated
+	measured bool        // the tree has a latency branch
 	aliases  bool        // some endpoint is answered as a CNAME
 }
 
-// Kind is the kind of answer that decides about queries of a type: the type's own
-// where any endpoint has it. Otherwise it is that of addresses where some
-// endpoint is answered as a CNAME, which answers every type for who gets it, and
-// for ANY the first kind there is. Not ok: the service has no part in the type.
+// Kind returns the kind of answer that the service uses for queries of an RR type. That is the type's own kind if any
+// endpoint has it. Otherwise, for ANY or if some endpoint is a CNAME (which answers every type), it is the first kind
+// that the service has. ok is false if the service does not answer the type.
 func (s *Service) Kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	if k, ok := policy.AnswerKindOf(typ); ok && s.tree.Serves[k] {
 		return k, true
@@ -139,34 +143,35 @@ func (s *Service) Kind(typ uint16) (k policy.AnswerKind, ok bool) {
 	return 0, false
 }
 
-// Spec is the service as declared.
+// Spec returns the service's configuration.
 func (s *Service) Spec() *policy.Service { return &s.spec.Spec }
 
 // AnswerSet is one of the answers a service may give: records of one type, or a CNAME.
 type AnswerSet struct {
 	Endpoints []string // "endpoint/web-us-east/a"
-	Regions   []string // that they are in
+	Regions   []string // the endpoints' distinct regions
 	Type      uint16
-	TTL       uint32      // the service's, or what a flattened host name allows if that is less
+	TTL       uint32      // the service's TTL, or a flattened hostname's if that is lower
 	Data      [][]byte    // RDATA, in a fixed order
-	CNAME     policy.Name // not "": the answer is this, for every type
+	CNAME     policy.Name // if not "", the answer for every type
 }
 
-// Query is what a decision depends on, besides the snapshot.
+// Query holds the inputs of a decision other than the snapshot.
 type Query struct {
 	Service int32             // index into Snapshot.Services
-	Kind    policy.AnswerKind // as Service.Kind gives it for the type asked for
-	Client  netip.Addr        // EDNS Client Subnet's address if there is one, else the resolver's
+	Kind    policy.AnswerKind // the result of Service.Kind for the query's type
+	Client  netip.Addr        // the EDNS Client Subnet address if there is one, else the resolver's
 	Bits    int               // how many bits of Client are known: ECS SOURCE, else 32 or 128
-	// Told says that Client is a subnet that a resolver told of. Resolver is that one's address; it counts for a subnet that nobody can know.
+	// Told is true if Client comes from an EDNS Client Subnet option. Resolver is then the resolver's address, which
+	// replaces a private subnet that the configuration does not name.
 	Told     bool
 	Resolver netip.Addr
-	Rand     uint64 // uniformly random: picks from the distribution
+	Rand     uint64 // a uniformly random number that picks from the distribution
 }
 
-// Decision is which answer set to give and what to say about it.
+// Decision is the answer set chosen for a query, with its TTL and scope.
 type Decision struct {
-	Set   int32  // index into Service.Sets; -1: no data
+	Set   int32  // index into Service.Sets; -1 for no data; or Declined
 	TTL   uint32 // seconds
-	Scope uint8  // of RFC 7871, in bits of Query.Client's family: the widest prefix with one class
+	Scope uint8  // RFC 7871 scope in the family of Query.Client: the widest prefix with one class
 }

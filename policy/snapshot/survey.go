@@ -7,13 +7,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Pools lists the pools as answers use them.
+// Pools iterates over the resolved pools, with verdicts and controls applied.
 func (s *Snapshot) Pools() iter.Seq2[int, *steer.Pool] { return s.pools.All() }
 
-// ServiceIndex finds a service in Services.
+// ServiceIndex returns the index of a service in s.Services.
 func (s *Snapshot) ServiceIndex(id string) (at int32, ok bool) { return s.place(id) }
 
-// Pools lists the service's pools, with its own controls applied. Do not change them.
+// Pools returns the service's pools, with its own controls applied. The caller must not modify them.
 func (svc *Service) Pools() []*steer.Pool { return svc.tree.Pools }
 
 // Tiers is a set of tiers.
@@ -22,7 +22,7 @@ type Tiers uint16
 // Has reports whether a tier is in the set.
 func (t Tiers) Has(tier steer.Tier) bool { return t&(1<<tier) != 0 }
 
-// Tiers lists every service with the tiers that its clients are answered from.
+// Tiers iterates over the services, each with the set of tiers that its clients are answered from.
 func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 	known := map[*outcome]Tiers{} // many services share one list of outcomes
 	for _, svc := range s.Services.All() {
@@ -46,7 +46,7 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 	}
 }
 
-// RegionShares gives each region's share of the service's answers if every located IPv4 address asked equally often.
+// RegionShares returns each region's share of the service's answers if every located IPv4 address asked equally often.
 // It uses A records where there are any. An answer with several regions is split evenly between them.
 func (svc *Service) RegionShares() map[string]float64 {
 	shares, weights := map[string]float64{}, svc.geo.locatedWeights()
@@ -63,7 +63,7 @@ func (svc *Service) RegionShares() map[string]float64 {
 	return shares
 }
 
-// locatedWeights is each class's share of the addresses that have a place, or of all addresses if none has.
+// locatedWeights returns each class's share of the addresses that have a place, or of all addresses if none has.
 func (g *geography) locatedWeights() []float64 {
 	if len(g.parcels) == 0 {
 		return g.weight

@@ -12,7 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// tierState has a service over the pools p (a, b; both needed) and q (c), in the regions r0 and r1.
+// tierState returns a state with one service that fails over from pool p (endpoints a and b, both required) in region
+// r0 to pool q (endpoint c) in r1.
 func tierState() *policy.State {
 	s := policy.NewState()
 	s.Index = 1
@@ -38,14 +39,14 @@ func tierState() *policy.State {
 	return s
 }
 
-// TestTiers: each tier acts when the better ones have nothing, and the
-// explanation says which did, and why each endpoint is in or out.
+// TestTiers checks that each tier applies when the better ones are empty, and that the explanation names the tier and
+// the reason for each endpoint.
 func TestTiers(t *testing.T) {
 	for name, c := range map[string]struct {
 		down, drained string // endpoints, by their letters
-		want          string // who answers
+		want          string // the endpoints that answer
 		tier          steer.Tier
-		reasons       []string // parts of the reasons or of the branches' dropped
+		reasons       []string // substrings expected in the explanation
 	}{
 		"all well":             {"", "", "ab", steer.Available, []string{"pool q: a higher-priority branch is available", "scope 0"}},
 		"the second":           {"ab", "", "c", steer.Available, []string{"endpoint/p/a: down", "pool p: nothing available for IPv4"}},
@@ -99,7 +100,7 @@ func TestTiers(t *testing.T) {
 	}
 }
 
-// What only this node holds to be down is left out, and the explanation says on whose word.
+// Endpoints that only this node considers down are left out, and the explanation mentions island mode.
 func TestIslandIsExplained(t *testing.T) {
 	s := tierState()
 	compiled, err := snapshot.Compile(nil, s, snapshot.Local{Down: map[string]bool{"p/a@m": true, "p/b@m": true}})
@@ -118,7 +119,7 @@ func TestIslandIsExplained(t *testing.T) {
 	}
 }
 
-// TestEffective: what an endpoint is answered by, and why, when its verdict does not say it all.
+// TestEffective checks an endpoint's effective status and its reason where the verdict alone does not explain it.
 func TestEffective(t *testing.T) {
 	s := tierState()
 	expect := func(local snapshot.Local, endpoint string, want policy.Status, why string) {
@@ -142,7 +143,7 @@ func TestEffective(t *testing.T) {
 	}
 }
 
-// TestDesertedPrefixes: prefixes in which nobody is ever looked up are told of.
+// TestUnmatchablePrefixWarnings checks the warning for prefixes that no client can match.
 func TestDesertedPrefixes(t *testing.T) {
 	s := tierState()
 	for _, cidr := range []string{"2001:0:102::/48", "2002:c000:201:7::/64", "2002:c000:200::/40", "2001::/32", "2001:db8::/64"} {
@@ -159,7 +160,7 @@ func TestDesertedPrefixes(t *testing.T) {
 	}
 }
 
-// TestQuorumWarnings: a quorum that the nodes cannot reach is told of.
+// TestQuorumWarnings checks the warning for a quorum that the nodes cannot reach.
 func TestQuorumWarnings(t *testing.T) {
 	s := tierState()
 	o, _ := s.Monitors.Get("m")
@@ -176,7 +177,7 @@ func TestQuorumWarnings(t *testing.T) {
 	}
 }
 
-// TestSignalWarnings: a monitor whose signal is missing or stale is told of, and one whose signal is fresh is not.
+// TestSignalWarnings checks that a missing or stale signal causes a warning, and a fresh one does not.
 func TestSignalWarnings(t *testing.T) {
 	s := tierState()
 	s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 9, Spec: policy.Monitor{Name: "m", Signal: &policy.SignalCheck{Name: "ok"}}})
@@ -212,7 +213,7 @@ func TestCredentialWarnings(t *testing.T) {
 	}
 }
 
-// TestSignalsCompileNothing: a signal changes no answer by itself, so that nothing is compiled for it.
+// TestSignalsCompileNothing checks that setting a signal recompiles no service, since only verdicts change answers.
 func TestSignalsCompileNothing(t *testing.T) {
 	prev := compile(t, nil, tierState(), snapshot.Local{})
 	s := prev.State.Clone()
@@ -224,7 +225,7 @@ func TestSignalsCompileNothing(t *testing.T) {
 	}
 }
 
-// An explanation says who is the primary, and why writers stay with one that is drained.
+// An explanation names the primary, and the reason that writers stay with a drained one.
 func TestWritersAreExplained(t *testing.T) {
 	s := tierState()
 	for check, role := range map[string]string{"p/a@m": policy.RolePrimary, "p/b@m": policy.RoleReplica} {

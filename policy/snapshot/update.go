@@ -10,25 +10,26 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// news is what may look otherwise than in the snapshot before, where the rest is as it was.
+// A delta lists what may have changed since the previous snapshot. Everything else can be reused.
 type news struct {
-	everybody bool     // any pool and service, by controls or failure domains
-	judged    []string // pools, by their verdicts
-	pools     []string // that are declared otherwise
-	services  []string // likewise, under the same names
-	added     []string // services that are new
-	deleted   []string // services that are gone
+	everybody bool     // controls, failure domains or local inputs changed, so any pool or service may have
+	judged    []string // pools whose verdicts changed
+	pools     []string // pools whose configuration changed
+	services  []string // services whose configuration changed, but not their names
+	added     []string // new services
+	deleted   []string // deleted services
 	newPools  []string
-	zones     []string // whose records, keys or serial differ, by key
+	zones     []string // keys of the zones whose records, keys or serial changed
 }
 
-// maxDeclared is how many services may change before compiling all of them is quicker.
+// maxEditedServices is the number of edited services beyond which a full compilation is faster.
 const maxDeclared = 256
 
-// addedPart limits the services and pools that came or went to 1/addedPart of the services in the last full compilation.
+// churnDivisor limits the services and pools added or deleted since the last full compilation to 1/churnDivisor of its
+// services.
 const addedPart = 16
 
-// since finds what may look otherwise than in prev. Not ok: too much may, and all has to be compiled.
+// deltaSince returns the changes since prev. ok is false if they need a full compilation.
 func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 	was, is := prev.State, s.State
 	if prev.index == nil || prev.local.Geo != s.local.Geo || prev.index.entangled || catalogsDiffer(was, is) {
@@ -50,11 +51,11 @@ func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 	for _, id := range services {
 		switch before, after := was.Services.Ref(id), is.Services.Ref(id); {
 		case before == nil && after == nil:
-		case after == nil && len(was.HiddenBy(&before.Spec)) > 0: // records come back
+		case after == nil && len(was.HiddenBy(&before.Spec)) > 0: // hidden records reappear
 			return n, false
 		case after != nil && before != nil && !slices.Equal(before.Spec.Owners(), after.Spec.Owners()): // names leave the zones
 			return n, false
-		case !slices.Equal(boundedPools(is, before), boundedPools(is, after)): // their other services get a different share of the load
+		case !slices.Equal(boundedPools(is, before), boundedPools(is, after)): // the pools' other services get a different share of the load
 			return n, false
 		case after == nil:
 			n.deleted = append(n.deleted, id)
@@ -87,7 +88,7 @@ func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 	}
 	for _, key := range n.zones {
 		z, _ := is.Zones.Get(key)
-		if _, ok := z.Owners.Since(prev.zones[key].static.Owners); !ok { // imported as a whole
+		if _, ok := z.Owners.Since(prev.zones[key].static.Owners); !ok { // the zone was replaced as a whole
 			return n, false
 		}
 	}
@@ -114,7 +115,8 @@ func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 	return n, true
 }
 
-// since lists the objects that differ between two trees, in order. Not ok: one is gone or new, or it cannot be told.
+// editedKeys returns the sorted keys whose values differ between two trees. ok is false if a key was added or removed,
+// or the differences are unknown.
 func since[T any](is, was *policy.Tree[T]) (names []string, ok bool) {
 	if is.Sum() == was.Sum() && is.Len() == was.Len() {
 		return nil, true
@@ -127,7 +129,7 @@ func since[T any](is, was *policy.Tree[T]) (names []string, ok bool) {
 	return slices.Compact(names), ok
 }
 
-// boundedPools lists the pools of a service that have a capacity. o may be nil.
+// boundedPools returns the pools of a service that have a capacity. o may be nil.
 func boundedPools(s *policy.State, o *policy.Object[policy.Service]) (pools []string) {
 	if o == nil {
 		return nil
@@ -140,7 +142,7 @@ func boundedPools(s *policy.State, o *policy.Object[policy.Service]) (pools []st
 	return pools
 }
 
-// resolving lists the pools with endpoints that have the addresses of their host names.
+// flatteningPools returns the pools that have an endpoint that flattens a hostname.
 func resolving(s *policy.State) (pools []string) {
 	for name := range s.Flattening {
 		pools = append(pools, name)
@@ -148,7 +150,7 @@ func resolving(s *policy.State) (pools []string) {
 	return pools
 }
 
-// differ lists the keys under which two maps do not have the same.
+// changedKeys returns the keys whose values differ between two maps.
 func differ(a, b map[string]policy.Duration) (keys []string) {
 	for k, v := range a {
 		if b[k] != v {
@@ -163,8 +165,8 @@ func differ(a, b map[string]policy.Duration) (keys []string) {
 	return keys
 }
 
-// update takes over from prev what is as it was, and has what may not be made again when somebody asks for it. Only
-// edited services, and those whose pools have changed shape, are compiled at once.
+// update compiles s incrementally. It reuses the unchanged parts of prev, and marks the rest to be rebuilt on first
+// access. Only edited services, and those whose pools changed shape, are compiled at once.
 func (s *Snapshot) update(prev *Snapshot, n news) error {
 	s.geo, s.census, s.rtt, s.index, s.users, s.maps, s.zones, s.borrowed = prev.geo, prev.census, prev.rtt, prev.index, prev.users, prev.maps, prev.zones, true
 	s.pools, s.Services, s.moved, s.newPools = prev.pools, prev.Services, prev.moved, prev.newPools
@@ -175,7 +177,7 @@ func (s *Snapshot) update(prev *Snapshot, n news) error {
 		s.moved = copyOf(s.moved)
 	}
 	var steered []overlay
-	var unused []*geography // that may have lost their last service
+	var unused []*geography // classifiers that may have lost their last service
 	for _, id := range n.deleted {
 		i, _ := s.place(id)
 		unused = append(unused, s.Services.Last(i).geo)
@@ -185,7 +187,7 @@ func (s *Snapshot) update(prev *Snapshot, n news) error {
 	judged := s.renewPools(prev, n.judged)
 	var reshaped []int32
 	for _, i := range s.renewPools(prev, n.pools) {
-		if prev.pools.At(i).SameShape(s.pools.At(i)) { // as with a new address: its services ask the same about clients
+		if prev.pools.At(i).SameShape(s.pools.At(i)) { // for example a new address: its services keep their classifiers
 			judged = append(judged, i)
 		} else {
 			reshaped = append(reshaped, i)
@@ -215,7 +217,7 @@ func (s *Snapshot) update(prev *Snapshot, n news) error {
 	return s.declare(prev, slices.Compact(declared), edited, unused)
 }
 
-// copyOf is maps.Clone, but never nil.
+// cloneIndexes is like maps.Clone, but never returns nil.
 func copyOf(places map[string]int32) map[string]int32 {
 	if places == nil {
 		return map[string]int32{}
@@ -223,7 +225,8 @@ func copyOf(places map[string]int32) map[string]int32 {
 	return maps.Clone(places)
 }
 
-// remove takes the service at a place out, and moves the last one there. It returns what that means for the zones.
+// removeService deletes the service at an index and moves the last service there. It returns the resulting changes to
+// the zones' steered names.
 func (s *Snapshot) remove(place int32) []overlay {
 	end := int32(s.Services.Len() - 1)
 	gone, last := s.Services.Last(place), s.Services.Last(end)
@@ -235,7 +238,7 @@ func (s *Snapshot) remove(place int32) []overlay {
 	return append(overlays(last.Spec(), place), overlays(gone.Spec(), nowhere)...)
 }
 
-// addPools gives new pools their places after the others.
+// addPools appends new pools to s.pools.
 func (s *Snapshot) addPools(prev *Snapshot, names []string) {
 	if len(names) == 0 {
 		return
@@ -250,16 +253,17 @@ func (s *Snapshot) addPools(prev *Snapshot, names []string) {
 	s.pools = s.pools.Longer(len(names)).With(places, func(i int32) *steer.Pool { return s.newPool(prev, names[i-places[0]]) })
 }
 
+// newPool resolves the named pool against the current state.
 func (s *Snapshot) newPool(prev *Snapshot, name string) *steer.Pool {
 	spec := &s.State.Pools.Ref(name).Spec
 	return steer.NewPool(s.State, spec, s.answers(prev, spec), s.beside())
 }
 
-// renewPools compiles pools of prev again, and returns the places of those that differ, in order.
+// renewPools recompiles the named pools of prev, and returns the sorted indexes of those that changed.
 func (s *Snapshot) renewPools(prev *Snapshot, names []string) []int32 {
 	made := map[int32]*steer.Pool{}
 	for _, name := range names {
-		if i, ok := prev.poolPlace(name); ok { // else it is new, or a verdict on what is gone
+		if i, ok := prev.poolPlace(name); ok { // otherwise the pool is new, or the verdict is for a deleted pool
 			if p := s.newPool(prev, name); !prev.pools.At(i).Equal(p) {
 				made[i] = p
 			}
@@ -272,13 +276,15 @@ func (s *Snapshot) renewPools(prev *Snapshot, names []string) []int32 {
 	return places
 }
 
-// poolAgain gives a pool as verdicts and controls have it now, from what it was last. Queries call it too.
+// refreshPool returns last updated for the current verdicts and controls. It is the build function of s.pools, so
+// queries may call it.
 func (s *Snapshot) poolAgain(_ int32, last *steer.Pool) *steer.Pool {
 	o := s.State.Pools.Ref(last.Name)
 	return last.Renew(s.State, &o.Spec, last.Answers, s.beside())
 }
 
-// declare compiles services of which something is declared otherwise: of those that are edited, all.
+// recompileServices compiles the services at the sorted indexes. Those in edited, which maps indexes to IDs, are
+// compiled from scratch. unused lists classifiers to drop if no service needs them any more.
 func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]string, unused []*geography) error {
 	s.alike = map[likeness]*Service{}
 	defer func() { s.alike = nil }()
@@ -307,7 +313,7 @@ func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]stri
 			return fmt.Errorf("service %s: %w", id, err)
 		}
 		services = append(services, svc)
-		if last != nil && svc.geo != last.geo && !slices.Contains(unused, last.geo) { // a pool's middle has moved, or it asks for other places
+		if last != nil && svc.geo != last.geo && !slices.Contains(unused, last.geo) { // a pool's centroid moved, or the tree uses other places
 			unused = append(unused, last.geo)
 		}
 	}
@@ -323,7 +329,7 @@ func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]stri
 	return nil
 }
 
-// forget drops the given geographies if no service uses them.
+// dropUnusedClassifiers removes those of the given classifiers that no service uses.
 func (s *Snapshot) forget(geographies []*geography) {
 	unused := map[*geography]bool{}
 	for _, g := range geographies {

@@ -10,7 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Services and pools that come and go, among other changes, give what a whole compilation gives, mostly without one.
+// Adding and deleting services and pools, among other changes, gives the same result as a full compilation, and rarely
+// needs one.
 func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
 	compile := func(prev *Snapshot, state *policy.State) *Snapshot {
 		s, err := Compile(prev, state, Local{})
@@ -21,7 +22,7 @@ func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
 	}
 	r := rand.New(rand.NewPCG(5, 6))
 	apex := policy.MustName("example.com")
-	state := manyServices(770, nearestOf) // the last chunk comes and goes
+	state := manyServices(770, nearestOf) // so that the last chunk is added and removed
 	state.Zones.Set(apex.Key(), policy.NewZone(apex))
 	s, quick := compile(nil, state), 0
 	const steps = 240
@@ -35,7 +36,7 @@ func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
 		if next.index == s.index {
 			quick++
 		}
-		if step%4 == 3 { // in between, much stays to be worked out
+		if step%4 == 3 { // in between, leave many services unevaluated
 			next.Finish(func() bool { return true })
 			got, want := allAbout(next, s), allAbout(compile(nil, state), s)
 			for i := range max(len(got), len(want)) {
@@ -51,6 +52,7 @@ func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
 	}
 }
 
+// addOrDelete randomly adds or deletes a service and its pool, or makes another change.
 func comeOrGo(r *rand.Rand, s *policy.State) {
 	id := fmt.Sprintf("s%d.example.com", 760+r.IntN(16)) // changeSomething leaves these alone
 	switch r.IntN(5) {
@@ -67,7 +69,8 @@ func comeOrGo(r *rand.Rand, s *policy.State) {
 	}
 }
 
-// allAbout describes a snapshot, and what left the answers since another, without any places.
+// describe returns a sorted description of a snapshot and its departures since prev that does not depend on list
+// indexes.
 func allAbout(s, prev *Snapshot) []string {
 	list := append(s.Warnings(), fmt.Sprint(s.Services.Len(), slices.Sorted(maps.Keys(s.maps))))
 	for _, z := range s.zones {

@@ -6,18 +6,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// users is the places of the services that use a pool. It never changes.
+// dependents is the immutable set of the indexes of the services that use a pool.
 type users struct {
-	list  []int32 // in order
-	since *flips  // nil: list is all there is to it
+	list  []int32 // sorted
+	since *flips  // changes to list, or nil
 }
 
-// flips are the places that have joined or left a long list, so that one more does not copy it.
+// toggles records the indexes added to or removed from a long list, so that a change need not copy it.
 type flips struct {
-	places []int32 // in order
+	places []int32 // sorted
 	gained int
 }
 
+// maxToggles is the number of toggles beyond which they are merged into the list.
 const maxFlips = 256
 
 func (u *users) len() int {
@@ -27,7 +28,7 @@ func (u *users) len() int {
 	return len(u.list) + u.since.gained
 }
 
-// appendTo appends the places, in order.
+// appendTo appends the indexes to list, in order.
 func (u *users) appendTo(list []int32) []int32 {
 	rest := u.list
 	if u.since != nil {
@@ -44,7 +45,7 @@ func (u *users) appendTo(list []int32) []int32 {
 	return append(list, rest...)
 }
 
-// flipped is u without a place that it has, or with one that it lacks.
+// toggled returns a copy of u with an index removed if it is present, or else added.
 func (u *users) flipped(place int32) *users {
 	var f flips
 	if u.since != nil {
@@ -68,7 +69,7 @@ func (u *users) flipped(place int32) *users {
 	return next
 }
 
-// poolPlaces lists the places of a service's pools, each once and in order.
+// poolIndexes returns the sorted, distinct indexes of a service's pools.
 func (s *Snapshot) poolPlaces(svc *policy.Service) (list []int32) {
 	for name := range s.State.PoolsOf(svc) {
 		if i, ok := s.poolPlace(name); ok {
@@ -79,7 +80,7 @@ func (s *Snapshot) poolPlaces(svc *policy.Service) (list []int32) {
 	return slices.Compact(list)
 }
 
-// placeServices gives all services their places, and finds the users of each pool.
+// indexServices assigns every service its index, and finds the dependents of each pool.
 func (s *Snapshot) placeServices() {
 	all := make([]users, s.pools.Len())
 	var last policy.SteeringID
@@ -97,7 +98,7 @@ func (s *Snapshot) placeServices() {
 	s.users = NewList(len(all), func(i int32) *users { return &all[i] })
 }
 
-// employ notes that the service at a place has other pools.
+// updateDependents records that the service at an index now uses the pools of is instead of those of was.
 func (s *Snapshot) employ(place int32, was, is *policy.Service) {
 	before, now := s.poolPlaces(was), s.poolPlaces(is)
 	changed := slices.DeleteFunc(slices.Concat(before, now), func(i int32) bool { return slices.Contains(before, i) && slices.Contains(now, i) })
@@ -107,7 +108,7 @@ func (s *Snapshot) employ(place int32, was, is *policy.Service) {
 	}
 }
 
-// usersOf lists the places of the services that use any of the pools, in order.
+// dependentsOf returns the sorted indexes of the services that use any of the pools.
 func (s *Snapshot) usersOf(pools []int32) (list []int32) {
 	for _, i := range pools {
 		list = s.users.At(i).appendTo(list)
@@ -119,7 +120,8 @@ func (s *Snapshot) usersOf(pools []int32) (list []int32) {
 	return slices.Compact(list)
 }
 
-// manyUsersOf is usersOf for pools that share their services. Marking those is quicker than sorting the duplicates.
+// dependentsOfMany is dependentsOf for pools that share many services. Marking those is faster than sorting the
+// duplicates.
 func (s *Snapshot) manyUsersOf(pools []int32) (list []int32) {
 	var uses []bool
 	for _, i := range pools {
@@ -140,7 +142,7 @@ func (s *Snapshot) manyUsersOf(pools []int32) (list []int32) {
 	return list
 }
 
-// sharers counts the services that use a pool.
+// dependentCount returns the number of services that use a pool.
 func (s *Snapshot) sharers(pool string) int {
 	i, _ := s.poolPlace(pool)
 	return s.users.At(i).len()

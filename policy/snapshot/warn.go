@@ -13,9 +13,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// Warnings says what a state's configuration will do that its author may not
-// expect: branches that no client can reach with the geographic data at hand, kinds of
-// answer that pull traffic away from regions, and records that lead past steering.
+// Warnings returns descriptions of configuration whose effect its author may not expect, such as branches that no
+// client reaches with the loaded geolocation data, missing kinds of answer that move traffic away from a region, and
+// records that bypass steering.
 func (s *Snapshot) Warnings() []string {
 	list := s.warningsOf(s.Services.places)
 	for _, o := range s.State.Pools.Refs {
@@ -24,7 +24,8 @@ func (s *Snapshot) Warnings() []string {
 	return append(list, s.otherWarnings()...)
 }
 
-// PoolWarnings are those of Warnings that are about one pool, the services that use it, and monitors if it has any.
+// PoolWarnings returns the subset of [Snapshot.Warnings] about one pool and the services that use it, and about
+// monitors if the pool is monitored.
 func (s *Snapshot) PoolWarnings(name string) []string {
 	at, ok := s.poolPlace(name)
 	if !ok {
@@ -44,12 +45,13 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 	return append(list, HiddenWarnings(hidden)...)
 }
 
-// recentTrees bounds what warningsOf remembers of services that are steered alike.
+// maxCachedTrees limits the trees that warningsOf caches for identically steered services.
 const recentTrees = 64
 
+// warningsOf returns the warnings about the services at the given indexes.
 func (s *Snapshot) warningsOf(places iter.Seq[int32]) (list []string) {
 	whole := map[*steer.Tree]*steer.Tree{} // by the bare tree; nil if it has no warnings
-	quiet := map[*steer.Tree]bool{}        // last trees without warnings: services that shared one are compiled alike again
+	quiet := map[*steer.Tree]bool{}        // previous trees without warnings: services that shared one compile identically again
 	for i := range places {
 		last := s.Services.Last(i)
 		if quiet[last.tree] && !s.own[last.ID] {
@@ -83,11 +85,12 @@ func (s *Snapshot) warningsOf(places iter.Seq[int32]) (list []string) {
 	return list
 }
 
+// monitorWarnings returns the warnings about monitors.
 func (s *Snapshot) monitorWarnings() []string {
 	return slices.Concat(s.quorumWarnings(), s.signalWarnings(), s.credentialWarnings())
 }
 
-// otherWarnings are about neither services nor pools.
+// otherWarnings returns the warnings about monitors, receivers, places and zones.
 func (s *Snapshot) otherWarnings() []string {
 	list := append(s.monitorWarnings(), HiddenWarnings(s.State.Hidden())...)
 	for _, o := range s.State.Receivers.All {
@@ -104,7 +107,7 @@ func (s *Snapshot) otherWarnings() []string {
 	return list
 }
 
-// ServiceWarnings are those of Warnings that are about one service.
+// ServiceWarnings returns the subset of [Snapshot.Warnings] about one service.
 func (s *Snapshot) ServiceWarnings(id string) []string {
 	if svc := s.serviceByID(id); svc != nil {
 		return slices.Concat(s.treeWarnings(svc, s.branches(svc)), svc.sizeWarnings(), HiddenWarnings(s.State.HiddenBy(svc.Spec())))
@@ -112,15 +115,15 @@ func (s *Snapshot) ServiceWarnings(id string) []string {
 	return nil
 }
 
-// treeWarnings are those that services of one tree have in common, but for their names.
+// treeWarnings returns the warnings that apply equally to all services with the same tree.
 func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
 	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.aliasWarnings(tree), s.ttlWarnings(svc))
 }
 
-// deserted is why no client is ever in some prefixes of IPv6.
+// unmatchableReason explains why no client can match certain IPv6 prefixes.
 const deserted = "these clients are located by their embedded IPv4 address (6to4, Teredo, NAT64), and this prefix does not end inside it; use the IPv4 prefix"
 
-// orderWarnings tells of branches that no client reaches, or that some clients reach and get nothing from.
+// orderWarnings warns of branches that no client reaches, or that give some clients no answer.
 func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string) {
 	add := func(format string, args ...any) {
 		list = append(list, fmt.Sprintf("service "+svc.ID+": "+format, args...))
@@ -142,6 +145,8 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 	return list
 }
 
+// geoWarnings warns of a geo branch that leaves clients without an answer, or has matches that the loaded data cannot
+// satisfy.
 func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...any)) {
 	if n.Fence && !n.Default {
 		add("%s has a fence and no default: clients that match no branch get an empty answer", n.Path)
@@ -171,7 +176,8 @@ func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...an
 	}
 }
 
-// reaches says whether a child of a nearest branch, or one at the same place, is nearest for anybody.
+// isFirstChoice reports whether any client tries first a given child of a nearest or latency branch, or another child
+// at the same place.
 func (g *geography) reaches(branch int, n *steer.Node, child int) bool {
 	for i, c := range n.Children {
 		if c.Group == n.Children[child].Group && g.first[branch][i] {
@@ -181,6 +187,7 @@ func (g *geography) reaches(branch int, n *steer.Node, child int) bool {
 	return false
 }
 
+// geoAdvice explains, based on the loaded geolocation data, why a branch may be nearest for no client.
 func (s *Snapshot) advice() string {
 	switch {
 	case s.geo.Source().Kind == "":
@@ -191,10 +198,10 @@ func (s *Snapshot) advice() string {
 	return "Every client location is closer to another branch."
 }
 
-// familyWarnings tells of regions that some clients are sent past because they lack a kind of answer.
+// familyWarnings warns of regions that clients are steered away from because they lack a kind of answer.
 func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 	serves := tree.Serves
-	if tree.Mixed() { // aliases have no part in keeping the families together
+	if tree.Mixed() { // aliases do not count for keeping the families together
 		serves[policy.IPv4], serves[policy.IPv6] = tree.HasAddresses(policy.IPv4), tree.HasAddresses(policy.IPv6)
 	}
 	has := map[string][policy.AnswerKinds]bool{}
@@ -234,7 +241,7 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 	return list
 }
 
-// answerWarnings tells of answers that endpoints should have and do not.
+// answerWarnings warns of endpoints whose records cannot be parsed or whose hostname cannot be flattened.
 func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; len(e.Records) > 0 || e.Flattens() {
@@ -254,12 +261,11 @@ func (s *Snapshot) answerWarnings(pool *policy.Pool) (list []string) {
 	return list
 }
 
-// maxHintWarnings is how many of HintWarnings are told one by one.
+// maxHintWarnings is the number of hint warnings that are listed individually.
 const maxHintWarnings = 20
 
-// HintWarnings tells of SVCB and HTTPS records of a zone whose address hints
-// belong to a name that the state steers: clients may go to the hinted
-// addresses without asking for others (RFC 9460 section 7.3), past all steering.
+// HintWarnings warns of a zone's SVCB and HTTPS records whose address hints are for a steered name. Clients may connect
+// to the hinted addresses without a lookup (RFC 9460 section 7.3), bypassing steering.
 func HintWarnings(state *policy.State, z *policy.Zone) (list []string) {
 	steered := sync.OnceValue(func() map[policy.Name]string { // few zones have hints
 		names := map[policy.Name]string{}

@@ -12,15 +12,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// The TTLs, in seconds, outside of which a health-checked service is warned of.
+// A health-checked service gets a warning if its TTL, in seconds, is outside this range.
 const (
 	shortTTL = 30
 	longTTL  = 300
 )
 
-// quorumWarnings tells of monitors that ask for votes from more failure domains than
-// there are nodes in: nothing that they check would ever be called down. It also warns of
-// monitors that stall when a region or provider is lost.
+// quorumWarnings warns of monitors that require votes from more failure domains than the vantages span, and so can
+// never mark an endpoint down. It also warns of monitors that stall when a region or provider is lost, and of exceeded
+// probe budgets.
 func (s *Snapshot) quorumWarnings() (list []string) {
 	vantages := health.Vantages(s.State)
 	if len(vantages) == 0 {
@@ -53,7 +53,8 @@ func (s *Snapshot) quorumWarnings() (list []string) {
 	return slices.Concat(list, health.DescribeLosses(losses, health.Never, health.Delayed), s.budgetWarnings(vantages))
 }
 
-// budgetWarnings tells of vantages that are given more probes than they may make, for want of others.
+// budgetWarnings warns of vantages that are assigned more probes than their budget because no other vantage is
+// eligible.
 func (s *Snapshot) budgetWarnings(vantages []health.Assigned) (list []string) {
 	if !slices.ContainsFunc(vantages, func(v health.Assigned) bool { return v.Budget > 0 }) {
 		return nil
@@ -67,7 +68,7 @@ func (s *Snapshot) budgetWarnings(vantages []health.Assigned) (list []string) {
 	return list
 }
 
-// signalWarnings tells of monitors that go by a signal which is stale, or was never given.
+// signalWarnings warns of monitors whose signal is stale or was never set.
 func (s *Snapshot) signalWarnings() (list []string) {
 	for _, o := range s.State.Monitors.All {
 		m := o.Spec.WithDefaults()
@@ -86,7 +87,8 @@ func (s *Snapshot) signalWarnings() (list []string) {
 	return list
 }
 
-// credentialWarnings tells of monitors that have a credential and ask for no valid certificate: they get no further where it is not.
+// credentialWarnings warns of monitors that have a credential but do not require a valid certificate. They do not probe
+// servers whose certificate is invalid.
 func (s *Snapshot) credentialWarnings() (list []string) {
 	for _, o := range s.State.Monitors.All {
 		m := &o.Spec
@@ -100,6 +102,7 @@ func (s *Snapshot) credentialWarnings() (list []string) {
 	return list
 }
 
+// ttlWarnings warns of a health-checked service with an unusually short or long TTL.
 func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	if svc.TTL >= shortTTL && svc.TTL <= longTTL {
 		return nil
@@ -118,14 +121,14 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	return nil
 }
 
-// alwaysFits says whether sizeWarnings would be empty under any name.
+// fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
 func (svc *Service) alwaysFits() bool {
 	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
 		return policy.MaxName+zonefile.AnswerSize("", "", policy.RRset{Type: set.Type, Data: set.Data}) > zonefile.SafeAnswer
 	})
 }
 
-// sizeWarnings tells of endpoints with more records than one UDP answer holds.
+// sizeWarnings warns of answers that are too large for one unfragmented UDP response.
 func (svc *Service) sizeWarnings() (list []string) {
 	for _, n := range svc.spec.Spec.Owners() {
 		for _, set := range svc.Sets {

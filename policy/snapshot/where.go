@@ -6,22 +6,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// Where is what is known of an address, and on whose word.
+// Where describes the location of an address and the source of that information.
 type Where struct {
 	Address     netip.Addr   `json:"address"`
 	Country     string       `json:"country,omitempty"`
 	Continent   string       `json:"continent,omitempty"`
 	Subdivision string       `json:"subdivision,omitempty"`
 	City        string       `json:"city,omitempty"`
-	Point       *geo.Point   `json:"point,omitempty"`    // nil: nobody knows
-	ASN         uint32       `json:"asn,omitempty"`      // 0: nobody knows
-	Network     netip.Prefix `json:"network"`            // the widest prefix around the address that the database has in one place
-	Override    string       `json:"override,omitempty"` // what decided instead of the database: "192.0.2.0/24" or "AS64500"
+	Point       *geo.Point   `json:"point,omitempty"`    // nil if unknown
+	ASN         uint32       `json:"asn,omitempty"`      // 0 if unknown
+	Network     netip.Prefix `json:"network"`            // the widest prefix around the address with one place in the database
+	Override    string       `json:"override,omitempty"` // the override that applied, if any: "192.0.2.0/24" or "AS64500"
 	Database    *geo.Source  `json:"database,omitempty"`
 	ASNDatabase *geo.Source  `json:"asnDatabase,omitempty"`
 }
 
-// Where looks an address up as decisions do, which take one that carries an IPv4 address to be there.
+// Where locates an address as decisions do. An IPv6 address that embeds an IPv4 address has the location of the latter.
 func (s *Snapshot) Where(a netip.Addr) *Where {
 	f := s.geo.Find(a)
 	w := &Where{

@@ -6,39 +6,39 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// whom is whose address a service goes by.
+// clientSource is the address that a query is steered by: the client's subnet or the resolver's address.
 type whom struct {
 	addr    netip.Addr
 	bits    int
-	instead bool  // it is the resolver's, in place of a subnet that is not known
-	least   uint8 // no shorter prefix may be told to hold for the answer, of the address that the query names
+	instead bool  // addr is the resolver's, replacing a private subnet
+	least   uint8 // shortest scope that may be returned for the query's subnet
 }
 
-// settle finds whose address a service goes by. That is the client's, unless the resolver told of a subnet to which
-// no route leads: many networks have the same, so it counts only where cidrs, places or measurements name it, and
-// the resolver's own address does otherwise (RFC 7871 section 7.2.1).
+// init selects the address to steer by. That is the client's, unless the resolver sent a non-routable subnet. Many
+// networks use the same private addresses, so such a subnet counts only if cidrs, places or measurements name it.
+// Otherwise the resolver's address is used (RFC 7871 section 7.2.1).
 func (w *whom) settle(svc *Service, q *Query) {
 	w.addr, w.bits = q.Client, q.Bits
 	if !q.Told || q.Bits == 0 || !geo.Unroutable(q.Client, q.Bits) {
 		return
 	}
 	if length, ok := svc.geo.private.Find(q.Client, q.Bits); ok {
-		w.least = uint8(length) // beyond what is named, others are known by other words
+		w.least = uint8(length) // clients outside the named network are steered by their resolver
 		return
 	}
 	*w = whom{addr: q.Resolver, bits: q.Resolver.BitLen(), instead: true, least: uint8(q.Bits)}
 }
 
-// whom is settle for callers that can afford a copy.
+// clientSource returns the address to steer q by. Decide calls init directly to avoid the copy.
 func (svc *Service) whom(q *Query) (w whom) {
 	w.settle(svc, q)
 	return w
 }
 
-// scope is what to say of a scope that was found for the address.
+// scope converts the scope found for the address to the scope for the response.
 func (w *whom) scope(found uint8) uint8 {
 	switch {
-	case found == 0: // it is the same for everybody
+	case found == 0: // all clients get the same answer
 		return 0
 	case w.instead:
 		return w.least

@@ -18,14 +18,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// The worlds of the property tests: regions, pools, services and their health, all drawn at random.
+// This file generates random states for the property tests: regions, pools, services and their health.
 
 var (
 	apex     = policy.MustName("example.com")
 	airports = []string{"IAD", "FRA", "SIN", "GRU", "SYD", ""}
 )
 
-// tables are geographic data drawn once: nested and neighbouring networks in places of all the world.
+// tables returns nil and three random geolocation tables, with nested and adjacent networks all over the world.
 var tables = sync.OnceValue(func() []*geo.Table {
 	list := []*geo.Table{nil}
 	for seed := range uint64(3) {
@@ -34,7 +34,7 @@ var tables = sync.OnceValue(func() []*geo.Table {
 		if err != nil {
 			panic(err)
 		}
-		for bits := 4; bits <= 32; bits++ { // the wide ones first, so that the narrow ones stay
+		for bits := 4; bits <= 32; bits++ { // wide prefixes first, so that they do not overwrite narrow ones
 			for range 4 {
 				a := base4(r)
 				record := mmdbtype.Map{"location": mmdbtype.Map{
@@ -65,12 +65,12 @@ var tables = sync.OnceValue(func() []*geo.Table {
 	return list
 })
 
-// base4 is a public address; few of them, so that networks nest.
+// base4 returns a random address from a few ranges, so that networks nest.
 func base4(r *rand.Rand) netip.Addr {
 	return netip.AddrFrom4([4]byte{[]byte{8, 81, 82, 203}[r.IntN(4)], byte(r.IntN(3)), byte(r.IntN(4)), byte(r.Uint32())})
 }
 
-// drawClient is a whole address near the networks of the tables.
+// drawClient draws an address near the networks in tables.
 func drawClient(t *rapid.T) netip.Addr {
 	r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "client"), 2))
 	a := base4(r)
@@ -93,7 +93,7 @@ func region(name, iata string) policy.Object[policy.Region] {
 	return policy.Object[policy.Region]{Rev: 1, Spec: r}
 }
 
-// zoneOf is the services' zone, at a revision.
+// zoneOf returns the services' zone at a revision.
 func zoneOf(rev uint64) *policy.Zone {
 	text := fmt.Sprintf("$TTL 300\n@ SOA ns hostmaster %d 1h 15m 2w 60\n@ NS ns\nns A 192.0.2.53\n", rev)
 	z, _, err := zonefile.Parse(strings.NewReader(text), apex, "zone", zonefile.Limits{})
@@ -106,7 +106,7 @@ func zoneOf(rev uint64) *policy.Zone {
 
 var regions = []string{"r0", "r1", "r2", "r3"}
 
-// drawState is a state with one to three services, in one of several conditions of health.
+// drawState draws a state with one to three services, and a pattern of verdicts and drains.
 func drawState(t *rapid.T) *policy.State {
 	s := policy.NewState()
 	s.Index, s.Revision = 1, 1
@@ -201,7 +201,7 @@ func drawPool(t *rapid.T, name string, families []string) policy.Pool {
 	return p
 }
 
-// drawRules says when failure domains count as down.
+// drawRules draws downWhen thresholds for the failure domains.
 func drawRules(t *rapid.T, s *policy.State) {
 	percents := []policy.Percent{0, 0, 1, 50, 100}
 	for _, name := range regions {
@@ -222,7 +222,8 @@ func putService(s *policy.State, svc policy.Service) {
 	s.Services.Set(svc.ID(), policy.Object[policy.Service]{Rev: s.Revision, Spec: svc})
 }
 
-// has says whether any endpoint of a service's pools answers a kind, whatever its health: by the nouns alone.
+// hasKind reports whether any endpoint of a service has a kind of answer. It reads only the configuration, and ignores
+// health.
 func has(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
 	for name := range s.PoolsOf(svc) {
 		p, _ := s.Pools.Get(name)
@@ -235,7 +236,7 @@ func has(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
 	return false
 }
 
-// drawControl puts a control of any kind in force, on a service or with a label too.
+// drawControl adds a random control, which may also target a service or a label.
 func drawControl(t *rapid.T, s *policy.State, id string) {
 	c := policy.Control{
 		ID: id, CreatedAt: rapid.Int64Range(0, 3).Draw(t, "age"),

@@ -8,13 +8,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// overlay is a steered name as it is laid over a zone.
+// An overlay marks a name in a zone as steered by a service. index is the value for Owner.Service.
 type overlay struct {
 	name  policy.Name
 	index int32
 }
 
-// overlays are the names of a service at a place, which may be nowhere.
+// overlays returns the overlays for the names of the service at an index, which may be deletedIndex.
 func overlays(svc *policy.Service, place int32) (list []overlay) {
 	for _, name := range svc.Owners() {
 		list = append(list, overlay{name, place + 1})
@@ -22,9 +22,8 @@ func overlays(svc *policy.Service, place int32) (list []overlay) {
 	return list
 }
 
-// overlayZones lays the steered names over their zones, keeping the zones of
-// prev where neither records nor steered names have changed. A zone of which one
-// record was edited takes time by its steered names, not by its records: its tree is shared, and only they are put in.
+// overlayZones builds s.zones, reusing the zones of prev whose records and steered names are unchanged. The cost of
+// rebuilding a zone depends on its steered names and not on its records, because the record tree is shared.
 func (s *Snapshot) overlayZones(prev *Snapshot) {
 	stale := restyled(prev.State, s.State)
 	if len(prev.moved)+len(stale) == 0 && s.named(prev) && !catalogsDiffer(prev.State, s.State) {
@@ -52,7 +51,7 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 	s.addCatalogs()
 }
 
-// named says whether prev has the same records, and the same names in the same services.
+// sameRecordsAndNames reports whether prev has the same records, and the same names in the same services.
 func (s *Snapshot) named(prev *Snapshot) bool {
 	was, is := prev.State, s.State
 	edited, related := is.Zones.Since(was.Zones)
@@ -67,14 +66,15 @@ func (s *Snapshot) named(prev *Snapshot) bool {
 	})
 }
 
-// Zones are all zones, by Name.Key. The caller does not change them.
+// Zones returns all zones, by Name.Key. The caller must not modify them.
 func (s *Snapshot) Zones() map[string]*Zone { return s.zones }
 
-// SameZones says whether another snapshot has the very same zones, without a look at them.
+// SameZones reports whether another snapshot shares the same map of zones. It does not compare their contents.
 func (s *Snapshot) SameZones(other *Snapshot) bool {
 	return reflect.ValueOf(s.zones).Pointer() == reflect.ValueOf(other.zones).Pointer()
 }
 
+// newZone returns the served form of a zone, with the given steered names overlaid.
 func newZone(state *policy.State, static *policy.Zone, over []overlay) *Zone {
 	z := &Zone{Name: static.Name, Owners: static.Owners, static: static, overlaid: over}
 	if len(over) > 0 {
@@ -87,8 +87,8 @@ func newZone(state *policy.State, static *policy.Zone, over []overlay) *Zone {
 	return z
 }
 
-// editZones brings edited records and the names of services that came, went or moved into the zones, in that order.
-// It looks at no other name.
+// editZones applies edited records to the zones, and then the names of added, deleted or moved services. It touches no
+// other name.
 func (s *Snapshot) editZones(edited []string, steered []overlay) {
 	if len(edited)+len(steered) == 0 {
 		return
@@ -128,11 +128,12 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 	}
 }
 
+// applyOverlay points a name at its service, or clears the service.
 func (z *Zone) steer(over overlay) {
 	z.edit(over.name, func(o *policy.Owner) { o.Service = over.index })
 }
 
-// edit changes what there is at a name. Empty non-terminals come and go as needed.
+// edit replaces the owner at a name with a changed copy. It adds and removes empty non-terminals as needed.
 func (z *Zone) edit(name policy.Name, change func(*policy.Owner)) {
 	key, next := name.Key(), new(policy.Owner)
 	old, existed := z.Owners.Get(key)

@@ -9,11 +9,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Edited records and added services give the names and answers of a whole compilation, mostly without one.
+// Editing records and adding services gives the same names and answers as a full compilation, and rarely needs one.
 func TestEditedZonesAreAsCompiledWhole(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	apex := policy.MustName("example.com")
-	state := manyServices(250, nearestOf) // added ones soon need another chunk
+	state := manyServices(250, nearestOf) // added services soon need another chunk
 	state.Zones.Set(apex.Key(), policy.NewZone(apex))
 	model, _ := state.Services.Get("s1.example.com")
 	names := func(s *Snapshot) (list []string) {
@@ -75,7 +75,7 @@ func TestEditedZonesAreAsCompiledWhole(t *testing.T) {
 	}
 }
 
-// A canary's draft and the next real change have the same revision number, and still differ.
+// A canary's draft and the next real change have the same revision number, but must not share a compiled service.
 func TestADraftOfTheSameRevisionIsNotKept(t *testing.T) {
 	base := manyServices(3, nearestOf)
 	var s *Snapshot
@@ -84,7 +84,7 @@ func TestADraftOfTheSameRevisionIsNotKept(t *testing.T) {
 		o, _ := state.Services.Get("s1.example.com")
 		o.Rev, o.Spec.TTL = 1000, &policy.TTL{Min: ttl, Max: ttl}
 		state.Services.Set("s1.example.com", o)
-		state.Regions.Set(fmt.Sprint("r", ttl), policy.Object[policy.Region]{}) // which takes a whole compilation
+		state.Regions.Set(fmt.Sprint("r", ttl), policy.Object[policy.Region]{}) // forces a full compilation
 		var err error
 		if s, err = Compile(s, state, Local{}); err != nil {
 			t.Fatal(err)

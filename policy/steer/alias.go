@@ -6,17 +6,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// form selects the members that an evaluation considers.
+// answerForm selects the members that an evaluation considers, by whether they answer with a CNAME or with addresses.
 type form uint8
 
 const (
-	anyForm       form = iota // those with the kind of answer; an alias has both families
-	anyFamily                 // aliases, and those with an address of either family
-	onlyAliases               // aliases
-	onlyAddresses             // those with an address of the kind
+	anyForm       form = iota // members with the kind of answer; an alias has both families
+	anyFamily                 // aliases, and members with an address of either family
+	onlyAliases               // aliases only
+	onlyAddresses             // members with an address of the kind
 )
 
-// gives reports whether the evaluation considers a member for a kind of answer.
+// considers reports whether the evaluation considers a member for a kind of answer.
 func (e *evaluation) gives(m *Member, k policy.AnswerKind) bool {
 	switch e.form {
 	case anyFamily:
@@ -32,11 +32,12 @@ func (e *evaluation) gives(m *Member, k policy.AnswerKind) bool {
 // Mixed reports whether the tree has both aliases and addresses.
 func (t *Tree) Mixed() bool { return t.aliases && t.addresses != [2]bool{} }
 
-// HasAddresses reports whether some member that is no alias has an address of a family.
+// HasAddresses reports whether some member other than an alias has an address of a family.
 func (t *Tree) HasAddresses(family policy.AnswerKind) bool { return t.addresses[family] }
 
-// evaluateMixed evaluates a tree of aliases and addresses. A CNAME holds for every type (RFC 2181 section 10.1), so
-// the share of the aliases must not depend on the family: a client that gets addresses gets no alias for a family they lack.
+// evaluateMixed evaluates a tree of aliases and addresses. A CNAME applies to every type (RFC 2181 section 10.1), so
+// the share of the aliases must not depend on the family: a client that gets addresses gets no alias for a family they
+// lack.
 func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
 	// Panic thresholds and safety rules count per family, so one family decides for both.
 	deciding := policy.IPv4
@@ -70,8 +71,9 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 	return r
 }
 
-// aliasesRescue reports whether all clients move to the aliases because one family has no working address left.
-// Far fewer clients depend on IPv6, so its loss moves them only to aliases that are known to be up and are no last resort.
+// mustUseAliases reports whether all clients move to the aliases because one family has no working address left. Far
+// fewer clients depend on IPv6, so its loss moves them only to aliases that are known to be up and are not a last
+// resort.
 func (t *Tree) aliasesRescue(class Class) bool {
 	if t.addresses != [2]bool{true, true} {
 		return false
@@ -88,7 +90,8 @@ func (t *Tree) aliasesRescue(class Class) bool {
 	return failed(policy.IPv4) || aliases.Tier < LastResort && !unknown && failed(policy.IPv6)
 }
 
-// works reports whether the result has endpoints, and is not made of drained or failing ones for want of others.
+// works reports whether the result has endpoints, none of which is drained or failing and served only for lack of
+// others.
 func (r *Result) works() bool {
 	failing := func(p Pick) bool {
 		m := &p.Pool.Members[p.Member]
@@ -97,7 +100,8 @@ func (r *Result) works() bool {
 	return r.Tier < LastResort || r.Tier == LastResort && !slices.ContainsFunc(r.Picks, failing)
 }
 
-// filter returns the shares of some members, scaled to add up to 1, and the part of the whole that they had.
+// filterShares returns the shares of the members that keep accepts, scaled to sum to 1, and the part of the whole that
+// they had.
 func filter(shares []Share, keep func(*Member) bool) (kept []Share, part float64) {
 	for _, s := range shares {
 		if s.Of != nil {
@@ -124,7 +128,8 @@ func (t *Tree) Divides() string {
 	return path
 }
 
-// forms reports whether a branch has aliases and addresses with a weight, and sets path as Divides does.
+// findSplit reports whether a branch has weighted aliases and weighted addresses, and sets path as [Tree.Divides]
+// describes.
 func (n *Node) forms(path *string) (aliases, addresses bool) {
 	divides := false
 	if n.Pool != nil {
@@ -135,7 +140,7 @@ func (n *Node) forms(path *string) (aliases, addresses bool) {
 		}
 		divides = aliases && addresses && n.Role != policy.RolePrimary
 	}
-	groups := map[int][2]bool{} // of the children that share by weight
+	groups := map[int][2]bool{} // by group of children that share by weight: has aliases, has addresses
 	for _, c := range n.Children {
 		alias, address := c.forms(path)
 		aliases, addresses = aliases || alias, addresses || address

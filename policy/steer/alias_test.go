@@ -43,8 +43,8 @@ func TestAliasesBesideAddresses(t *testing.T) {
 	}
 }
 
-// Whatever the tree and its health, aliases have the same share of both families, and some family has an answer if the
-// families alone would.
+// For any tree and health, aliases have the same share of both families, and some family has an answer if independent
+// families would.
 func TestOneFormForAllFamilies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, svc := drawWorld(t)

@@ -6,29 +6,31 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// branch gives a branch's distribution, empty when the branch is not available;
-// its parts add up to less than 1 when it sheds. need is how long this stands at the least.
+// branch returns a branch's distribution, applying its lastResort where the tier calls for it. The result is empty if
+// the branch is unavailable, and sums to less than 1 if it sheds clients. need is the minimum time until the result can
+// change, or 0.
 func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
 	if e.tier == LastResort && n.Resort != nil && !e.whole {
 		return e.resort(n, k)
 	}
 	shares, need = e.inner(n, k)
 	if len(shares) == 0 && e.tier >= LastResort && n.Resort != nil && n.Resort.Branch != nil {
-		return e.branch(n.Resort.Branch, k) // drained as all else is, and all that there is of this kind (I-01)
+		return e.branch(n.Resort.Branch, k) // drained like everything else, but the only endpoints of this kind (I-01)
 	}
 	return shares, need
 }
 
-// child is what is known of one of a branch's children.
+// childResult caches the evaluation of one child of a branch.
 type child struct {
-	shares      []Share // empty: it is not available
+	shares      []Share // empty if the child is unavailable
 	need        policy.Duration
 	tried, kept bool
 }
 
-// fewChildren is how many children a branch has room for on the stack.
+// fewChildren is the number of children that can be evaluated with buffers on the stack.
 const fewChildren = 8
 
+// branchWithoutResort is like branch, but ignores the node's own lastResort.
 func (e *evaluation) inner(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
 	if n.Kind == "pool" {
 		return e.pool(n, k)
@@ -36,7 +38,7 @@ func (e *evaluation) inner(n *Node, k policy.AnswerKind) (shares []Share, need p
 	order := e.appendOrder(make([]int, 0, fewChildren), n)
 	at := e.begin(n)
 	children := append(make([]child, 0, fewChildren), make([]child, len(n.Children))...)
-	// Usually one available child settles it, and inOrder tries the others only if it needs them.
+	// One available child is usually enough, and inOrder evaluates the others only if it needs them.
 	oneWillDo := e.tier == Available && e.trace == nil && n.Min == 1 && n.Kind != "weighted"
 	count := 0
 	for _, i := range order {
@@ -62,7 +64,7 @@ func (e *evaluation) inner(n *Node, k policy.AnswerKind) (shares []Share, need p
 	return shares, need
 }
 
-// try evaluates a child, once.
+// evalChild returns the result of child i, evaluating it on first use.
 func (e *evaluation) try(n *Node, k policy.AnswerKind, children []child, i int) child {
 	if c := &children[i]; !c.tried {
 		c.shares, c.need = e.branch(n.Children[i], k)
@@ -71,7 +73,7 @@ func (e *evaluation) try(n *Node, k policy.AnswerKind, children []child, i int) 
 	return children[i]
 }
 
-// sooner is the smaller of two times of which 0 is never.
+// sooner returns the smaller of two durations, where 0 means never.
 func sooner(a, b policy.Duration) policy.Duration {
 	if a == 0 || b != 0 && b < a {
 		return b
@@ -79,8 +81,8 @@ func sooner(a, b policy.Duration) policy.Duration {
 	return a
 }
 
-// inOrder takes the first child that is alive, with its equals; what they
-// shed goes on to the next. Only what was tried has a part in need.
+// inOrder gives the clients to the first available child and the others in its group. Clients that those shed go to the
+// next child. Only evaluated children contribute to need.
 func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children []child) (shares []Share, need policy.Duration) {
 	left := 1.0
 	var stages []Share
@@ -116,8 +118,8 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 	return stages, need
 }
 
-// mix shares among children by weight. Weight 0 is a reserve: it counts only
-// when nothing else is alive. What one of them sheds, those that shed nothing take.
+// splitByWeight divides clients among the given children by weight. A child of weight 0 is a reserve, used only if no
+// other is available. Clients that one child sheds go to the children that shed none.
 func (n *Node) mix(among []int, children []child) []Share {
 	if len(among) == 1 {
 		c := &children[among[0]]
@@ -162,7 +164,7 @@ func (n *Node) mix(among []int, children []child) []Share {
 	return shares
 }
 
-// scaled makes the parts of a list add up to 1.
+// normalized returns the shares scaled to sum to 1. It does not modify list.
 func scaled(list []Share) []Share {
 	total := sum(list)
 	if total > 1-1e-12 && total < 1+1e-12 {

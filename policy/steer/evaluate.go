@@ -6,26 +6,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Tier says how far an evaluation had to go to have an answer (docs/design.md, "Never empty").
+// Tier is the degree to which an evaluation had to relax its requirements to find an answer (docs/design.md, "Never
+// empty").
 type Tier int
 
 // The tiers, best first.
 const (
-	Available   Tier = iota + 1 // available and not drained, with every minAvailable kept
-	Unjudged                    // as before, with those that await their first verdict
-	BelowMin                    // available and not drained, minAvailable waived
-	LastResort                  // not drained, though down: as lastResort says, all as if healthy by default
-	Drained                     // drained, since nothing else exists: those that are not down
-	DrainedDown                 // drained and down: all as if healthy
-	Nothing                     // there is no endpoint with such an answer for the client
-	Withheld                    // nothing is available, and lastResort asks for no data then
+	Available   Tier = iota + 1 // available and not drained, with every minAvailable met
+	Unjudged                    // the same, including endpoints that await their first verdict
+	BelowMin                    // available and not drained, ignoring minAvailable
+	LastResort                  // down but not drained: lastResort applies, by default serving all as if healthy
+	Drained                     // drained but not down, since nothing else exists
+	DrainedDown                 // drained and down, all served as if healthy
+	Nothing                     // no endpoint has this kind of answer for the client
+	Withheld                    // nothing is available, and lastResort is nodata
 )
 
-// drained says whether the tier serves what is drained, and asIfHealthy whether it serves what is down.
-func (t Tier) drained() bool     { return t == Drained || t == DrainedDown }
+// servesDrained reports whether the tier serves drained endpoints.
+func (t Tier) drained() bool { return t == Drained || t == DrainedDown }
+
+// asIfHealthy reports whether the tier serves endpoints that are down.
 func (t Tier) asIfHealthy() bool { return t == LastResort || t == DrainedDown }
 
-// String is the tier in words.
+// String describes the tier for explanations.
 func (t Tier) String() string {
 	switch t {
 	case Available:
@@ -46,45 +49,47 @@ func (t Tier) String() string {
 	return "no endpoint has records of this type"
 }
 
-// Pick is an endpoint and how likely it is to be the answer.
+// Pick is an endpoint and the probability that it is the answer.
 type Pick struct {
 	Pool        *Pool
 	Member      int // index into Pool.Members
 	Probability float64
 }
 
-// Share is an entry of a list of which one is drawn, by Part: an endpoint, or a list of its own.
+// Share is a node in a tree of weighted choices: either an endpoint or a group of further shares. One share in each
+// list is drawn with probability Part.
 type Share struct {
-	Name   string  // of the endpoint or branch, the same in every evaluation
+	Name   string  // name of the endpoint or branch; stable across evaluations
 	Part   float64 // above 0
-	Pool   *Pool   // of the endpoint
+	Pool   *Pool   // the endpoint's pool
 	Member int
-	Of     []Share // not nil: draw from these
+	Of     []Share // if not nil, the group to draw from next
 }
 
-// Result is an evaluation's distribution.
+// Result is the distribution of endpoints that an evaluation produces.
 type Result struct {
-	Picks  []Pick  // probabilities add up to 1, each endpoint once, in order of first mention
-	Shares []Share // the same, as the tree draws it
+	Picks  []Pick  // each endpoint once, in order of first use; probabilities sum to 1
+	Shares []Share // the same distribution, structured like the tree
 	Tier   Tier
-	// Together says that the answers were kept in regions that have both families.
+	// Together is true if the answers were restricted to regions that have both families.
 	Together bool
-	// Resort is the lastResort that the topmost branch acted by, "" for all as if healthy.
+	// Resort is the lastResort of the root branch if it applied, or "" for the default of serving all as if healthy.
 	Resort string
-	// Need is how long it takes, at the least, until a verdict can change that this rests on; 0 if none can.
+	// Need is the minimum time until a verdict that the result depends on can change, or 0 if none can.
 	Need policy.Duration
-	// Fallback says which members that are down were admitted, because nothing else was left at the tier.
+	// Fallback is the worst rank of down members that was admitted because the tier had nothing else.
 	Fallback Fallback
-	// GaveWay says that drains gave way, because nothing else works.
+	// GaveWay is true if drains that give way were ignored because nothing else works.
 	GaveWay bool
-	// Split says that some clients get aliases and others addresses. Shares then has these two lists, and each client must
-	// keep to one of them for every type. If the addresses lack the kind, their list is empty and Picks add up to less than 1.
+	// Split is true if some clients get aliases and others addresses. Shares then holds these two groups, and each
+	// client must get the same group for every type. If the addresses lack the kind, their group is empty and Picks sum
+	// to less than 1.
 	Split bool
-	// Declined says that the clients are writers whom this node refuses. There are no Picks.
+	// Declined is true if the clients are database writers that this node refuses to answer. There are no Picks.
 	Declined bool
 }
 
-// Text says in words what the result was drawn from.
+// Text describes which endpoints the result was drawn from, for explanations.
 func (r *Result) Text() string {
 	switch {
 	case r.Declined:
@@ -97,18 +102,19 @@ func (r *Result) Text() string {
 	return r.Tier.String()
 }
 
-// Class is what an evaluation knows of the clients it is for.
+// Class describes the group of clients that an evaluation is for.
 type Class struct {
 	// Orders holds, for each of Tree.Ordered, the children that serve the class, best first.
 	Orders [][]uint8
-	// Shed says of pools that are short of capacity what share of the class goes elsewhere, 0 to 1.
+	// Shed holds, for each overloaded pool, the share of the class (0 to 1) that it sends elsewhere.
 	Shed map[string]float64
 }
 
-// Evaluate gives the distribution for a kind of answer and a class of clients. With
-// together, and a service of both families, both are kept to regions that have both, and so is
-// everything else that can be had there; it never moves the addresses. A non-nil
-// trace collects the steps of the evaluation that led to the result.
+// Evaluate returns the distribution of endpoints for a kind of answer and a class of clients.
+//
+// If together is set and the service has both families, A and AAAA answers are restricted to regions that have both.
+// Other kinds follow them where they can, but never move them. If trace is not nil, the steps that led to the result
+// are appended to it.
 func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
 	if !t.Serves[k] {
 		return Result{Tier: Nothing}
@@ -136,7 +142,7 @@ func (t *Tree) evaluate(k policy.AnswerKind, f form, class Class, together bool,
 			}
 			e.only = nil
 		}
-		if trace == nil && class.Shed == nil { // then alive would make the same pass as result
+		if trace == nil && class.Shed == nil { // hasAnswer would repeat the work of result
 			e.withheld = false
 			if r := e.result(k, nil); len(r.Shares) > 0 {
 				return r
@@ -156,8 +162,8 @@ func (t *Tree) evaluate(k policy.AnswerKind, f form, class Class, together bool,
 	return r
 }
 
-// missesResort reports whether keeping to regions with both families would serve failing endpoints in place of a
-// last resort that works.
+// missesResort reports whether restricting answers to regions with both families would serve failing endpoints instead
+// of a last resort that works.
 func (e *evaluation) missesResort(k policy.AnswerKind) bool {
 	if e.tier != LastResort || e.tree.PerFamily {
 		return false
@@ -168,7 +174,7 @@ func (e *evaluation) missesResort(k policy.AnswerKind) bool {
 	return !kept.works() && len(free.Picks) > 0 && free.works()
 }
 
-// both lists the regions that have usable endpoints of both families.
+// dualStackRegions returns the regions that have usable endpoints of both families.
 func (t *Tree) both(e *evaluation) map[string]bool {
 	has := map[string][2]bool{}
 	for _, n := range t.leaves {
@@ -190,29 +196,30 @@ func (t *Tree) both(e *evaluation) map[string]bool {
 	return only
 }
 
-// evaluation is one pass over the tree at one tier.
+// An evaluation is the state of one pass over the tree at one tier.
 type evaluation struct {
 	tree *Tree
 	pass
 	form     form
-	only     map[string]bool // regions to keep to; nil for all
+	only     map[string]bool // the regions allowed; nil for all
 	class    Class
-	good     int64 // at LastResort: what is down counts only if it has been since then, or later
-	withheld bool  // a branch asked for no data
-	whole    bool  // at LastResort: a safety rule has all served, whatever lastResort says
+	good     int64 // at LastResort: exclude members that went down before this time
+	withheld bool  // a branch's lastResort is nodata
+	whole    bool  // at LastResort: a safety rule overrides lastResort and serves all undrained members
 	trace    *[]Step
 }
 
-// alive says whether the tree has anything of a kind to give.
+// hasAnswer reports whether the pass yields any endpoint for a kind of answer.
 func (e *evaluation) alive(k policy.AnswerKind) bool {
 	e.withheld = false
 	shed := e.class.Shed
-	e.class.Shed = nil // who is full is not dead
+	e.class.Shed = nil // an overloaded pool is still available
 	shares, _ := e.branch(e.tree.Root, k)
 	e.class.Shed = shed
 	return len(shares) > 0
 }
 
+// result evaluates the tree and returns the normalized distribution.
 func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	e.trace = trace
 	r := Result{Tier: e.tier, Fallback: e.admits, GaveWay: e.yields, Together: e.only != nil}
@@ -227,7 +234,8 @@ func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	return r
 }
 
-// flatten multiplies the parts out, each endpoint once.
+// flatten multiplies out a tree of shares, scaled by by, and adds the probabilities to picks. Each endpoint appears
+// once.
 func flatten(shares []Share, by float64, picks *[]Pick) {
 	for _, s := range shares {
 		if s.Of != nil {
@@ -243,7 +251,7 @@ func flatten(shares []Share, by float64, picks *[]Pick) {
 	}
 }
 
-// pruned leaves out what next to nobody gets: all of it is shed.
+// pruned returns shares without those whose overall probability is negligible because their clients are shed.
 func pruned(shares []Share, by float64) []Share {
 	var kept []Share
 	for _, s := range shares {
@@ -258,6 +266,7 @@ func pruned(shares []Share, by float64) []Share {
 	return kept
 }
 
+// sumParts returns the sum of the shares' parts.
 func sum(shares []Share) (total float64) {
 	for i := range shares {
 		total += shares[i].Part

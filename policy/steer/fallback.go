@@ -17,7 +17,8 @@ const (
 	PassingElsewhere          // it fails the probes of this node in island mode, but passes those of most others
 )
 
-// fallback ranks an endpoint that is down, and needs so many checks to be up.
+// fallbackRank returns the Fallback of an endpoint that is down. need is the number of checks that must pass for it to
+// be up.
 func fallback(s *policy.State, h *policy.Health, need int, by Beside) Fallback {
 	var count [PassingElsewhere + 1]int
 	for _, id := range h.Down {
@@ -36,17 +37,17 @@ func fallback(s *policy.State, h *policy.Health, need int, by Beside) Fallback {
 	return NoFallback
 }
 
-// AwaitsPenalty reports whether an endpoint that is down, as h says, waits only for flap penalties.
+// AwaitsPenalty reports whether an endpoint that is down according to h waits only for flap penalties.
 func AwaitsPenalty(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h *policy.Health) bool {
 	_, need := pool.SetOf(e).Names()
 	return fallback(s, h, need, Beside{}) == Passing
 }
 
-// pass is one attempt at a result.
+// A pass is one attempt at a result: a tier and the exceptions allowed in it.
 type pass struct {
 	tier   Tier
 	admits Fallback // members of this rank or a better one do not count as down
-	yields bool     // drains that give way do so
+	yields bool     // drains that give way are ignored
 }
 
 var (
@@ -58,7 +59,7 @@ var (
 	plainPasses = slices.DeleteFunc(slices.Clone(allPasses), func(p pass) bool { return p.admits != NoFallback || p.yields })
 )
 
-// passes lists the attempts that can succeed, in order.
+// passes returns the passes that can succeed for the tree, in order.
 func (t *Tree) passes() []pass {
 	if t.fallbacks {
 		return allPasses

@@ -7,17 +7,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Kept is what becomes of a safety rule for automation, for one kind of answer. It never puts what is down back beside
-// what is up: it decides what is served when nothing is available.
+// Kept is the status of a safety rule for automation, for one kind of answer. Such a rule never serves down endpoints
+// alongside healthy ones. It only decides what is served when nothing is available.
 type Kept struct {
 	Rule string
-	// Acts says that lastResort leaves less than the rule wants: where nothing is available everything undrained is served.
+	// Acts is true if lastResort would serve less than the rule requires. All undrained endpoints are then served when
+	// nothing is available.
 	Acts bool
-	Text string // "" when enough is available
+	Text string // describes the shortfall; "" if the rule is satisfied
 }
 
-// Keep settles what the safety rules for automation make of the tree. It is called when the tree's pools are as
-// they are to be; the order in which they became so has no part in it.
+// Keep evaluates the safety rules for automation that cover svc, and stores the results in t.Kept. Call it once the
+// tree's pools are final. The results depend only on their current status, not on their history.
 func (t *Tree) Keep(s *policy.State, svc *policy.Service) {
 	for name, o := range s.SafetyRules.All {
 		if o.Spec.AtLeast == nil || !o.Spec.Binds(policy.ForAutomation) || !o.Spec.Guards(svc) {
@@ -36,6 +37,7 @@ func (t *Tree) Keep(s *policy.State, svc *policy.Service) {
 	}
 }
 
+// ruleStatus evaluates the minimum of one safety rule for a kind of answer.
 func (t *Tree) keep(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) Kept {
 	resort, whole, alive := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	t.Root.resorted(k, 0, resort)
@@ -68,7 +70,7 @@ func (t *Tree) keep(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) 
 	return Kept{Acts: true, Text: text + "; down endpoints stay out while any are up, and if none are, the rule overrides lastResort and serves everything undrained"}
 }
 
-// short says what of a floor is missed.
+// shortfall describes how r falls short of a rule's minimum. enough is true if it does not.
 func short(want *policy.AtLeast, r Reach) (text string, enough bool) {
 	var list []string
 	if n := len(r.Regions); n < want.Regions {
@@ -83,8 +85,8 @@ func short(want *policy.AtLeast, r Reach) (text string, enough bool) {
 	return "it requires " + strings.Join(list, "; "), len(list) == 0
 }
 
-// resorted collects what lastResort lets serve when nothing is available: those of a branch, none, or those that have
-// not been down since good or longer.
+// collectResort adds to in the IDs of the members that lastResort serves when nothing is available. Members that went
+// down before cutoff are left out.
 func (n *Node) resorted(k policy.AnswerKind, good int64, in map[string]bool) {
 	if r := n.Resort; r != nil {
 		switch {
@@ -116,7 +118,7 @@ func (n *Node) resorted(k policy.AnswerKind, good int64, in map[string]bool) {
 	}
 }
 
-// whole says whether a safety rule has everything undrained served where nothing is available.
+// overridesResort reports whether a safety rule serves all undrained members when nothing is available.
 func (t *Tree) whole(k policy.AnswerKind) bool {
 	for _, kept := range t.Kept[k] {
 		if kept.Acts {

@@ -6,28 +6,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Left is what of a service no control takes out of answers: drains it, leaves it no share, or forces it down.
-// That a service is forced down as a whole takes nothing: it is how its last resort is rehearsed.
+// Left counts a service's endpoints, by kind of answer, according to whether a control takes them out of the answers:
+// by a drain, a share of 0 or a force-down. Forcing the whole service down does not count, because that is how its last
+// resort is rehearsed.
 type Left struct {
 	Endpoints [policy.AnswerKinds]int
-	Out       [policy.AnswerKinds]int // those that are drained
-	Fenced    []Fenced                // the branches of geo that their clients cannot leave
+	Out       [policy.AnswerKinds]int // endpoints that a control takes out; Endpoints counts the others
+	Fenced    []Fenced                // the same counts for each geo branch that clients cannot leave
 }
 
-// Fenced is what of a fenced branch no control takes out.
+// Fenced holds the counts of [Left] for one child of a fenced geo branch.
 type Fenced struct {
 	Path      string
 	Endpoints [policy.AnswerKinds]int
 	Out       [policy.AnswerKinds]int
 }
 
-// Drained says whether a control takes out anything.
+// Drained reports whether a control takes out any endpoint.
 func (l *Left) Drained() bool {
 	none := [policy.AnswerKinds]int{}
 	return l.Out != none || slices.ContainsFunc(l.Fenced, func(f Fenced) bool { return f.Out != none })
 }
 
-// Undrained counts what of a service no control takes out; health plays no part.
+// Undrained counts the endpoints of a service that controls take out, and those that remain. It ignores health.
 func Undrained(s *policy.State, svc *policy.Service) Left {
 	c := counter{s: s, out: Out(s, svc.ID()), seen: map[string]bool{}}
 	var l Left
@@ -38,19 +39,20 @@ func Undrained(s *policy.State, svc *policy.Service) Left {
 	return l
 }
 
-// UndrainedReach is the reach of what of a service no control takes out.
+// UndrainedReach returns the regions, providers and capacity of the endpoints of a service that no control takes out.
 func UndrainedReach(s *policy.State, svc *policy.Service) Reach {
 	out := Out(s, svc.ID())
 	return ReachOf(s, slices.Collect(s.PoolsOf(svc)), func(pool *policy.Pool, e *policy.Endpoint) bool { return !out(pool, e) })
 }
 
-// counter counts each pool once.
+// An endpointCounter counts endpoints for [Undrained], visiting each pool once.
 type counter struct {
 	s    *policy.State
 	out  func(*policy.Pool, *policy.Endpoint) bool
 	seen map[string]bool
 }
 
+// add counts the endpoints of the named pool into left or out.
 func (c counter) add(name string, left, out *[policy.AnswerKinds]int) {
 	o, ok := c.s.Pools.Get(name)
 	if !ok || c.seen[name] {
@@ -70,7 +72,7 @@ func (c counter) add(name string, left, out *[policy.AnswerKinds]int) {
 	}
 }
 
-// fenced looks for branches that clients are kept in.
+// countFenced appends the counts for every child of a fenced branch under t to list.
 func (c counter) fenced(t *policy.Steering, path string, depth int, list *[]Fenced) {
 	if depth > policy.MaxDepth {
 		return

@@ -7,9 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// members lists the members of a branch's pool that the tier lets serve, by the rules
-// for unknown endpoints and reserves. A nil filter takes every region; what it
-// takes out still counts as a sibling, so that it makes no reserve serve.
+// members returns the indexes of the members of a pool branch that may serve at the evaluation's tier. If only is not
+// nil, members outside those regions are dropped last, so that dropping them never activates a reserve.
 func (e *evaluation) members(n *Node, k policy.AnswerKind, only map[string]bool) []int {
 	list := e.choose(n, func(m *Member) bool { return e.gives(m, k) })
 	if only != nil {
@@ -18,6 +17,8 @@ func (e *evaluation) members(n *Node, k policy.AnswerKind, only map[string]bool)
 	return list
 }
 
+// eligibleMembers returns the indexes of the members that want accepts and the tier allows. It drops unknown members if
+// another is up, and reserves if another has a weight.
 func (e *evaluation) choose(n *Node, want func(*Member) bool) []int {
 	if n.Role != "" {
 		return e.inRole(n, want)
@@ -41,9 +42,10 @@ func (e *evaluation) choose(n *Node, want func(*Member) bool) []int {
 	return withoutReserves(p, e.fit(p, candidates))
 }
 
-// stale says whether a member has been down too long to be among the last good ones, which are those since then.
+// downBefore reports whether a member went down before cutoff, and so is not among the last good ones.
 func (m *Member) stale(good int64) bool { return m.fallen() && m.Fell < good }
 
+// pool returns the distribution of a pool branch, with the same results as branch.
 func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
 	p := n.Pool
 	members := e.members(n, k, e.only)
@@ -60,7 +62,7 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need po
 		return e.primary(n, k, members, at)
 	}
 	parts, kept := e.parts(p, k, members)
-	shed := min(e.class.Shed[p.Name], 1-1e-9) // what sheds everything is still there for those whom nobody else has room for
+	shed := min(e.class.Shed[p.Name], 1-1e-9) // a pool that sheds everything still serves clients that have nowhere else to go
 	for j, i := range members {
 		shares = append(shares, Share{Name: p.Members[i].ID, Part: parts[j] * (1 - shed) * kept, Pool: p, Member: i})
 	}
@@ -97,12 +99,12 @@ func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *in
 	return shares, n.Pool.soon()
 }
 
-// parts divides a pool's clients among those of its members that serve, by weight and by what controls let each
-// keep. kept is the part of them that stays in the pool: as much as the member keeps that keeps most.
+// memberParts divides a pool's clients among the serving members, by weight and by their share controls. kept is the
+// fraction of clients that stays in the pool, which is the largest share of any member.
 func (e *evaluation) parts(p *Pool, k policy.AnswerKind, members []int) (parts []float64, kept float64) {
 	weight := (*Member).weight
 	if e.tier.asIfHealthy() || p.Panics(k) {
-		weight = func(m *Member) int { return m.Weight } // a ramp is for what has recovered
+		weight = func(m *Member) int { return m.Weight } // ramps apply only to recovered members
 	}
 	total, most := 0, 0
 	for _, i := range members {
@@ -127,11 +129,11 @@ func (e *evaluation) parts(p *Pool, k policy.AnswerKind, members []int) (parts [
 	return parts, float64(most) / 100
 }
 
-// lastGoodSpan is how much earlier than the last one something may have gone
-// down and still be among the last good ones: a region does not fail in one instant.
+// lastGoodSpan is how long before the most recent failure an endpoint may have gone down and still be among the last
+// good ones. A region does not fail in one instant.
 const lastGoodSpan = int64(time.Minute)
 
-// resort gives what a branch serves when nothing in the tree is available.
+// resort returns a branch's distribution under its lastResort, when nothing in the tree is available.
 func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
 	outer := e.good
 	defer func() { e.good = outer }()
@@ -150,7 +152,7 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 				return shares, need
 			}
 		}
-		e.pass = current // the branch has nothing that is not drained
+		e.pass = current // the last resort's endpoints are all drained
 		return e.inner(n, k)
 	case n.Resort.Mode == policy.ResortNoData:
 		trace := e.trace
@@ -166,7 +168,7 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 	return e.inner(n, k)
 }
 
-// newest is when the last of a branch's endpoints went down.
+// latestFailure returns the time at which the last of a branch's undrained endpoints went down.
 func (n *Node) newest(want func(*Member) bool) (since int64) {
 	if n.Pool != nil {
 		for i := range n.Pool.Members {
@@ -181,7 +183,7 @@ func (n *Node) newest(want func(*Member) bool) (since int64) {
 	return since
 }
 
-// text is what lastResort is, as a document has it.
+// text returns the lastResort's mode, or the path of its branch.
 func (r *Resort) text() string {
 	if r.Branch != nil {
 		return r.Branch.Path

@@ -15,23 +15,23 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The oracle evaluates a service by the rules of docs/steering.md, on the nouns
-// alone, one rule after the other and with no regard to cost. It shares no code
-// with the evaluation.
+// An oracle evaluates a service by the rules of docs/steering.md, one rule at a time, directly on the state and without
+// regard to cost. It shares no code with the real evaluation.
 type oracle struct {
 	s        *policy.State
 	domains  map[string]string // failure domains that count as down
 	svc      *policy.Service
 	family   policy.AnswerKind
 	level    int                // 1 available; 2 with those without a verdict; 3 minAvailable waived; 4 undrained though down; 5 drained, not down; 6 drained and down
-	regions  map[string]bool    // families: together keeps to these; nil for all
-	orders   map[string][]uint8 // of branches whose order depends on the client, by where they stand
-	good     int64              // at level 4: what went down before this does not count
-	withheld bool               // some branch wants to give no data
+	regions  map[string]bool    // regions allowed by families: together; nil for all
+	orders   map[string][]uint8 // orders of the client-dependent branches, by path
+	good     int64              // at level 4: exclude endpoints that went down before this time
+	withheld bool               // some branch's lastResort is nodata
 }
 
 type endpoint struct{ pool, name string }
 
+// measured returns the verdict on an endpoint.
 func (o *oracle) measured(p *policy.Pool, e *policy.Endpoint) policy.Status {
 	if p.Monitor == "" {
 		return policy.Unknown
@@ -40,7 +40,8 @@ func (o *oracle) measured(p *policy.Pool, e *policy.Endpoint) policy.Status {
 	return v.Status
 }
 
-// status is what a control forces, or what is measured, unless a failure domain of the endpoint counts as down.
+// status returns an endpoint's effective status: the forced one, else down if its failure domain is, else the measured
+// one.
 func (o *oracle) status(p *policy.Pool, e *policy.Endpoint) policy.Status {
 	if forced := o.forced(p, e); forced != policy.Unknown {
 		return forced
@@ -54,7 +55,7 @@ func (o *oracle) status(p *policy.Pool, e *policy.Endpoint) policy.Status {
 	return o.measured(p, e)
 }
 
-// covering are the controls on an endpoint that do anything, the one that counts first ahead.
+// covering returns the active controls on an endpoint, in order of precedence.
 func (o *oracle) covering(p *policy.Pool, e *policy.Endpoint) (list []policy.Control) {
 	r, hasRegion := o.s.Regions.Get(o.region(p, e))
 	for _, c := range o.s.Controls.All {
@@ -78,10 +79,12 @@ func (o *oracle) covering(p *policy.Pool, e *policy.Endpoint) (list []policy.Con
 	return list
 }
 
+// isRamping reports whether a control is partway through a ramp.
 func moving(c policy.Control) bool {
 	return c.Phase == policy.Ramping || c.Phase == policy.Paused || c.Phase == policy.Returning
 }
 
+// keptPercent returns the percentage of clients that a control currently leaves its target.
 func kept(c policy.Control) int {
 	switch {
 	case c.Ramp != nil && c.Ramp.Done == 0:
@@ -89,11 +92,11 @@ func kept(c policy.Control) int {
 	case c.Ramp != nil:
 		return c.Ramp.Steps[c.Ramp.Done-1]
 	}
-	return c.Share // of a drain 0
+	return c.Share // 0 for a drain
 }
 
-// forced is the status that a control gives an endpoint; unknown is none. A force-up counts only where nothing
-// that outranks it takes the endpoint out.
+// forced returns the status that a control forces on an endpoint, or Unknown. A force-up counts only if no control of
+// higher precedence takes the endpoint out.
 func (o *oracle) forced(p *policy.Pool, e *policy.Endpoint) policy.Status {
 	out := o.outs(p, e)
 	for _, c := range o.covering(p, e) {
@@ -110,7 +113,7 @@ func (o *oracle) forced(p *policy.Pool, e *policy.Endpoint) policy.Status {
 	return policy.Unknown
 }
 
-// outs are the controls that take an endpoint out and that no force-up outranks.
+// excludingControls returns the controls that take an endpoint out and that no force-up outranks.
 func (o *oracle) outs(p *policy.Pool, e *policy.Endpoint) (list []policy.Control) {
 	shares := 0
 	for _, c := range o.covering(p, e) {
@@ -127,8 +130,8 @@ func (o *oracle) outs(p *policy.Pool, e *policy.Endpoint) (list []policy.Control
 	return list
 }
 
-// share is what controls let an endpoint keep of its clients: what the first settled share says, or less
-// by what outranks it and is on its way.
+// shareOf returns the fraction of its clients that controls leave an endpoint: that of the first completed share, or
+// less if a ramp outranks it.
 func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 	if o.drained(p, e) {
 		return 1
@@ -146,8 +149,8 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 	return float64(keeps) / 100
 }
 
-// panics says whether health may not remove anything from a pool: too few of
-// those that count are up, and one of those that are asked for is.
+// panics reports whether a pool is in panic mode: too few of the counted endpoints are up, but at least one that of
+// accepts is.
 func (o *oracle) panics(p *policy.Pool, of func(*policy.Endpoint) bool) bool {
 	all, up, wanted := 0.0, 0.0, false
 	for i := range p.Endpoints {
@@ -161,7 +164,7 @@ func (o *oracle) panics(p *policy.Pool, of func(*policy.Endpoint) bool) bool {
 	return p.PanicThreshold > 0 && wanted && up/all < float64(p.PanicThreshold)/100
 }
 
-// weighed says whether an endpoint counts for a panic: it has a weight and a verdict or is forced, and is not drained.
+// countsForPanic reports whether an endpoint has a weight, has a verdict or is forced, and is not drained.
 func (o *oracle) weighed(p *policy.Pool, e *policy.Endpoint) bool {
 	return weightOf(e.Weight) > 0 && !o.drained(p, e) && (o.measured(p, e) != policy.Unknown || o.forced(p, e) != policy.Unknown)
 }
@@ -187,8 +190,8 @@ func serves(e *policy.Endpoint, f policy.AnswerKind) bool {
 	return slices.ContainsFunc(e.Addrs(), func(a netip.Addr) bool { return a.Is4() == (f == policy.IPv4) })
 }
 
-// usable are the endpoints of a pool that may serve at the oracle's level,
-// among those that `of` admits, by the rules for siblings.
+// usable returns the endpoints of a pool that of accepts and that may serve at the oracle's level, after the rules for
+// unknown endpoints and reserves.
 func (o *oracle) usable(p *policy.Pool, of func(*policy.Endpoint) bool) []*policy.Endpoint {
 	var list []*policy.Endpoint
 	panics := o.panics(p, of)
@@ -214,7 +217,7 @@ func (o *oracle) usable(p *policy.Pool, of func(*policy.Endpoint) bool) []*polic
 	return list
 }
 
-// fell is when an endpoint went down, by what is measured or by a control.
+// downSince returns when an endpoint went down, by its verdict or by a control.
 func (o *oracle) fell(p *policy.Pool, e *policy.Endpoint) (since int64, fell bool) {
 	switch o.forced(p, e) {
 	case policy.Up:
@@ -237,8 +240,8 @@ func weightOf(w *int) float64 {
 	return float64(*w)
 }
 
-// mix puts weighted distributions together; when all weights are 0 they count alike. What some of
-// them do not keep of their clients, those get that keep all of theirs.
+// mix combines distributions by weight, or equally if all weights are 0. Clients that one of them sheds go to those
+// that shed none.
 func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 	total := 0.0
 	for _, w := range weights {
@@ -272,7 +275,7 @@ func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 	return out
 }
 
-// all is the part of its clients that a distribution keeps.
+// totalShare returns the sum of a distribution's probabilities.
 func all(d map[endpoint]float64) (total float64) {
 	for _, e := range slices.SortedFunc(maps.Keys(d), func(a, b endpoint) int {
 		return cmp.Or(strings.Compare(a.pool, b.pool), strings.Compare(a.name, b.name))
@@ -282,21 +285,21 @@ func all(d map[endpoint]float64) (total float64) {
 	return total
 }
 
-// next adds to what some clients get what the rest of them get.
+// overflowTo returns d with its remaining clients distributed according to then.
 func next(d, then map[endpoint]float64) map[endpoint]float64 {
 	out, left := maps.Clone(d), 1-all(d)
 	if len(d) == 0 {
 		return then
 	}
 	for e, p := range then {
-		if left >= 1e-6 { // what next to nobody gets is nobody's
+		if left >= 1e-6 { // ignore a negligible remainder
 			out[e] += left * p
 		}
 	}
 	return out
 }
 
-// eval is the distribution of a branch, nil when the branch is not available.
+// eval returns the distribution of a branch, or nil if it is unavailable.
 func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 	last := s.LastResort
 	if s.Template != "" {
@@ -319,7 +322,7 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 	o.good = 0
 	switch last.Mode {
 	case policy.ResortNoData:
-		d := o.inner(s, path) // which may hold back something itself
+		d := o.inner(s, path) // a child may set withheld too
 		o.withheld = o.withheld || len(d) > 0
 		return nil
 	case policy.ResortLastGood:
@@ -346,7 +349,7 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 	return o.inner(s, path)
 }
 
-// bare is a tree, its templates put in, without what it serves as a last resort.
+// bare returns a tree with its templates expanded and its last resorts removed.
 func (o *oracle) bare(s policy.Steering) policy.Steering {
 	if s.Template != "" {
 		t, _ := o.s.Templates.Get(s.Template)
@@ -366,6 +369,7 @@ func (o *oracle) bare(s policy.Steering) policy.Steering {
 	return s
 }
 
+// inner is like eval, but ignores the branch's own lastResort.
 func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 	if s.Pool != "" {
 		return o.pool(s)
@@ -414,7 +418,7 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 			for j := range children {
 				group[j] = equals(j)
 			}
-			weighed := 0.0 // a reserve among them serves only when they have nothing else, and then comes after them
+			weighed := 0.0 // a reserve in the group serves only if the others are unavailable, and follows them
 			for j := range children {
 				if group[j] && len(dist[j]) > 0 {
 					weighed += weightOf(children[j].Weight)
@@ -432,6 +436,7 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 	return nil
 }
 
+// share mixes the available children that in accepts by weight.
 func (o *oracle) share(children []policy.Branch, dist []map[endpoint]float64, in func(int) bool) map[endpoint]float64 {
 	var parts []map[endpoint]float64
 	var weights []float64
@@ -444,7 +449,7 @@ func (o *oracle) share(children []policy.Branch, dist []map[endpoint]float64, in
 	return mix(parts, weights)
 }
 
-// samePlace compares given places, and those of single pools in single regions; the generator makes no others.
+// samePlace compares explicit places, and those of single pools in one region. The generator produces no others.
 func (o *oracle) samePlace(a, b *policy.Branch) bool {
 	x, y := o.place(a), o.place(b)
 	return x != "" && x == y && a.Bias == b.Bias
@@ -466,7 +471,7 @@ func (o *oracle) place(b *policy.Branch) string {
 	return ""
 }
 
-// regionsOf are the regions in a branch, as text.
+// regionsOf returns the regions in a branch, as text.
 func (o *oracle) regionsOf(b *policy.Branch) string {
 	seen := map[string]bool{}
 	for name := range o.s.PoolsOf(&policy.Service{Steer: o.bare(b.Steering)}) {
@@ -480,7 +485,7 @@ func (o *oracle) regionsOf(b *policy.Branch) string {
 	return fmt.Sprint(slices.Sorted(maps.Keys(seen)))
 }
 
-// needed is how many available endpoints a pool takes.
+// minAvailable returns the number of available endpoints that a pool requires.
 func (o *oracle) needed(p *policy.Pool) int {
 	if share := p.MinAvailable.Share; share > 0 {
 		return int(math.Ceil(float64(share) * float64(len(p.Endpoints)) / 100))
@@ -508,7 +513,7 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 		}
 		return w
 	}
-	keeps := 0.0 // what the member keeps that keeps most
+	keeps := 0.0 // the largest share of any member
 	reserves := !slices.ContainsFunc(list, func(e *policy.Endpoint) bool { return weight(e) > 0 })
 	for _, e := range list {
 		keeps = max(keeps, o.shareOf(p, e))
@@ -528,7 +533,7 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 	return d
 }
 
-// scaledUp divides what no one keeps among those who keep something: there is nowhere else to go.
+// scaledUp scales a distribution to sum to 1, since shed clients have nowhere else to go.
 func scaledUp(d map[endpoint]float64) map[endpoint]float64 {
 	total := all(d)
 	for e := range d {
@@ -537,7 +542,7 @@ func scaledUp(d map[endpoint]float64) map[endpoint]float64 {
 	return d
 }
 
-// answer goes through the levels, best first.
+// oracleAnswer returns the distribution of the best level that has one, and that level.
 func answer(w *world, svc *policy.Service, f policy.AnswerKind, orders map[string][]uint8) (map[endpoint]float64, int) {
 	s := w.s
 	of := map[policy.AnswerKind]bool{}
@@ -593,7 +598,7 @@ func answer(w *world, svc *policy.Service, f policy.AnswerKind, orders map[strin
 	return nil, 7
 }
 
-// drawWorld makes a random state with one service.
+// drawWorld draws a random state with one service.
 func drawWorld(t *rapid.T) (*world, *policy.Service) {
 	w := newWorld()
 	families := rapid.SampledFrom([][]string{{"4"}, {"6"}, {"4", "6", "46"}, {"4", "46", "46"}, {"cname", "4"}, {"46+MX", "46", "4+MX+TXT"}, {"+HTTPS", "4", "6+HTTPS"}, {"46+TXT"}, {"+MX", "+SRV"}}).Draw(t, "families")
@@ -616,7 +621,7 @@ func drawWorld(t *rapid.T) (*world, *policy.Service) {
 			if status == "down" {
 				text += rapid.SampledFrom([]string{"", " since=100", " since=130", " since=200"}).Draw(t, "since")
 			}
-			if region == "us" || region == "us2" { // at the very same place
+			if region == "us" || region == "us2" { // these regions have the same place
 				text += rapid.SampledFrom([]string{"", " in=us", " in=us2"}).Draw(t, "in")
 			}
 			text += rapid.SampledFrom([]string{"", "", " gold"}).Draw(t, "label")
@@ -652,7 +657,7 @@ func drawWorld(t *rapid.T) (*world, *policy.Service) {
 	return w, svc
 }
 
-// drawControls adds controls of every kind, in every phase and of every age.
+// drawControls adds controls of every kind, phase and age.
 func drawControls(t *rapid.T, w *world) {
 	for i := range rapid.SampledFrom([]int{0, 0, 1, 2, 4}).Draw(t, "controls") {
 		c := policy.Control{
@@ -744,8 +749,8 @@ func drawBranches(t *rapid.T, kind string, pools, templates []string, depth int)
 	return s
 }
 
-// drawOrders makes an order for each branch that takes one: of all children, or of some for geo. They
-// come in the tree's order, and by where the branches stand, as the oracle wants them.
+// drawOrders draws an order for each client-dependent branch: of all its children, or of a subset for geo. It returns
+// them in tree order for the evaluation, and by path for the oracle.
 func drawOrders(t *rapid.T, s *policy.State, svc *policy.Service) (orders [][]uint8, at map[string][]uint8) {
 	at = map[string][]uint8{}
 	var walk func(b *policy.Steering, path string)
@@ -783,7 +788,8 @@ func drawOrders(t *rapid.T, s *policy.State, svc *policy.Service) (orders [][]ui
 	return orders, at
 }
 
-// plain says whether a tree always has an answer: nothing in it keeps some clients from some of it.
+// alwaysAnswers reports whether every client can reach all of a tree: it has no geo branch and only the default last
+// resort.
 func plain(n *Node) bool {
 	if n.Kind == "geo" || n.Resort != nil && n.Resort.Mode != policy.ResortAll {
 		return false
@@ -791,14 +797,13 @@ func plain(n *Node) bool {
 	return !slices.ContainsFunc(n.Children, func(c *Node) bool { return !plain(c) })
 }
 
-// TestAgainstOracle: the evaluation is what the oracle says, and of any answer
-// this holds (I-01): never empty, no drained endpoint
-// while an undrained one with such an answer exists, no endpoint that is down beside one that is not.
+// TestAgainstOracle compares the evaluation with the oracle, and checks the invariants of I-01: an answer is never
+// empty, has no drained endpoint while an undrained one of its kind exists, and never mixes down endpoints with others.
 func TestAgainstOracle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, svc := drawWorld(t)
 		tree := w.treeOf(t, svc)
-		tree.PerFamily = true // as the oracle has it; TestOneFormForAllFamilies covers the other way
+		tree.PerFamily = true // as in the oracle; TestOneFormForAllFamilies covers the other mode
 		orders, at := drawOrders(t, w.s, svc)
 		if len(orders) != len(tree.Ordered) {
 			t.Fatalf("%d branches have an order, not %d", len(tree.Ordered), len(orders))
@@ -854,7 +859,7 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 	if live > 0 && down > 0 && always {
 		t.Fatalf("%s: %s: what is down stands beside what is not", f, text(shares(r)))
 	}
-	if down > 0 && always { // then nothing of the same standing is left
+	if down > 0 && always { // then no better endpoint may be left
 		for _, p := range tree.Pools {
 			for i := range p.Members {
 				if m := &p.Members[i]; m.Has[f] && m.Status != policy.Down && (m.Drained == "" || !undrained) {

@@ -7,11 +7,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Settle decides whether the pool panics: health would take more of its members out
-// than panicThreshold allows. It is called anew when a member's status is set from outside.
+// Settle recomputes whether the pool is in panic mode, which means that health would remove more members than
+// panicThreshold allows. Call it again after changing a member's status.
 //
-// It only looks at members with a weight that are judged or forced, and not drained. What
-// awaits its first verdict was never in, so nothing removes it; a reserve stays one.
+// It counts only undrained members with a weight that have a verdict or are forced. A member that awaits its first
+// verdict was never served, so health does not remove it, and a reserve stays a reserve.
 func (p *Pool) Settle() {
 	up, passing, counted := 0, 0, 0
 	for i := range p.Members {
@@ -30,25 +30,26 @@ func (p *Pool) Settle() {
 	}
 }
 
-// counts says whether the member has a part in the pool's panic.
+// countsForPanic reports whether the member counts towards the pool's panic threshold.
 func (m *Member) counts() bool {
 	return m.Weight > 0 && m.Drained == "" && (m.Forced != "" || m.Measured != policy.Unknown && m.Status != policy.Unknown)
 }
 
-// Panics says whether the pool panics for a kind of answer: it never does where
-// all that give the kind are down, or it would keep clients that another pool can serve.
+// Panics reports whether the pool is in panic mode for a kind of answer. It never is if all members with that kind are
+// down, since it would then keep clients that another pool can serve.
 func (p *Pool) Panics(k policy.AnswerKind) bool {
 	return p.panics(func(m *Member) bool { return m.Has[k] })
 }
 
-// Spares says whether a member is down and its pool's panic has it serve all the same.
+// Spares reports whether a member is down but served anyway because the pool is in panic mode.
 func (p *Pool) Spares(m *Member, k policy.AnswerKind) bool {
 	return m.Status == policy.Down && p.keeps(m) && p.Panics(k)
 }
 
-// keeps reports whether a panic of the pool would serve a member that is down.
+// panicKeeps reports whether panic mode would serve a member that is down.
 func (p *Pool) keeps(m *Member) bool { return m.counts() && (!p.recovers || m.Fallback == Passing) }
 
+// panicsFor is like [Pool.Panics] for the members that want accepts.
 func (p *Pool) panics(want func(*Member) bool) bool {
 	return p.Panic != "" && slices.ContainsFunc(p.Members, func(m Member) bool { return want(&m) && m.counts() && m.Status == policy.Up })
 }

@@ -12,40 +12,41 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// Member is an endpoint as an evaluation sees it. There may be very many, so the small fields stand together.
+// Member is an endpoint with its verdicts and controls applied. There may be very many, so the small fields are grouped
+// to avoid padding.
 type Member struct {
 	ID       string // "endpoint/web/a"
 	Region   string
-	*Remarks                 // shared: replace them, do not change them
+	*Remarks                 // shared: replace it instead of modifying it
 	Weight   int             // as configured
-	Share    int             // percent of its usual clients that it keeps
-	Ramp     int             // share of its weight it has back, in percent
-	Since    int64           // State clock at the last change of Measured
-	Fell     int64           // State clock since when it is fallen
-	Need     policy.Duration // how long it takes until its verdict can change, at the least; 0 when it cannot
-	Doubt    policy.Duration // how soon its verdict may change, while samples speak against it
+	Share    int             // percentage of its usual clients that it keeps
+	Ramp     int             // percentage of its weight that it has regained
+	Since    int64           // state clock at the last change of Measured
+	Fell     int64           // state clock at which it went down or was forced down
+	Need     policy.Duration // minimum time until its verdict can change; 0 if it cannot
+	Doubt    policy.Duration // the same while samples already contradict its verdict; otherwise 0
 
 	Measured policy.Status
-	Status   policy.Status // effective, drains aside
+	Status   policy.Status // effective status, ignoring drains
 	Has      [policy.AnswerKinds]bool
-	Fallback Fallback // of a member that is down
+	Fallback Fallback // set only if the member is down
 	Alias    bool     // it is answered as a CNAME
 	Pending  bool     // a monitor checks it, and there has been no verdict yet
-	Near     bool     // a control is about to take more of it, or is on its way
+	Near     bool     // a control on it is about to take effect, or is ramping
 	Lagging  bool     // further behind than its monitor allows
-	Hidden   bool     // a replica that its manager keeps readers from
-	Primary  bool     // it is the pool's primary, whatever it is seen to be now
-	Unfit    bool     // a replica, though its monitor wants the primary
+	Hidden   bool     // a replica that its manager excludes from reads
+	Primary  bool     // the pool's designated primary, regardless of its observed role
+	Unfit    bool     // a replica whose monitor requires the primary
 }
 
-// Remarks are the texts about a member. Most members have the same ones.
+// Remarks holds a member's descriptive strings. Most members have the same ones, so they are shared.
 type Remarks struct {
-	Why      string // why Status is what it is, when that is not the verdict
+	Why      string // the reason for Status, if it is not simply the verdict
 	Drained  string // the control that drains it, or ""
 	GivesWay bool   // it serves despite its drains when nothing else works
-	Forced   string // the control that says what Status is, or ""
-	Shared   string // the control that says what Share is, or ""
-	Role     string // that a majority sees it in: policy.RolePrimary, RoleReplica or ""
+	Forced   string // the control that forces Status, or ""
+	Shared   string // the control that sets Share, or ""
+	Role     string // the role that a majority observes: policy.RolePrimary, RoleReplica or ""
 }
 
 var (
@@ -53,7 +54,7 @@ var (
 	remarksSeed   = maphash.MakeSeed()
 )
 
-// share returns a copy of r that other members may have too.
+// intern returns a pointer to a copy of r that other members may share.
 func (r Remarks) share() *Remarks {
 	slot := &recentRemarks[maphash.Comparable(remarksSeed, r)%uint64(len(recentRemarks))]
 	known := slot.Load()
@@ -64,7 +65,7 @@ func (r Remarks) share() *Remarks {
 	return known
 }
 
-// Assume gives the member a status that nobody has measured.
+// Assume sets a hypothetical status for the member, for explanations.
 func (m *Member) Assume(status policy.Status) {
 	m.Remarks = new(*m.Remarks)
 	m.Status, m.Why, m.Fallback = status, "assumed", NoFallback
@@ -77,18 +78,18 @@ func sameMember(a, b Member) bool {
 	return a == b
 }
 
-// weight is the effective weight: the ramp scales it, but never to nothing.
+// weight returns the effective weight, scaled by the ramp in percent. A ramp never reduces it to 0.
 func (m *Member) weight() int {
 	switch {
 	case m.Weight == 0:
 		return 0
-	case m.Forced != "": // as if it had been up for long
+	case m.Forced != "": // as if fully recovered
 		return 100 * m.Weight
 	}
 	return max(1, m.Weight*m.Ramp)
 }
 
-// fallen says whether it is down by what is measured of it, or forced down.
+// failed reports whether the member is forced down or, if it is not forced, measured as down.
 func (m *Member) fallen() bool {
 	if m.Forced != "" {
 		return m.Status == policy.Down
@@ -96,7 +97,8 @@ func (m *Member) fallen() bool {
 	return m.Measured == policy.Down
 }
 
-// need is how long it takes until what it is can change: next to nothing where a control is about to change it.
+// minTimeToChange returns the minimum time until the member's status can change, or 0 if it cannot. It is 1 ns if a
+// control is about to change it.
 func (m *Member) need() policy.Duration {
 	switch {
 	case m.Near:
@@ -107,32 +109,33 @@ func (m *Member) need() policy.Duration {
 	return m.Need
 }
 
-// Pool is a pool as an evaluation sees it.
+// Pool is a pool with its members' verdicts and controls applied.
 type Pool struct {
 	Name string
-	Min  int // available members it takes
-	// Threshold is the least share of Members that must be up for health to
-	// remove any, 0: off. Panic says that fewer are, and how many.
+	Min  int // number of available members required
+	// Threshold is the minimum share of Members that must be up for health to remove any, or 0 to disable panic mode.
+	// Panic describes the shortfall while fewer are up, and is otherwise "".
 	Threshold policy.Percent
 	Panic     string
-	// Unconfirmed says that this node has no leader and sees no manager name the primary. Refuses says that it then declines writers.
+	// Unconfirmed is true if this node has no leader and no cluster manager confirms the primary. Refuses is true if
+	// the node then refuses writers.
 	Unconfirmed, Refuses bool
-	onlyPrimary          bool // its monitor wants the primary, so all its clients are writers
-	recovers             bool // it panics, but members that wait for a penalty make up the threshold
+	onlyPrimary          bool // its monitor requires the primary, so all its clients are writers
+	recovers             bool // it is in panic mode, but would meet the threshold with the members that wait for a penalty
 	Members              []Member
-	Answers              []Answers     // the members', in the same order
-	Place                geo.Candidate // weighted middle of its members' regions
+	Answers              []Answers     // each member's records, in the same order
+	Place                geo.Candidate // weighted centroid of its members' regions
 
-	Pressure *Pressure // shared: do not change it
+	Pressure *Pressure // shared; must not be modified
 }
 
-// Answers is what a member answers with.
+// Answers holds the records that a member is answered with.
 type Answers struct {
-	CNAME policy.Name    // not "": the member is an alias, and this is all
-	Sets  []policy.RRset // of each kind that it has; their TTLs are the most that an answer may have
+	CNAME policy.Name    // if not "", the member is an alias and Sets is empty
+	Sets  []policy.RRset // one for each kind that it has; their TTLs cap the answer's TTL
 }
 
-// Find is the member's own answer of a kind, or nil.
+// Find returns the member's RRset for a kind of answer, or nil.
 func (a *Answers) Find(k policy.AnswerKind) *policy.RRset {
 	for i := range a.Sets {
 		if a.Sets[i].Type == k.Type() {
@@ -142,6 +145,7 @@ func (a *Answers) Find(k policy.AnswerKind) *policy.RRset {
 	return nil
 }
 
+// kinds returns the kinds of answer that the member has. An alias has both address families.
 func (a *Answers) has() (has [policy.AnswerKinds]bool) {
 	for k := range policy.AnswerKinds {
 		has[k] = a.CNAME != "" && k.Family() || a.Find(k) != nil
@@ -155,18 +159,18 @@ func (a Answers) equal(b Answers) bool {
 	})
 }
 
-// Beside is what a pool goes by beside the state.
+// Beside holds the inputs for resolving a pool other than the state.
 type Beside struct {
-	Service string                     // whose use of the pool it is; "": that of every service without controls of its own
-	Down    map[string]bool            // checks that this node alone holds to be down (island mode)
-	Passing map[string]Fallback        // how this node ranks checks that are down, in place of what their verdicts say
-	Writers map[string]Writers         // what this node knows of primaries beyond the state, by pool
-	Near    map[string]policy.Duration // how soon checks may change, where that is sooner than without samples against them
-	Domains map[string]string          // failure domains that count as down, with why
+	Service string                     // the service whose controls apply; "" for all services without controls of their own
+	Down    map[string]bool            // checks that only this node considers down (island mode)
+	Passing map[string]Fallback        // this node's ranks for checks that are down, overriding their verdicts
+	Writers map[string]Writers         // this node's own view of database primaries, by pool
+	Near    map[string]policy.Duration // time until each check with contradicting samples may change
+	Domains map[string]string          // failure domains that count as down, with the reason
 }
 
-// NewPool resolves a pool against the state: verdicts, drains and places.
-// answers are its members'.
+// NewPool resolves a pool against the verdicts, controls and places in the state. answers holds the records of each
+// endpoint.
 func NewPool(s *policy.State, spec *policy.Pool, answers []Answers, by Beside) *Pool {
 	p := &Pool{Members: make([]Member, 0, len(spec.Endpoints))}
 	p.resolve(s, spec, answers, by)
@@ -175,8 +179,8 @@ func NewPool(s *policy.State, spec *policy.Pool, answers []Answers, by Beside) *
 
 var scratchPools = sync.Pool{New: func() any { return new(Pool) }}
 
-// Renew is NewPool, but returns p itself if the new pool would be equal to it. p may be nil.
-// A drain leaves most pools as they are, and their copies would fragment the heap.
+// Renew is like [NewPool], but returns p itself if the new pool would be equal to it. p may be nil. A drain leaves most
+// pools unchanged, and copies of them would fragment the heap.
 func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, by Beside) *Pool {
 	scratch := scratchPools.Get().(*Pool)
 	defer scratchPools.Put(scratch)
@@ -188,13 +192,13 @@ func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, by B
 	next.Members = slices.Clone(scratch.Members)
 	for i := range next.Members {
 		if p != nil && i < len(p.Members) && p.Members[i].ID == next.Members[i].ID {
-			next.Members[i].ID = p.Members[i].ID // one copy of the text
+			next.Members[i].ID = p.Members[i].ID // share the string
 		}
 	}
 	return &next
 }
 
-// resolve overwrites p, and uses the room of its members again.
+// resolve overwrites p with the resolved pool, reusing the capacity of p.Members.
 func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by Beside) {
 	*p = Pool{Name: spec.Name, Min: spec.MinAvailable.Of(len(spec.Endpoints)), Threshold: spec.PanicThreshold, Answers: answers, Members: p.Members[:0]}
 	var middle middle
@@ -262,7 +266,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 	p.Settle()
 }
 
-// outage counts a member as down when a failure domain it is in does.
+// applyDomainOutage marks a member as down if one of its failure domains counts as down.
 func (m *Member) outage(r *Remarks, s *policy.State, spec *policy.Pool, e *policy.Endpoint, domains map[string]string) {
 	if len(domains) == 0 || m.Status == policy.Down {
 		return
@@ -275,7 +279,7 @@ func (m *Member) outage(r *Remarks, s *policy.State, spec *policy.Pool, e *polic
 	}
 }
 
-// force is what controls make of a member. What is measured stays beside it.
+// applyControls applies the combined effect of the controls on a member. It leaves Measured unchanged.
 func (m *Member) force(r *Remarks, f policy.Force) {
 	r.Drained, m.Share, r.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
 	r.GivesWay = f.GivesWay
@@ -291,7 +295,7 @@ func (m *Member) force(r *Remarks, f policy.Force) {
 	}
 }
 
-// Equal says whether two evaluations would see the same pool.
+// Equal reports whether p and q evaluate identically.
 func (p *Pool) Equal(q *Pool) bool {
 	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place &&
 		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
@@ -299,8 +303,8 @@ func (p *Pool) Equal(q *Pool) bool {
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
 
-// SameShape says whether a tree that has q in place of p gives its branches the same places, regions and kinds of answer.
-// Whatever a compiled service keeps of its pools across verdicts, such as its geography, must be compared here.
+// SameShape reports whether replacing p with q leaves a tree's branches with the same places, regions and kinds of
+// answer. Everything that a compiled service keeps across verdicts, such as its client classes, must be compared here.
 func (p *Pool) SameShape(q *Pool) bool {
 	sameSite := func(a, b Member) bool { return a.Region == b.Region && a.Weight == b.Weight && a.Has == b.Has }
 	sameForm := func(a, b Answers) bool { return (a.CNAME == "") == (b.CNAME == "") }
@@ -308,8 +312,8 @@ func (p *Pool) SameShape(q *Pool) bool {
 		slices.EqualFunc(p.Members, q.Members, sameSite) && slices.EqualFunc(p.Answers, q.Answers, sameForm)
 }
 
-// needed is how long a monitor takes at the least to change a verdict: so many
-// more samples, an interval each (gdnsd's rule), or less with confirm. A signal may change at any moment.
+// minVerdictTime returns the minimum time that a monitor needs to change a verdict: the required number of samples, an
+// interval apart (gdnsd's rule) or closer with confirm. A signal may change at any moment.
 func needed(m policy.Monitor, status policy.Status) policy.Duration {
 	if m.Signal != nil {
 		return 1

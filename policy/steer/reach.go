@@ -6,18 +6,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Reach is how far some endpoints of some pools go.
+// Reach describes the regions, providers and capacity covered by a subset of some pools' endpoints.
 type Reach struct {
-	Regions   []string // with one of them, sorted
-	Providers []string // of those regions, sorted
-	// Capacity is their share, in percent, of what the pools have altogether: of the capacity that the pools
-	// or their regions declare, or of the endpoints' weights when Declared is false.
+	Regions   []string // regions that have one of the endpoints, sorted
+	Providers []string // providers of those regions, sorted
+	// Capacity is the subset's percentage of the pools' total. It is based on the capacity that the pools or their
+	// regions declare or, if Declared is false, on the endpoints' weights.
 	Capacity float64
 	Declared bool
 }
 
-// ReachOf is the reach of the endpoints of some pools that are in; each pool counts once. The capacity of a pool is divided
-// among its endpoints by weight, and that of a region among the endpoints there whose pools declare none.
+// ReachOf returns the [Reach] of the endpoints of pools for which in returns true. Each pool counts once. A pool's
+// capacity is divided among its endpoints by weight, and a region's among its endpoints whose pools declare none.
 func ReachOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endpoint) bool) Reach {
 	type part struct {
 		pool   *policy.Pool
@@ -26,7 +26,7 @@ func ReachOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endp
 		in     bool
 	}
 	var parts []part
-	ofPool, ofRegion := map[string]float64{}, map[string]float64{} // weights, to divide capacity by
+	ofPool, ofRegion := map[string]float64{}, map[string]float64{} // total weights, for dividing capacity
 	seen := map[string]bool{}
 	r := Reach{Declared: true}
 	for _, name := range pools {
@@ -80,13 +80,13 @@ func ReachOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.Endp
 		}
 	}
 	if all > 0 {
-		r.Capacity = had * 100 / all // no sum of a product: it is the same on every machine
+		r.Capacity = had * 100 / all // not a sum of a product, so it cannot be fused and is the same on every machine
 	}
 	return r
 }
 
-// Out says of endpoints, as a service uses them, or with "" as nobody in particular does, whether a control takes them
-// out of answers while anything else is left.
+// Out returns a function that reports whether a control takes an endpoint out of the answers as long as any other is
+// left. It includes the controls on the given service, unless that is "".
 func Out(s *policy.State, service string) func(*policy.Pool, *policy.Endpoint) bool {
 	forces := s.Forces(service).Rehearsed()
 	return func(pool *policy.Pool, e *policy.Endpoint) bool {

@@ -6,31 +6,32 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// follows says whether a branch is for the primary and it is known who that is. Then it serves that one alone, whatever its
-// health and the controls on it: writes anywhere else are refused, or lost. Only another primary takes its place.
+// followsPrimary reports whether a branch has role: primary and its pool's primary is known. The branch then serves
+// only that member, regardless of health and controls, because writes sent elsewhere are rejected or lost. Only a new
+// primary replaces it.
 func (n *Node) follows() bool { return n.Role == policy.RolePrimary && n.Pool.primary() >= 0 }
 
-// primary is the place of the pool's primary among its members, or -1.
+// primary returns the index of the pool's primary in p.Members, or -1.
 func (p *Pool) primary() int {
 	return slices.IndexFunc(p.Members, func(m Member) bool { return m.Primary })
 }
 
-// The order in which members serve a branch that is for a role; what is worse serves only when nothing better is left.
+// Ranks of members in a branch with a role, best first. A rank serves only if no better one is left.
 const (
-	rightRole = iota // replicas that keep up, for readers
-	lagging          // replicas that do not
-	otherRole        // the primary, for readers: all of them at once may be more than it bears
-	hidden           // replicas that their manager keeps readers from
-	noRole           // down, or a primary whose place another one has taken: what it holds may be wrong
+	rightRole = iota // for readers, replicas that are not lagging
+	lagging          // lagging replicas
+	otherRole        // for readers, the primary, which all readers together might overload
+	hidden           // replicas that their manager excludes from reads
+	noRole           // down, or a superseded primary, whose data may be wrong
 )
 
-// rank is how well a member serves a branch that is for a role.
+// roleRank returns a member's rank in a branch that has a role.
 func (e *evaluation) rank(n *Node, m *Member) int {
 	switch {
 	case e.down(m):
 		return noRole
 	case m.Role == "" && m.Pending:
-		return rightRole // nobody knows yet
+		return rightRole // its role is not known yet
 	case n.Role == policy.RolePrimary && m.Role == policy.RoleReplica:
 		return otherRole
 	case n.Role == policy.RolePrimary:
@@ -47,7 +48,7 @@ func (e *evaluation) rank(n *Node, m *Member) int {
 	return rightRole
 }
 
-// inRole lists the members that a branch for a role gives at the evaluation's tier.
+// membersInRole returns the indexes of the members that a branch with a role serves at the evaluation's tier.
 func (e *evaluation) inRole(n *Node, want func(*Member) bool) []int {
 	p := n.Pool
 	if n.follows() {
@@ -57,7 +58,7 @@ func (e *evaluation) inRole(n *Node, want func(*Member) bool) []int {
 		return nil
 	}
 	worst := noRole
-	if e.tier <= Unjudged { // before that another branch is tried
+	if e.tier <= Unjudged { // other branches are tried before worse ranks
 		worst = rightRole
 	}
 	var list []int
@@ -75,12 +76,12 @@ func (e *evaluation) inRole(n *Node, want func(*Member) bool) []int {
 	}
 	list = withoutReserves(p, list)
 	if n.Role == policy.RolePrimary && len(list) > 1 {
-		return list[:1] // until a primary is known: writers do not belong at several servers
+		return list[:1] // even before a primary is known, writers must go to a single server
 	}
 	return list
 }
 
-// withoutReserves leaves out members of weight 0 where others are there.
+// withoutReserves removes the members of weight 0 from list if any other member has a weight.
 func withoutReserves(p *Pool, list []int) []int {
 	if slices.ContainsFunc(list, func(i int) bool { return p.Members[i].Weight > 0 }) {
 		return slices.DeleteFunc(list, func(i int) bool { return p.Members[i].Weight == 0 })
@@ -88,8 +89,8 @@ func withoutReserves(p *Pool, list []int) []int {
 	return list
 }
 
-// fit leaves out, where what is down serves as if healthy, replicas under a monitor that wants the primary: writers get
-// nowhere there. With nothing else left at all they stay.
+// withoutUnfit removes replicas whose monitor requires the primary, because they reject writes. It applies only at
+// tiers that serve down members as if healthy, and keeps them if nothing else is left at all.
 func (e *evaluation) fit(p *Pool, list []int) []int {
 	if !e.tier.asIfHealthy() {
 		return list
@@ -101,8 +102,9 @@ func (e *evaluation) fit(p *Pool, list []int) []int {
 	return rest
 }
 
-// soon is how long it takes at the least until a branch for the primary may have another one. That comes without warning, so
-// that answers are as long-lived as ever; they are short-lived while there is no primary, or something is about to happen to it.
+// minTimeToFailover returns the minimum time until a branch with role: primary may get another primary. A failover
+// comes without warning, so answers normally keep their full TTL. They are short-lived while the primary is missing or
+// unconfirmed, or is about to change.
 func (p *Pool) soon() policy.Duration {
 	m := &p.Members[p.primary()]
 	if p.Unconfirmed || m.Near || m.Drained != "" || m.Role != policy.RolePrimary {
@@ -111,7 +113,7 @@ func (p *Pool) soon() policy.Duration {
 	return m.Doubt
 }
 
-// whyNotInRole says why a branch for a role does not serve a member that it could.
+// whyNotInRole returns the reason that a branch with a role skips an otherwise usable member.
 func (n *Node) whyNotInRole(m *Member) string {
 	switch {
 	case n.follows() && m.Role == policy.RolePrimary:

@@ -59,7 +59,7 @@ func TestRoles(t *testing.T) {
 	}
 }
 
-// Controls on a service, a share and a force-up have no say over writers either.
+// Drains, shares and forced statuses do not move writers.
 func TestOnlyPromotionMovesWriters(t *testing.T) {
 	for _, action := range []policy.Control{
 		{Action: policy.Drain, Target: "region/us"}, {Action: policy.Share, Share: 20, Target: "region/us"}, {Action: policy.ForceDown, Target: "endpoint/p/a"}, {Action: policy.ForceUp, Target: "endpoint/p/b"},
@@ -74,8 +74,8 @@ func TestOnlyPromotionMovesWriters(t *testing.T) {
 	}
 }
 
-// Whatever the health, weights, controls and failure domains of a world are: writers get the primary, and readers
-// nobody who is down or drained while somebody is neither.
+// For any health, weights, controls and failure domains, writers get the primary, and readers get no down or drained
+// member while another is neither.
 func TestRolesInAnyWorld(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, svc := drawWorld(t)
@@ -108,7 +108,8 @@ func TestRolesInAnyWorld(t *testing.T) {
 	})
 }
 
-// A document without roles, whose monitor wants the primary: writers go to no replica while there is anything better.
+// Without roles in the tree, a monitor that requires the primary keeps writers from replicas while anything better
+// exists.
 func TestMonitorThatWantsThePrimary(t *testing.T) {
 	for _, c := range []struct {
 		endpoints []string

@@ -8,21 +8,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Pressure is how near a pool is to what it can carry.
+// Pressure describes a pool's load relative to its capacity.
 type Pressure struct {
-	Bounded bool    // it, or its region, has a capacity
-	Known   bool    // a load of it, or of its region, was told
+	Bounded bool    // the pool or its region has a capacity
+	Known   bool    // a load was reported for the pool or its region
 	Load    float64 // in the unit of the capacity
-	Shed    float64 // share of its clients that should go elsewhere: 0 below the low watermark, 1 from the high one
-	Room    float64 // load it can take before the low watermark; infinite where there is no capacity
-	// The watermarks, of the tighter of the two capacities: what a service's own load is held against.
+	Shed    float64 // share of its clients to send elsewhere: 0 below the low watermark, 1 from the high one
+	Room    float64 // load it can add before the low watermark; infinite without a capacity
+	// Low and High are the watermarks of the tighter of the pool's and the region's capacity. A service's own load is
+	// compared with them.
 	Low, High float64
 }
 
-// atEase is the pressure of all pools without a capacity or a load.
+// noPressure is the Pressure of every pool without a capacity or a load.
 var atEase = Pressure{Room: math.Inf(1), Low: math.Inf(1), High: math.Inf(1)}
 
-// pressure reads what the state knows of a pool's load and capacity. What no load was told of is at ease.
+// poolPressure computes a pool's Pressure from the loads and capacities in the state. A pool without a reported load
+// sheds nothing.
 func pressure(s *policy.State, spec *policy.Pool) Pressure {
 	p := atEase
 	load, known := s.PoolLoad(spec)
@@ -52,7 +54,7 @@ func pressure(s *policy.State, spec *policy.Pool) Pressure {
 		}
 	}
 	if told, ok := s.Loads.Get("region/" + r.Name); ok {
-		if !known { // else a region's load alone would move nobody: there would be no load to move
+		if !known { // otherwise a region's load alone would leave the pool no load to move
 			p.Load = max(0, told.Value-total) / float64(untold)
 		}
 		total, fed = told.Value, true
@@ -65,7 +67,7 @@ func pressure(s *policy.State, spec *policy.Pool) Pressure {
 	return p
 }
 
-// bound notes a capacity that so many pools share.
+// addCapacity lowers the watermarks to a capacity shared by the given number of pools, if it is tighter.
 func (p *Pressure) bound(c policy.Capacity, pools int) {
 	p.Bounded = true
 	if high := c.High * c.Limit / float64(pools); high < p.High {
@@ -73,34 +75,34 @@ func (p *Pressure) bound(c policy.Capacity, pools int) {
 	}
 }
 
-// press takes a capacity into account that so many pools share.
+// addLoad updates Shed and Room for a load against a capacity shared by the given number of pools.
 func (p *Pressure) press(c policy.Capacity, load float64, pools int) {
 	low, high := c.Low*c.Limit, c.High*c.Limit
 	p.Shed = max(p.Shed, min(1, max(0, (load-low)/(high-low))))
 	p.Room = min(p.Room, max(0, low-load)/float64(pools))
 }
 
-// Bounded says whether any pool of the tree has a capacity.
+// Bounded reports whether any pool of the tree has a capacity.
 func (t *Tree) Bounded() bool {
 	return slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Bounded })
 }
 
-// Crowd is a class of clients with its share of them all, and what they lose by their next choice.
+// Crowd is a class of clients with its share of all clients (Weight) and the added cost of its second choice (Extra).
 type Crowd struct {
 	Class
 	Weight float64
 	Extra  float64
 }
 
-// Demand is a service's part in the load of its pools.
+// Demand describes a service's share in the load of its pools.
 type Demand struct {
-	Load    float64 // told of the service itself
+	Load    float64 // the load reported for the service itself, if Known
 	Known   bool
-	Sharers func(pool string) int // the services that use a pool: they divide its load and its room among them
+	Sharers func(pool string) int // number of services that use a pool, which split its load and headroom evenly
 }
 
-// of is a pool's part that is a service's own. What no load was told of has the part of the service's
-// load that its clients are of all its clients.
+// pressureOn returns the service's share of a pool's Pressure. If the pool has no reported load, it is estimated from
+// the service's load and the fraction of its clients that the pool serves.
 func (d Demand) of(p *Pool, clients float64) Pressure {
 	own, n := *p.Pressure, float64(max(1, d.Sharers(p.Name)))
 	own.Load, own.Room = own.Load/n, own.Room/n
@@ -114,9 +116,8 @@ func (d Demand) of(p *Pool, clients float64) Pressure {
 	return own
 }
 
-// Shed decides what share of each class pools that are short of capacity send
-// elsewhere, and puts it into the classes: those who lose least by it first,
-// and no more than there is room for where they go.
+// Shed decides what share of each class the overloaded pools send elsewhere, and stores it in the classes. Classes with
+// the cheapest alternative move first, and only as far as the destination has spare capacity.
 func (t *Tree) Shed(crowds []Crowd, k policy.AnswerKind, together bool, d Demand) {
 	if !d.Known && !slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Shed > 0 }) {
 		return
@@ -179,7 +180,7 @@ func (t *Tree) Shed(crowds []Crowd, k policy.AnswerKind, together bool, d Demand
 				crowds[i].Shed = map[string]float64{}
 			}
 			crowds[i].Shed[p.Name] = part
-			for other := range full { // what goes elsewhere goes past those that have no room themselves
+			for other := range full { // shed clients also skip the other overloaded pools
 				if now[i][other] == 0 {
 					crowds[i].Shed[other] = 1
 				}
@@ -188,6 +189,7 @@ func (t *Tree) Shed(crowds []Crowd, k policy.AnswerKind, together bool, d Demand
 	}
 }
 
+// sharesByPool sums a result's probabilities by pool name.
 func byPool(r Result) map[string]float64 {
 	m := map[string]float64{}
 	for _, p := range r.Picks {

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// crowdsOf are classes with the order us, ap, eu by what their next choice costs them, in kilometres, each of the same weight.
+// equalClasses returns classes of equal weight with the order us, ap, eu and the given added costs in kilometres.
 func crowdsOf(extra ...float64) []Crowd {
 	var list []Crowd
 	for _, e := range extra {
@@ -20,7 +20,7 @@ func crowdsOf(extra ...float64) []Crowd {
 
 func one(string) int { return 1 }
 
-// bounded is the world of AK-5: us is loaded, and its clients go to ap next.
+// loadedWorld returns the scenario of AK-5: us is loaded, and its clients' second choice is ap.
 func bounded(load, apLoad float64) *world {
 	w := newWorld().pool("us", "us", 0, "a up").pool("ap", "ap", 0, "a up").pool("eu", "eu", 0, "a up")
 	for name, l := range map[string]float64{"us": load, "ap": apLoad} {
@@ -32,7 +32,7 @@ func bounded(load, apLoad float64) *world {
 	return w
 }
 
-// shedOf is what each class goes elsewhere with.
+// shedShares returns the share of each class that us sheds.
 func shedOf(w *world, t *testing.T, crowds []Crowd) (list []float64) {
 	tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
 	tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: one})
@@ -42,13 +42,13 @@ func shedOf(w *world, t *testing.T, crowds []Crowd) (list []float64) {
 	return list
 }
 
-// TestShed: NS1-2's gradient and AK-5's order: who loses least goes first, and
-// nobody goes where there is no room.
+// TestShed checks the gradient of NS1-2 and the order of AK-5: the clients with the cheapest alternative move first,
+// and none move to a full pool.
 func TestShed(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		load, apLoad float64
-		want         []float64 // of the classes that lose 9000, 100, 3000 and 500 km
+		want         []float64 // for the classes with added costs of 9000, 100, 3000 and 500 km
 	}{
 		{"below the low watermark", 80, 0, []float64{0, 0, 0, 0}},
 		{"half way: half of the clients, those who lose least", 85, 0, []float64{0, 1, 0, 1}},
@@ -64,7 +64,7 @@ func TestShed(t *testing.T) {
 		if c.apLoad > 0 {
 			continue
 		}
-		// The same load told of the service, all of whose clients are us's: then ap's is 0.
+		// Report the same load for the service instead. All its clients use us, so the load on ap is 0.
 		w := bounded(0, 0)
 		w.s.Loads.Delete("pool/us")
 		w.s.Loads.Delete("pool/ap")
@@ -81,7 +81,7 @@ func TestShed(t *testing.T) {
 	}
 }
 
-// TestShedAmongSiblings: one that serves the class already takes no more than it has room for either.
+// TestShedAmongSiblings checks that a pool that already serves the class also takes no more than its spare capacity.
 func TestShedAmongSiblings(t *testing.T) {
 	for apLoad, want := range map[float64]float64{0: 1, 80: 0, 200: 0} {
 		w := bounded(160, apLoad)
@@ -103,8 +103,8 @@ func equalFloats(a, b []float64) bool {
 	return len(a) == len(b)
 }
 
-// TestShedRespectsRoom: whatever the loads, no pool is sent more than it has room for,
-// nothing is shed beyond what is asked for, and everybody still has an answer.
+// TestShedRespectsCapacity checks that, for any loads, no pool receives more than its spare capacity, no more is shed
+// than required, and every client has an answer.
 func TestShedRespectsRoom(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		load := func(what string) float64 { return float64(rapid.IntRange(0, 200).Draw(t, what)) }

@@ -12,7 +12,7 @@ import (
 
 const v4, v6 = policy.IPv4, policy.IPv6
 
-// usFirst orders four children for a client next to the first, and so on.
+// Orders of four children for clients nearest to us, eu and ap.
 var (
 	usFirst = [][]uint8{{0, 1, 2, 3}}
 	euFirst = [][]uint8{{1, 0, 2, 3}}
@@ -59,19 +59,19 @@ func TestEvaluate(t *testing.T) {
 		{"R53-3 in weighted, serving", three("down", "down", "up"), weighted(weight(10, pool("us")), weight(10, pool("eu")), weight(0, pool("ap"))), v4, nil, "ap/a", Available},
 		{"weighted, all 0", three("up", "up", "up"), weighted(weight(0, pool("us")), weight(0, pool("eu"))), v4, nil, "us/a 0.5, eu/a 0.5", Available},
 
-		// R53-1: all down is all up, with the same policy and weights.
+		// R53-1: when all are down, they are served as if up, with the same policy and weights.
 		{"R53-1 pool", newWorld().pool("p", "us", 0, "a down w=1", "b down w=3", "c down w=0"), pool("p").Steering, v4, nil, "p/a 0.25, p/b 0.75", LastResort},
 		{"R53-1 ignores ramps", newWorld().pool("p", "us", 0, "a down w=1 ramp=10", "b down w=1"), pool("p").Steering, v4, nil, "p/a 0.5, p/b 0.5", LastResort},
 		{"R53-1 weighted", three("down", "down", "down"), weighted(weight(1, pool("us")), weight(3, pool("eu"))), v4, nil, "us/a 0.25, eu/a 0.75", LastResort},
 		{"R53-1 nearest", three("down", "down", "down"), near3, v4, order(apFirst), "ap/a", LastResort},
-		// R53-2: an unchecked one is answered alone when all checked ones fail. Here: unknown, the others down.
+		// R53-2: an unchecked (here unknown) endpoint is served alone when all checked ones fail.
 		{"R53-2", three("down", "unknown", "down"), weighted(pool("us"), pool("eu"), pool("ap")), v4, nil, "eu/a", Unjudged},
 		// R53-4, GD-7: failover.
 		{"R53-4 primary", three("up", "up", "up"), failover(pool("us"), pool("eu")), v4, nil, "us/a", Available},
 		{"R53-4 secondary", three("down", "up", "up"), failover(pool("us"), pool("eu")), v4, nil, "eu/a", Available},
 		{"R53-4 both down: the primary", three("down", "down", "up"), failover(pool("us"), pool("eu")), v4, nil, "us/a", LastResort},
 		{"GD-7 drained and down: what is not drained", three("up drained", "down", "up"), failover(pool("us"), pool("eu")), v4, nil, "eu/a", LastResort},
-		// R53-5, GD-8: a dead branch is backed out of.
+		// R53-5, GD-8: evaluation backtracks out of a dead branch.
 		{"R53-5", newWorld().pool("us", "us", 0, "a down", "b down").pool("us2", "us", 0, "a down").pool("eu", "eu", 0, "a up w=1", "b up w=3"),
 			nearest(branch(weighted(pool("us"), pool("us2"))), branch(weighted(pool("eu")))), v4, [][]uint8{{0, 1}}, "eu/a 0.25, eu/b 0.75", Available},
 		{"R53-5 deeper", three("down", "down", "up"), nearest(branch(failover(branch(weighted(pool("us"))), pool("eu"))), pool("ap")), v4, [][]uint8{{0, 1}}, "ap/a", Available},
@@ -179,8 +179,7 @@ func TestFamilies(t *testing.T) {
 	}
 }
 
-// TestRecords: the rules hold for what endpoints carry besides addresses, and
-// nothing of that moves the addresses.
+// TestRecords checks that the same rules apply to endpoints' other records, and that those never move the addresses.
 func TestRecords(t *testing.T) {
 	near := nearest(pool("us"), pool("eu"), pool("ap"))
 	base := func(us, eu, ap string) *world {
@@ -221,7 +220,7 @@ func TestRecords(t *testing.T) {
 	}
 }
 
-// TestBias is R53-9 by way of geo, which owns the arithmetic: what counts here is that the branch's bias gets there.
+// TestBias covers R53-9. Package geo tests the arithmetic, so this mainly checks that a branch's bias is passed on.
 func TestBias(t *testing.T) {
 	w := newWorld().pool("us", "us", 0, "a up").pool("eu", "eu", 0, "a up")
 	tree := w.tree(t, nearest(bias(50, pool("us")), bias(-50, pool("eu"))))
@@ -275,7 +274,7 @@ func TestPlaces(t *testing.T) {
 	if !near(c[4].Place, fra.Lat, fra.Lon, 20) {
 		t.Errorf("a region without a place moves the middle: %v", c[4].Place)
 	}
-	// us counts thrice (its reserve counts as one) against eu's once.
+	// us has weight 3 (its reserve counts as 1), and eu has weight 1.
 	if d := geo.Distance(c[6].Place.Point, iad); d > half*0.8 || d < half*0.2 {
 		t.Errorf("a composite child is %.0f km from the heavier side", d)
 	}
@@ -284,7 +283,7 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// TestMiddleAcrossTheAntimeridian: the middle of 179 E and 179 W is at 180, not at 0.
+// TestCentroidAcrossTheAntimeridian checks that the centroid of 179 E and 179 W is at 180, not at 0.
 func TestMiddleAcrossTheAntimeridian(t *testing.T) {
 	var m middle
 	m.addPoint(geo.Point{Lat: 10, Lon: 179}, 1)
@@ -316,13 +315,13 @@ func TestTrace(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", path, got[path], want)
 		}
 	}
-	// What made an endpoint unusable on this node alone is said.
+	// A member that only this node considers down has island mode as its reason.
 	o, _ := w.s.Pools.Get("eu")
 	p := NewPool(w.s, &o.Spec, answersOf(&o.Spec), Beside{Down: map[string]bool{"eu/a@m": true}})
 	if m := p.Members[0]; m.Status != policy.Down || m.Measured != policy.Up || !strings.Contains(m.Why, "no leader") {
 		t.Errorf("island mode: %+v", m)
 	}
-	// minAvailable says its numbers, and the tiers their names.
+	// The trace gives the numbers for minAvailable, and each tier has its own description.
 	w2 := newWorld().pool("us", "us", 2, "a up", "b down").pool("eu", "eu", 0, "a up")
 	trace = nil
 	w2.tree(t, failover(pool("us"), pool("eu"))).Evaluate(v4, Class{}, false, &trace)
@@ -338,7 +337,7 @@ func TestTrace(t *testing.T) {
 		}
 		seen[tier.String()] = true
 	}
-	// An unknown reserve beside an unknown weighted one is a reserve, not silenced.
+	// An unknown reserve next to an unknown weighted member is dropped for being a reserve, not for its health.
 	w3 := newWorld().pool("p", "us", 0, "a unknown", "b unknown w=0")
 	trace = nil
 	w3.tree(t, pool("p").Steering).Evaluate(v4, Class{}, false, &trace)

@@ -7,16 +7,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Step is what one branch did, for explain.
+// Step records which children or members one branch used and skipped, for explanations.
 type Step struct {
 	Path    string   `json:"path"`
 	Kind    string   `json:"kind"`
 	Kept    []string `json:"kept,omitempty"`
 	Dropped []string `json:"dropped,omitempty"` // each with the reason
-	Notes   []string `json:"notes,omitempty"`   // what is remarkable about what is kept
+	Notes   []string `json:"notes,omitempty"`   // remarks on the kept entries
 }
 
-// begin opens a branch's step in the trace; nil when nobody traces.
+// beginStep appends a step for a branch to the trace and returns its index, or nil if there is no trace.
 func (e *evaluation) begin(n *Node) *int {
 	if e.trace == nil {
 		return nil
@@ -26,26 +26,28 @@ func (e *evaluation) begin(n *Node) *int {
 	return &i
 }
 
+// traceKept records in step at that a child or member is used.
 func (e *evaluation) keep(at *int, what string) {
 	if at != nil {
 		(*e.trace)[*at].Kept = append((*e.trace)[*at].Kept, what)
 	}
 }
 
-// note tells what is remarkable about what is kept.
+// traceNote adds a remark on a used member to step at.
 func (e *evaluation) note(at *int, format string, args ...any) {
 	if at != nil {
 		(*e.trace)[*at].Notes = append((*e.trace)[*at].Notes, fmt.Sprintf(format, args...))
 	}
 }
 
+// traceDropped records in step at why a child or member is skipped.
 func (e *evaluation) drop(at *int, format string, args ...any) {
 	if at != nil {
 		(*e.trace)[*at].Dropped = append((*e.trace)[*at].Dropped, fmt.Sprintf(format, args...))
 	}
 }
 
-// told says what became of each child of a branch.
+// traceChildren records in step at whether each child of a branch was used, and why not.
 func (e *evaluation) told(at *int, n *Node, k policy.AnswerKind, order []int, children []child) {
 	if at == nil {
 		return
@@ -79,7 +81,7 @@ func (e *evaluation) told(at *int, n *Node, k policy.AnswerKind, order []int, ch
 	}
 }
 
-// toldPool says what became of each member of a pool.
+// traceMembers records in step at whether each member of a pool was used, and why not.
 func (e *evaluation) toldPool(at *int, n *Node, k policy.AnswerKind, members []int) {
 	if at == nil {
 		return
@@ -98,7 +100,7 @@ func (e *evaluation) toldPool(at *int, n *Node, k policy.AnswerKind, members []i
 	}
 }
 
-// preferred names what a branch of a kind chooses first.
+// preferred describes the child that a kind of branch prefers, for the trace.
 func preferred(kind string) string {
 	switch kind {
 	case "nearest":
@@ -111,6 +113,7 @@ func preferred(kind string) string {
 	return "a higher-priority branch"
 }
 
+// wantedText completes the trace message "nothing ..." for an unavailable child.
 func (e *evaluation) wanted(k policy.AnswerKind) string {
 	what := "available"
 	if e.tier >= LastResort {
@@ -119,6 +122,7 @@ func (e *evaluation) wanted(k policy.AnswerKind) string {
 	return what + " for " + k.String()
 }
 
+// whyNot returns the reason that a pool branch skips a member.
 func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	p := n.Pool
 	up := func(o Member) bool {
@@ -156,6 +160,7 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	return "weight 0, standby only"
 }
 
+// lacksText returns the reason for skipping a member without a kind of answer.
 func lacks(k policy.AnswerKind) string {
 	if k.Family() {
 		return "has no " + k.String() + " address"

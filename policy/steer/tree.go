@@ -1,6 +1,9 @@
-// Package steer evaluates a service's steering tree: from candidates with
-// their health, and the order of places a class of clients has, to a
-// distribution of endpoints, with the reasons.
+// Package steer evaluates a service's steering tree. Given the endpoints' health and controls, and the order in which a
+// class of clients prefers the branches, it returns a distribution of endpoints and optionally a trace of the reasons.
+//
+// It knows nothing of client addresses, queries or the clock: package snapshot maps clients to classes. Package edition
+// stores its results in the state, so changing those needs a feature level. Start reading at tree.go, then pool.go and
+// evaluate.go.
 package steer
 
 import (
@@ -17,60 +20,60 @@ import (
 // Node is a branch of a compiled steering tree.
 type Node struct {
 	Kind     string // "pool", "failover", "weighted", "nearest", "latency" or "geo"
-	Path     string // where in the tree: "nearest[1].failover[0]"
-	Name     string // what it is called among its siblings, wherever it stands: "pool/web"
+	Path     string // position in the tree: "nearest[1].failover[0]"
+	Name     string // unique among its siblings and independent of position: "pool/web"
 	Pool     *Pool
-	Role     string // of policy.RolePrimary and RoleReplica: whom of the pool it serves; "": all alike
+	Role     string // policy.RolePrimary or RoleReplica to serve only that role; "" for all members
 	Children []*Node
-	Regions  []string // of its pools' members, sorted
-	Min      int      // available children it takes
-	Resort   *Resort  // nil: as the branch above
-	Fence    bool     // of geo
-	Default  bool     // of geo: its last child is the default
+	Regions  []string // regions of its pools' members, sorted
+	Min      int      // number of available children required
+	Resort   *Resort  // nil to inherit from the parent
+	Fence    bool     // for geo: clients cannot leave their best match
+	Default  bool     // for geo: the last child is the default
 
-	// As a child of its parent:
+	// These fields describe the node as a child of its parent.
 	Weight int
 	Place  geo.Candidate
-	Group  int           // among the children of nearest and latency: those with the same Group share by weight
-	Match  *policy.Match // of geo; nil for the default
+	Group  int           // under nearest and latency: children with the same Group share by weight
+	Match  *policy.Match // under geo; nil for the default
 
-	ordered int // index among the tree's ordered branches
+	ordered int // index in Tree.Ordered, or -1
 	weight  float64
 }
 
-// Resort is what a branch serves at [LastResort].
+// Resort is a branch's lastResort setting, which applies at the [LastResort] tier.
 type Resort struct {
-	Mode   string // of policy.LastResort
-	Branch *Node  // instead, when not nil
+	Mode   string // as in policy.LastResort
+	Branch *Node  // if not nil, the branch to serve instead
 }
 
 // Tree is a compiled steering tree.
 type Tree struct {
 	Root    *Node
-	Ordered []*Node                      // the branches whose order of children depends on the client, each before those inside it
+	Ordered []*Node                      // the branches whose order of children depends on the client, parents first
 	Pools   []*Pool                      // every pool once, in order of first use
-	leaves  []*Node                      // every pool once for each role that it is used in
-	Serves  [policy.AnswerKinds]bool     // is there any endpoint that has it
-	Kept    map[policy.AnswerKind][]Kept // the safety rules for automation, as Keep has settled them
-	// PerFamily gives the results that are stored below policy.FeatureFailover: each family chooses between aliases and
-	// addresses by itself, and keeping the families together may pass over a working last resort.
+	leaves  []*Node                      // one node for each distinct pool and role
+	Serves  [policy.AnswerKinds]bool     // whether any endpoint has each kind of answer
+	Kept    map[policy.AnswerKind][]Kept // status of the safety rules for automation, set by [Tree.Keep]
+	// PerFamily selects the results that are stored below policy.FeatureFailover: each family chooses between aliases
+	// and addresses by itself, and keeping the families together may skip a working last resort.
 	PerFamily bool
 
 	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way
-	addresses          [2]bool // some member that is no alias has the family
+	addresses          [2]bool // by family: some member other than an alias has it
 }
 
-// Bare is the tree without its branches, which take most of its memory. It cannot be evaluated.
+// Bare returns a copy of the tree without its branches, which take most of its memory. The copy cannot be evaluated.
 func (t *Tree) Bare() *Tree { return &Tree{Pools: t.Pools, Serves: t.Serves, Kept: t.Kept} }
 
-// builder makes a tree's nodes.
+// A builder compiles the nodes of a tree.
 type builder struct {
 	*Tree
 	pools     func(name string) *Pool
 	templates func(name string) *policy.Steering
 }
 
-// Build compiles a service's tree; pools gives the resolved pools by name, and templates the trees of templates.
+// Build compiles a service's steering tree. pools and templates look up resolved pools and template trees by name.
 func Build(s *policy.Service, pools func(name string) *Pool, templates func(name string) *policy.Steering) (*Tree, error) {
 	t := &Tree{}
 	b := builder{t, pools, templates}
@@ -98,6 +101,7 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 	return t, nil
 }
 
+// node compiles a branch and its descendants.
 func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error) {
 	if depth > policy.MaxDepth {
 		return nil, fmt.Errorf("the tree is more than %d branches deep", policy.MaxDepth)
@@ -147,7 +151,7 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 	return n, err
 }
 
-// template puts a template's tree in the place of its name.
+// template compiles the tree of the template that s refers to.
 func (t builder) template(s *policy.Steering, path string, depth int) (*Node, error) {
 	tree := t.templates(s.Template)
 	if tree == nil {
@@ -161,6 +165,7 @@ func (t builder) template(s *policy.Steering, path string, depth int) (*Node, er
 	return n, nil
 }
 
+// pool makes n a leaf for the named pool.
 func (t builder) pool(n *Node, name string) error {
 	if n.Pool = t.pools(name); n.Pool == nil {
 		return fmt.Errorf("there is no pool %q", name)
@@ -179,6 +184,7 @@ func (t builder) pool(n *Node, name string) error {
 	return nil
 }
 
+// child compiles b and appends it to the children of n.
 func (t builder) child(n *Node, b *policy.Branch, path string, depth int) (*Node, error) {
 	c, err := t.node(&b.Steering, path, depth+1)
 	if err != nil {
@@ -197,6 +203,7 @@ func (t builder) child(n *Node, b *policy.Branch, path string, depth int) (*Node
 	return c, nil
 }
 
+// resort compiles a lastResort setting, which may be nil.
 func (t builder) resort(r *policy.LastResort, path string, depth int) (*Resort, error) {
 	if r == nil {
 		return nil, nil
@@ -208,7 +215,7 @@ func (t builder) resort(r *policy.LastResort, path string, depth int) (*Resort, 
 	return &Resort{Branch: n}, err
 }
 
-// childPath is where the i-th child of a branch stands.
+// childPath returns the path of a branch's child i.
 func childPath(path, kind string, i int, s *policy.Steering) string {
 	if kind == "geo" && i == len(s.Geo) {
 		return path + ".default"
@@ -223,8 +230,8 @@ func join(path, s string) string {
 	return path + "." + s
 }
 
-// group finds the children that no client is nearer to than to another:
-// those at the very same place with the same bias, or of latency in the same regions.
+// groupChildren gives the same Group to children that are equally near to every client: those with the same place and
+// bias and, for latency, the same regions.
 func (n *Node) group() {
 	for i, c := range n.Children {
 		c.Group = i
@@ -241,7 +248,7 @@ func (n *Node) group() {
 	}
 }
 
-// name calls a branch by its kind and what is in it, and tells its children of one name apart.
+// assignName names a branch after its kind and children, and numbers any children whose names collide.
 func (n *Node) name() {
 	names := make([]string, len(n.Children))
 	seen := map[string]int{}
@@ -254,8 +261,8 @@ func (n *Node) name() {
 	n.Name = n.Kind + "(" + strings.Join(names, ",") + ")"
 }
 
-// middle is the weighted mean of points on the globe, as unit vectors. Equal
-// points give exactly that point, so that "the very same place" stays the same.
+// centroid accumulates the weighted mean of points on the globe, as unit vectors. Equal points give exactly that point,
+// so that places can be compared for equality.
 type middle struct {
 	x, y, z float64
 	first   geo.Point
@@ -263,6 +270,7 @@ type middle struct {
 	mixed   bool
 }
 
+// add adds a place, if it has coordinates.
 func (m *middle) add(p *policy.Place, weight float64) {
 	if lat, lon, ok := p.Coordinates(); ok {
 		m.addPoint(geo.Point{Lat: lat, Lon: lon}, weight)
@@ -281,6 +289,7 @@ func (m *middle) addPoint(p geo.Point, weight float64) {
 	m.z += weight * math.Sin(lat)
 }
 
+// candidate returns the mean point. It is not located if no point was added.
 func (m *middle) candidate() geo.Candidate {
 	if m.n == 0 {
 		return geo.Candidate{}

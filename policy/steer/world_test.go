@@ -15,15 +15,15 @@ import (
 
 func of[T any](v T) *T { return &v }
 
-// world is a state in the making, for tests: pools in a line of text each.
+// world builds a test state from one line of text per endpoint.
 type world struct {
 	s       *policy.State
 	domains map[string]string // failure domains that count as down
 	next    byte
 }
 
-// newWorld has the regions us (Washington), eu (Frankfurt), ap (Singapore), us2
-// (Washington too) and nowhere (without a place).
+// newWorld returns a world with the regions us (Washington), eu (Frankfurt), ap (Singapore), us2 (also Washington) and
+// nowhere (without a place).
 func newWorld() *world {
 	w := &world{s: policy.NewState()}
 	for name, iata := range map[string]string{"us": "IAD", "eu": "FRA", "ap": "SIN", "us2": "IAD", "nowhere": ""} {
@@ -37,9 +37,9 @@ func newWorld() *world {
 	return w
 }
 
-// pool adds a monitored pool. Each endpoint is "NAME STATUS [FAMILY] [w=N]
-// [ramp=N] [in=REGION] [gold] [drained] [primary|replica|lagging] [holds]", where FAMILY is 4 (by default), 6, 46, cname
-// or nothing, with the types of its records behind it: 46+MX+TXT.
+// pool adds a monitored pool. Each endpoint is "NAME STATUS [FAMILY] [w=N] [ramp=N] [in=REGION] [gold] [drained]
+// [primary|replica|lagging] [holds]". FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
+// 46+MX+TXT.
 func (w *world) pool(name, region string, minAvailable int, endpoints ...string) *world {
 	p := policy.Pool{Name: name, Region: region, Monitor: "m", MinAvailable: policy.Amount{Count: minAvailable}}
 	for _, text := range endpoints {
@@ -83,7 +83,7 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 				v.Standing = &policy.Standing{Role: policy.RoleReplica, Lagging: true}
 			case "hidden":
 				v.Standing = &policy.Standing{Role: policy.RoleReplica, Lagging: true, Hidden: true}
-			case "holds": // it gets the writers
+			case "holds": // the pool's designated primary
 				w.s.Primaries.Set(name, policy.Primary{Endpoint: f[0]})
 			case "drained":
 				w.drain("endpoint/" + name + "/" + f[0])
@@ -156,7 +156,8 @@ func (w *world) treeOf(t interface{ Fatalf(string, ...any) }, svc *policy.Servic
 	return tree
 }
 
-// answersOf has the text of records for their data: nothing here looks into it.
+// answersOf returns the answers of a pool's endpoints. It uses the records' text as their data, which this package
+// never parses.
 func answersOf(p *policy.Pool) (list []Answers) {
 	for i := range p.Endpoints {
 		e := &p.Endpoints[i]
@@ -178,7 +179,7 @@ func answersOf(p *policy.Pool) (list []Answers) {
 	return list
 }
 
-// shares is a result as endpoint ids (without "endpoint/") and probabilities.
+// shares returns a result's probabilities by endpoint ID, without the "endpoint/" prefix.
 func shares(r Result) map[string]float64 {
 	m := map[string]float64{}
 	for _, p := range r.Picks {
@@ -187,6 +188,7 @@ func shares(r Result) map[string]float64 {
 	return m
 }
 
+// approxEqual reports whether two distributions are equal up to rounding.
 func close2(a, b map[string]float64) bool {
 	if len(a) != len(b) {
 		return false
@@ -207,7 +209,7 @@ func text(m map[string]float64) string {
 	return strings.Join(parts, ", ")
 }
 
-// expect reads "us/a 0.25, us/b 0.75"; "us/a" alone has the whole.
+// parseShares parses a distribution such as "us/a 0.25, us/b 0.75". An endpoint without a number has probability 1.
 func expect(t *testing.T, want string) map[string]float64 {
 	t.Helper()
 	m := map[string]float64{}

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// headText takes lines 1 to 6; what a test adds starts in line 7.
+// headText occupies lines 1 to 6, so each test's input starts at line 7.
 func TestParseBad(t *testing.T) {
 	tests := []struct{ name, in, want string }{
 		{"unknown type", "w FOO bar\n", `z:7:3: unknown record type "FOO"; write TYPE and its number for one without a name`},
@@ -186,7 +186,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// endless is a file without an end; reading it all would never return.
+// endlessReader yields comment lines forever, and counts the bytes read.
 type endless struct{ read int64 }
 
 func (e *endless) Read(p []byte) (int, error) {

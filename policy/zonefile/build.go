@@ -9,12 +9,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// zone makes the zone of the records read, or notes what forbids it.
+// buildZone builds and checks the zone from the parsed records. It records any errors and warnings in p.
 func (p *parser) zone() *policy.Zone {
 	if !p.findApex() {
 		return nil
 	}
-	p.sets.index = nil // memory that the tree can use
+	p.sets.index = nil // free this memory before building the tree
 	sets := p.sets.list
 	for i := range sets {
 		if !sets[i].name.Under(p.apex) {
@@ -38,7 +38,7 @@ func (p *parser) zone() *policy.Zone {
 	return z
 }
 
-// doubled warns of names that were written whole and without the dot at their end.
+// warnDoubledOrigin warns of names that repeat the zone name, which suggests a missing trailing dot.
 func (p *parser) doubled(s *recordSet) {
 	if p.apex == policy.Root {
 		return
@@ -54,7 +54,8 @@ func (p *parser) doubled(s *recordSet) {
 	}
 }
 
-// atRoot finds an SOA record that stands at the root by mistake: exports begin with $ORIGIN . and give @ the SOA record.
+// rejectRootSOA records an error, and returns true, if the SOA record is at the root by mistake. Some exports begin
+// with "$ORIGIN ." and give the SOA record the owner @.
 func (p *parser) atRoot(soa *recordSet) bool {
 	if soa.name != policy.Root || p.apex == policy.Root {
 		return false
@@ -63,7 +64,7 @@ func (p *parser) atRoot(soa *recordSet) bool {
 	for i := range p.sets.list {
 		switch n := p.sets.list[i].name; {
 		case n == policy.Root && p.sets.list[i].typ != policy.TypeSOA:
-			return false // it has more than that, and so is meant
+			return false // the root has other records too, so this is intended
 		case n == policy.Root:
 		case common == "":
 			common = n
@@ -80,8 +81,8 @@ func (p *parser) atRoot(soa *recordSet) bool {
 	return true
 }
 
-// findApex takes the SOA's owner for the apex when none was given, and says
-// whether the file is that zone's at all.
+// findApex sets the apex to the SOA's owner if none was given. It reports whether the file belongs to that zone, and
+// records an error if not.
 func (p *parser) findApex() bool {
 	var soa []*recordSet
 	for i := range p.sets.list {
@@ -105,8 +106,7 @@ func (p *parser) findApex() bool {
 	return true
 }
 
-// dedupe leaves of equal data (names compare without case) the first, and
-// keeps the order of the lines.
+// dedupe removes duplicate records, comparing names without case. It keeps the first of each, in the order of the file.
 func (s *recordSet) dedupe() {
 	if len(s.data) < 2 {
 		return
@@ -140,7 +140,7 @@ func (p *parser) assemble() *policy.Zone {
 	})
 	fill := z.Fill()
 	for _, s := range sets {
-		s.key = ""                   // the zone has its own
+		s.key = ""                   // the zone keeps its own copy
 		data := slices.Clone(s.data) // s keeps the order of the lines
 		slices.SortFunc(data, bytes.Compare)
 		if err := fill.Put(s.name, policy.RRset{Type: s.typ, TTL: s.ttl, Data: data}); err != nil {

@@ -10,17 +10,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Check holds a zone against the rules of serving it. Errors forbid it: no SOA
-// or several, an SOA below the apex, no NS at the apex, a CNAME beside other
-// data, several CNAME or DNAME at a name, NS beside DNAME below the apex, NS at
-// a wildcard, a TTL over 2^31-1, a type that no zone can hold. Warnings tell of what can be
-// served and is most likely not meant: missing glue, delegations that need each
-// other, data that a delegation or DNAME hides, targets that are aliases or have
-// no address, a single name server, DS without NS, an RRset too large for one
-// UDP answer.
+// Check validates a zone for serving.
 //
-// A zone value has no lines, so the problems have only messages, at most a
-// hundred of each sort. Parse runs the same rules, with lines.
+// Errors prevent serving it: no SOA or several, an SOA below the apex, no NS at the apex, a CNAME beside other data,
+// several CNAME or DNAME records at a name, NS beside DNAME below the apex, NS at a wildcard, a TTL over 2^31-1, or a
+// type that no zone can hold.
+//
+// Warnings point out data that can be served but is probably a mistake: missing glue, cyclic delegations, data hidden
+// by a delegation or DNAME, targets that are aliases or have no address, a single name server, DS without NS, or an
+// RRset too large for one UDP response.
+//
+// A Zone has no line numbers, so the problems have only messages. At most 100 errors and 100 warnings are listed.
+// [Parse] applies the same rules, with line numbers.
 func Check(z *policy.Zone) (errs, warnings []policy.Problem) {
 	e, w := inspect(z)
 	var fe, fw findings
@@ -33,17 +34,17 @@ func Check(z *policy.Zone) (errs, warnings []policy.Problem) {
 	return fe.sorted("", "mistakes"), fw.sorted("", "warnings")
 }
 
-// finding is a broken rule and the RRset it is about.
+// A finding is a violated rule and the RRset that it concerns.
 type finding struct {
 	name policy.Name
 	typ  uint16
-	nth  int    // which differing record of the RRset, from 0, in the order of a file
-	data []byte // or the record itself
-	with uint16 // another type at the name that has part in it, or 0
+	nth  int    // index of the record among the RRset's distinct records, in file order
+	data []byte // the record itself; takes precedence over nth
+	with uint16 // a conflicting type at the same name, or 0
 	msg  message.Text
 }
 
-// fault places a finding: at the record that completed the trouble.
+// locate returns the finding with the line of the last record involved in it.
 func (f finding) fault(r *records) *fault {
 	line := r.line(f.name, f.typ, f.nth)
 	if f.data != nil {
@@ -55,15 +56,13 @@ func (f finding) fault(r *records) *fault {
 	return &fault{line: line, msg: f.msg.String()}
 }
 
-// Mistakes is what forbids a zone to be served because of one of its names: a
-// zone has no other mistakes than those of its names, so that an edit of some
-// has to be held against these alone. It takes no longer for a large zone.
+// Mistakes returns the errors that [Check] would report for one name of a zone. Every error belongs to a single name,
+// so an edit needs to check only the names that it touches. The cost does not depend on the zone's size.
 //
-// Changes are applied by these rules on every node, so a rule may only be
-// altered together with the feature level.
+// Every node applies changes by these rules, so altering one needs a new feature level.
 func Mistakes(z *policy.Zone, name policy.Name) []string { return messages(mistakes(z, name)) }
 
-// MistakeTexts is like Mistakes, for a caller that may store the messages.
+// MistakeTexts is like [Mistakes], but returns structured messages for a caller that may store them.
 func MistakeTexts(z *policy.Zone, name policy.Name) (list []message.Text) {
 	for _, f := range mistakes(z, name) {
 		list = append(list, f.msg)
@@ -71,6 +70,7 @@ func MistakeTexts(z *policy.Zone, name policy.Name) (list []message.Text) {
 	return list
 }
 
+// checkName returns the errors for one name of a zone.
 func mistakes(z *policy.Zone, name policy.Name) []finding {
 	c := checker{z: z}
 	o := z.Owner(name)
@@ -87,9 +87,9 @@ func mistakes(z *policy.Zone, name policy.Name) []finding {
 	return c.errs
 }
 
-// Warnings is what Check would warn of because of some names of a zone, as far
-// as those names and what is above them show it: whether an address below a
-// delegation is glue takes the whole zone, and so do cycles.
+// Warnings returns the warnings that [Check] would report for the given names, as far as those names and their
+// ancestors determine them. It skips cyclic delegations and whether an address below a delegation is glue, which need
+// the whole zone.
 func Warnings(z *policy.Zone, names ...policy.Name) []string {
 	c := checker{z: z}
 	for _, name := range names {
@@ -117,8 +117,7 @@ func messages(list []finding) []string {
 	return out
 }
 
-// inspect runs all rules, in canonical order of names. It stops when there
-// is more trouble than can be listed.
+// checkZone applies all rules, in canonical order of names. It stops once there are more problems than can be listed.
 func inspect(z *policy.Zone) (errs, warnings []finding) {
 	c := checker{z: z, nsTargets: map[policy.Name]bool{}, hides: map[policy.Name]uint16{}}
 	for key, o := range z.Owners.All {
@@ -143,11 +142,12 @@ func inspect(z *policy.Zone) (errs, warnings []finding) {
 	return c.errs, c.warnings
 }
 
+// A checker collects the errors and warnings for a zone, or for some of its names.
 type checker struct {
 	z         *policy.Zone
-	nsTargets map[policy.Name]bool   // of every NS record; nil when only some names are looked at
-	hides     map[policy.Name]uint16 // every delegation and DNAME, with its type; nil likewise
-	cover     policy.Name            // the one of them that the walk is at or below
+	nsTargets map[policy.Name]bool   // targets of all NS records; nil when only some names are checked
+	hides     map[policy.Name]uint16 // type of every delegation and DNAME; nil likewise
+	cover     policy.Name            // the delegation or DNAME at or above the current name
 	coverType uint16
 
 	errs, warnings []finding
@@ -167,7 +167,7 @@ func (c *checker) warnf(f finding, format string, args ...any) {
 	}
 }
 
-// note remembers delegations, DNAME and name servers.
+// indexRRset records delegations, DNAMEs and name servers for the later checks.
 func (c *checker) note(name policy.Name, set policy.RRset) {
 	if set.Type == policy.TypeDNAME || set.Type == policy.TypeNS && name != c.z.Name {
 		c.hides[name] = set.Type
@@ -179,7 +179,7 @@ func (c *checker) note(name policy.Name, set policy.RRset) {
 	}
 }
 
-// set holds the rules of one RRset by itself.
+// checkRRset applies the rules that concern a single RRset.
 func (c *checker) set(name policy.Name, set policy.RRset) {
 	f := finding{name: name, typ: set.Type}
 	if err := ttlInRange(set.TTL); err != nil {
@@ -204,12 +204,11 @@ func (c *checker) set(name policy.Name, set policy.RRset) {
 	}
 }
 
-// SafeAnswer is the largest UDP answer that is not fragmented on the way, in octets (RFC 9715 section 3.2).
+// SafeAnswer is the size, in bytes, of the largest UDP response that avoids fragmentation (RFC 9715 section 3.2).
 const SafeAnswer = 1232
 
-// AnswerSize is how large the unsigned answer to a question for an RRset is, in
-// octets: header, question, the records with their owners compressed, and OPT.
-// A name in the data that ends as the zone does counts as compressed to there.
+// AnswerSize returns the size in bytes of an unsigned response with an RRset: header, question, records with compressed
+// owners, and OPT. A name in the data that is inside the zone counts as compressed down to the apex.
 func AnswerSize(apex, name policy.Name, set policy.RRset) int {
 	n := 12 + len(name) + 4 + 11
 	for _, d := range set.Data {
@@ -221,6 +220,7 @@ func AnswerSize(apex, name policy.Name, set policy.RRset) int {
 	return n
 }
 
+// checkApex applies the rules for the zone's apex.
 func (c *checker) apex(o *policy.Owner) {
 	f := finding{name: c.z.Name, typ: policy.TypeSOA}
 	if o.Find(policy.TypeSOA) == nil {
@@ -246,7 +246,8 @@ func (c *checker) apex(o *policy.Owner) {
 	}
 }
 
-// SignatureWarning is the warning that a zone's signatures are not served. It is wrong where Meridian signs.
+// SignatureWarning returns the warning that a zone's imported signatures are not served. It does not apply to zones
+// that Meridian signs.
 func SignatureWarning(zone policy.Name) string {
 	return fmt.Sprintf("%s is signed (DNSSEC), but Meridian does not serve imported signatures; if its parent has DS records, let Meridian sign it before you delegate it (see meridian zone key --help), or validating resolvers will reject every answer", zone)
 }
@@ -256,7 +257,7 @@ func SignatureWarning(zone policy.Name) string {
 // Deprecated: Compare with SignatureWarning.
 func IsSignatureWarning(text string) bool { return message.LegacyCode(text) == message.SignedImport }
 
-// owner holds the rules of one name, in canonical order of names.
+// checkOwner applies the rules for one name. Names must be passed in canonical order.
 func (c *checker) owner(name policy.Name, o *policy.Owner) {
 	c.alone(name, o)
 	if c.cover != "" && name != c.cover && name.Under(c.cover) {
@@ -285,7 +286,7 @@ func (c *checker) owner(name policy.Name, o *policy.Owner) {
 	}
 }
 
-// alone holds the rules of CNAME and DNAME beside other types.
+// checkCoexistence reports a CNAME or DNAME beside types that it conflicts with.
 func (c *checker) alone(name policy.Name, o *policy.Owner) {
 	if o.Find(policy.TypeCNAME) != nil {
 		var others []string
@@ -314,8 +315,8 @@ func (c *checker) alone(name policy.Name, o *policy.Owner) {
 	}
 }
 
-// hidden warns of data that is never answered: at a delegation or below it all
-// but the delegation itself and glue, and everything below a DNAME.
+// checkOccluded warns of data that is never served: everything at or below a delegation except the delegation itself
+// and glue, and everything below a DNAME.
 func (c *checker) hidden(name policy.Name, o *policy.Owner) {
 	for _, set := range o.RRsets {
 		switch set.Type {
@@ -339,7 +340,7 @@ func (c *checker) hidden(name policy.Name, o *policy.Owner) {
 	}
 }
 
-// targets warns of NS, MX and SRV records that lead nowhere inside the zone.
+// checkTargets warns of NS, MX and SRV records whose in-zone target is an alias or lacks an address.
 func (c *checker) targets(name policy.Name, set policy.RRset) {
 	seen := map[policy.Name]bool{}
 	for _, d := range set.Data {
@@ -358,7 +359,7 @@ func (c *checker) targets(name policy.Name, set policy.RRset) {
 		typ := TypeString(set.Type)
 		switch {
 		case hidden != 0 && (set.Type != policy.TypeNS || hidden != policy.TypeNS):
-			// another zone's business
+			// The target belongs to another zone.
 		case o != nil && o.Find(policy.TypeCNAME) != nil:
 			c.warnf(f, "%s %s points to %s, which is an alias (CNAME); it must be a name with addresses (RFC 2181 section 10.3)", name, typ, t)
 		case addresses || set.Type == policy.TypeSRV:
@@ -370,7 +371,8 @@ func (c *checker) targets(name policy.Name, set policy.RRset) {
 	}
 }
 
-// cut is the type with which a name hides what is below it, or 0: a delegation hides the name itself too.
+// cutType returns NS if a name is a delegation, DNAME if it has a DNAME, and otherwise 0. Both hide the names below,
+// and a delegation also hides the name itself.
 func (c *checker) cut(name policy.Name) uint16 {
 	if c.hides != nil {
 		return c.hides[name]
@@ -386,7 +388,7 @@ func (c *checker) cut(name policy.Name) uint16 {
 	return 0
 }
 
-// above is the topmost delegation or DNAME above a name, with its type, or 0.
+// cutAbove returns the topmost delegation or DNAME strictly above a name, and its type, or 0 if there is none.
 func (c *checker) above(name policy.Name) (top policy.Name, typ uint16) {
 	if c.hides != nil && len(c.hides) == 0 {
 		return "", 0
@@ -400,7 +402,7 @@ func (c *checker) above(name policy.Name) (top policy.Name, typ uint16) {
 	return top, typ
 }
 
-// hider is the topmost delegation or DNAME that hides a name, with its type, or 0.
+// occludedBy returns the topmost delegation or DNAME that hides a name, and its type, or 0 if there is none.
 func (c *checker) hider(name policy.Name) (policy.Name, uint16) {
 	if top, typ := c.above(name); typ != 0 {
 		return top, typ
@@ -411,8 +413,8 @@ func (c *checker) hider(name policy.Name) (policy.Name, uint16) {
 	return "", 0
 }
 
-// find is the owner that answers for a name, a wildcard perhaps (RFC 4592
-// section 3.3), or nil. Hidden names are only ever found themselves.
+// findOwner returns the owner that answers for a name, which may be a wildcard (RFC 4592 section 3.3), or nil.
+// Wildcards do not apply to hidden names.
 func (c *checker) find(name policy.Name, hidden bool) *policy.Owner {
 	if o := c.z.Owner(name); o != nil || hidden {
 		return o

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// headText takes lines 1 to 6.
+// headText occupies lines 1 to 6.
 func TestWarnings(t *testing.T) {
 	tests := []struct{ name, in, want string }{
 		{"nothing to warn of", "w A 192.0.2.1\n@ MX 10 w\n@ MX 20 mx.example.net.\n_s._tcp SRV 0 0 1 .\ngone MX 0 .\n*.x A 192.0.2.1\ny MX 1 any.x\n", ""},
@@ -64,7 +64,7 @@ func TestWarningSingleNameServer(t *testing.T) {
 	}
 }
 
-// Check sees a zone value that no file stands behind.
+// Check works on a Zone that was not parsed from a file.
 func TestCheck(t *testing.T) {
 	set := func(z *policy.Zone, name string, ttl uint32, text string) {
 		t.Helper()
@@ -96,7 +96,7 @@ func TestCheck(t *testing.T) {
 	if err := z.Set(policy.MustName("w.example.com"), policy.RRset{Type: 255, Data: [][]byte{{}}}); err != nil {
 		t.Fatal(err)
 	}
-	z.Owner(policy.MustName("w.example.com")).RRsets[0].TTL = 1 << 31 // which Zone.Set would not take
+	z.Owner(policy.MustName("w.example.com")).RRsets[0].TTL = 1 << 31 // Zone.Set would reject this
 	errs, _ = Check(z)
 	want := "w.example.com CNAME: TTL 2147483648 exceeds the maximum of 2147483647 (RFC 2181 section 8)|w.example.com: ANY is not a type that a zone can hold|" +
 		"w.example.com has a CNAME and also TXT, ANY; a CNAME cannot coexist with other records (RFC 2181 section 10.1)"
@@ -105,7 +105,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// Mistakes and Warnings of single names are those of the whole zone, whatever name is looked at.
+// The errors and warnings of all single names add up to those of the whole zone.
 func TestSingleNames(t *testing.T) {
 	z, _ := parse(t, headText+`c CNAME x.
 d DNAME x.
@@ -119,7 +119,7 @@ deep.sub NS ns.example.net.
 w DS 1 8 2 0123456789012345678901234567890123456789012345678901234567890123
 $GENERATE 1-80 many A 192.0.2.$
 `)
-	w := z.Owner(policy.MustName("c.example.com")) // which no reader would let through
+	w := z.Owner(policy.MustName("c.example.com")) // Parse would reject these edits
 	w.RRsets = append(w.RRsets, policy.RRset{Type: policy.TypeTXT, Data: [][]byte{{0}}})
 	w.RRsets[0].Data = append(w.RRsets[0].Data, []byte("\x01y\x00"))
 	z.Owner(example).RRsets[0].TTL = 1 << 31

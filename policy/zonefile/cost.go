@@ -2,14 +2,14 @@ package zonefile
 
 import "github.com/meridian-gtm/meridian/policy"
 
-// Estimates of what a node allocates, at its peak, to take in a record.
+// Estimates of a node's peak allocation, in bytes, for importing one record.
 const (
 	recordCost = 300 // the parser's index, the tree and the answers
 	ownerCost  = 200 // an empty non-terminal
-	byteCopies = 8   // of names and data: parsed, encoded, staged, logged, decoded, journalled and served
+	byteCopies = 8   // copies of names and data: parsed, encoded, staged, logged, decoded, journalled and served
 )
 
-// Cost estimates the memory that a sequence of records takes on its way into a node. The zero value is ready to use.
+// Cost estimates the memory that a node needs to import a sequence of records. The zero value is ready to use.
 type Cost struct{ last policy.Name }
 
 // Of returns the cost in bytes of the next record, given its owner and the length of its data.
@@ -35,7 +35,7 @@ type Tally struct {
 	full      bool
 }
 
-// Full reports whether a file has run into a limit, so that further files are not worth reading.
+// Full reports whether a file has exceeded a limit, so that further files are not worth reading.
 func (t *Tally) Full() bool { return t.full }
 
 // Add charges for a record. Parse calls it for each record of a file.

@@ -9,17 +9,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// cycles warns of delegations that need each other (I-22): every name server
-// of each is, without glue, in another of them, so that no resolver ever gets
-// to any. A delegation whose own servers lack glue is told of by targets.
+// checkDelegationCycles warns of delegations that depend on each other (I-22). All name servers of each lie in another,
+// without glue, so no resolver can reach any of them. checkTargets reports a delegation whose own servers lack glue.
 func (c *checker) cycles() {
-	needs := map[policy.Name][]policy.Name{} // delegations that lead nowhere but into others
+	needs := map[policy.Name][]policy.Name{} // delegations whose servers all lie in other delegations
 	for name, typ := range c.hides {
 		if typ != policy.TypeNS {
 			continue
 		}
 		if _, above := c.above(name); above != 0 {
-			continue // never answered itself
+			continue // itself hidden
 		}
 		if into := c.needs(name); len(into) > 0 {
 			needs[name] = into
@@ -31,8 +30,8 @@ func (c *checker) cycles() {
 	}
 }
 
-// needs lists the delegations that all of a delegation's name servers are
-// hidden in; none when a single server can be found otherwise.
+// dependencies returns the other delegations that contain a delegation's name servers. It returns nil if any of the
+// servers can be resolved another way.
 func (c *checker) needs(name policy.Name) []policy.Name {
 	var into []policy.Name
 	for _, d := range c.z.Owner(name).Find(policy.TypeNS).Data {
@@ -55,10 +54,9 @@ func (c *checker) needs(name policy.Name) []policy.Name {
 	return into
 }
 
-// Ring finds zones that need each other, and that a zone needs or is one of:
-// all name servers of each are inside another, so that a resolver that knows
-// none of their addresses finds none. holder is the zone served here that a
-// name is in, or nil. The message is "" when there is no such ring.
+// Ring returns a warning if a zone is in, or depends on, a cycle of zones whose name servers all lie in one another. A
+// resolver that knows none of their addresses cannot find any. Otherwise Ring returns "". holder returns the hosted
+// zone that contains a name, or nil.
 func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
 	needs := map[policy.Name][]policy.Name{}
 	var visit func(*policy.Zone)
@@ -68,7 +66,7 @@ func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
 		next := map[policy.Name]*policy.Zone{}
 		for _, t := range servers(z) {
 			h := holder(t)
-			if h == nil || t.Under(z.Name) { // served elsewhere, or found by the glue of the parent
+			if h == nil || t.Under(z.Name) { // hosted elsewhere, or found by glue in the parent
 				return
 			}
 			into, next[h.Name] = append(into, h.Name), h
@@ -88,7 +86,7 @@ func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
 	return fmt.Sprintf("the name servers of %s cannot be resolved, because zones %s depend on each other; give one of them an in-zone name server with glue in its parent, or an external name server", zone.Name, r)
 }
 
-// servers are the name servers at a zone's apex.
+// nameServers returns the name servers at a zone's apex.
 func servers(z *policy.Zone) (list []policy.Name) {
 	o := z.Owner(z.Name)
 	if o == nil {
@@ -102,7 +100,7 @@ func servers(z *policy.Zone) (list []policy.Name) {
 	return list
 }
 
-// rings gives the cycles of what needs what, each name in one at most.
+// findCycles returns the cycles among the unresolvable names of a dependency graph. Each name is in at most one.
 func rings(needs map[policy.Name][]policy.Name) [][]policy.Name {
 	stuck := stuck(needs)
 	var all [][]policy.Name
@@ -117,8 +115,8 @@ func rings(needs map[policy.Name][]policy.Name) [][]policy.Name {
 	return all
 }
 
-// ring follows what a stuck name needs, which is stuck too, until it comes back
-// to a name on the way: the names from there on, sorted. It is nil when it comes to one that is done.
+// followCycle follows the dependencies of an unresolvable name until one repeats, and returns the sorted names in that
+// cycle. It returns nil if it reaches a name that an earlier call marked as done.
 func ring(at policy.Name, needs map[policy.Name][]policy.Name, done map[policy.Name]bool) []policy.Name {
 	var path []policy.Name
 	for !done[at] {
@@ -134,7 +132,8 @@ func ring(at policy.Name, needs map[policy.Name][]policy.Name, done map[policy.N
 	return path[i:]
 }
 
-// stuck says which names need only names that are stuck. Whoever needs one that needs nothing is free, and so on.
+// unresolvable returns the names whose dependencies are all unresolvable too. A name without dependencies is
+// resolvable, and so is any name that depends on a resolvable one.
 func stuck(needs map[policy.Name][]policy.Name) map[policy.Name]bool {
 	users := map[policy.Name][]policy.Name{}
 	var free []policy.Name
@@ -167,6 +166,7 @@ func stuck(needs map[policy.Name][]policy.Name) map[policy.Name]bool {
 	return stuck
 }
 
+// joinNames formats up to eight names as an English list.
 func joinNames(list []policy.Name) string {
 	if len(list) > 8 {
 		list = list[:8]

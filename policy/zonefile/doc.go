@@ -1,13 +1,11 @@
-// Package zonefile turns master files (RFC 1035 section 5, with BIND's $TTL
-// of RFC 2308 and $GENERATE) into zones and back.
+// Package zonefile converts between master files and zones, and validates zones. It reads RFC 1035 section 5, with $TTL
+// (RFC 2308) and BIND's $GENERATE.
 //
-// Parse reads a whole file or refuses it whole, naming every mistake with its
-// file, line and column. Write exports a zone so that Parse gives the same
-// zone again. Check holds the rules a zone must keep to be served. A file that
-// BIND, NSD and Knot DNS all load is not refused, with the exceptions that
-// DESIGN.md names.
+// [Parse] accepts or rejects a file as a whole, and reports each error with its file, line and column. [Write] exports
+// a zone so that Parse returns the same zone. [Check] applies the rules that a zone must follow to be served. Any file
+// that BIND, NSD and Knot DNS all load is accepted, with the exceptions listed in DESIGN.md.
 //
-// The reader here cuts the text into records; the RDATA of all but the plain
-// types goes through github.com/miekg/dns. Nothing else of Meridian knows that
-// library's text forms.
+// The package splits the text into records itself, and uses github.com/miekg/dns for the RDATA of the less common
+// types. No other package may depend on that library's text forms. It opens no files and knows nothing of steering.
+// Start reading at parse.go.
 package zonefile

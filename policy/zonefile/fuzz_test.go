@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// FuzzParse: no input makes Parse panic, a refusal has a reason, and what is
-// accepted comes back from its export.
+// FuzzParse checks that Parse never panics, that every rejection has a reason, and that every accepted zone survives a
+// round trip through Write.
 func FuzzParse(f *testing.F) {
 	sample, err := os.ReadFile("testdata/sample.zone")
 	if err != nil {
@@ -48,7 +48,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// FuzzRData: data of any octets is refused or has a text that gives the same octets.
+// FuzzRData checks that any RDATA is either rejected or formatted as text that parses to the same bytes.
 func FuzzRData(f *testing.F) {
 	f.Add(uint16(1), []byte{192, 0, 2, 1})
 	f.Add(uint16(16), []byte("\x03a\"b\x00"))

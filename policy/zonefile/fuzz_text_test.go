@@ -23,7 +23,7 @@ func FuzzGrant(f *testing.F) {
 	})
 }
 
-// FuzzKeyRecords reads the keys of another signer.
+// FuzzKeyRecords checks that every key record accepted from another signer can be formatted.
 func FuzzKeyRecords(f *testing.F) {
 	const key = "257 3 13 GojIhhXUN/u4v54ZQqGSnyhWJwaubCvTmeexv7bR6edbkrSqQpF64cYbcB7wNcP+e+MAnLr+Wi9xMWyQLc8NAA=="
 	f.Add("example.net. 3600 IN DNSKEY " + key + " ; KSK\n@ CDNSKEY ( " + key + " )\n")

@@ -6,13 +6,12 @@ import (
 	"strings"
 )
 
-// generate does $GENERATE start-stop[/step] owner [TTL] [class] type data, the
-// way BIND does: in the owner and everything after it, $ stands for the
-// iterator, ${offset,width,base} for it changed and padded, \$ and $$ for a
-// dollar. Data in quotes is the text of the data, as BIND has it; BIND needs
-// the quotes where there is more than one field, and here they may be missing.
+// generate executes "$GENERATE start-stop[/step] owner [TTL] [class] type data" as BIND does. In the owner and all
+// later fields, $ stands for the iterator, ${offset,width,base} for the iterator offset and padded, and \$ or $$ for a
+// dollar sign. Quoted data is parsed as the record's fields. BIND requires those quotes for several fields, but here
+// they are optional.
 //
-// The range is held against the limits before anything is made.
+// The range is checked against the limits before any record is generated.
 func (p *parser) generate(name token, args []token) {
 	if len(args) < 4 {
 		p.fail(name.faultf("$GENERATE needs a range, an owner, a type and data"))
@@ -44,11 +43,12 @@ func (p *parser) generate(name token, args []token) {
 		if f := p.generateOne(name, templates, i); f != nil {
 			f.msg += fmt.Sprintf(" (made by $GENERATE for %d)", i)
 			p.fail(f)
-			return // every further one would most likely fail alike
+			return // the remaining records would most likely fail the same way
 		}
 	}
 }
 
+// generateOne adds the record for iterator value i.
 func (p *parser) generateOne(name token, templates []template, i int64) *fault {
 	tokens := make([]token, len(templates))
 	size := 0
@@ -97,11 +97,12 @@ func unquote(tokens []token) ([]token, *fault) {
 	return tokens, nil
 }
 
-// intRange is start, start+step, ... up to stop.
+// intRange is the sequence start, start+step, ... up to stop.
 type intRange struct{ start, stop, step int64 }
 
 func (r intRange) count() int64 { return (r.stop-r.start)/r.step + 1 }
 
+// parseRange parses the start-stop[/step] argument of $GENERATE.
 func parseRange(t token) (intRange, *fault) {
 	number := func(s string) (int64, bool) {
 		v, err := strconv.ParseUint(s, 10, 31)
@@ -123,13 +124,13 @@ func parseRange(t token) (intRange, *fault) {
 	return r, nil
 }
 
-// template is a token with places for the iterator.
+// A template is a $GENERATE token with placeholders for the iterator.
 type template struct {
 	token
 	parts []part
 }
 
-// part is fixed text, or the iterator in a form when verb is set.
+// A templatePart is fixed text or, if verb is set, a placeholder with its format.
 type part struct {
 	text   string
 	offset int64
@@ -137,6 +138,7 @@ type part struct {
 	verb   byte // d o x X n N
 }
 
+// parseTemplate splits a $GENERATE token into fixed text and placeholders.
 func parseTemplate(t token) (template, *fault) {
 	out := template{token: t}
 	fixed := strings.Builder{}
@@ -169,6 +171,7 @@ func parseTemplate(t token) (template, *fault) {
 	return out, nil
 }
 
+// parseModifier parses the offset,width,base between the braces of a placeholder.
 func parseModifier(body string) (part, bool) {
 	p := part{verb: 'd'}
 	fields := strings.Split(body, ",")
@@ -193,7 +196,7 @@ func parseModifier(body string) (part, bool) {
 	return p, true
 }
 
-// expand puts the iterator in; the text may have at most room octets.
+// expand substitutes the iterator value i. The result may have at most maxLen bytes.
 func (t template) expand(i int64, room int) (token, *fault) {
 	var b strings.Builder
 	for _, p := range t.parts {
@@ -217,8 +220,8 @@ func (t template) expand(i int64, room int) (token, *fault) {
 	return out, nil
 }
 
-// nibbles is v as hex digits from the lowest up, with dots between, as in
-// ip6.arpa; width counts the characters, dots included.
+// nibbles formats v as dot-separated hex digits, lowest first, as in ip6.arpa. width counts the characters including
+// the dots.
 func nibbles(v int64, width int, verb byte) string {
 	digits := "0123456789abcdef"
 	if verb == 'N' {

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// The wanted records are what BIND 9.18 makes of the same lines, except where
-// the name says that BIND refuses them.
+// The expected records are those that BIND 9.18 generates, except in the case named as refused by BIND.
 func TestGenerate(t *testing.T) {
 	tests := []struct{ name, in, want string }{
 		{"both sides", "$GENERATE 1-2 t$ A 192.0.2.$", "t1.example.com 3600 A 192.0.2.1|t2.example.com 3600 A 192.0.2.2"},

@@ -9,7 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ParseGrant reads a grant of a TSIG key: NAME, *.NAME, name:NAME, subtree:NAME or acme:NAME, and then any types.
+// ParseGrant parses a grant of a TSIG key: NAME, *.NAME, name:NAME, subtree:NAME or acme:NAME, followed by optional
+// types.
 func ParseGrant(text string) (g policy.UpdateGrant, err error) {
 	fields := strings.Fields(text)
 	if len(fields) == 0 {
@@ -36,6 +37,7 @@ func ParseGrant(text string) (g policy.UpdateGrant, err error) {
 	return g, nil
 }
 
+// parseGrantName parses the first field of a grant, which selects the names.
 func grantedNames(text string) (g policy.UpdateGrant, err error) {
 	match, name, explicit := strings.Cut(text, ":")
 	if g.Match = policy.GrantMatch(match); !explicit {
@@ -66,7 +68,7 @@ func grantedNames(text string) (g policy.UpdateGrant, err error) {
 	return g, nil
 }
 
-// FormatGrants writes grants as ParseGrant reads them.
+// FormatGrants formats grants in the syntax of [ParseGrant].
 func FormatGrants(grants []policy.UpdateGrant) []string {
 	list := make([]string, len(grants))
 	for i, g := range grants {

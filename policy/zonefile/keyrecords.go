@@ -30,8 +30,8 @@ func TidyKeys(text string) string {
 	})
 }
 
-// KeyRecords reads a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them.
-// DS records become CDS records, and signatures are skipped.
+// KeyRecords parses a zone's DNSKEY, CDNSKEY, CDS and DS records, as dig and key tools print them. DS records become
+// CDS records, and signatures are skipped.
 func KeyRecords(zone policy.Name, text string) (list []policy.ForeignRecord, _ error) {
 	if text = string(policy.PlainText([]byte(text))); !strings.Contains(text, "(") { // no record spans lines
 		text = bareKey.ReplaceAllString(text, "@ DNSKEY $0")

@@ -8,26 +8,27 @@ import (
 	"strings"
 )
 
-// A fault is one mistake and where it stands; line 0 means unknown.
+// A diagnostic is an error or warning with its position in the file. Line 0 means unknown.
 type fault struct {
 	line, col int
 	msg       string
-	noOrigin  bool // a name is relative, and to what is not known
+	noOrigin  bool // caused by a relative name with no known origin
 }
 
 func faultf(line, col int, format string, args ...any) *fault {
 	return &fault{line: line, col: col, msg: fmt.Sprintf(format, args...)}
 }
 
-// token is a word or a quoted string of a record, escapes untouched.
+// A token is a word or quoted string, with its escapes intact.
 type token struct {
 	text      string
 	quoted    bool
-	glued     bool // no white space before it: key="value" is a word and a glued string
-	cut       bool // a comment begins right after it
+	glued     bool // no white space precedes it: key="value" is a word and a glued string
+	cut       bool // a comment starts directly after it
 	line, col int
 }
 
+// errorf returns a diagnostic at the token's position.
 func (t token) faultf(format string, args ...any) *fault {
 	f := faultf(t.line, t.col, format, args...)
 	for _, a := range args {
@@ -37,26 +38,26 @@ func (t token) faultf(format string, args ...any) *fault {
 	return f
 }
 
-// entry is a record or directive: everything up to a line end outside parentheses.
+// An entry is a record or directive: everything up to a line end outside parentheses.
 type entry struct {
 	tokens []token
-	blank  bool // starts with white space: the owner is the one before
+	blank  bool // starts with white space, so it inherits the previous owner
 	line   int
 }
 
-// lexer cuts a master file into entries.
+// A lexer splits a master file into entries.
 type lexer struct {
 	r         *bufio.Reader
 	lineBytes int
 	bytesLeft int64
-	bytes     int64 // the limit, for the message
+	bytes     int64 // the limit on the file's size, for the error message
 	line      int
 	ended     bool
 
-	depth     int    // open parentheses
-	open      *fault // the outermost open one, as the fault it will be at the file's end
+	depth     int    // number of open parentheses
+	open      *fault // the error to report if the outermost parenthesis is never closed
 	entryText int
-	tokens    []token // of the last entry; their room is used again
+	tokens    []token // the last entry's tokens, whose buffer is reused
 }
 
 func newLexer(r io.Reader, limits Limits) *lexer {
@@ -68,16 +69,15 @@ func newLexer(r io.Reader, limits Limits) *lexer {
 	}
 }
 
-// newTextLexer reads a short text, with a buffer of its size.
+// newTextLexer returns a lexer for a short text, with a buffer of that size.
 func newTextLexer(text string) *lexer {
 	n := max(1, len(text))
 	return newLexer(strings.NewReader(text), Limits{Bytes: int64(n), LineBytes: min(n, maxEntry)})
 }
 
-// next is the next entry that is not empty. A fault concerns only that entry,
-// unless the lexer has ended: then nothing after it can be read. At the end of
-// the file next gives neither tokens nor a fault. The tokens hold until the
-// following call.
+// next returns the next non-empty entry. An error affects only that entry, unless l.ended is set and nothing more can
+// be read. At the end of the file next returns neither tokens nor an error. The tokens are valid until the following
+// call.
 func (l *lexer) next() (entry, *fault) {
 	e := entry{tokens: l.tokens[:0]}
 	for !l.ended {
@@ -91,7 +91,7 @@ func (l *lexer) next() (entry, *fault) {
 			l.entryText = 0
 		}
 		if e.tokens, f = l.cut(e.tokens, text); f != nil {
-			// Inside parentheses there is no telling where the next record starts.
+			// Inside parentheses, the start of the next record cannot be found.
 			l.ended = l.ended || l.depth > 0
 			l.depth = 0
 			return entry{}, f
@@ -104,7 +104,7 @@ func (l *lexer) next() (entry, *fault) {
 	return entry{}, l.unclosed()
 }
 
-// unclosed is the fault of a parenthesis still open at the end, told once.
+// unclosed returns the error for a parenthesis that is still open at the end of the file. It does so only once.
 func (l *lexer) unclosed() *fault {
 	if l.depth == 0 {
 		return nil
@@ -113,7 +113,7 @@ func (l *lexer) unclosed() *fault {
 	return l.open
 }
 
-// readLine is the next line without its end; at the end of the file it sets ended.
+// readLine returns the next line without its terminator. It sets l.ended at the end of the file.
 func (l *lexer) readLine() (string, *fault) {
 	raw, err := l.r.ReadSlice('\n')
 	l.line++
@@ -134,17 +134,17 @@ func (l *lexer) readLine() (string, *fault) {
 	if len(raw) > l.lineBytes {
 		return "", faultf(l.line, 0, "the line is longer than the limit of %d bytes; break the record over several lines with parentheses", l.lineBytes)
 	}
-	text := strings.TrimPrefix(string(raw), "\ufeff") // stands inside too where files were put together
+	text := strings.TrimPrefix(string(raw), "\ufeff") // concatenated files have byte order marks in the middle too
 	if strings.Contains(text, noBreak) || strings.Contains(text, "\x00") {
 		text = plainSpaces(text)
 	}
 	return text, nil
 }
 
-// noBreak is the space that comes with what is copied from pages.
+// noBreak is the no-break space, which often comes with text copied from web pages.
 const noBreak = "\u00a0"
 
-// plainSpaces makes such spaces outside of quotes white space, as many octets of it, and the zeros that programs fill fields with.
+// plainSpaces replaces no-break spaces and NUL padding outside quotes with as many bytes of ordinary spaces.
 func plainSpaces(text string) string {
 	b, quoted := []byte(text), false
 	for i := 0; i < len(text); i++ {
@@ -163,7 +163,7 @@ func plainSpaces(text string) string {
 	return string(b)
 }
 
-// cut appends the tokens of one line, minding parentheses that are open.
+// tokenize appends the tokens of one line, and tracks open parentheses.
 func (l *lexer) cut(tokens []token, text string) ([]token, *fault) {
 	glued := false
 	for i := 0; i < len(text); {
@@ -209,7 +209,7 @@ func (l *lexer) cut(tokens []token, text string) ([]token, *fault) {
 	return tokens, nil
 }
 
-// word is the word or quoted string at text[at:], and how many bytes it takes up.
+// scanToken returns the word or quoted string at text[at:], and its length in bytes.
 func word(text string, at int) (token, int, *fault) {
 	t := token{col: at + 1, quoted: text[at] == '"'}
 	start, i := at, at

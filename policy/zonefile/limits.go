@@ -1,6 +1,6 @@
 package zonefile
 
-// The limits that a zero field of Limits stands for.
+// Defaults for the fields of [Limits].
 const (
 	DefaultBytes     = 256 << 20
 	DefaultRecords   = 2_000_000
@@ -8,21 +8,20 @@ const (
 	DefaultGenerate  = 65_536
 )
 
-// maxEntry bounds the text of one record over all its lines, in octets.
-// 65,535 octets of RDATA, all written as \DDD, are half of it.
+// maxEntry limits the text of one record over all its lines, in bytes. The largest RDATA, written entirely as \DDD,
+// takes half of it.
 const maxEntry = 512 << 10
 
-// maxProblems is how many mistakes (and how many warnings) are listed; further
-// mistakes end the reading.
+// maxProblems is the number of errors, and of warnings, that are listed. Further errors stop the parser.
 const maxProblems = 100
 
-// Limits bounds what Parse takes in, so that a hostile upload costs little. A
-// field that is zero or negative means its default.
+// Limits bounds the input that [Parse] accepts, so that a hostile upload costs little. A field that is zero or negative
+// means its default.
 type Limits struct {
-	Bytes     int64 // of the file, and of the text made by $GENERATE; default 256 MiB
+	Bytes     int64 // size of the file, and of the text made by $GENERATE; default 256 MiB
 	Records   int   // records, duplicates included; default 2,000,000
-	LineBytes int   // of one line without its end; default 64 KiB
-	Generate  int   // records made by all $GENERATE of the file together; default 65,536
+	LineBytes int   // length of one line without its terminator; default 64 KiB
+	Generate  int   // records made by all $GENERATE directives together; default 65,536
 
 	// Tally, if set, counts records and generated text across all the files that are parsed with it.
 	Tally *Tally

@@ -21,7 +21,7 @@ type WireRecord struct {
 var errMalformed = errors.New("the DNS message is malformed")
 
 // ReadAnswers returns the answer section of a message. Unlike unpacking and packing with miekg/dns, it keeps each
-// record's data octet for octet, which its signature depends on.
+// record's data byte for byte, which its signature depends on.
 func ReadAnswers(msg []byte) ([]WireRecord, error) {
 	r := messageReader{msg: msg}
 	header := r.take(12)
@@ -54,6 +54,7 @@ func ReadAnswers(msg []byte) ([]WireRecord, error) {
 	return records, nil
 }
 
+// wellFormed reports whether data is valid RDATA of a type that a zone can hold.
 func wellFormed(typ uint16, data []byte) bool {
 	switch typ {
 	case policy.TypeA:
@@ -64,13 +65,14 @@ func wellFormed(typ uint16, data []byte) bool {
 	return Storable(typ) == nil && validate(typ, data) == nil
 }
 
+// A messageReader reads a DNS message in wire format. It sets broken if the message is malformed.
 type messageReader struct {
 	msg    []byte
 	at     int
 	broken bool
 }
 
-// take returns the next n octets, or zeros if the message ends first.
+// take returns the next n bytes, or zeros if the message ends first.
 func (r *messageReader) take(n int) []byte {
 	if r.at+n > len(r.msg) {
 		r.broken = true

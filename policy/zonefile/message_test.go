@@ -7,7 +7,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Whatever a primary sends is rejected, or can be exported.
+// Any message from a primary is either rejected or yields records that can be exported.
 func FuzzReadAnswers(f *testing.F) {
 	m := new(dns.Msg).SetAxfr("example.org.")
 	m.Compress = true

@@ -8,11 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// errNoOrigin is wrapped by the mistake of a relative name where no origin is known.
+// errNoOrigin is wrapped by the error for a relative name when no origin is known.
 var errNoOrigin = errors.New("end it with a dot")
 
-// appendName appends a name's wire form, its case kept. A relative name and @
-// are completed with origin, a wire name; without one they are refused.
+// appendName appends a name in wire form, preserving its case. A relative name or @ is completed with origin, also in
+// wire form, and is an error if origin is empty.
 func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	if text == "." {
 		return append(dst, 0), nil
@@ -68,7 +68,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// unescape reads \DDD or \X at the start of text: the octet, and how much text it takes.
+// unescape decodes \DDD or \X at the start of text, and returns the byte and the length of the escape.
 func unescape(text string) (byte, int, error) {
 	if len(text) < 2 {
 		return 0, 0, fmt.Errorf("a backslash at its end")
@@ -86,10 +86,10 @@ func unescape(text string) (byte, int, error) {
 	return byte(v), 4, nil
 }
 
-// ownerName is a wire name as the key it is in a zone.
+// ownerName converts a name in wire form to a policy.Name, which is in lower case.
 func ownerName(wire []byte) policy.Name { return policy.Name(lowered(wire)) }
 
-// lowered is a copy in lower case. Length octets are below 'A' and stay.
+// lowered returns a copy of a wire name in lower case. Length bytes are below 'A', so they are unaffected.
 func lowered(wire []byte) []byte {
 	out := make([]byte, len(wire))
 	for i, c := range wire {
@@ -101,7 +101,7 @@ func lowered(wire []byte) []byte {
 	return out
 }
 
-// nameLen is the length of the wire name at the start of b, or 0.
+// nameLen returns the length of the wire name at the start of b, or 0 if it is malformed.
 func nameLen(b []byte) int {
 	for i := 0; i < len(b) && i < policy.MaxName && b[i] <= 63; i += 1 + int(b[i]) {
 		if b[i] == 0 {
@@ -111,7 +111,7 @@ func nameLen(b []byte) int {
 	return 0
 }
 
-// nameText is a wire name in absolute presentation form, its case kept.
+// nameText returns a wire name in absolute presentation form, preserving its case.
 func nameText(wire []byte) string { return policy.Name(wire).FQDN() }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
@@ -123,7 +123,7 @@ func or(s, instead string) string {
 	return s
 }
 
-// shorten keeps messages readable when the text is absurdly long.
+// shorten truncates s to 80 bytes, to keep messages readable.
 func shorten(s string) string {
 	if len(s) <= 80 {
 		return s

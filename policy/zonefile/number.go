@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// parseSeconds reads a plain number of seconds or BIND's form with units, like
-// 1h30m (w, d, h, m, s in any case and order, each number with its unit).
+// parseSeconds parses a plain number of seconds, or BIND's form with units, such as 1h30m. The units w, d, h, m and s
+// may come in any case and order, and each number needs one.
 func parseSeconds(text string) (uint32, error) {
 	if v, err := strconv.ParseUint(text, 10, 64); err == nil {
 		if v > math.MaxUint32 {
@@ -41,7 +41,7 @@ func parseSeconds(text string) (uint32, error) {
 	return uint32(sum), nil
 }
 
-// parseTTL is parseSeconds within RFC 2181 section 8.
+// parseTTL is like parseSeconds, but enforces the limit of RFC 2181 section 8.
 func parseTTL(text string) (uint32, error) {
 	v, err := parseSeconds(text)
 	if err != nil {
@@ -50,6 +50,7 @@ func parseTTL(text string) (uint32, error) {
 	return v, ttlInRange(v)
 }
 
+// ttlInRange returns an error if a TTL exceeds the limit of RFC 2181 section 8.
 func ttlInRange(v uint32) error {
 	if v > policy.MaxTTL {
 		return fmt.Errorf("TTL %d exceeds the maximum of %d (RFC 2181 section 8)", v, uint32(policy.MaxTTL))
@@ -57,6 +58,7 @@ func ttlInRange(v uint32) error {
 	return nil
 }
 
+// parseUint16 parses a decimal number. what names the field in the error.
 func parseUint16(text, what string) (uint16, error) {
 	v, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {

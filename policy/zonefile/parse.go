@@ -14,19 +14,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Parse reads a whole master file. apex is the zone's name; "" takes the owner
-// of the file's SOA record. file is the name used in problems. Zero limits are
-// the defaults.
+// Parse reads a whole master file. apex is the zone's name, or "" to use the owner of the file's SOA record. file is
+// the name used in problems. Zero limits mean the defaults.
 //
-// The warnings tell of a zone that can be served though something in it looks
-// wrong. Any mistake refuses the file whole: the error is then a *policy.Error
-// of kind Invalid whose Problems have File, Line and, where known, Column, in
-// the order of the lines, at most a hundred.
+// The returned problems are warnings about data that can be served but looks wrong. Any error rejects the whole file.
+// Parse then returns a *policy.Error of kind Invalid with up to 100 Problems, sorted by line, that have File, Line and,
+// where known, Column.
 //
-// The text may be saved in any way that policy.ReadText reads. Relative names before any $ORIGIN are completed with apex,
-// or the absolute owner of the SOA record. A record without
-// a TTL takes $TTL's, else the last explicit one, else (RFC 1035 and BIND) the
-// SOA's minimum. $INCLUDE is refused.
+// The text may have any encoding that [policy.ReadText] accepts. Relative names before any $ORIGIN are completed with
+// apex, or with the absolute owner of the SOA record. A record without a TTL takes that of $TTL, else the last explicit
+// one, else the SOA's minimum (as in RFC 1035 and BIND). $INCLUDE is rejected.
 func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Zone, []policy.Problem, error) {
 	if apex != "" && !apex.Valid() {
 		return nil, nil, policy.Errorf(policy.Invalid, "the zone's name is malformed")
@@ -58,17 +55,17 @@ func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Z
 	return zone, warnings, nil
 }
 
-// parser is the state of reading one file.
+// parser holds the state for reading one file.
 type parser struct {
 	file     string
 	limits   Limits
 	lex      *lexer
 	apex     policy.Name
-	origin   []byte // wire form, case kept; empty while unknown
+	origin   []byte // wire form, case preserved; empty while unknown
 	owner    policy.Name
-	badOwner bool    // the last owner could not be read: records that lean on it are passed over
-	ttl      *uint32 // of $TTL
-	lastTTL  *uint32 // the last explicit one
+	badOwner bool    // the last owner was invalid, so records that inherit it are skipped
+	ttl      *uint32 // set by $TTL
+	lastTTL  *uint32 // the last explicit TTL
 	stop     bool
 	before   int // records made by $GENERATE in earlier files of the same Tally
 
@@ -76,16 +73,19 @@ type parser struct {
 	errs, warnings findings
 }
 
+// fail records an error.
 func (p *parser) fail(f *fault) {
-	if f.noOrigin { // every line would say so
+	if f.noOrigin { // every line would have this error, so report it once
 		*f = *faultf(f.line, f.col, "cannot tell the zone's name: neither $ORIGIN nor the SOA owner is fully qualified; pass --name, or start the file with $ORIGIN and the name with a trailing dot")
 		p.errs, p.stop = findings{}, true
 	}
 	p.errs.add(f.problem(p.file))
 }
 
+// warn records a warning.
 func (p *parser) warn(f *fault) { p.warnings.add(f.problem(p.file)) }
 
+// read parses entries until the file ends, a limit is exceeded or there are too many errors.
 func (p *parser) read() {
 	for !p.stop && !p.errs.full() {
 		e, f := p.lex.next()
@@ -107,6 +107,7 @@ func isDirective(e entry) bool {
 	return !t.quoted && t.text[0] == '$'
 }
 
+// directive executes $ORIGIN, $TTL or $GENERATE, and rejects any other directive.
 func (p *parser) directive(e entry) {
 	name, args := e.tokens[0], e.tokens[1:]
 	word := strings.ToUpper(name.text)
@@ -137,7 +138,7 @@ func (p *parser) directive(e entry) {
 	}
 }
 
-// entry reads a record, its owner first.
+// entry parses a record, starting with its explicit or inherited owner.
 func (p *parser) entry(e entry) {
 	tokens := e.tokens
 	if !e.blank {
@@ -179,16 +180,16 @@ func (p *parser) parseOwner(t token) (policy.Name, *fault) {
 	return ownerName(wire), nil
 }
 
-// record reads [TTL] [class] type data and files it.
+// record parses "[TTL] [class] type data" and stores the record.
 func (p *parser) record(owner policy.Name, tokens []token) *fault {
 	if strings.HasPrefix(tokens[0].text, "[") && age.MatchString(tokens[0].text) && !tokens[0].quoted && len(tokens) > 1 {
-		tokens = tokens[1:] // when a Windows server last heard of the record
+		tokens = tokens[1:] // skip the aging timestamp of a Windows server
 	}
 	h, f := parseHead(tokens)
 	if f != nil {
 		return f
 	}
-	if h.typ == policy.TypeSOA && len(p.origin) == 0 && owner != policy.Root { // www is no top-level domain
+	if h.typ == policy.TypeSOA && len(p.origin) == 0 && owner != policy.Root { // the owner is absolute, so it can serve as the origin
 		p.origin = []byte(owner)
 	}
 	p.doubt(h)
@@ -215,10 +216,10 @@ func (p *parser) record(owner policy.Name, tokens []token) *fault {
 	return nil
 }
 
-// age is a mark in what dnscmd exports.
+// ageStamp matches the aging timestamp in dnscmd exports.
 var age = regexp.MustCompile(`(?i)^\[AGE:[0-9]+\]$`)
 
-// doubt warns of texts that say less than they seem to.
+// warnUnquotedText warns of unquoted TXT and SPF data that is cut off by a comment or split into several strings.
 func (p *parser) doubt(h head) {
 	if h.typ != policy.TypeTXT && h.typ != dns.TypeSPF || len(h.rest) == 0 {
 		return
@@ -238,14 +239,14 @@ func (p *parser) doubt(h head) {
 	}
 }
 
-// head is what stands before a record's data.
+// recordHeader holds a record's TTL and type, and the remaining tokens, which are its data.
 type head struct {
 	ttl  *uint32
 	typ  uint16
 	rest []token
 }
 
-// parseHead reads TTL and class, in either order and both optional, and the type.
+// parseHeader parses the optional TTL and class, in either order, and the type.
 func parseHead(tokens []token) (head, *fault) {
 	var h head
 	class := false
@@ -286,7 +287,7 @@ func parseHead(tokens []token) (head, *fault) {
 	return h, tokens[len(tokens)-1].faultf("the record has no type")
 }
 
-// ttlOf chooses the TTL as BIND does.
+// ttlOf returns a record's TTL, with the same defaults as BIND.
 func (p *parser) ttlOf(h head, rdata []byte, at token) (uint32, *fault) {
 	switch {
 	case h.ttl != nil:
@@ -308,38 +309,38 @@ func (p *parser) ttlOf(h head, rdata []byte, at token) (uint32, *fault) {
 	return minimum, nil
 }
 
-// setKey names an RRset.
+// setKey identifies an RRset.
 type setKey struct {
 	name policy.Name
 	typ  uint16
 }
 
-// recordSet is an RRset in the making.
+// recordSet is an RRset that is being parsed.
 type recordSet struct {
 	name   policy.Name
-	key    string // of the name, for sorting
+	key    string // the name's sort key
 	typ    uint16
 	ttl    uint32
-	warned bool // that its TTLs differ
+	warned bool // a warning about differing TTLs has been given
 	data   [][]byte
-	lines  []int32 // of each datum
+	lines  []int32 // the line of each record
 }
 
-// records is what has been read so far.
+// recordStore holds the RRsets parsed so far.
 type records struct {
 	index map[setKey]int
 	list  []*recordSet
-	free  []firstRecord // room for the next ones
+	free  []firstRecord // preallocated for the next RRsets
 }
 
-// firstRecord is an RRset with room for what most have: one record.
+// inlineSet is a recordSet with inline storage for one record, which is all that most RRsets have.
 type firstRecord struct {
 	recordSet
 	datum [1][]byte
 	at    [1]int32
 }
 
-// new makes an RRset without records.
+// newSet returns an empty RRset from the preallocated block.
 func (r *records) new(name policy.Name, typ uint16, ttl uint32) *recordSet {
 	if len(r.free) == 0 {
 		r.free = make([]firstRecord, 64)
@@ -350,8 +351,7 @@ func (r *records) new(name policy.Name, typ uint16, ttl uint32) *recordSet {
 	return &s.recordSet
 }
 
-// add files a record; the fault is a warning. The first TTL of an RRset holds
-// for all of it, as in BIND.
+// add stores a record, and may return a warning. As in BIND, the first TTL of an RRset applies to all its records.
 func (r *records) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, line int) *fault {
 	k, ok := r.index[setKey{name, typ}]
 	if !ok {
@@ -362,7 +362,7 @@ func (r *records) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, li
 	s := r.list[k]
 	s.data = append(s.data, rdata)
 	s.lines = append(s.lines, int32(line))
-	// Signatures have the TTL of what they cover, each (RFC 4034 section 3).
+	// Each signature has the TTL of the RRset that it covers (RFC 4034 section 3).
 	if s.ttl == ttl || s.warned || typ == dns.TypeRRSIG || typ == dns.TypeSIG {
 		return nil
 	}
@@ -371,7 +371,7 @@ func (r *records) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, li
 		ttl, s.ttl, s.lines[0], name, TypeString(typ), s.ttl)
 }
 
-// line is where the nth (from 0) differing record of an RRset stands, or 0.
+// line returns the line of an RRset's nth distinct record, counting from 0, or 0 if there is none.
 func (r *records) line(name policy.Name, typ uint16, nth int) int {
 	if s := r.find(name, typ); s != nil && nth < len(s.lines) {
 		return int(s.lines[nth])
@@ -379,7 +379,7 @@ func (r *records) line(name policy.Name, typ uint16, nth int) int {
 	return 0
 }
 
-// find is an RRset by plain search, for the few that problems are about.
+// find returns an RRset, or nil. A linear search is enough for the few that problems refer to.
 func (r *records) find(name policy.Name, typ uint16) *recordSet {
 	for i := range r.list {
 		if r.list[i].typ == typ && r.list[i].name == name {
@@ -389,7 +389,7 @@ func (r *records) find(name policy.Name, typ uint16) *recordSet {
 	return nil
 }
 
-// lineOf is where a record stands, or 0.
+// lineOf returns the line of the record with the given data, or 0.
 func (r *records) lineOf(name policy.Name, typ uint16, rdata []byte) int {
 	if s := r.find(name, typ); s != nil {
 		for i, d := range s.data {
@@ -401,7 +401,7 @@ func (r *records) lineOf(name policy.Name, typ uint16, rdata []byte) int {
 	return 0
 }
 
-// asPolicy makes any error of the room's own functions an Invalid one.
+// asInvalid converts err to a *policy.Error of kind Invalid, unless it is nil or already a *policy.Error.
 func asPolicy(err error) error {
 	var e *policy.Error
 	if err == nil || errors.As(err, &e) {

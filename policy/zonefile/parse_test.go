@@ -33,7 +33,7 @@ func parse(t *testing.T, text string) (*policy.Zone, []policy.Problem) {
 	return z, warnings
 }
 
-// problemsOf is the problems of a refusal as lines.
+// problemsOf returns the problems of an Invalid error, one string each.
 func problemsOf(t *testing.T, err error) []string {
 	t.Helper()
 	var e *policy.Error
@@ -54,7 +54,7 @@ func lines(ps []policy.Problem) []string {
 	return out
 }
 
-// text is the zone as "owner ttl type data", without what headText holds.
+// recordLines returns the records of z as "owner ttl type data", except those of headText.
 func text(t *testing.T, z *policy.Zone) []string {
 	t.Helper()
 	var out []string
@@ -211,7 +211,7 @@ func TestParseSample(t *testing.T) {
 	roundTrip(t, z)
 }
 
-// roundTrip writes a zone, reads it back, and wants the same zone and the same file.
+// roundTrip checks that writing and parsing a zone gives the same zone, and then the same file.
 func roundTrip(t interface {
 	Helper()
 	Fatalf(string, ...any)
@@ -259,7 +259,7 @@ func TestRData(t *testing.T) {
 			t.Errorf("%s %x: %q, %v", TypeString(bad.typ), bad.wire, got, err)
 		}
 	}
-	// RFC 3597 section 5: data of any type is the generic form at need.
+	// RFC 3597 section 5: data of an unknown type uses the generic form.
 	if got, err := FormatRData(65280, []byte{1, 2}); err != nil || got != `\# 2 0102` {
 		t.Errorf("%q, %v", got, err)
 	}

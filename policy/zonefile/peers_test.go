@@ -13,9 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// acceptLines is testdata/accept.txt: lines that named-checkzone 9.18,
-// nsd-checkzone 4.6 and Knot DNS 3.2 all load behind headText, with owners of
-// their own so that they can stand in one file.
+// acceptLines returns the lines of testdata/accept.txt, which named-checkzone 9.18, nsd-checkzone 4.6 and Knot DNS 3.2
+// all load after headText. Each gets a unique owner so that they can share one file.
 func acceptLines(t testing.TB) []string {
 	data, err := os.ReadFile("testdata/accept.txt")
 	if err != nil {
@@ -42,7 +41,7 @@ func TestAcceptsWhatOthersAccept(t *testing.T) {
 	}
 }
 
-// peer is a tool that checks a zone file of example.com.
+// zoneChecker is another server's tool for checking a zone file of example.com.
 type peer struct {
 	tool, debian string
 	args         func(dir, file string) []string
@@ -60,7 +59,7 @@ var peers = []peer{
 	}},
 }
 
-// find is a peer's path; without it the test is skipped, saying so.
+// findTool returns the path of a tool, or skips the test if it is not installed.
 func find(t *testing.T, tool, debian string) string {
 	t.Helper()
 	for _, dir := range []string{"", "/usr/sbin/", "/usr/local/sbin/"} {
@@ -81,7 +80,7 @@ func exportOf(t *testing.T, z *policy.Zone) []byte {
 	return b.Bytes()
 }
 
-// Every peer loads the files that accept.txt says it loads, and our exports.
+// The other servers load the lines of accept.txt and our exports.
 func TestPeersLoad(t *testing.T) {
 	all := headText + strings.Join(acceptLines(t), "")
 	z, _ := parse(t, all)
@@ -107,8 +106,7 @@ func TestPeersLoad(t *testing.T) {
 	}
 }
 
-// What is refused here for what it says, and not for how it is written, is
-// refused by one of the peers at least: a zone that all of them load is not refused.
+// Every zone that is rejected for its content, rather than its syntax, is also rejected by at least one other server.
 func TestRefusedByAPeerToo(t *testing.T) {
 	files := map[string]string{
 		"no SOA":                "$TTL 60\n@ NS a.\n",
@@ -147,7 +145,7 @@ func TestRefusedByAPeerToo(t *testing.T) {
 	}
 }
 
-// What BIND makes of a file, $GENERATE and all, is what Parse makes of it.
+// Parse and BIND read the same records from a file, including $GENERATE.
 func TestSameAsBIND(t *testing.T) {
 	path := find(t, "named-checkzone", "bind9-utils")
 	sample, err := os.ReadFile("testdata/sample.zone")
@@ -159,7 +157,7 @@ func TestSameAsBIND(t *testing.T) {
 		"accept": headText + strings.Join(acceptLines(t), ""),
 		"series": headText + "$GENERATE 0-20/3 a${0,3} 60 A 192.0.2.$\n$GENERATE 250-260 ${0,7,n} PTR p${-9,0,X}\n$GENERATE 1-3 t$ TXT \"hello $\"\n$GENERATE 1-2 u\\$$ MX \"10 m$\"\n$GENERATE 65-70 v${0,4,o} CNAME $$x\n",
 	}
-	// Its names are relative to its SOA record's, which BIND is told.
+	// Its names are relative to the SOA's owner, which BIND gets as an argument.
 	files["panel"] = "$TTL 4h\nexample.com. 1d IN SOA ns1.example.org. h.example.org. (\n 1 ; serial\n 1h\n 30m 2w 1d )\nexample.com. NS ns1.example.org.\nwww 60 CNAME example.com.\nk._domainkey TXT ( \"v=DKIM1; \"\n \"p=MIIB\" )\n  TXT \"w\"\n"
 	for name, text := range files {
 		t.Run(name, func(t *testing.T) {

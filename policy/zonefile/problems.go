@@ -11,14 +11,15 @@ func (f *fault) problem(file string) policy.Problem {
 	return policy.Problem{File: file, Line: f.line, Column: f.col, Message: f.msg}
 }
 
+// invalid returns the diagnostic as a *policy.Error of kind Invalid. what names the unreadable input.
 func (f *fault) invalid(what, file string) error {
 	return &policy.Error{Kind: policy.Invalid, Message: what + " cannot be read", Problems: []policy.Problem{f.problem(file)}}
 }
 
-// findings collects mistakes or warnings, no more than maxProblems of them.
+// A problemList collects up to maxProblems errors or warnings.
 type findings struct {
 	list []policy.Problem
-	more bool // there was at least one beyond the list
+	more bool // at least one problem was dropped
 }
 
 func (f *findings) add(p policy.Problem) {
@@ -29,10 +30,10 @@ func (f *findings) add(p policy.Problem) {
 	f.list = append(f.list, p)
 }
 
-// full says that looking for more is of no use.
+// full reports whether the list has overflowed, so that there is no point in looking for more.
 func (f *findings) full() bool { return f.more }
 
-// sorted is the list by line, with a last entry when it was cut short.
+// sorted returns the problems by line, with a final entry if some were dropped.
 func (f *findings) sorted(file, what string) []policy.Problem {
 	slices.SortStableFunc(f.list, func(a, b policy.Problem) int { return a.Line - b.Line })
 	if f.more {

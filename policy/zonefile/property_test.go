@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// drawWire draws a wire name below origin, of any octets.
+// drawWire draws a wire name below origin, with arbitrary bytes in its labels.
 func drawWire(t *rapid.T, origin []byte) []byte {
 	var wire []byte
 	for range rapid.IntRange(1, 3).Draw(t, "labels") {
@@ -118,7 +118,7 @@ func drawZone(t *rapid.T) *policy.Zone {
 				t.Skip("data that its type forbids")
 			}
 		}
-		// Two spellings of one name are one record in a file.
+		// A file merges records that differ only in the case of a name.
 		seen := map[string]bool{}
 		var data [][]byte
 		for _, d := range set.Data {
@@ -137,7 +137,7 @@ func TestRoundTripProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { roundTrip(t, drawZone(t)) })
 }
 
-// Long data of every shape is broken over lines and comes back.
+// Long data of every kind is wrapped over several lines and survives a round trip.
 func TestRoundTripLong(t *testing.T) {
 	long := bytes.Repeat([]byte{0xff}, 60_000)
 	txt := []byte{}
@@ -164,7 +164,7 @@ func TestRoundTripLong(t *testing.T) {
 	}
 }
 
-// The tree built bottom-up is the one that setting RRset by RRset gives.
+// The tree that assemble builds in bulk equals the one built by calling Set for each RRset.
 func TestAssembleIsSet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := drawZone(t)
@@ -195,7 +195,7 @@ func TestAssembleIsSet(t *testing.T) {
 	})
 }
 
-// parseSeconds against the plainest reading of the same grammar.
+// TestSecondsProperty compares parseSeconds with a direct sum of the parts.
 func TestSecondsProperty(t *testing.T) {
 	units := map[string]uint64{"s": 1, "M": 60, "h": 3600, "D": 86400, "w": 604800}
 	rapid.Check(t, func(t *rapid.T) {

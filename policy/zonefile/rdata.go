@@ -16,9 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ParseRData turns the presentation form of one record's data into
-// uncompressed wire form. Relative names are completed with origin ("" refuses
-// them); names keep their case. The form \# of RFC 3597 works for every type.
+// ParseRData converts one record's data from presentation form to uncompressed wire form. Relative names are completed
+// with origin, and are errors if origin is "". Names keep their case. The \# form of RFC 3597 works for every type.
 // Errors are *policy.Error of kind Invalid.
 func ParseRData(typ uint16, text string, origin policy.Name) ([]byte, error) {
 	l := newTextLexer(text)
@@ -38,13 +37,12 @@ func ParseRData(typ uint16, text string, origin policy.Name) ([]byte, error) {
 	return wire, nil
 }
 
-// encode turns the tokens of an RDATA into wire form. line is where to place
-// the fault when there are no tokens.
+// encodeRData converts the tokens of one record's data to wire form. line locates the error if there are no tokens.
 func encode(typ uint16, tokens []token, origin []byte, line int) ([]byte, *fault) {
 	if len(tokens) > 0 && tokens[0].text == `\#` && !tokens[0].quoted {
 		return encodeGeneric(typ, tokens)
 	}
-	if len(tokens) == 0 && typ != dns.TypeAPL { // RFC 3123 section 4: no item is fine
+	if len(tokens) == 0 && typ != dns.TypeAPL { // RFC 3123 section 4 allows an empty list
 		return nil, faultf(line, 0, "the %s record has no data", TypeString(typ))
 	}
 	c := cursor{typ: typ, tokens: tokens, origin: origin}
@@ -77,7 +75,7 @@ func encode(typ uint16, tokens []token, origin []byte, line int) ([]byte, *fault
 	return c.done()
 }
 
-// cursor encodes the plain types, field by field; the first fault stays.
+// A fieldEncoder encodes the RDATA of the common types, field by field. It stops at the first error.
 type cursor struct {
 	typ    uint16
 	tokens []token
@@ -87,7 +85,7 @@ type cursor struct {
 	fault  *fault
 }
 
-// word is the next field; quoted strings are none.
+// word consumes the next field, which must not be quoted. what names the field in errors.
 func (c *cursor) word(what string) (token, bool) {
 	switch {
 	case c.fault != nil:
@@ -104,12 +102,14 @@ func (c *cursor) word(what string) (token, bool) {
 	return c.tokens[c.at-1], true
 }
 
+// check records err, if it is not nil, at the position of t.
 func (c *cursor) check(t token, err error) {
 	if err != nil {
 		c.fault = t.faultf("%v", err)
 	}
 }
 
+// addr encodes an IPv4 or IPv6 address.
 func (c *cursor) addr(v4 bool) {
 	t, ok := c.word("address")
 	if !ok {
@@ -127,6 +127,7 @@ func (c *cursor) addr(v4 bool) {
 	c.out = append(c.out, a.AsSlice()...)
 }
 
+// name encodes a domain name.
 func (c *cursor) name() {
 	if t, ok := c.word("name"); ok {
 		out, err := appendName(c.out, t.text, c.origin)
@@ -135,6 +136,7 @@ func (c *cursor) name() {
 	}
 }
 
+// uint16 encodes a 16-bit number.
 func (c *cursor) uint16(what string) {
 	if t, ok := c.word(what); ok {
 		v, err := parseUint16(t.text, what)
@@ -143,6 +145,7 @@ func (c *cursor) uint16(what string) {
 	}
 }
 
+// soa encodes all fields of an SOA record.
 func (c *cursor) soa() {
 	c.name()
 	c.name()
@@ -166,7 +169,7 @@ func (c *cursor) soa() {
 	}
 }
 
-// strings encodes character-strings (RFC 1035 section 3.3) up to the end.
+// strings encodes all tokens as character-strings (RFC 1035 section 3.3).
 func (c *cursor) strings() {
 	for _, t := range c.tokens {
 		start := len(c.out)
@@ -184,7 +187,7 @@ func (c *cursor) strings() {
 	c.at = len(c.tokens)
 }
 
-// octets encodes a word or a quoted string without its length.
+// appendUnescaped appends the bytes of a token, with escapes decoded and without a length prefix.
 func (c *cursor) octets(t token) {
 	for i := 0; i < len(t.text); i++ {
 		b := t.text[i]
@@ -200,7 +203,7 @@ func (c *cursor) octets(t token) {
 	}
 }
 
-// text encodes a string that takes up the rest of the data, in quotes or not.
+// text encodes a quoted or unquoted string that fills the rest of the data.
 func (c *cursor) text(what string) {
 	if c.fault != nil {
 		return
@@ -213,7 +216,7 @@ func (c *cursor) text(what string) {
 	c.at++
 }
 
-// caa is RFC 8659 section 4.1.
+// caa encodes all fields of a CAA record (RFC 8659 section 4.1).
 func (c *cursor) caa() {
 	if t, ok := c.word("flags"); ok {
 		v, err := strconv.ParseUint(t.text, 10, 8)
@@ -225,7 +228,7 @@ func (c *cursor) caa() {
 	}
 	if c.fault == nil && c.at < len(c.tokens) && c.tokens[c.at].quoted {
 		c.tokens = slices.Clone(c.tokens)
-		c.tokens[c.at].quoted = false // Knot DNS and NSD take the tag so
+		c.tokens[c.at].quoted = false // Knot DNS and NSD accept a quoted tag
 	}
 	if t, ok := c.word("tag"); ok {
 		if !caaTag([]byte(t.text)) {
@@ -237,6 +240,7 @@ func (c *cursor) caa() {
 	c.text("value")
 }
 
+// validCAATag reports whether tag has 1 to 255 letters and digits.
 func caaTag(tag []byte) bool {
 	for _, c := range tag {
 		if l := c | 0x20; !isDigit(c) && (l < 'a' || l > 'z') {
@@ -246,6 +250,7 @@ func caaTag(tag []byte) bool {
 	return len(tag) > 0 && len(tag) <= 255
 }
 
+// done returns the encoded data, or an error if a field was invalid, tokens remain or the data is too long.
 func (c *cursor) done() ([]byte, *fault) {
 	switch {
 	case c.fault != nil:
@@ -259,7 +264,7 @@ func (c *cursor) done() ([]byte, *fault) {
 	return c.out, nil
 }
 
-// encodeGeneric reads \# LENGTH HEX... (RFC 3597 section 5).
+// encodeGeneric encodes data in the form \# LENGTH HEX... (RFC 3597 section 5).
 func encodeGeneric(typ uint16, tokens []token) ([]byte, *fault) {
 	if len(tokens) < 2 {
 		return nil, tokens[0].faultf(`\# needs the length of the data and the data in hex`)
@@ -288,13 +293,14 @@ func encodeGeneric(typ uint16, tokens []token) ([]byte, *fault) {
 	return wire, nil
 }
 
-// validate says whether the wire form is right for its type: whole, without
-// compression pointers, and the very form that packing it again gives.
+// validate returns an error unless wire is valid RDATA for its type: complete, without compression pointers, and
+// unchanged by unpacking and packing it.
 func validate(typ uint16, wire []byte) error {
 	_, err := unpack(typ, wire)
 	return err
 }
 
+// unpack validates RDATA and returns it as a miekg/dns record. The record is nil for unknown types, CAA and URI.
 func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	if len(wire) > policy.MaxData {
 		return nil, fmt.Errorf("the data is %d bytes long; the limit is %d", len(wire), policy.MaxData)
@@ -302,7 +308,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	switch _, known := dns.TypeToRR[typ]; {
 	case !known:
 		return nil, nil
-	case typ == dns.TypeCAA || typ == dns.TypeURI: // miekg/dns packs them up to about 1,000 octets only
+	case typ == dns.TypeCAA || typ == dns.TypeURI: // miekg/dns packs these only up to about 1,000 bytes
 		good := len(wire) >= 4
 		if typ == dns.TypeCAA {
 			good = len(wire) > 2 && len(wire) >= 2+int(wire[1]) && caaTag(wire[2:2+int(wire[1])])
@@ -329,8 +335,8 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	return rr, nil
 }
 
-// lacksName says whether data ended where one of its names should be, which
-// miekg/dns takes for an empty name and packs to nothing again.
+// lacksName reports whether the data ended where a name should be. miekg/dns reads that as an empty name, and packs it
+// to nothing again.
 func lacksName(rr reflect.Value) bool {
 	for i := range rr.NumField() {
 		f, v := rr.Type().Field(i), rr.Field(i)
@@ -346,10 +352,10 @@ func lacksName(rr reflect.Value) bool {
 	return false
 }
 
-// rrHead is the octets before the RDATA of a record owned by the root.
+// rrHeaderLen is the number of bytes before the RDATA of a record owned by the root.
 const rrHead = 1 + 10
 
-// pack is the RDATA of a record owned by the root, uncompressed.
+// pack returns the uncompressed RDATA of a record owned by the root.
 func pack(rr dns.RR, sizeHint int) ([]byte, error) {
 	buf := make([]byte, rrHead+sizeHint+64)
 	n, err := dns.PackRR(rr, buf, 0, nil, false)

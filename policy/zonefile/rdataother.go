@@ -8,10 +8,9 @@ import (
 	"github.com/miekg/dns"
 )
 
-// encodeOther has miekg/dns encode the RDATA of a type that is not plain. The
-// tokens are written out as one clean line, so that none of its lexer's
-// weaknesses (see DESIGN.md) can matter, and its faults are put back where the
-// token stands in the file.
+// encodeWithMiekg uses miekg/dns to encode the RDATA of a type that fieldEncoder does not handle. The tokens are
+// rewritten as one clean line, so that the weaknesses of its lexer (see DESIGN.md) cannot matter. Its errors are mapped
+// back to the token's position in the file.
 func encodeOther(typ uint16, tokens []token, origin []byte, line int) ([]byte, *fault) {
 	newRR, known := dns.TypeToRR[typ]
 	if !known || typ == dns.TypeNULL {
@@ -58,8 +57,7 @@ func encodeOther(typ uint16, tokens []token, origin []byte, line int) ([]byte, *
 	return wire, nil
 }
 
-// oneLine writes a record of the root with the tokens as its data, and says
-// where each starts.
+// oneLine formats a record owned by the root with the tokens as its data, and returns the offset of each token.
 func oneLine(typ uint16, tokens []token) (string, []int) {
 	var b strings.Builder
 	b.WriteString(". IN " + TypeString(typ))
@@ -80,7 +78,8 @@ func oneLine(typ uint16, tokens []token) (string, []int) {
 	return b.String(), starts
 }
 
-// otherFault turns `dns: bad X: "token" at line: 1:23` into our words and place.
+// miekgDiagnostic converts an error such as `dns: bad X: "token" at line: 1:23` to a diagnostic at the token's position
+// in the file.
 func otherFault(typ uint16, err error, tokens []token, starts []int, line int) *fault {
 	msg := err.Error()
 	f := faultf(line, 0, "bad %s record: %s", TypeString(typ), strings.TrimPrefix(msg, "dns: "))

@@ -14,10 +14,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// FormatRData is the presentation form of uncompressed wire RDATA, with
-// absolute names. ParseRData gives the same octets for it: where a type's own
-// form would not, it is the \# form of RFC 3597. Malformed data of a type that
-// is known is refused with a *policy.Error of kind Invalid.
+// FormatRData returns the presentation form of uncompressed wire RDATA, with absolute names. [ParseRData] converts the
+// result back to the same bytes. Where a type's own form cannot guarantee that, the result uses the \# form of RFC
+// 3597. Malformed data of a known type gives a *policy.Error of kind Invalid.
 func FormatRData(typ uint16, rdata []byte) (string, error) {
 	rr, err := unpack(typ, rdata)
 	if err != nil {
@@ -26,7 +25,7 @@ func FormatRData(typ uint16, rdata []byte) (string, error) {
 	if text, ok := plainText(typ, rdata); ok {
 		return text, nil
 	}
-	// miekg/dns takes time in the square of a HIP record's length to write it.
+	// miekg/dns takes quadratic time to format a HIP record.
 	if rr != nil && typ != dns.TypeNULL && (typ != dns.TypeHIP || len(rdata) <= 4096) {
 		text := plainKeys(typ, strings.TrimSpace(strings.TrimPrefix(rr.String(), rr.Header().String())))
 		if again, err := ParseRData(typ, text, policy.Root); err == nil && bytes.Equal(again, rdata) {
@@ -36,8 +35,8 @@ func FormatRData(typ uint16, rdata []byte) (string, error) {
 	return strings.TrimSpace(`\# ` + strconv.Itoa(len(rdata)) + " " + hex.EncodeToString(rdata)), nil
 }
 
-// plainKeys writes a service parameter without a value as its key alone: Knot
-// DNS refuses no-default-alpn="".
+// trimEmptyParams writes an SVCB parameter without a value as its key alone, because Knot DNS rejects
+// no-default-alpn="".
 func plainKeys(typ uint16, text string) string {
 	if typ != dns.TypeSVCB && typ != dns.TypeHTTPS {
 		return text
@@ -52,7 +51,7 @@ func plainKeys(typ uint16, text string) string {
 	return strings.Join(fields, " ")
 }
 
-// plainText is the text of the types that encode does itself, for data that is known to be right.
+// formatCommon formats valid RDATA of the types that fieldEncoder handles. It returns false for other types.
 func plainText(typ uint16, d []byte) (string, bool) {
 	u16 := func(at int) string { return strconv.Itoa(int(binary.BigEndian.Uint16(d[at:]))) }
 	switch typ {
@@ -80,7 +79,7 @@ func plainText(typ uint16, d []byte) (string, bool) {
 	return "", false
 }
 
-// soaText is the two names and the five numbers of an SOA.
+// soaText returns the two names and five numbers of an SOA record as text.
 func soaText(d []byte) (names, numbers []string) {
 	for range 2 {
 		n := nameLen(d)
@@ -93,7 +92,7 @@ func soaText(d []byte) (names, numbers []string) {
 	return names, numbers
 }
 
-// stringsText is character-strings in quotes.
+// stringsText formats a sequence of character-strings, each in quotes.
 func stringsText(d []byte) string {
 	var b strings.Builder
 	for len(d) > 0 {
@@ -107,7 +106,7 @@ func stringsText(d []byte) string {
 	return b.String()
 }
 
-// quoted is a string in quotes.
+// quoted returns d as a quoted string with master file escapes.
 func quoted(d []byte) string {
 	b := make([]byte, 0, len(d)+2)
 	b = append(b, '"')

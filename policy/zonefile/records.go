@@ -12,11 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Records turns the records that an endpoint carries into wire form, by type.
-// Their names are absolute, and each set has the largest TTL there is: how long an
-// answer holds is the service's affair. The problems point into the endpoint
-// ("/records/MX/0"); a set with one is left out. What is no type that endpoints
-// carry is left to policy.Config.Validate.
+// Records parses an endpoint's records into RRsets. Names in them must be absolute. Each set has the maximum TTL,
+// because the service decides an answer's TTL. The problems have pointers into the endpoint ("/records/MX/0"), and a
+// set with a problem is omitted. Unsupported types are left for policy.Config.Validate to report.
 func Records(e *policy.Endpoint) (sets []policy.RRset, problems policy.Problems) {
 	for _, key := range slices.Sorted(maps.Keys(e.Records)) {
 		typ, err := ParseType(key)
@@ -46,7 +44,7 @@ func Records(e *policy.Endpoint) (sets []policy.RRset, problems policy.Problems)
 	return sets, problems
 }
 
-// withoutPlace is what is wrong with a text, without its line, which is always the first.
+// messageOnly returns the message of a parse error without its position, which is always line 1.
 func withoutPlace(err error) string {
 	var e *policy.Error
 	if errors.As(err, &e) && len(e.Problems) == 1 {
@@ -55,9 +53,8 @@ func withoutPlace(err error) string {
 	return err.Error()
 }
 
-// checkHints sees to it that the address hints of an endpoint's SVCB or HTTPS
-// record lead to that very endpoint: clients may connect to them without asking
-// for addresses (RFC 9460 section 7.3), past all steering.
+// checkHints adds a problem for each address hint in an endpoint's SVCB or HTTPS record that is not one of its own
+// addresses. Clients may connect to hints without a lookup (RFC 9460 section 7.3), bypassing steering.
 func checkHints(p *policy.Problems, at string, e *policy.Endpoint, data []byte) {
 	own := e.Addrs()
 	for _, a := range Hints(data) {
@@ -76,7 +73,7 @@ func checkHints(p *policy.Problems, at string, e *policy.Endpoint, data []byte) 
 	}
 }
 
-// Hints are the addresses in the ipv4hint and ipv6hint of an SVCB or HTTPS record.
+// Hints returns the sorted addresses in the ipv4hint and ipv6hint of an SVCB or HTTPS record.
 func Hints(rdata []byte) []netip.Addr {
 	_, _, params := policy.ReadSVCB(rdata)
 	var list []netip.Addr

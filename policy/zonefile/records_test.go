@@ -42,7 +42,7 @@ func TestRecords(t *testing.T) {
 			t.Errorf("%s %s:\n got %s\nwant %s", c.typ, c.text, text, c.want)
 		}
 	}
-	// A host name's endpoint has no address that a hint could be.
+	// A hostname endpoint has no address that a hint could match.
 	e := &policy.Endpoint{Name: "e", Hostname: policy.MustName("x.example"), Resolve: "flatten", Records: map[string][]string{"HTTPS": {"1 . ipv4hint=192.0.2.1"}}}
 	if sets, problems := Records(e); len(sets) != 0 || len(problems) != 1 || !strings.Contains(problems[0].Message, "has no address of its own") {
 		t.Errorf("%v, %v", sets, problems)

@@ -9,7 +9,7 @@ import (
 
 const twoServers = "@ NS ns1.example.org.\n@ NS ns2.example.org.\n"
 
-// Files of other programs say their zone in their own ways.
+// Exports from other programs name their zone in different ways.
 func TestWhichZone(t *testing.T) {
 	for _, c := range []struct{ name, in, want string }{
 		{"an absolute SOA and relative names, as of hosting panels", "$TTL 1h\nExample.COM. 1d IN SOA ns1.example.org. h.example.org. ( 1 2 3\n 4 5 )\nexample.com. NS ns1.example.org.\nexample.com. NS ns2.example.org.\nwww CNAME example.com.\n", ""},
@@ -30,7 +30,7 @@ func TestWhichZone(t *testing.T) {
 	}
 }
 
-// What is read otherwise than it looks is read as it is meant, or warned of.
+// Misleading input is either read as intended or gets a warning.
 func TestPeculiarities(t *testing.T) {
 	for _, c := range []struct{ name, in, want, warning string }{
 		{"a mark of age", "w [AGE:3636591] 20 A 192.0.2.9\n  [age:1] A 192.0.2.8\n", "w.example.com 20 A 192.0.2.8|w.example.com 20 A 192.0.2.9", "z:8: TTL 3600 differs"},

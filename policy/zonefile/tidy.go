@@ -11,15 +11,14 @@ import (
 	"github.com/miekg/dns"
 )
 
-// fewest is how many fields the data of a type has at least, where miekg/dns
-// lets the last one be missing.
+// minFields gives the minimum number of fields for the types where miekg/dns allows the last one to be missing.
 var fewest = map[uint16]int{
 	dns.TypeHINFO: 2, dns.TypeSSHFP: 3, dns.TypeTLSA: 4, dns.TypeSMIMEA: 4, dns.TypeZONEMD: 4, dns.TypeCERT: 4,
 	dns.TypeDS: 4, dns.TypeCDS: 4, dns.TypeDLV: 4, dns.TypeTA: 4, dns.TypeDNSKEY: 4, dns.TypeCDNSKEY: 4, dns.TypeRRSIG: 9, dns.TypeNSEC3PARAM: 4,
 }
 
-// tidy writes fields in the one spelling that miekg/dns reads, where BIND, NSD
-// and Knot DNS all read more, and finds what it passes over.
+// normalizeFields rewrites fields into the one spelling that miekg/dns accepts, where BIND, NSD and Knot DNS all accept
+// more. It also reports errors that miekg/dns misses.
 func tidy(typ uint16, tokens []token) ([]token, *fault) {
 	if n := fewest[typ]; len(tokens) < n {
 		return nil, tokens[len(tokens)-1].faultf("type %s needs %d fields; found %d", TypeString(typ), n, len(tokens))
@@ -70,14 +69,15 @@ func tidy(typ uint16, tokens []token) ([]token, *fault) {
 	return tokens, nil
 }
 
+// markQuoted marks tokens[from:to] as quoted strings.
 func quote(tokens []token, from, to int) {
 	for i := from; i < min(to, len(tokens)); i++ {
 		tokens[i].quoted = true
 	}
 }
 
-// maskPrefix clears the bits behind the prefix length of an APL item (RFC 3123
-// section 5), which the other servers let stand and miekg/dns refuses.
+// maskPrefix clears the bits after the prefix length of an APL item (RFC 3123 section 5). The other servers keep them,
+// and miekg/dns rejects them.
 func maskPrefix(text string) string {
 	family, prefix, ok := strings.Cut(text, ":")
 	if p, err := netip.ParsePrefix(prefix); ok && err == nil {
@@ -99,7 +99,7 @@ func padGroups(text string) (string, bool) {
 	return strings.Join(groups, ":"), len(groups) == 4
 }
 
-// padAngles puts in the minutes and seconds that RFC 1876 section 3 lets one leave out.
+// padAngles inserts the minutes and seconds that a LOC record may omit (RFC 1876 section 3).
 func padAngles(tokens []token) []token {
 	var out []token
 	numbers, angles := 0, 0
@@ -121,8 +121,8 @@ func padAngles(tokens []token) []token {
 	return out
 }
 
-// sortTypes puts the types of a bitmap in order, each once. miekg/dns takes
-// any word that ends in digits for a type.
+// sortTypes sorts and deduplicates the type bitmap in tokens[from:]. It also validates the types, because miekg/dns
+// accepts any word that ends in digits.
 func sortTypes(tokens []token, from int) ([]token, *fault) {
 	if len(tokens) <= from {
 		return tokens, nil
@@ -141,10 +141,9 @@ func sortTypes(tokens []token, from int) ([]token, *fault) {
 	return tokens[:from+len(types)], nil
 }
 
-// ownParams takes the service parameters out that miekg/dns misreads, and
-// gives them encoded: those written key1=... though their keys have names, with
-// raw octets for a value (RFC 9460 section 2.1), and alpn, whose value is
-// escaped twice (appendix A.1).
+// extractSVCBParams removes the service parameters that miekg/dns misreads from tokens, and returns them encoded. These
+// are named keys written as key1=..., whose value is raw bytes (RFC 9460 section 2.1), and alpn, whose value is escaped
+// twice (appendix A.1).
 func ownParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *fault) {
 	if typ != dns.TypeSVCB && typ != dns.TypeHTTPS {
 		return tokens, nil, nil
@@ -180,7 +179,7 @@ func ownParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *fault) {
 	return rest, params, nil
 }
 
-// ownKey says whether ownParams encodes a key, and its number.
+// misreadKey returns the number of an SVCB key, and reports whether extractSVCBParams must encode it.
 func ownKey(name string) (dns.SVCBKey, bool) {
 	if name == "alpn" {
 		return dns.SVCB_ALPN, true
@@ -190,8 +189,7 @@ func ownKey(name string) (dns.SVCBKey, bool) {
 	return dns.SVCBKey(key), ok && err == nil && digits == strconv.Itoa(int(key)) && namedKey(dns.SVCBKey(key))
 }
 
-// alpnList makes length-prefixed strings of a list with commas, in which a
-// backslash keeps the octet behind it.
+// encodeALPN converts a comma-separated list, in which a backslash escapes the next byte, to length-prefixed strings.
 func alpnList(value []byte) ([]byte, bool) {
 	var out []byte
 	start := 0
@@ -222,9 +220,10 @@ func alpnList(value []byte) ([]byte, bool) {
 	return out, end()
 }
 
-// namedKey says whether miekg/dns has a name of its own for a service parameter.
+// hasKeyName reports whether miekg/dns has a name for a service parameter key.
 func namedKey(k dns.SVCBKey) bool { return !strings.HasPrefix(k.String(), "key") && k.String() != "" }
 
+// addParams appends service parameters to an SVCB or HTTPS record.
 func addParams(rr dns.RR, params []*dns.SVCBLocal) {
 	for _, p := range params {
 		switch rr := rr.(type) {
@@ -236,7 +235,7 @@ func addParams(rr dns.RR, params []*dns.SVCBLocal) {
 	}
 }
 
-// consistent holds the rules of RFC 9460 section 8 that miekg/dns leaves open.
+// validateSVCB applies the rules for alpn and mandatory (RFC 9460 section 8) that miekg/dns does not check.
 func consistent(rr dns.RR) error {
 	var values []dns.SVCBKeyValue
 	switch rr := rr.(type) {

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TypeString is a type's mnemonic, or TYPE123 where it has none (RFC 3597 section 5).
+// TypeString returns a type's mnemonic, or the form TYPE123 if it has none (RFC 3597 section 5).
 func TypeString(t uint16) string {
 	if s, ok := dns.TypeToString[t]; ok && t != dns.TypeNone && t != dns.TypeReserved {
 		return s
@@ -18,8 +18,8 @@ func TypeString(t uint16) string {
 	return "TYPE" + strconv.Itoa(int(t))
 }
 
-// ParseType reads a mnemonic or TYPE123, in any case. Whether records of the
-// type can be in a zone is not its concern.
+// ParseType parses a mnemonic or the form TYPE123, in any case. It also accepts types that no zone can hold (see
+// [Storable]).
 func ParseType(s string) (uint16, error) {
 	upper := strings.ToUpper(s)
 	if t, ok := dns.StringToType[upper]; ok && t != dns.TypeNone && t != dns.TypeReserved {
@@ -34,17 +34,16 @@ func ParseType(s string) (uint16, error) {
 	return 0, fmt.Errorf("unknown record type %q; write TYPE and its number for one without a name", shorten(s))
 }
 
-// Storable says why records of a type cannot be in a zone, or nil.
+// Storable returns an error if a zone cannot hold records of type t.
 func Storable(t uint16) error {
-	// RFC 6895 section 3.1: 128 to 255 are questions and other meta-types.
+	// RFC 6895 section 3.1: 128 to 255 are query types and meta-types.
 	if t == 0 || t == dns.TypeOPT || 128 <= t && t <= 255 {
 		return fmt.Errorf("%s is not a type that a zone can hold", TypeString(t))
 	}
 	return nil
 }
 
-// layout says where the names are in the RDATA of types whose names compare
-// without regard to case: after skip octets, count names in a row.
+// nameLayout locates the case-insensitive names in a type's RDATA: count consecutive names follow the first skip bytes.
 type layout struct{ skip, count int }
 
 var layouts = map[uint16]layout{
@@ -55,7 +54,7 @@ var layouts = map[uint16]layout{
 	policy.TypeSRV: {6, 1}, policy.TypeDNAME: {0, 1},
 }
 
-// Canonical is the RDATA for comparing: embedded names in lower case (RFC 4034 section 6.2).
+// Canonical returns RDATA with its embedded names in lower case, for comparison (RFC 4034 section 6.2).
 func Canonical(typ uint16, rdata []byte) []byte {
 	l, ok := layouts[typ]
 	if !ok || len(rdata) < l.skip {
@@ -70,7 +69,7 @@ func Canonical(typ uint16, rdata []byte) []byte {
 	return out
 }
 
-// target is the name that an RDATA with one name ends in, in lower case; "" for other types.
+// targetName returns, in lower case, the name at the end of RDATA that has exactly one. It returns "" for other types.
 func target(typ uint16, rdata []byte) policy.Name {
 	l, ok := layouts[typ]
 	if !ok || l.count != 1 || len(rdata) <= l.skip || nameLen(rdata[l.skip:]) != len(rdata)-l.skip {

@@ -9,12 +9,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// ParseValue reads the data of a record that was given by itself: as an argument of a command, a string of JSON or a
-// line of a form. What ParseRData reads, it reads too, but that a value is whole: a semicolon begins no comment where text may stand,
-// and a text is one string however many words it has. TXT begins a list of strings with a quote, as in a master
-// file; any other is the text itself. Strings over 255 octets are made several.
+// ParseValue parses record data that was given on its own: as a command argument, a JSON string or a line in a form. It
+// accepts everything that [ParseRData] does, except that a semicolon does not start a comment where text is allowed,
+// and a text is one string however many words it has. A TXT value that starts with a quote is a list of strings as in a
+// master file, and any other is the literal text. Strings over 255 bytes are split.
 func ParseValue(typ uint16, text string) ([]byte, error) {
-	text = strings.TrimRight(text, "\r\n") // of files and here-documents
+	text = strings.TrimRight(text, "\r\n") // added by files and here-documents
 	if !generic(text) {
 		switch typ {
 		case policy.TypeA, policy.TypeAAAA, policy.TypeNS, policy.TypeCNAME, policy.TypeDNAME, dns.TypePTR, policy.TypeMX, policy.TypeSRV, policy.TypeSOA:
@@ -32,7 +32,8 @@ func ParseValue(typ uint16, text string) ([]byte, error) {
 	return ParseRData(typ, text, "")
 }
 
-// ValueText is a value as a master file has it. One that reads the same there stays as it was written.
+// ValueText converts a value in the syntax of [ParseValue] to master file syntax. A value that means the same in both
+// is returned unchanged.
 func ValueText(typ uint16, text string) (string, error) {
 	data, err := ParseValue(typ, text)
 	if err != nil {
@@ -46,7 +47,7 @@ func ValueText(typ uint16, text string) (string, error) {
 
 const semicolon = `there is a semicolon outside the quotes; quote the whole text, and write \" for each quote inside`
 
-// PlainValues writes values of a type as a master file has them. What cannot be read stays as it is.
+// PlainValues applies [ValueText] to each of texts in place. It leaves invalid values unchanged.
 func PlainValues(typ string, texts []string) {
 	t, err := ParseType(typ)
 	for i, text := range texts {
@@ -56,12 +57,13 @@ func PlainValues(typ string, texts []string) {
 	}
 }
 
+// isGeneric reports whether text has the \# form of RFC 3597.
 func generic(text string) bool {
 	rest, ok := strings.CutPrefix(strings.TrimLeft(text, " \t"), `\#`)
 	return ok && (rest == "" || isSpace(rest[0]))
 }
 
-// parseStrings reads the text of a TXT record.
+// parseTXTValue encodes a TXT or SPF value for ParseValue.
 func parseStrings(typ uint16, text string) ([]byte, error) {
 	what := TypeString(typ) + " data"
 	if strings.ContainsRune(text, '\n') {
@@ -70,7 +72,7 @@ func parseStrings(typ uint16, text string) ([]byte, error) {
 	tokens := []token{{text: literal(text), line: 1, col: 1}}
 	switch blank := strings.TrimLeft(text, " \t"); {
 	case blank == "":
-		return ParseRData(typ, "", "") // says that there is nothing
+		return ParseRData(typ, "", "") // returns the error for missing data
 	case blank[0] == '"':
 		if _, comments := escapeComments(text); comments {
 			return nil, faultf(1, 0, semicolon).invalid(what, "")
@@ -107,7 +109,8 @@ func parseStrings(typ uint16, text string) ([]byte, error) {
 	return out, nil
 }
 
-// literal keeps the backslashes of a text that are not before what a master file escapes: those of C:\temp.
+// escapeLiteralBackslashes doubles the backslashes that do not look like master file escapes, such as the one in
+// C:\temp.
 func literal(text string) string {
 	if !strings.Contains(text, `\`) {
 		return text
@@ -130,7 +133,7 @@ func literal(text string) string {
 	return b.String()
 }
 
-// quoteRest puts what follows the first two fields in quotes, unless it is.
+// quoteRest quotes everything after the first two fields, unless it is quoted already.
 func quoteRest(typ uint16, text string) (string, error) {
 	at := 0
 	for range 2 {
@@ -153,7 +156,7 @@ func quoteRest(typ uint16, text string) (string, error) {
 	return text[:at] + " " + quoted(c.out), nil
 }
 
-// escapeComments makes the semicolons outside of quotes plain characters, and says whether there were any.
+// escapeComments escapes the semicolons outside quotes, and reports whether there were any.
 func escapeComments(text string) (string, bool) {
 	var b strings.Builder
 	quoted, found := false, false

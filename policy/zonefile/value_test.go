@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A value by itself is whole: comments and splitting at blanks are for files.
+// A standalone value is taken whole: comments and splitting at spaces apply only to files.
 func TestParseValue(t *testing.T) {
 	long := strings.Repeat("k", 300)
 	for _, c := range []struct{ typ, in, want string }{
@@ -61,7 +61,7 @@ func TestParseValue(t *testing.T) {
 		if got, err := FormatRData(typ, data); err != nil || got != c.want {
 			t.Errorf("%s %s:\n got %s, %v\nwant %s", c.typ, c.in, got, err, c.want)
 		}
-		// A master file reads the text that it becomes to the same data.
+		// The result of ValueText must give the same data in a master file.
 		text, err := ValueText(typ, c.in)
 		if again, wrong := ParseRData(typ, text, ""); err != nil || wrong != nil || !bytes.Equal(again, data) {
 			t.Errorf("%s %s becomes %s: %v, %v", c.typ, c.in, text, err, wrong)

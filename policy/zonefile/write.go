@@ -13,15 +13,13 @@ import (
 const (
 	maxColumn = 32       // owners longer than this push their line's columns to the right
 	wrapAt    = 100      // data longer than this is broken over lines at its fields
-	longField = 32 << 10 // a field longer than this goes into hex, which can be broken anywhere
+	longField = 32 << 10 // data with a longer field is written in hex, which can be broken anywhere
 )
 
-// Write exports the zone as a master file that Parse reads back to the
-// identical zone: same names, TTLs and octets. Equal zones give equal files:
-// $ORIGIN and $TTL (the zone's most frequent TTL, the smaller of two), the SOA,
-// then the names in canonical order (RFC 4034 section 6.1). Data that its type
-// forbids is refused with a *policy.Error of kind Invalid; other errors are the
-// writer's.
+// Write exports a zone as a master file that [Parse] reads back with identical names, TTLs and bytes. Equal zones give
+// equal files: $ORIGIN, $TTL (the most frequent TTL, or the smallest on a tie), the SOA, and then the names in
+// canonical order (RFC 4034 section 6.1). Invalid RDATA gives a *policy.Error of kind Invalid. Other errors come from
+// w.
 func Write(w io.Writer, z *policy.Zone) error {
 	x := exporter{w: bufio.NewWriter(w), apex: z.Name}
 	ttls := map[uint32]int{}
@@ -59,16 +57,16 @@ func Write(w io.Writer, z *policy.Zone) error {
 	return x.w.Flush()
 }
 
-// exporter is the state of writing one zone.
+// exporter holds the state for writing one zone.
 type exporter struct {
 	w     *bufio.Writer // keeps the first error until Flush
 	apex  policy.Name
 	ttl   uint32
-	width int         // of the owners' column
-	owner policy.Name // of the line before
+	width int         // width of the owner column
+	owner policy.Name // owner of the previous line
 }
 
-// relative is a name of the zone as it stands below $ORIGIN.
+// relative returns a name of the zone relative to $ORIGIN.
 func (x *exporter) relative(name policy.Name) string {
 	if name == x.apex {
 		return "@"
@@ -76,6 +74,7 @@ func (x *exporter) relative(name policy.Name) string {
 	return (name[:len(name)-len(x.apex)] + policy.Root).String()
 }
 
+// writeSet writes each record of an RRset, omitting a repeated owner and the default TTL.
 func (x *exporter) set(name policy.Name, set policy.RRset) error {
 	for _, d := range set.Data {
 		owner, ttl := "", ""
@@ -95,7 +94,7 @@ func (x *exporter) set(name policy.Name, set policy.RRset) error {
 	return nil
 }
 
-// data is the text of an RDATA, broken over lines where it is long.
+// formatData returns the text of RDATA, wrapped over several lines if it is long.
 func (x *exporter) data(typ uint16, d []byte) (string, error) {
 	text, err := FormatRData(typ, d)
 	if err != nil {
@@ -126,6 +125,7 @@ func (x *exporter) data(typ uint16, d []byte) (string, error) {
 	return b.String(), nil
 }
 
+// formatSOA returns the text of an SOA record's data, with one commented number per line.
 func (x *exporter) soa(d []byte) string {
 	names, numbers := soaText(d)
 	var b strings.Builder
@@ -133,11 +133,11 @@ func (x *exporter) soa(d []byte) string {
 	for i, what := range []string{"serial", "refresh", "retry", "expire", "minimum"} {
 		fmt.Fprintf(&b, "\n%s %-10s ; %s", strings.Repeat(" ", x.width+8), numbers[i], what)
 	}
-	return b.String() + "\n" + strings.Repeat(" ", x.width+8) + " )" // not behind the comment
+	return b.String() + "\n" + strings.Repeat(" ", x.width+8) + " )" // on its own line, or the comment would swallow it
 }
 
-// fieldsOf cuts the text of an RDATA where white space may become a line end;
-// false if a field is too long for a line.
+// splitFields splits the text of RDATA at the spaces where a line may be broken. It returns false if a field is too
+// long for a line.
 func fieldsOf(text string) ([]string, bool) {
 	var fields []string
 	for i := 0; i < len(text); {
@@ -147,7 +147,7 @@ func fieldsOf(text string) ([]string, bool) {
 		}
 		start := i
 		for i < len(text) && !isSpace(text[i]) {
-			_, n, f := word(text, i) // a word, or a string that a word such as key= runs into
+			_, n, f := word(text, i) // a word, or the string that follows a word such as key=
 			if f != nil || n == 0 {
 				return nil, false
 			}
@@ -161,6 +161,7 @@ func fieldsOf(text string) ([]string, bool) {
 	return fields, true
 }
 
+// hexFields returns the fields of RDATA in the \# form of RFC 3597, with 32 bytes per field.
 func hexFields(d []byte) []string {
 	fields := []string{`\#`, strconv.Itoa(len(d))}
 	for len(d) > 0 {

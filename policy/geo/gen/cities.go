@@ -25,8 +25,8 @@ const (
 	fieldLat        = 11
 )
 
-// readCities decodes cities.pbf: a row of protobuf messages, each after its
-// length, whose coordinates are deltas, in 1/100000 degree, to the city before.
+// readCities decodes cities.pbf, a sequence of length-prefixed protobuf messages. Coordinates are deltas from the
+// previous city, in units of 1/100000 degree.
 func readCities(file string) ([]city, error) {
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -70,7 +70,7 @@ func readCities(file string) ([]city, error) {
 	return cities, nil
 }
 
-// protoField takes one field off the front of a protobuf message.
+// protoField decodes the first field of a protobuf message and returns the remaining bytes.
 func protoField(b []byte) (number int, value uint64, data, rest []byte, err error) {
 	key, n := binary.Uvarint(b)
 	if n <= 0 {
@@ -94,8 +94,8 @@ func protoField(b []byte) (number int, value uint64, data, rest []byte, err erro
 	return 0, 0, nil, nil, fmt.Errorf("field %d has the unknown wire type %d", key>>3, key&7)
 }
 
-// middle is the mean of unit vectors on the sphere, so that a country across
-// the antimeridian comes out in its own middle and not on the other side of the globe.
+// centroid accumulates the weighted mean of points on the sphere. It sums unit vectors, so that a country that spans
+// the antimeridian does not end up on the other side of the globe.
 type middle struct{ x, y, z, weight float64 }
 
 func (m *middle) add(lat, lon, weight float64) {
@@ -111,8 +111,8 @@ func (m *middle) point() (lat, lon float64) {
 	return math.Atan2(m.z, math.Hypot(m.x, m.y)) * 180 / math.Pi, math.Atan2(m.y, m.x) * 180 / math.Pi
 }
 
-// middles are the countries' population-weighted middles. A country whose
-// places all have an unknown population gets the plain mean of them.
+// countryCentroids returns each country's population-weighted centroid. A country without population figures gets the
+// unweighted mean of its places.
 func middles(cities []city) map[string][2]float64 {
 	weighted, plain := map[string]*middle{}, map[string]*middle{}
 	for _, c := range cities {
@@ -133,8 +133,8 @@ func middles(cities []city) map[string][2]float64 {
 	return points
 }
 
-// findCity is the most populous place of that name in a country, and in one
-// first-level division of it unless admin is "".
+// findCity returns the most populous city of the given name in a country. If admin is not "", the city must be in that
+// first-level division.
 func findCity(cities []city, country, admin, name string) (city, error) {
 	var best city
 	for _, c := range cities {

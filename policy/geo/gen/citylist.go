@@ -14,7 +14,7 @@ const (
 	minPerCountry = 3
 )
 
-// writeCityList writes the cities that people can search for, largest first.
+// writeCityList writes the searchable city list, largest first.
 func writeCityList(file string, cities []city) error {
 	cities = slices.Clone(cities)
 	slices.SortStableFunc(cities, func(a, b city) int { return cmp.Compare(b.population, a.population) })

@@ -11,20 +11,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// byHand places the territories in which GeoNames has no place of 1000
-// inhabitants: at their settlement or station, else in their middle.
+// byHand locates the territories that have no GeoNames place of 1000 inhabitants: at their settlement or station, or
+// else at their centre.
 var byHand = map[string][2]float64{
 	"BV": {-54.42, 3.36},  // Bouvet Island
 	"HM": {-53.08, 73.5},  // Heard Island
 	"IO": {-7.31, 72.41},  // British Indian Ocean Territory: Diego Garcia
-	"UM": {19.28, 166.65}, // US Outlying Islands: Wake Island, the one with people on it
+	"UM": {19.28, 166.65}, // US Outlying Islands: Wake Island, the inhabited one
 }
 
-// continentByHand has what OurAirports leaves out, and what GeoNames, and with
-// it the databases that users load, see otherwise.
+// continentByHand holds the continents that OurAirports omits, or assigns differently from GeoNames and the databases
+// derived from it.
 var continentByHand = map[string]string{"AX": "EU", "BV": "AN", "SJ": "EU", "CY": "EU", "TF": "AN", "HM": "AN"}
 
-// countryPoints are the countries' middles, with those placed by hand.
+// countryPoints returns the coordinates of every country: its centroid, or its entry in byHand.
 func countryPoints(cities []city) (map[string][2]float64, error) {
 	points := middles(cities)
 	for code, point := range byHand {
@@ -36,8 +36,8 @@ func countryPoints(cities []city) (map[string][2]float64, error) {
 	return points, nil
 }
 
-// writeCountries writes countries.gen.go: every country that a place is known
-// of, with its continent and population-weighted middle.
+// writeCountries writes countries.gen.go, which lists every located country with its continent and population-weighted
+// centroid.
 func writeCountries(file string, points map[string][2]float64, continents map[string]string) error {
 	var b bytes.Buffer
 	fmt.Fprint(&b, generated, "\npackage geo\n\n",
@@ -58,7 +58,8 @@ func writeCountries(file string, points map[string][2]float64, continents map[st
 	return writeGo(file, b.Bytes())
 }
 
-// writeRuns writes the embedded prefix table and its checksum, if every country in it has a place.
+// writeCountryData writes the embedded prefix table and its checksum. It fails if a country in the table has no
+// coordinates.
 func writeRuns(dir, dbip string, points map[string][2]float64) error {
 	b, err := os.ReadFile(dbip)
 	if err != nil {
