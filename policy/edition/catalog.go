@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	typePTR = 12
-	nowhere = "\x07invalid\x00" // the name server of a catalog (RFC 9432 section 4)
+	typePTR           = 12
+	catalogNameServer = "\x07invalid\x00" // the name server of a catalog (RFC 9432 section 4)
 )
 
 // Catalogs maps each catalog zone that Meridian produces to the sorted names of the transfer settings that name it.
@@ -39,13 +39,13 @@ func catalogsOf(s *policy.State, zone policy.Name) (catalogs []policy.Name) {
 // zones.
 func EmptyCatalog(e *policy.Edition) *policy.Zone {
 	const refresh, retry, expire, minimum = 3600, 600, 1<<31 - 2, 0
-	soa := []byte(nowhere + nowhere)
+	soa := []byte(catalogNameServer + catalogNameServer)
 	for _, n := range []uint32{e.Serial, refresh, retry, expire, minimum} {
 		soa = binary.BigEndian.AppendUint32(soa, n)
 	}
 	z := policy.NewZone(e.Zone)
 	put(z, e.Zone, policy.RRset{Type: policy.TypeSOA, Data: [][]byte{soa}})
-	put(z, e.Zone, policy.RRset{Type: policy.TypeNS, Data: [][]byte{[]byte(nowhere)}})
+	put(z, e.Zone, policy.RRset{Type: policy.TypeNS, Data: [][]byte{[]byte(catalogNameServer)}})
 	put(z, "\x07version"+e.Zone, policy.RRset{Type: policy.TypeTXT, Data: [][]byte{[]byte("\x012")}})
 	return z
 }

@@ -25,11 +25,11 @@ func Copies(s *policy.State, q policy.WindowQuery) iter.Seq[Copy] {
 		for _, id := range q.Endpoints {
 			leaving[id] = true
 		}
-		scope{all: len(q.Services) == 0, services: q.Services}.each(s, func(svc *policy.Service) {
+		selection{all: len(q.Services) == 0, services: q.Services}.each(s, func(svc *policy.Service) {
 			for _, name := range svc.Owners() {
 				if flat := s.Flats.Ref(name.Key()); flat != nil && more {
 					c := Copy{Name: name, Edition: s.Editions.Ref(flat.Zone.Key()), Service: svc}
-					c.split(s, leaving)
+					c.splitEndpoints(s, leaving)
 					more = len(c.Leaving) == 0 || !c.Edition.Transferred() || yield(c)
 				}
 			}
@@ -38,7 +38,7 @@ func Copies(s *policy.State, q policy.WindowQuery) iter.Seq[Copy] {
 }
 
 // splitEndpoints sorts the service's endpoints into c.Leaving and c.Others.
-func (c *Copy) split(s *policy.State, leaving map[string]bool) {
+func (c *Copy) splitEndpoints(s *policy.State, leaving map[string]bool) {
 	c.Leaving = map[string]*policy.Endpoint{}
 	for pool := range s.PoolsOf(c.Service) {
 		o, _ := s.Pools.Get(pool)

@@ -11,7 +11,7 @@ import (
 )
 
 // A selection is a set of services whose flat records may have changed.
-type scope struct {
+type selection struct {
 	all      bool
 	services []string             // sorted IDs
 	pools    map[string]bool      // selects every service that uses one of these pools
@@ -19,7 +19,7 @@ type scope struct {
 }
 
 // each calls visit for each selected service.
-func (c scope) each(s *policy.State, visit func(*policy.Service)) {
+func (c selection) each(s *policy.State, visit func(*policy.Service)) {
 	for _, id := range c.services {
 		if o := s.Services.Ref(id); o != nil && !c.all {
 			visit(&o.Spec)
@@ -29,14 +29,14 @@ func (c scope) each(s *policy.State, visit func(*policy.Service)) {
 		return
 	}
 	for id, o := range s.Services.Refs {
-		if _, listed := slices.BinarySearch(c.services, id); c.all || !listed && c.reaches(s, &o.Spec) {
+		if _, listed := slices.BinarySearch(c.services, id); c.all || !listed && c.matches(s, &o.Spec) {
 			visit(&o.Spec)
 		}
 	}
 }
 
 // matches reports whether c.zones or c.pools selects svc.
-func (c scope) reaches(s *policy.State, svc *policy.Service) bool {
+func (c selection) matches(s *policy.State, svc *policy.Service) bool {
 	for _, name := range svc.Owners() {
 		for ; name != "" && len(c.zones) > 0; name = name.Parent() {
 			if c.zones[name] {
@@ -53,8 +53,8 @@ func (c scope) reaches(s *policy.State, svc *policy.Service) bool {
 }
 
 // affectedByConfig selects the services affected by a change to the configuration or to flattened addresses.
-func declared(was, is *policy.State) scope {
-	c := scope{
+func affectedByConfig(was, is *policy.State) selection {
+	c := selection{
 		all:      was.Templates.Sum() != is.Templates.Sum() || was.Regions.Sum() != is.Regions.Sum(),
 		services: is.Services.Touched(was.Services), pools: map[string]bool{},
 	}
@@ -75,19 +75,19 @@ func declared(was, is *policy.State) scope {
 }
 
 // affectedByHealth selects the services affected by a change of health or controls.
-func observed(was, is *policy.State) scope {
+func affectedByHealth(was, is *policy.State) selection {
 	broad := func(s *policy.State) [7]uint64 {
 		return [7]uint64{s.Controls.Sum(), s.Monitors.Sum(), s.Providers.Sum(), s.SafetyRules.Sum(), s.Pools.Sum(), s.Regions.Sum(), s.Templates.Sum()}
 	}
 	if was == nil || broad(was) != broad(is) {
-		return scope{all: true}
+		return selection{all: true}
 	}
 	// Names that were evaluated between the two states may reflect a drain that has since ended.
 	var names []policy.Name
 	for _, key := range is.Flats.Touched(was.Flats) {
 		names = append(names, policy.NameOfKey(key))
 	}
-	c := scope{services: slices.Compact(slices.Sorted(maps.Values(is.SteeredBy(names...)))), pools: map[string]bool{}}
+	c := selection{services: slices.Compact(slices.Sorted(maps.Values(is.SteeredBy(names...)))), pools: map[string]bool{}}
 	for _, check := range slices.Concat(is.Verdicts.Touched(was.Verdicts), is.Primaries.Touched(was.Primaries)) {
 		pool, _, _ := strings.Cut(check, "/")
 		c.pools[pool] = true
@@ -98,7 +98,7 @@ func observed(was, is *policy.State) scope {
 
 // eachOutdated calls visit for each name of svc whose entry in State.Flats is wrong. want is the correct entry, or nil
 // if there should be none.
-func (e *evaluator) outdated(svc *policy.Service, visit func(key string, want *policy.Flat)) {
+func (e *evaluator) eachOutdated(svc *policy.Service, visit func(key string, want *policy.Flat)) {
 	for _, name := range svc.Owners() {
 		var want *policy.Flat
 		if z := e.state.ZoneFor(name); z != nil {
@@ -113,10 +113,10 @@ func (e *evaluator) outdated(svc *policy.Service, visit func(key string, want *p
 }
 
 // refresh recomputes the entries of s.Flats for the selected services.
-func (c scope) refresh(s *policy.State) {
+func (c selection) refresh(s *policy.State) {
 	e := newEvaluator(s)
 	c.each(s, func(svc *policy.Service) {
-		e.outdated(svc, func(key string, want *policy.Flat) {
+		e.eachOutdated(svc, func(key string, want *policy.Flat) {
 			if want == nil {
 				s.Flats.Delete(key)
 			} else {
@@ -133,13 +133,13 @@ func Stale(checked, s *policy.State) (services []string) {
 		return nil
 	}
 	e := newEvaluator(s)
-	observed(checked, s).each(s, func(svc *policy.Service) {
-		e.outdated(svc, func(string, *policy.Flat) { services = append(services, svc.ID()) })
+	affectedByHealth(checked, s).each(s, func(svc *policy.Service) {
+		e.eachOutdated(svc, func(string, *policy.Flat) { services = append(services, svc.ID()) })
 	})
 	return slices.Compact(services)
 }
 
 // Refresh recomputes the flat records of the given services, or of all services. [Settle] then raises the serials.
 func Refresh(s *policy.State, services []string, all bool) {
-	scope{all: all, services: services}.refresh(s)
+	selection{all: all, services: services}.refresh(s)
 }

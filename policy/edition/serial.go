@@ -68,13 +68,13 @@ func signingKeys(s *policy.Signing) (keys []policy.ZoneKey) {
 
 // renewalsPerValidity is how many times transferred signatures are renewed within their validity period: daily by
 // default.
-const renewals = 14
+const renewalsPerValidity = 14
 
 // Renewable returns the keys of the zones whose signatures are due for renewal at the Unix time now. Zones with the
 // same validity are due together.
 func Renewable(s *policy.State, now int64) (keys []string) {
 	for key, signing := range s.Signings.Refs {
-		period := max(1, int64(time.Duration(signing.Validity)/time.Second)/renewals)
+		period := max(1, int64(time.Duration(signing.Validity)/time.Second)/renewalsPerValidity)
 		if e := s.Editions.Ref(key); e != nil && e.SignedAt != 0 && e.SignedAt/period != now/period {
 			keys = append(keys, key)
 		}

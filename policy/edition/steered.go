@@ -17,19 +17,19 @@ type evaluator struct {
 	state      *policy.State
 	domains    func() map[string]string
 	controlled map[string]bool // the targets of controls
-	pools      map[poolUse]*steer.Pool
+	pools      map[poolKey]*steer.Pool
 }
 
 // poolKey identifies a resolved pool in the evaluator's cache.
-type poolUse struct {
-	pool    string
-	service string // "" unless the service has controls of its own
-	follows bool
+type poolKey struct {
+	pool         string
+	service      string // "" unless the service has controls of its own
+	followHealth bool
 }
 
 func newEvaluator(s *policy.State) *evaluator {
 	e := &evaluator{
-		state: s, controlled: map[string]bool{}, pools: map[poolUse]*steer.Pool{},
+		state: s, controlled: map[string]bool{}, pools: map[poolKey]*steer.Pool{},
 		domains: sync.OnceValue(func() map[string]string { return health.Domains(s, nil) }),
 	}
 	for _, c := range s.Controls.Refs {
@@ -39,24 +39,24 @@ func newEvaluator(s *policy.State) *evaluator {
 }
 
 // flat returns the State.Flats entry for a name of svc in the given zone.
-func (e *evaluator) flat(zone policy.Name, svc *policy.Service, follows bool) policy.Flat {
-	return policy.Flat{Zone: zone, Sets: e.sets(svc, follows), Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).Alias)}
+func (e *evaluator) flat(zone policy.Name, svc *policy.Service, followHealth bool) policy.Flat {
+	return policy.Flat{Zone: zone, Sets: e.rrsets(svc, followHealth), Alone: e.state.AnyEndpoint(svc, (*policy.Endpoint).Alias)}
 }
 
 // rrsets returns every record that a client without a location may get from svc. Unless followHealth is set, all
 // endpoints count as available.
-func (e *evaluator) sets(svc *policy.Service, follows bool) (sets []policy.RRset) {
-	own := ""
-	if id := svc.ID(); follows && e.controlled["service/"+id] {
-		own = id
+func (e *evaluator) rrsets(svc *policy.Service, followHealth bool) (sets []policy.RRset) {
+	serviceID := ""
+	if id := svc.ID(); followHealth && e.controlled["service/"+id] {
+		serviceID = id
 	}
-	tree, err := steer.Build(svc, func(name string) *steer.Pool { return e.pool(poolUse{name, own, follows}) }, e.state.Template)
+	tree, err := steer.Build(svc, func(name string) *steer.Pool { return e.pool(poolKey{name, serviceID, followHealth}) }, e.state.Template)
 	if err != nil {
 		return nil // validation keeps such services out of the state
 	}
 	tree.PerFamily = e.state.Feature < policy.FeatureFailover
 	tree.Keep(e.state, svc)
-	class, ttl := unlocated(tree), uint32(svc.TTLRange().Max)
+	class, ttl := unlocatedClass(tree), uint32(svc.TTLRange().Max)
 	var alias policy.Name
 	for kind := range policy.AnswerKinds {
 		if !tree.Serves[kind] && !(kind.Family() && e.state.AnyEndpoint(svc, (*policy.Endpoint).Flattens)) {
@@ -83,24 +83,24 @@ func (e *evaluator) sets(svc *policy.Service, follows bool) (sets []policy.RRset
 
 // pool returns the resolved pool for key, or nil if there is no such pool. It ignores shares and ramps, which plain
 // RRsets cannot express.
-func (e *evaluator) pool(use poolUse) *steer.Pool {
-	o := e.state.Pools.Ref(use.pool)
-	if p := e.pools[use]; p != nil || o == nil {
+func (e *evaluator) pool(key poolKey) *steer.Pool {
+	o := e.state.Pools.Ref(key.pool)
+	if p := e.pools[key]; p != nil || o == nil {
 		return p
 	}
 	answers := make([]steer.Answers, len(o.Spec.Endpoints))
 	for i := range answers {
 		answers[i] = Answers(e.state, &o.Spec.Endpoints[i])
 	}
-	beside := steer.Beside{Service: use.service}
-	if use.follows {
-		beside.Domains = e.domains()
+	inputs := steer.Beside{Service: key.service}
+	if key.followHealth {
+		inputs.Domains = e.domains()
 	}
-	p := steer.NewPool(e.state, &o.Spec, answers, beside)
+	p := steer.NewPool(e.state, &o.Spec, answers, inputs)
 	for i := range p.Members {
 		m := &p.Members[i]
-		if !use.follows {
-			*m = healthy(m)
+		if !key.followHealth {
+			*m = asHealthy(m)
 		}
 		m.Share, m.Ramp = 100, 100
 		if e.state.Feature < policy.FeatureFailover {
@@ -108,13 +108,13 @@ func (e *evaluator) pool(use poolUse) *steer.Pool {
 		}
 	}
 	p.Settle()
-	e.pools[use] = p
+	e.pools[key] = p
 	return p
 }
 
 // asHealthy returns a copy of m that is up and not drained. A database primary keeps its role, because writes sent
 // elsewhere are lost.
-func healthy(m *steer.Member) steer.Member {
+func asHealthy(m *steer.Member) steer.Member {
 	up := steer.Member{
 		ID: m.ID, Region: m.Region, Weight: m.Weight, Has: m.Has, Alias: m.Alias,
 		Measured: policy.Up, Status: policy.Up, Primary: m.Primary, Remarks: &steer.Remarks{Role: policy.RoleReplica},
@@ -127,9 +127,9 @@ func healthy(m *steer.Member) steer.Member {
 
 // unlocatedClass returns the class of clients without a location: a geo branch tries its default first, and all other
 // children keep their configured order.
-func unlocated(tree *steer.Tree) (class steer.Class) {
+func unlocatedClass(tree *steer.Tree) (class steer.Class) {
 	for _, n := range tree.Ordered {
-		regroup(n)
+		mergeRoundedGroups(n)
 		order, rest := []uint8{}, len(n.Children)
 		if n.Default {
 			rest--
@@ -145,7 +145,7 @@ func unlocated(tree *steer.Tree) (class steer.Class) {
 
 // mergeRoundedGroups puts children whose places differ only by rounding in the same group. Processors round
 // differently, and all nodes must agree.
-func regroup(n *steer.Node) {
+func mergeRoundedGroups(n *steer.Node) {
 	const degrees = 1e-9
 	for i, child := range n.Children {
 		for _, other := range n.Children[:i] {

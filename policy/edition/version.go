@@ -11,7 +11,7 @@ import (
 // records. Its cost grows with the number of steered names, not of records.
 func Flatten(s *policy.State, z *policy.Zone) *policy.Zone {
 	flat := z.Copy()
-	replace(flat, z.Name, s.ServedApex(z))
+	replaceOwner(flat, z.Name, s.ServedApex(z))
 	if apex := z.Name.Key(); s.Editions.Ref(apex).Transferred() {
 		s.Flats.From(apex, func(key string, f policy.Flat) bool {
 			if f.Zone == z.Name {
@@ -39,7 +39,7 @@ func overlay(z *policy.Zone, name policy.Name, steered policy.Flat) {
 		return
 	}
 	if steered.Alone && name != z.Name {
-		replace(z, name, steered.Sets)
+		replaceOwner(z, name, steered.Sets)
 		return
 	}
 	for _, set := range steered.Sets {
@@ -51,7 +51,7 @@ func overlay(z *policy.Zone, name policy.Name, steered policy.Flat) {
 }
 
 // replaceOwner replaces all RRsets at name with sets.
-func replace(z *policy.Zone, name policy.Name, sets []policy.RRset) {
+func replaceOwner(z *policy.Zone, name policy.Name, sets []policy.RRset) {
 	if o := z.Owner(name); o != nil {
 		for _, old := range o.RRsets {
 			put(z, name, policy.RRset{Type: old.Type})

@@ -15,7 +15,7 @@ const KindASN = "asn"
 // ASNs maps every address to its autonomous system number, or to 0 if that is unknown. It is immutable.
 type ASNs struct {
 	source Source
-	space[uint32]
+	addrMap[uint32]
 }
 
 // LoadASN reads an ASN database in the MMDB format: GeoLite2-ASN, GeoIP2-ISP, DB-IP, or that of any vendor whose
@@ -24,14 +24,14 @@ type ASNs struct {
 //
 // The error, of kind [policy.Invalid], names the file, the problem and the remedy.
 func LoadASN(name string, data []byte) (*ASNs, error) {
-	reader, err := open(data)
+	reader, err := openMMDB(data)
 	if err != nil {
 		return nil, policy.Errorf(policy.Invalid, "ASN database %s: %v", name, err)
 	}
-	some := false
+	foundASN := false
 	w := walker{reader: reader, value: func(result maxminddb.Result) (uint32, error) {
 		n, err := readASN(result)
-		some = some || n > 0
+		foundASN = foundASN || n > 0
 		return n, err
 	}}
 	err = w.run()
@@ -39,13 +39,13 @@ func LoadASN(name string, data []byte) (*ASNs, error) {
 	case err != nil:
 	case w.networks == 0:
 		err = errors.New("it holds no networks; load an ASN database")
-	case !some:
+	case !foundASN:
 		err = errors.New("none of its records has autonomous_system_number, as_number or asn; load an ASN database")
 	}
 	if err != nil {
 		return nil, policy.Errorf(policy.Invalid, "ASN database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
 	}
-	return &ASNs{source: w.source(name, KindASN), space: newSpace(w.v4, w.v6)}, nil
+	return &ASNs{source: w.source(name, KindASN), addrMap: newAddrMap(w.v4, w.v6)}, nil
 }
 
 // readASN returns the AS number in a record, or 0 if it has none.
@@ -56,7 +56,7 @@ func readASN(result maxminddb.Result) (uint32, error) {
 	}
 	for _, path := range []string{"autonomous_system_number", "traits.autonomous_system_number", "as_number", "asn", "asn.asn"} {
 		var n uint64
-		switch v := walk(fields, path).(type) {
+		switch v := fieldAt(fields, path).(type) {
 		case uint64:
 			n = v
 		case int:

@@ -51,7 +51,7 @@ func TestLoadASN(t *testing.T) {
 	}
 }
 
-func TestLoadASNNamesWhatIsWrong(t *testing.T) {
+func TestLoadASNErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		file []byte
 		want string
@@ -84,12 +84,12 @@ func TestOverrides(t *testing.T) {
 		{Prefix: netip.MustParsePrefix("10.1.2.3/8"), Place: Place{Continent: "AN"}},
 	})
 	for client, want := range map[string]Finding{
-		"192.0.3.1":        {place(t, "JP"), 64500, 24, "AS64500", netip.MustParsePrefix("192.0.0.0/16")},
-		"192.0.2.1":        {place(t, "FR"), 64500, 25, "192.0.2.0/24", netip.MustParsePrefix("192.0.0.0/16")},
+		"192.0.3.1":        {countryPlace(t, "JP"), 64500, 24, "AS64500", netip.MustParsePrefix("192.0.0.0/16")},
+		"192.0.2.1":        {countryPlace(t, "FR"), 64500, 25, "192.0.2.0/24", netip.MustParsePrefix("192.0.0.0/16")},
 		"192.0.2.200":      {Place{"DE", "EU", "", "Frankfurt", Point{50.11, 8.68}, true}, 64500, 25, "2002:c000:280::/41", netip.MustParsePrefix("192.0.0.0/16")},
-		"2002:c000:201::1": {place(t, "FR"), 64500, 41, "192.0.2.0/24", netip.MustParsePrefix("2002:c000::/32")},
-		"192.0.4.1":        {place(t, "US"), 0, 22, "", netip.MustParsePrefix("192.0.0.0/16")},
-		"2a02::1":          {place(t, "JP"), 64500, 32, "AS64500", netip.MustParsePrefix("2a02::/16")},
+		"2002:c000:201::1": {countryPlace(t, "FR"), 64500, 41, "192.0.2.0/24", netip.MustParsePrefix("2002:c000::/32")},
+		"192.0.4.1":        {countryPlace(t, "US"), 0, 22, "", netip.MustParsePrefix("192.0.0.0/16")},
+		"2a02::1":          {countryPlace(t, "JP"), 64500, 32, "AS64500", netip.MustParsePrefix("2a02::/16")},
 		"10.200.0.1":       {Place{Continent: "AN"}, 0, 8, "10.0.0.0/8", netip.MustParsePrefix("0.0.0.0/1")},
 	} {
 		if f := table.Find(netip.MustParseAddr(client)); f != want {
@@ -99,22 +99,22 @@ func TestOverrides(t *testing.T) {
 	if f := table.Find(netip.Addr{}); f != (Finding{}) {
 		t.Errorf("the zero address: %+v", f)
 	}
-	if back := table.Override(nil); back.Bytes() != data.WithASNs(asns).Bytes() || back.Find(netip.MustParseAddr("192.0.2.1")).Place != place(t, "US") {
+	if back := table.Override(nil); back.Bytes() != data.WithASNs(asns).Bytes() || back.Find(netip.MustParseAddr("192.0.2.1")).Place != countryPlace(t, "US") {
 		t.Error("without its overrides the table is not what it was")
 	}
-	if f := table.WithASNs(nil).Find(netip.MustParseAddr("192.0.3.1")); f.Place != place(t, "US") || f.ASN != 0 {
+	if f := table.WithASNs(nil).Find(netip.MustParseAddr("192.0.3.1")); f.Place != countryPlace(t, "US") || f.ASN != 0 {
 		t.Errorf("without AS numbers: %+v", f)
 	}
 	// An override that names a place of the database reuses that place, so no scope ends between the two.
 	if n := len(data.Override([]Override{{Prefix: netip.MustParsePrefix("192.1.0.0/16"), Place: Place{Country: "US"}}}).Places()); n != len(data.Places()) {
 		t.Errorf("%d places", n)
 	}
-	if f := Nowhere().Override([]Override{{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Place: Place{Country: "FR"}}}).Find(netip.MustParseAddr("192.0.2.1")); f.Place != place(t, "FR") || f.Network.Bits() != 0 {
+	if f := Nowhere().Override([]Override{{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Place: Place{Country: "FR"}}}).Find(netip.MustParseAddr("192.0.2.1")); f.Place != countryPlace(t, "FR") || f.Network.Bits() != 0 {
 		t.Errorf("with no data: %+v", f)
 	}
 }
 
-func place(t *testing.T, country string) Place {
+func countryPlace(t *testing.T, country string) Place {
 	t.Helper()
 	p, ok := CountryPlace(country)
 	if !ok {

@@ -20,7 +20,7 @@ const cityNetworks = 3_700_000
 // adjacent IPv6 networks from 2400:: on. Building it takes most of a minute.
 var cityFile = sync.OnceValue(func() []byte {
 	r := rand.New(rand.NewPCG(3, 7))
-	w, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "GeoLite2-City", IncludeReservedNetworks: true, DisableIPv4Aliasing: true, KeyGenerator: byCity{}})
+	w, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "GeoLite2-City", IncludeReservedNetworks: true, DisableIPv4Aliasing: true, KeyGenerator: cityKeyGenerator{}})
 	if err != nil {
 		panic(err)
 	}
@@ -49,10 +49,10 @@ var cityFile = sync.OnceValue(func() []byte {
 		for next&(1<<(64-bits)-1) != 0 {
 			bits++
 		}
-		insert(netip.PrefixFrom(addrOf(word{next, 0}), bits))
+		insert(netip.PrefixFrom(addrOf(uint128{next, 0}), bits))
 		next += 1 << (64 - bits)
 	}
-	return written(w)
+	return serialize(w)
 })
 
 // cityTable returns the table loaded from cityFile.
@@ -65,9 +65,9 @@ var cityTable = sync.OnceValue(func() *Table {
 })
 
 // cityKeyGenerator lets mmdbwriter identify records by city name, which is cheaper than hashing them.
-type byCity struct{}
+type cityKeyGenerator struct{}
 
-func (byCity) Key(v mmdbtype.DataType) ([]byte, error) {
+func (cityKeyGenerator) Key(v mmdbtype.DataType) ([]byte, error) {
 	return []byte(v.(mmdbtype.Map)["city"].(mmdbtype.Map)["names"].(mmdbtype.Map)["en"].(mmdbtype.String)), nil
 }
 

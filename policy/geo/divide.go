@@ -30,40 +30,40 @@ type Part struct {
 //
 // It panics if a class is out of range, which is a bug in the caller and not in the data.
 func (t *Table) Divide(prefixes []netip.Prefix, asns []uint32, class func(place, asn uint32, prefix int) uint16) (*Classes, []Part) {
-	d := divider{class: class, plain: make([]int32, len(t.places)), others: map[triple]int32{}}
-	sides4, sides6 := d.sides(t, prefixes, asns)
-	c := &Classes{none: d.parts[d.part(0, 0)].Class}
-	var v4 space[uint16] // only its IPv4 half is used
-	v4.v4.reserve(len(t.v4.starts) + len(sides4.starts))
-	c.v6.reserve(len(t.v6.starts) + len(sides6.starts))
+	d := divider{class: class, byPlace: make([]int32, len(t.places)), byKey: map[partKey]int32{}}
+	matches4, matches6 := d.matchRuns(t, prefixes, asns)
+	c := &Classes{zeroAddrClass: d.parts[d.part(0, 0)].Class}
+	var v4 addrMap[uint16] // only its IPv4 half is used
+	v4.v4.reserve(len(t.v4.starts) + len(matches4.starts))
+	c.v6.reserve(len(t.v6.starts) + len(matches6.starts))
 
-	var since uint32 // first address of the current part
-	in := int32(-1)
-	zip4(&t.v4, &sides4, func(start, place, side uint32) {
-		if in >= 0 {
-			d.parts[in].Addresses += float64(start - since)
+	var partStart uint32 // first address of the current part
+	current := int32(-1)
+	zip4(&t.v4, &matches4, func(start, place, matchIndex uint32) {
+		if current >= 0 {
+			d.parts[current].Addresses += float64(start - partStart)
 		}
-		in, since = d.part(place, side), start
-		v4.v4.append(start, d.parts[in].Class)
+		current, partStart = d.part(place, matchIndex), start
+		v4.v4.append(start, d.parts[current].Class)
 	})
-	d.parts[in].Addresses += float64(1<<32 - uint64(since))
-	c.v4 = newRanges(&v4.v4)
+	d.parts[current].Addresses += float64(1<<32 - uint64(partStart))
+	c.v4 = newClassTable4(&v4.v4)
 
-	var since6 word
-	in = -1
-	zip6(&t.v6, &sides6, func(start word, place, side uint32) {
-		if in >= 0 {
-			d.parts[in].Nets += start.minus(since6).nets()
+	var partStart6 uint128
+	current = -1
+	zip6(&t.v6, &matches6, func(start uint128, place, matchIndex uint32) {
+		if current >= 0 {
+			d.parts[current].Nets += start.minus(partStart6).nets48()
 		}
-		if side == inEmbedding {
-			in = -1
-			c.v6.append(start, v4.embedded())
+		if matchIndex == inEmbedding {
+			current = -1
+			c.v6.append(start, v4.embeddingValue())
 			return
 		}
-		in, since6 = d.part(place, side), start
-		c.v6.append(start, d.parts[in].Class)
+		current, partStart6 = d.part(place, matchIndex), start
+		c.v6.append(start, d.parts[current].Class)
 	})
-	d.parts[in].Nets += word{}.minus(since6).nets() // 2^128 wraps to 0; the last part begins after the embeddings
+	d.parts[current].Nets += uint128{}.minus(partStart6).nets48() // 2^128 wraps to 0; the last part begins after the embeddings
 	c.v6.finish()
 
 	if p := &d.parts[0]; p.Addresses == 0 && p.Nets == 0 {
@@ -76,85 +76,85 @@ func (t *Table) Divide(prefixes []netip.Prefix, asns []uint32, class func(place,
 // it when a table must be divided in very many ways. Lookups return the prefix of the place, so scopes are longer than
 // necessary where neighbouring places share a class. parts must be the result of Divide without prefixes or AS numbers.
 func (t *Table) Fold(parts []Part, class func(place, asn uint32, prefix int) uint16) (*Classes, []Part) {
-	c := &Classes{table: t, of: make([]uint16, len(t.places))}
-	c.none = class(0, 0, -1)
-	c.of[0] = c.none
+	c := &Classes{table: t, classOfPlace: make([]uint16, len(t.places))}
+	c.zeroAddrClass = class(0, 0, -1)
+	c.classOfPlace[0] = c.zeroAddrClass
 	list := slices.Clone(parts)
 	for i := range list {
 		p := &list[i]
-		if p.Class = c.none; p.Place != 0 {
+		if p.Class = c.zeroAddrClass; p.Place != 0 {
 			p.Class = class(p.Place, 0, -1)
 		}
 		if p.Class >= MaxClasses {
 			panic(fmt.Sprintf("geo: class %d for place %d; the largest is %d", p.Class, p.Place, MaxClasses-1))
 		}
-		c.of[p.Place] = p.Class
+		c.classOfPlace[p.Place] = p.Class
 	}
 	return c, list
 }
 
 // nets48 converts a number of IPv6 addresses to a number of /48 networks.
-func (w word) nets() float64 { return float64(w.hi)*0x1p-16 + float64(w.lo)*0x1p-80 }
+func (w uint128) nets48() float64 { return float64(w.hi)*0x1p-16 + float64(w.lo)*0x1p-80 }
 
 // A divider assigns a Part to each triple of [Table.Divide] in order of first occurrence.
 type divider struct {
-	class  func(place, asn uint32, prefix int) uint16
-	parts  []Part
-	plain  []int32 // part index + 1, by place, for triples without AS number or prefix (nearly all addresses)
-	others map[triple]int32
-	pairs  []pair // by match index; the first has neither AS number nor prefix
+	class   func(place, asn uint32, prefix int) uint16
+	parts   []Part
+	byPlace []int32 // part index + 1, by place, for triples without AS number or prefix (nearly all addresses)
+	byKey   map[partKey]int32
+	matches []match // by match index; the first has neither AS number nor prefix
 }
 
 // match is a requested AS number (or 0) and the index + 1 of a requested prefix (or 0).
-type pair struct{ asn, prefix uint32 }
+type match struct{ asn, prefix uint32 }
 
 // partKey identifies a part by its place and its index in divider.matches.
-type triple struct{ place, side uint32 }
+type partKey struct{ place, match uint32 }
 
 // matchRuns maps every address to an index into d.matches. IPv6 addresses that embed IPv4 addresses map to inEmbedding.
-func (d *divider) sides(t *Table, prefixes []netip.Prefix, asns []uint32) (v4 runs4[uint32], v6 runs6[uint32]) {
+func (d *divider) matchRuns(t *Table, prefixes []netip.Prefix, asns []uint32) (v4 runs4[uint32], v6 runs6[uint32]) {
 	byASN := map[uint32]uint32{}
 	for _, n := range asns {
 		byASN[n] = n
 	}
-	d.pairs = []pair{{}}
-	indexOf := map[pair]uint32{{}: 0}
-	v4, v6 = t.over(byASN, prefixes, func(asn, prefix uint32) uint32 {
-		p := pair{asn, prefix}
+	d.matches = []match{{}}
+	indexOf := map[match]uint32{{}: 0}
+	v4, v6 = t.combineRuns(byASN, prefixes, func(asn, prefix uint32) uint32 {
+		p := match{asn, prefix}
 		i, ok := indexOf[p]
 		if !ok {
-			i = uint32(len(d.pairs))
+			i = uint32(len(d.matches))
 			indexOf[p] = i
-			d.pairs = append(d.pairs, p)
+			d.matches = append(d.matches, p)
 		}
 		return i
 	})
-	return v4, v6.carve(embeddingSpans(), inEmbedding)
+	return v4, v6.overwrite(embeddingSpans(), inEmbedding)
 }
 
 // part returns the index of the part for a place and match. It creates and classifies the part on first use.
-func (d *divider) part(place, side uint32) int32 {
-	if side == 0 && d.plain[place] > 0 {
-		return d.plain[place] - 1
+func (d *divider) part(place, matchIndex uint32) int32 {
+	if matchIndex == 0 && d.byPlace[place] > 0 {
+		return d.byPlace[place] - 1
 	}
-	return d.rarer(place, side)
+	return d.partSlow(place, matchIndex)
 }
 
 // partSlow handles new parts and those with an AS number or prefix. It is separate so that part can be inlined.
-func (d *divider) rarer(place, side uint32) int32 {
-	if i, ok := d.others[triple{place, side}]; ok {
+func (d *divider) partSlow(place, matchIndex uint32) int32 {
+	if i, ok := d.byKey[partKey{place, matchIndex}]; ok {
 		return i
 	}
 	i := int32(len(d.parts))
-	p := Part{Place: place, ASN: d.pairs[side].asn, Prefix: int(d.pairs[side].prefix) - 1}
+	p := Part{Place: place, ASN: d.matches[matchIndex].asn, Prefix: int(d.matches[matchIndex].prefix) - 1}
 	if p.Class = d.class(p.Place, p.ASN, p.Prefix); p.Class >= MaxClasses {
 		panic(fmt.Sprintf("geo: class %d for place %d, AS number %d and prefix %d; the largest is %d", p.Class, place, p.ASN, p.Prefix, MaxClasses-1))
 	}
 	d.parts = append(d.parts, p)
-	if side == 0 {
-		d.plain[place] = i + 1
+	if matchIndex == 0 {
+		d.byPlace[place] = i + 1
 	} else {
-		d.others[triple{place, side}] = i
+		d.byKey[partKey{place, matchIndex}] = i
 	}
 	return i
 }

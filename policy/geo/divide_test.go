@@ -20,32 +20,32 @@ func (t *Table) Classify(classOf []uint16) *Classes {
 }
 
 // model is a reference implementation of Table that scans every entry.
-type world struct {
+type model struct {
 	data, asns oracle // countries, and AS numbers as strings
 	overrides  []Override
 	prefixes   []netip.Prefix // passed to Divide
 	numbers    []uint32       // passed to Divide
 }
 
-var numbers = []uint32{64500, 64501, 64502, 4200000000}
+var testASNs = []uint32{64500, 64501, 64502, 4200000000}
 
-func drawWorld(t *rapid.T) world {
-	var w world
+func drawModel(t *rapid.T) model {
+	var w model
 	if rapid.Bool().Draw(t, "database") {
-		w.data = drawMap(t)
+		w.data = drawOracle(t)
 	}
 	if rapid.Bool().Draw(t, "ASN database") {
-		for _, e := range drawMap(t) {
-			w.asns = append(w.asns, entry{e.prefix, fmt.Sprint(rapid.SampledFrom(numbers).Draw(t, "number"))})
+		for _, e := range drawOracle(t) {
+			w.asns = append(w.asns, entry{e.prefix, fmt.Sprint(rapid.SampledFrom(testASNs).Draw(t, "number"))})
 		}
 	}
 	for range rapid.IntRange(0, 6).Draw(t, "overrides") {
-		o := Override{Place: Place{Country: rapid.SampledFrom(codes).Draw(t, "at")}}
+		o := Override{Place: Place{Country: rapid.SampledFrom(countryCodes).Draw(t, "at")}}
 		if rapid.Bool().Draw(t, "in a city") {
 			o.Place.City = "Town"
 		}
 		if rapid.IntRange(0, 2).Draw(t, "by number") == 0 {
-			o.ASN = rapid.SampledFrom(numbers).Draw(t, "of")
+			o.ASN = rapid.SampledFrom(testASNs).Draw(t, "of")
 		} else {
 			o.Prefix = drawPrefix(t, "override")
 		}
@@ -54,7 +54,7 @@ func drawWorld(t *rapid.T) world {
 	for range rapid.IntRange(0, 6).Draw(t, "prefixes") {
 		w.prefixes = append(w.prefixes, drawPrefix(t, "prefix"))
 	}
-	w.numbers = rapid.SliceOfN(rapid.SampledFrom(numbers), 0, 3).Draw(t, "numbers")
+	w.numbers = rapid.SliceOfN(rapid.SampledFrom(testASNs), 0, 3).Draw(t, "numbers")
 	return w
 }
 
@@ -64,7 +64,7 @@ func drawPrefix(t *rapid.T, label string) netip.Prefix {
 }
 
 // table builds the real Table for the model by writing and loading MMDB files.
-func (w *world) table(t fatal) *Table {
+func (w *model) table(t testingT) *Table {
 	t.Helper()
 	table := Nowhere()
 	if w.data != nil {
@@ -77,7 +77,7 @@ func (w *world) table(t fatal) *Table {
 }
 
 // asnsOf loads an ASN database whose numbers are in the entries' country fields.
-func asnsOf(t fatal, entries []entry) *ASNs {
+func asnsOf(t testingT, entries []entry) *ASNs {
 	t.Helper()
 	records := map[netip.Prefix]mmdbtype.DataType{}
 	for _, e := range entries {
@@ -92,15 +92,15 @@ func asnsOf(t fatal, entries []entry) *ASNs {
 
 // prefixMatches reports whether p contains the client a, and returns the length of p in the family that a is looked up
 // in.
-func holds(p netip.Prefix, a netip.Addr) (length int, ok bool) {
+func prefixMatches(p netip.Prefix, a netip.Addr) (length int, ok bool) {
 	x, _, _ := Normalize(a, a.BitLen())
 	if x.Is6() || p.Addr().Is4() {
 		return p.Bits(), p.Contains(x)
 	}
 	p = p.Masked()
 	for i, e := range embeddings {
-		inside := func(b netip.Addr) bool { return e.first.atMost(wordOf(b)) && wordOf(b).atMost(e.last) }
-		if inside(p.Addr()) && inside(last(p)) && p.Bits() >= e.shift && p.Bits() <= e.shift+32 {
+		inside := func(b netip.Addr) bool { return e.first.lessOrEqual(toUint128(b)) && toUint128(b).lessOrEqual(e.last) }
+		if inside(p.Addr()) && inside(lastAddr(p)) && p.Bits() >= e.shift && p.Bits() <= e.shift+32 {
 			carrier := embed(netip.PrefixFrom(x, 32), p.Addr())[i].Addr()
 			return p.Bits() - e.shift, p.Contains(carrier)
 		}
@@ -109,11 +109,11 @@ func holds(p netip.Prefix, a netip.Addr) (length int, ok bool) {
 }
 
 // longestMatch returns the index of the longest of n prefixes that contains a, the first of equal ones, or -1.
-func longest(n int, prefix func(i int) netip.Prefix, a netip.Addr) int {
+func longestMatch(n int, prefix func(i int) netip.Prefix, a netip.Addr) int {
 	best, at := -1, -1
 	for i := range n {
 		if p := prefix(i); p.IsValid() {
-			if length, ok := holds(p, a); ok && length > best {
+			if length, ok := prefixMatches(p, a); ok && length > best {
 				best, at = length, i
 			}
 		}
@@ -124,9 +124,9 @@ func longest(n int, prefix func(i int) netip.Prefix, a netip.Addr) int {
 func label(p Place) string { return p.Country + "/" + p.City }
 
 // find returns the place and AS number of a client, and the override that applies to it.
-func (w *world) find(a netip.Addr) (place string, asn uint32, override string) {
+func (w *model) find(a netip.Addr) (place string, asn uint32, override string) {
 	_, _ = fmt.Sscan(w.asns.country(a), &asn)
-	at := longest(len(w.overrides), func(i int) netip.Prefix { return w.overrides[i].Prefix }, a)
+	at := longestMatch(len(w.overrides), func(i int) netip.Prefix { return w.overrides[i].Prefix }, a)
 	if at < 0 {
 		at = slices.IndexFunc(w.overrides, func(o Override) bool { return !o.Prefix.IsValid() && o.ASN == asn })
 	}
@@ -137,22 +137,22 @@ func (w *world) find(a netip.Addr) (place string, asn uint32, override string) {
 }
 
 // clientKey holds the properties by which Divide distinguishes clients.
-type sort struct {
+type clientKey struct {
 	place  string
 	asn    uint32
 	prefix int
 }
 
-func (w *world) sort(a netip.Addr) sort {
+func (w *model) clientKey(a netip.Addr) clientKey {
 	place, asn, _ := w.find(a)
 	if !slices.Contains(w.numbers, asn) {
 		asn = 0
 	}
-	return sort{place, asn, longest(len(w.prefixes), func(i int) netip.Prefix { return w.prefixes[i] }, a)}
+	return clientKey{place, asn, longestMatch(len(w.prefixes), func(i int) netip.Prefix { return w.prefixes[i] }, a)}
 }
 
 // boundaries returns every prefix that can affect a lookup, normalized to the family that clients are looked up in.
-func (w *world) lines() oracle {
+func (w *model) boundaries() oracle {
 	lines := slices.Concat(w.data, w.asns)
 	add := func(p netip.Prefix) {
 		if !p.IsValid() {
@@ -160,7 +160,7 @@ func (w *world) lines() oracle {
 		}
 		p = p.Masked()
 		for x := range 2 { // the first or the last address yields the IPv4 prefix
-			a, length, shift := Normalize([]netip.Addr{p.Addr(), last(p)}[x], 128)
+			a, length, shift := Normalize([]netip.Addr{p.Addr(), lastAddr(p)}[x], 128)
 			if p.Addr().Is6() && length == 32 && p.Bits() >= shift && p.Bits() <= shift+32 {
 				lines = append(lines, entry{prefix: netip.PrefixFrom(a, p.Bits()-shift).Masked()})
 				return
@@ -178,8 +178,8 @@ func (w *world) lines() oracle {
 }
 
 // drawClients draws some addresses at prefix boundaries and some elsewhere.
-func (w *world) clients(t *rapid.T) []netip.Addr {
-	o := w.lines()
+func (w *model) drawClients(t *rapid.T) []netip.Addr {
+	o := w.boundaries()
 	clients := append(o.edges(netip.IPv4Unspecified()), o.edges(netip.IPv6Unspecified())...)
 	if len(clients) > 12 {
 		from := rapid.IntRange(0, len(clients)-12).Draw(t, "clients at edges")
@@ -192,11 +192,11 @@ func (w *world) clients(t *rapid.T) []netip.Addr {
 }
 
 // TestFindMatchesModel compares overrides and AS numbers with the reference model.
-func TestFindAgreesWithEveryLine(t *testing.T) {
+func TestFindMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
-		table, lines := w.table(t), w.lines()
-		for _, a := range w.clients(t) {
+		w := drawModel(t)
+		table, lines := w.table(t), w.boundaries()
+		for _, a := range w.drawClients(t) {
 			f := table.Find(a)
 			place, asn, override := w.find(a)
 			if label(f.Place) != place || f.ASN != asn || f.Override != override {
@@ -216,31 +216,31 @@ func TestFindAgreesWithEveryLine(t *testing.T) {
 }
 
 // TestDivideMatchesModel compares classes and scopes with the reference model.
-func TestDivideAgreesWithEveryLine(t *testing.T) {
+func TestDivideMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
-		table, lines := w.table(t), w.lines()
-		classOf := map[sort]uint16{}
+		w := drawModel(t)
+		table, lines := w.table(t), w.boundaries()
+		classOf := map[clientKey]uint16{}
 		classes, _ := table.Divide(w.prefixes, w.numbers, func(place, asn uint32, prefix int) uint16 {
-			s := sort{label(table.Places()[place]), asn, prefix}
+			s := clientKey{label(table.Places()[place]), asn, prefix}
 			if _, ok := classOf[s]; ok {
 				t.Fatalf("asked twice about %+v", s)
 			}
 			classOf[s] = rapid.Uint16Range(0, 3).Draw(t, "class")
 			return classOf[s]
 		})
-		for _, a := range w.clients(t) {
+		for _, a := range w.drawClients(t) {
 			class, bits := classes.Lookup(a)
-			want, ok := classOf[w.sort(a)]
+			want, ok := classOf[w.clientKey(a)]
 			if !ok || class != want {
-				t.Fatalf("%v has class %d, want %d of %+v", a, class, want, w.sort(a))
+				t.Fatalf("%v has class %d, want %d of %+v", a, class, want, w.clientKey(a))
 			}
 			edges := lines.edges(a)
-			if want := widest(a, edges, func(a netip.Addr) uint16 { return classOf[w.sort(a)] }); bits != want {
+			if want := widest(a, edges, func(a netip.Addr) uint16 { return classOf[w.clientKey(a)] }); bits != want {
 				t.Fatalf("%v: class %d has scope %d, want %d", a, class, bits, want)
 			}
 			scope := netip.PrefixFrom(a, bits).Masked()
-			for _, b := range append(edges, last(scope)) {
+			for _, b := range append(edges, lastAddr(scope)) {
 				if !scope.Contains(b) {
 					continue
 				}
@@ -249,7 +249,7 @@ func TestDivideAgreesWithEveryLine(t *testing.T) {
 				}
 			}
 		}
-		if class, bits := classes.Lookup(netip.Addr{}); class != classOf[sort{"/", 0, -1}] || bits != 0 {
+		if class, bits := classes.Lookup(netip.Addr{}); class != classOf[clientKey{"/", 0, -1}] || bits != 0 {
 			t.Fatalf("the zero address has class %d at %d", class, bits)
 		}
 	})
@@ -257,31 +257,31 @@ func TestDivideAgreesWithEveryLine(t *testing.T) {
 
 // TestPartsCoverAddressSpace checks the sizes and the order of the parts by counting every range between two prefix
 // boundaries.
-func TestPartsAreAllOfTheSpace(t *testing.T) {
+func TestPartsCoverAddressSpace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
+		w := drawModel(t)
 		table := w.table(t)
 		calls := 0
 		_, parts := table.Divide(w.prefixes, w.numbers, func(uint32, uint32, int) uint16 { calls++; return uint16(calls) })
 
-		var order []sort
-		addresses, nets := map[sort]float64{}, map[sort]float64{}
-		count := func(in map[sort]float64, a netip.Addr, n float64) {
-			s := w.sort(a)
+		var order []clientKey
+		addresses, nets := map[clientKey]float64{}, map[clientKey]float64{}
+		count := func(in map[clientKey]float64, a netip.Addr, n float64) {
+			s := w.clientKey(a)
 			if !slices.Contains(order, s) {
 				order = append(order, s)
 			}
 			in[s] += n
 		}
-		cuts4, cuts6 := []uint32{0}, []word{{}}
-		for _, e := range w.lines() {
+		cuts4, cuts6 := []uint32{0}, []uint128{{}}
+		for _, e := range w.boundaries() {
 			if e.prefix.Addr().Is4() {
-				cuts4 = append(cuts4, number4(e.prefix.Addr()))
-				if next := after(e.prefix); next.IsValid() {
-					cuts4 = append(cuts4, number4(next))
+				cuts4 = append(cuts4, toUint32(e.prefix.Addr()))
+				if next := addrAfter(e.prefix); next.IsValid() {
+					cuts4 = append(cuts4, toUint32(next))
 				}
 			} else {
-				cuts6 = append(cuts6, wordOf(e.prefix.Addr()), lastOf(wordOf(e.prefix.Addr()), e.prefix.Bits()).next())
+				cuts6 = append(cuts6, toUint128(e.prefix.Addr()), lastOf(toUint128(e.prefix.Addr()), e.prefix.Bits()).next())
 			}
 		}
 		for _, s := range embeddingSpans() {
@@ -296,24 +296,24 @@ func TestPartsAreAllOfTheSpace(t *testing.T) {
 			}
 			count(addresses, addr4(from), to-float64(from))
 		}
-		slices.SortFunc(cuts6, word.compare)
+		slices.SortFunc(cuts6, uint128.compare)
 		cuts6 = slices.Compact(cuts6)
 		for i, from := range cuts6 {
-			to := word{}
+			to := uint128{}
 			if i+1 < len(cuts6) {
 				to = cuts6[i+1]
 			}
-			if _, _, embedded := extract(from); !embedded {
+			if _, _, embedded := extractIPv4(from); !embedded {
 				n := to.minus(from)
 				count(nets, addrOf(from), math.Ldexp(float64(n.hi), 64-80)+math.Ldexp(float64(n.lo), -80))
 			}
 		}
-		if first := (sort{"/", 0, -1}); slices.Contains(order, first) { // Divide classifies it first
-			order = slices.Insert(slices.DeleteFunc(order, func(s sort) bool { return s == first }), 0, first)
+		if first := (clientKey{"/", 0, -1}); slices.Contains(order, first) { // Divide classifies it first
+			order = slices.Insert(slices.DeleteFunc(order, func(s clientKey) bool { return s == first }), 0, first)
 		}
-		var got []sort
+		var got []clientKey
 		for _, p := range parts {
-			s := sort{label(table.Places()[p.Place]), p.ASN, p.Prefix}
+			s := clientKey{label(table.Places()[p.Place]), p.ASN, p.Prefix}
 			got = append(got, s)
 			if math.Abs(p.Addresses-addresses[s]) > 1e-6*addresses[s] || math.Abs(p.Nets-nets[s]) > 1e-6*nets[s] {
 				t.Fatalf("%+v is %v addresses and %v networks, want %v and %v", s, p.Addresses, p.Nets, addresses[s], nets[s])

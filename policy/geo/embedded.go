@@ -87,7 +87,7 @@ func (t *Table) EncodeCountries() ([]byte, error) {
 		b = append(b, indexOf[place])
 	}
 	b = binary.AppendUvarint(b, uint64(len(t.v6.starts)))
-	var before6 word
+	var before6 uint128
 	for _, start := range t.v6.starts {
 		b = appendDelta(b, start.minus(before6))
 		before6 = start
@@ -217,16 +217,16 @@ func (d *decoder) runs4(places int) runs4[uint32] {
 
 // runs6 reads the IPv6 runs. places is the number of valid place indexes.
 func (d *decoder) runs6(places int) runs6[uint32] {
-	starts := make([]word, d.count())
-	var sum word
+	starts := make([]uint128, d.count())
+	var sum uint128
 	for i := range starts {
 		delta := d.delta()
 		before := sum
 		sum = sum.plus(delta)
-		d.bad = d.bad || sum.less(before) || (delta == word{}) != (i == 0)
+		d.bad = d.bad || sum.less(before) || (delta == uint128{}) != (i == 0)
 		starts[i] = sum
 	}
-	r := runs6[uint32]{starts: make([]word, 0, len(starts)), values: make([]uint32, 0, len(starts))}
+	r := runs6[uint32]{starts: make([]uint128, 0, len(starts)), values: make([]uint32, 0, len(starts))}
 	for i, v := range d.values(len(starts), places) {
 		r.append(starts[i], uint32(v))
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // span is an inclusive range of IPv6 addresses.
-type span struct{ first, last word }
+type span struct{ first, last uint128 }
 
 // embeddings lists the IPv6 prefixes whose addresses embed an IPv4 address, with its position in the 128 bits and
 // whether its bits are inverted.
@@ -15,10 +15,10 @@ var embeddings = [...]struct {
 	shift   int // number of bits before the IPv4 address
 	flipped bool
 }{
-	{span{word{0, 0xffff << 32}, word{0, 0xffff<<32 | 0xffffffff}}, 96, false},         // ::ffff:0:0/96, IPv4-mapped, RFC 4291 section 2.5.5.2
-	{span{word{0x64ff9b << 32, 0}, word{0x64ff9b << 32, 0xffffffff}}, 96, false},       // 64:ff9b::/96, NAT64, RFC 6052 section 2.1
-	{span{word{0x20010000 << 32, 0}, word{0x20010000_ffffffff, ^uint64(0)}}, 96, true}, // 2001::/32, Teredo, RFC 4380 section 4
-	{span{word{0x2002 << 48, 0}, word{0x2002ffff_ffffffff, ^uint64(0)}}, 16, false},    // 2002::/16, 6to4, RFC 3056 section 2
+	{span{uint128{0, 0xffff << 32}, uint128{0, 0xffff<<32 | 0xffffffff}}, 96, false},         // ::ffff:0:0/96, IPv4-mapped, RFC 4291 section 2.5.5.2
+	{span{uint128{0x64ff9b << 32, 0}, uint128{0x64ff9b << 32, 0xffffffff}}, 96, false},       // 64:ff9b::/96, NAT64, RFC 6052 section 2.1
+	{span{uint128{0x20010000 << 32, 0}, uint128{0x20010000_ffffffff, ^uint64(0)}}, 96, true}, // 2001::/32, Teredo, RFC 4380 section 4
+	{span{uint128{0x2002 << 48, 0}, uint128{0x2002ffff_ffffffff, ^uint64(0)}}, 16, false},    // 2002::/16, 6to4, RFC 3056 section 2
 }
 
 // embeddingSpans returns the address ranges of embeddings, in order.
@@ -31,10 +31,10 @@ func embeddingSpans() []span {
 }
 
 // extractIPv4 returns the IPv4 address embedded in x, and the number of bits before it.
-func extract(x word) (a uint32, shift int, ok bool) {
+func extractIPv4(x uint128) (a uint32, shift int, ok bool) {
 	for i := range embeddings {
 		e := &embeddings[i]
-		if x.less(e.first) || !x.atMost(e.last) {
+		if x.less(e.first) || !x.lessOrEqual(e.last) {
 			continue
 		}
 		if e.shift == 16 {
@@ -61,7 +61,7 @@ func Normalize(a netip.Addr, bits int) (addr netip.Addr, length, shift int) {
 	if !a.Is6() {
 		return a, bits, 0
 	}
-	x, shift, ok := extract(wordOf(a))
+	x, shift, ok := extractIPv4(toUint128(a))
 	if !ok || bits < shift+32 {
 		return a, bits, 0
 	}
@@ -76,13 +76,13 @@ func addr4(x uint32) netip.Addr {
 }
 
 // toUint128 converts an IPv6 address to a number.
-func wordOf(a netip.Addr) word {
+func toUint128(a netip.Addr) uint128 {
 	b := a.As16()
-	return word{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])}
+	return uint128{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])}
 }
 
 // toUint32 converts an IPv4 address to a number.
-func number4(a netip.Addr) uint32 {
+func toUint32(a netip.Addr) uint32 {
 	b := a.As4()
 	return binary.BigEndian.Uint32(b[:])
 }

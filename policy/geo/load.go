@@ -21,34 +21,34 @@ import (
 //
 // The error, of kind [policy.Invalid], names the file, the problem and the remedy.
 func Load(mmdb []byte, name string) (*Table, error) {
-	reader, err := open(mmdb)
+	reader, err := openMMDB(mmdb)
 	if err != nil {
 		return nil, policy.Errorf(policy.Invalid, "geo database %s: %v", name, err)
 	}
-	l := places{indexOf: map[Place]uint32{{}: 0}, list: []Place{{}}, strings: map[string]string{}}
-	w := walker{reader: reader, value: l.place}
-	if l.read, err = readerOf(mmdb, reader.Metadata.DatabaseType); err == nil {
+	l := placeSet{indexOf: map[Place]uint32{{}: 0}, list: []Place{{}}, strings: map[string]string{}}
+	w := walker{reader: reader, value: l.add}
+	if l.read, err = recordReader(mmdb, reader.Metadata.DatabaseType); err == nil {
 		err = w.run()
 	}
 	switch {
 	case err != nil:
 	case w.networks == 0:
 		err = errors.New("it holds no networks; load a City or Country database")
-	case !l.country:
+	case !l.hasLocation:
 		err = errors.New("none of its records has country.iso_code, country_code or a location; load a City or Country database")
 	}
 	if err != nil {
 		return nil, policy.Errorf(policy.Invalid, "geo database %s (%s): %v", name, reader.Metadata.DatabaseType, err)
 	}
 	source := w.source(name, KindCountry)
-	if l.located {
+	if l.hasCoordinates {
 		source.Kind = KindCity
 	}
 	return newTable(source, l.list, w.v4, w.v6), nil
 }
 
 // openMMDB opens a database, with helpful errors for empty and compressed files.
-func open(mmdb []byte) (*maxminddb.Reader, error) {
+func openMMDB(mmdb []byte) (*maxminddb.Reader, error) {
 	switch {
 	case len(mmdb) == 0:
 		return nil, errors.New("the file is empty; download it again")
@@ -66,12 +66,12 @@ func open(mmdb []byte) (*maxminddb.Reader, error) {
 
 // recordReader returns the function that decodes a database's records. It uses geoip2's City record, a superset of
 // Country, for the database types that geoip2 knows, and other vendors' field names otherwise.
-func readerOf(mmdb []byte, databaseType string) (func(maxminddb.Result) (record, error), error) {
+func recordReader(mmdb []byte, databaseType string) (func(maxminddb.Result) (record, error), error) {
 	known, err := geoip2.OpenBytes(mmdb)
 	var unknown geoip2.UnknownDatabaseTypeError
 	switch {
 	case errors.As(err, &unknown):
-		return readLoose, nil
+		return readGeneric, nil
 	case err != nil:
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func readCity(result maxminddb.Result) (record, error) {
 }
 
 // readGeneric decodes a record from a vendor that geoip2 does not know, by trying common field names.
-func readLoose(result maxminddb.Result) (record, error) {
+func readGeneric(result maxminddb.Result) (record, error) {
 	var fields any
 	if err := result.Decode(&fields); err != nil {
 		return record{}, err
@@ -122,10 +122,10 @@ func readLoose(result maxminddb.Result) (record, error) {
 		return record{}, nil
 	}
 	r := record{
-		country:     text(m, "country.iso_code", "country_code", "registered_country.iso_code", "country"),
-		continent:   text(m, "continent.code", "continent_code", "continent"),
-		subdivision: text(m, "subdivisions.iso_code", "subdivisions.names.en", "region_code", "state1", "region"),
-		city:        text(m, "city.names.en", "city"),
+		country:     stringField(m, "country.iso_code", "country_code", "registered_country.iso_code", "country"),
+		continent:   stringField(m, "continent.code", "continent_code", "continent"),
+		subdivision: stringField(m, "subdivisions.iso_code", "subdivisions.names.en", "region_code", "state1", "region"),
+		city:        stringField(m, "city.names.en", "city"),
 	}
 	if len(r.country) != 2 { // some vendors put a name in "country"
 		r.country = ""
@@ -133,16 +133,16 @@ func readLoose(result maxminddb.Result) (record, error) {
 	if len(r.continent) != 2 {
 		r.continent = ""
 	}
-	lat, okLat := angle(m, "location.latitude", "latitude", "lat")
-	lon, okLon := angle(m, "location.longitude", "longitude", "lng", "lon")
+	lat, okLat := floatField(m, "location.latitude", "latitude", "lat")
+	lon, okLon := floatField(m, "location.longitude", "longitude", "lng", "lon")
 	r.lat, r.lon, r.located = lat, lon, okLat && okLon
 	return r, nil
 }
 
 // stringField returns the first non-empty string found at one of the dotted paths.
-func text(m map[string]any, paths ...string) string {
+func stringField(m map[string]any, paths ...string) string {
 	for _, path := range paths {
-		if s, ok := walk(m, path).(string); ok && s != "" {
+		if s, ok := fieldAt(m, path).(string); ok && s != "" {
 			return s
 		}
 	}
@@ -150,9 +150,9 @@ func text(m map[string]any, paths ...string) string {
 }
 
 // floatField returns the first number, or numeric string, found at one of the dotted paths.
-func angle(m map[string]any, paths ...string) (float64, bool) {
+func floatField(m map[string]any, paths ...string) (float64, bool) {
 	for _, path := range paths {
-		switch v := walk(m, path).(type) {
+		switch v := fieldAt(m, path).(type) {
 		case float64:
 			return v, true
 		case float32:
@@ -171,7 +171,7 @@ func angle(m map[string]any, paths ...string) (float64, bool) {
 }
 
 // fieldAt returns the value at a dotted path, or nil. It descends into maps and into the first element of lists.
-func walk(v any, path string) any {
+func fieldAt(v any, path string) any {
 	for path != "" {
 		var key string
 		key, path, _ = strings.Cut(path, ".")
@@ -188,59 +188,59 @@ func walk(v any, path string) any {
 }
 
 // A placeSet collects the distinct places of a database.
-type places struct {
-	read    func(maxminddb.Result) (record, error)
-	indexOf map[Place]uint32
-	list    []Place
-	strings map[string]string // interned copies, which do not alias the file's bytes
-	located bool              // some record has its own coordinates
-	country bool              // some record has a country or coordinates
+type placeSet struct {
+	read           func(maxminddb.Result) (record, error)
+	indexOf        map[Place]uint32
+	list           []Place
+	strings        map[string]string // interned copies, which do not alias the file's bytes
+	hasCoordinates bool              // some record has its own coordinates
+	hasLocation    bool              // some record has a country or coordinates
 }
 
 // add decodes a record and returns the index of its place, adding the place if it is new.
-func (l *places) place(result maxminddb.Result) (uint32, error) {
-	r, err := l.read(result)
+func (set *placeSet) add(result maxminddb.Result) (uint32, error) {
+	r, err := set.read(result)
 	if err != nil {
 		return 0, err
 	}
 	p := Place{
-		Country:     l.intern(strings.ToUpper(r.country)),
-		Continent:   l.intern(strings.ToUpper(r.continent)),
-		Subdivision: l.intern(r.subdivision),
-		City:        l.intern(r.city),
+		Country:     set.intern(strings.ToUpper(r.country)),
+		Continent:   set.intern(strings.ToUpper(r.continent)),
+		Subdivision: set.intern(r.subdivision),
+		City:        set.intern(r.city),
 	}
 	if r.located && math.Abs(r.lat) <= 90 && math.Abs(r.lon) <= 180 { // false for NaN too
 		p.Point, p.Located = Point{r.lat, r.lon}, true
-		l.located = true
+		set.hasCoordinates = true
 	}
-	p = p.completed()
-	l.country = l.country || p.Country != "" || p.Located
-	i, ok := l.indexOf[p]
+	p = p.withCountryDefaults()
+	set.hasLocation = set.hasLocation || p.Country != "" || p.Located
+	i, ok := set.indexOf[p]
 	if !ok {
-		i = uint32(len(l.list))
-		l.indexOf[p] = i
-		l.list = append(l.list, p)
+		i = uint32(len(set.list))
+		set.indexOf[p] = i
+		set.list = append(set.list, p)
 	}
 	return i, nil
 }
 
-func (l *places) intern(s string) string {
-	if one, ok := l.strings[s]; ok {
+func (set *placeSet) intern(s string) string {
+	if one, ok := set.strings[s]; ok {
 		return one
 	}
 	s = strings.Clone(s)
-	l.strings[s] = s
+	set.strings[s] = s
 	return s
 }
 
 // withCountryDefaults returns p with a missing continent or point taken from its country.
-func (p Place) completed() Place {
-	if middle, ok := CountryPlace(p.Country); ok {
+func (p Place) withCountryDefaults() Place {
+	if defaults, ok := CountryPlace(p.Country); ok {
 		if !p.Located {
-			p.Point, p.Located = middle.Point, true
+			p.Point, p.Located = defaults.Point, true
 		}
 		if p.Continent == "" {
-			p.Continent = middle.Continent
+			p.Continent = defaults.Continent
 		}
 	}
 	return p

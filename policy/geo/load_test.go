@@ -74,7 +74,7 @@ func TestLoadCity(t *testing.T) {
 }
 
 // TestLoadOtherVendors reads the record layouts of other vendors.
-func TestLoadOthers(t *testing.T) {
+func TestLoadOtherVendors(t *testing.T) {
 	japan, _ := CountryPlace("JP")
 	osaka := Place{"JP", "AS", "Osaka", "Osaka", Point{34.5, 135.5}, true}
 	for name, c := range map[string]struct {
@@ -145,10 +145,10 @@ func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 1871))
 	records := map[netip.Prefix]mmdbtype.DataType{}
 	for range 3000 {
-		code := codes[random.IntN(len(codes))]
+		code := countryCodes[random.IntN(len(countryCodes))]
 		v4 := binary.BigEndian.AppendUint32(nil, random.Uint32())
 		p4, _ := netip.AddrFrom4([4]byte(v4)).Prefix(4 + random.IntN(29))
-		p6, _ := addrOf(word{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}).Prefix(20 + random.IntN(60))
+		p6, _ := addrOf(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}).Prefix(20 + random.IntN(60))
 		records[p4], records[p6] = countryRecord(code), countryRecord(code)
 	}
 	file := writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-Country"}, records)
@@ -171,18 +171,18 @@ func TestLoadAgreesWithMaxMindsReader(t *testing.T) {
 	}
 	for p := range records {
 		check(p.Addr())
-		check(last(p))
-		if next := after(p); next.IsValid() {
+		check(lastAddr(p))
+		if next := addrAfter(p); next.IsValid() {
 			check(next)
 		}
 	}
 	for range 20_000 {
 		check(netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, random.Uint32()))))
-		check(addrOf(word{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}))
+		check(addrOf(uint128{0x2a00<<48 | random.Uint64()>>16, random.Uint64()}))
 	}
 }
 
-func TestLoadNamesWhatIsWrong(t *testing.T) {
+func TestLoadErrors(t *testing.T) {
 	good := writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-Country"}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("192.0.2.0/24"): countryRecord("DE")})
 	var zipped bytes.Buffer
@@ -220,7 +220,7 @@ func TestLoadNamesWhatIsWrong(t *testing.T) {
 
 // TestLoadRejectsExponentialTree uses a damaged search tree in which both branches of every node lead to the next node,
 // giving 2^32 paths.
-func TestLoadStopsInATangledTree(t *testing.T) {
+func TestLoadRejectsExponentialTree(t *testing.T) {
 	file := writeMMDB(t, mmdbwriter.Options{DatabaseType: "GeoLite2-Country", IPVersion: 4, RecordSize: 24}, map[netip.Prefix]mmdbtype.DataType{
 		netip.MustParsePrefix("192.0.2.1/32"): countryRecord("DE")})
 	reader, err := maxminddb.OpenBytes(file)

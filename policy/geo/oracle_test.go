@@ -20,13 +20,13 @@ type entry struct {
 }
 
 // testingT is the subset of testing.T and rapid.T that the helpers need.
-type fatal interface {
+type testingT interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
 // writeMMDB builds a database from records. The longest prefix wins.
-func writeMMDB(t fatal, options mmdbwriter.Options, records map[netip.Prefix]mmdbtype.DataType) []byte {
+func writeMMDB(t testingT, options mmdbwriter.Options, records map[netip.Prefix]mmdbtype.DataType) []byte {
 	t.Helper()
 	options.IncludeReservedNetworks = true
 	options.DisableIPv4Aliasing = true
@@ -41,13 +41,13 @@ func writeMMDB(t fatal, options mmdbwriter.Options, records map[netip.Prefix]mmd
 	for p := range records {
 		prefixes = append(prefixes, p)
 	}
-	slices.SortFunc(prefixes, func(a, b netip.Prefix) int { return effective(a) - effective(b) })
+	slices.SortFunc(prefixes, func(a, b netip.Prefix) int { return treeDepth(a) - treeDepth(b) })
 	for _, p := range prefixes {
 		if err := tree.Insert(ipNet(p), records[p]); err != nil {
 			t.Fatalf("mmdbwriter: %v: %v", p, err)
 		}
 	}
-	return written(tree)
+	return serialize(tree)
 }
 
 func ipNet(p netip.Prefix) *net.IPNet {
@@ -55,7 +55,7 @@ func ipNet(p netip.Prefix) *net.IPNet {
 }
 
 // serialize returns the bytes of a database.
-func written(tree *mmdbwriter.Tree) []byte {
+func serialize(tree *mmdbwriter.Tree) []byte {
 	var b bytes.Buffer
 	if _, err := tree.WriteTo(&b); err != nil {
 		panic(err) // writing to memory cannot fail
@@ -64,14 +64,14 @@ func written(tree *mmdbwriter.Tree) []byte {
 }
 
 // treeDepth returns the length of a prefix in the search tree of an IPv6 database.
-func effective(p netip.Prefix) int { return p.Bits() + 128 - p.Addr().BitLen() }
+func treeDepth(p netip.Prefix) int { return p.Bits() + 128 - p.Addr().BitLen() }
 
 func countryRecord(code string) mmdbtype.DataType {
 	return mmdbtype.Map{"country": mmdbtype.Map{"iso_code": mmdbtype.String(code)}}
 }
 
 // tableOf builds a Table from entries by writing and loading a Country database.
-func tableOf(t fatal, entries []entry) *Table {
+func tableOf(t testingT, entries []entry) *Table {
 	t.Helper()
 	records := map[netip.Prefix]mmdbtype.DataType{}
 	for _, e := range entries {
@@ -109,7 +109,7 @@ func (o oracle) edges(a netip.Addr) []netip.Addr {
 	is4 := a.Is4()
 	var edges []netip.Addr
 	both := func(p netip.Prefix) {
-		edges = append(edges, p.Addr(), after(p), last(p), p.Addr().Prev())
+		edges = append(edges, p.Addr(), addrAfter(p), lastAddr(p), p.Addr().Prev())
 	}
 	for _, e := range o {
 		if e.prefix.Addr().Is4() == is4 {
@@ -129,23 +129,25 @@ func (o oracle) edges(a netip.Addr) []netip.Addr {
 			edges = append(edges, addrOf(e.first), addrOf(e.last), addrOf(e.first.previous()), addrOf(e.last.next()))
 		}
 	}
-	return slices.DeleteFunc(edges, func(a netip.Addr) bool { return !a.IsValid() || !is4 && wordOf(a).hi == 0 && wordOf(a).lo>>32 == 0 })
+	return slices.DeleteFunc(edges, func(a netip.Addr) bool {
+		return !a.IsValid() || !is4 && toUint128(a).hi == 0 && toUint128(a).lo>>32 == 0
+	})
 }
 
 // embed returns the IPv6 prefixes that embed an IPv4 prefix. The Teredo prefix uses the server and port of near, if
 // near is a Teredo address.
 func embed(p netip.Prefix, near netip.Addr) []netip.Prefix {
-	teredo := wordOf(near)
+	teredo := toUint128(near)
 	if teredo.hi>>32 != 0x20010000 {
-		teredo = word{0x20010000<<32 | 0x4136e378, 0x8000_63bf << 32}
+		teredo = uint128{0x20010000<<32 | 0x4136e378, 0x8000_63bf << 32}
 	}
-	a := uint64(number4(p.Addr()))
+	a := uint64(toUint32(p.Addr()))
 	flipped := uint64(^uint32(a)) >> (32 - p.Bits()) << (32 - p.Bits())
 	return []netip.Prefix{
-		netip.PrefixFrom(addrOf(word{0, 0xffff<<32 | a}), 96+p.Bits()),
-		netip.PrefixFrom(addrOf(word{0x64ff9b << 32, a}), 96+p.Bits()),
-		netip.PrefixFrom(addrOf(word{teredo.hi, teredo.lo>>32<<32 | flipped}), 96+p.Bits()),
-		netip.PrefixFrom(addrOf(word{0x2002<<48 | a<<16, 0}), 16+p.Bits()),
+		netip.PrefixFrom(addrOf(uint128{0, 0xffff<<32 | a}), 96+p.Bits()),
+		netip.PrefixFrom(addrOf(uint128{0x64ff9b << 32, a}), 96+p.Bits()),
+		netip.PrefixFrom(addrOf(uint128{teredo.hi, teredo.lo>>32<<32 | flipped}), 96+p.Bits()),
+		netip.PrefixFrom(addrOf(uint128{0x2002<<48 | a<<16, 0}), 16+p.Bits()),
 	}
 }
 
@@ -156,7 +158,7 @@ func widest[T comparable](a netip.Addr, edges []netip.Addr, class func(netip.Add
 	for bits := range a.BitLen() {
 		p := netip.PrefixFrom(a, bits).Masked()
 		uniform := true
-		for _, edge := range append([]netip.Addr{p.Addr(), last(p)}, edges...) {
+		for _, edge := range append([]netip.Addr{p.Addr(), lastAddr(p)}, edges...) {
 			if p.Contains(edge) && class(edge) != want {
 				uniform = false
 				break
@@ -169,7 +171,7 @@ func widest[T comparable](a netip.Addr, edges []netip.Addr, class func(netip.Add
 	return a.BitLen()
 }
 
-func addrOf(w word) netip.Addr {
+func addrOf(w uint128) netip.Addr {
 	var b [16]byte
 	binary.BigEndian.PutUint64(b[:8], w.hi)
 	binary.BigEndian.PutUint64(b[8:], w.lo)
@@ -177,16 +179,16 @@ func addrOf(w word) netip.Addr {
 }
 
 // lastAddr returns the last address of p.
-func last(p netip.Prefix) netip.Addr {
+func lastAddr(p netip.Prefix) netip.Addr {
 	if p.Addr().Is4() {
-		b := binary.BigEndian.AppendUint32(nil, number4(p.Addr())|uint32(uint64(1)<<(32-p.Bits())-1))
+		b := binary.BigEndian.AppendUint32(nil, toUint32(p.Addr())|uint32(uint64(1)<<(32-p.Bits())-1))
 		return netip.AddrFrom4([4]byte(b))
 	}
-	return addrOf(lastOf(wordOf(p.Addr()), p.Bits()))
+	return addrOf(lastOf(toUint128(p.Addr()), p.Bits()))
 }
 
 // addrAfter returns the first address after p.
-func after(p netip.Prefix) netip.Addr { return last(p).Next() }
+func addrAfter(p netip.Prefix) netip.Addr { return lastAddr(p).Next() }
 
 var (
 	bases = []netip.Addr{
@@ -196,7 +198,7 @@ var (
 		netip.MustParseAddr("2002:102:304::1"), netip.MustParseAddr("64:ff9b::102:304"), netip.MustParseAddr("64:ff9b:1::"),
 		netip.MustParseAddr("2001:0:4136:e378:8000:63bf:fefd:fcfb"), netip.MustParseAddr("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"),
 	}
-	codes = []string{"DE", "FR", "US", "JP", "BR"}
+	countryCodes = []string{"DE", "FR", "US", "JP", "BR"}
 )
 
 // drawAddr draws an address near one of the bases, where the entries are too.
@@ -214,7 +216,7 @@ func drawAddr(t *rapid.T, label string) netip.Addr {
 }
 
 // drawOracle draws a random set of entries.
-func drawMap(t *rapid.T) oracle {
+func drawOracle(t *rapid.T) oracle {
 	var o oracle
 	seen := map[netip.Prefix]bool{}
 	for range rapid.IntRange(1, 12).Draw(t, "entries") {
@@ -225,7 +227,7 @@ func drawMap(t *rapid.T) oracle {
 			continue
 		}
 		seen[p] = true
-		o = append(o, entry{p, rapid.SampledFrom(codes).Draw(t, "country")})
+		o = append(o, entry{p, rapid.SampledFrom(countryCodes).Draw(t, "country")})
 	}
 	if len(o) == 0 {
 		o = append(o, entry{netip.MustParsePrefix("192.0.2.0/24"), "DE"})
@@ -236,11 +238,11 @@ func drawMap(t *rapid.T) oracle {
 // TestLookupIsTheWidestUniformPrefix compares Table and Classes with the oracle.
 func TestLookupIsTheWidestUniformPrefix(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		o := drawMap(t)
+		o := drawOracle(t)
 		table := tableOf(t, o)
 		// Countries map to a few classes, one of which is also that of no place.
 		classOf := map[string]uint16{"": 0}
-		for _, code := range codes {
+		for _, code := range countryCodes {
 			classOf[code] = rapid.Uint16Range(0, 3).Draw(t, "class of "+code)
 		}
 		folded := make([]uint16, len(table.Places()))
@@ -282,7 +284,7 @@ func TestLookupIsTheWidestUniformPrefix(t *testing.T) {
 // gets the same class and scope.
 func TestOneClassInsideAScope(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		o := drawMap(t)
+		o := drawOracle(t)
 		table := tableOf(t, o)
 		classOf := make([]uint16, len(table.Places()))
 		for i := range classOf {
@@ -292,7 +294,7 @@ func TestOneClassInsideAScope(t *testing.T) {
 		a := drawAddr(t, "client")
 		class, bits := classes.Lookup(a)
 		scope := netip.PrefixFrom(a, bits).Masked()
-		neighbours := append(o.edges(a), scope.Addr(), last(scope))
+		neighbours := append(o.edges(a), scope.Addr(), lastAddr(scope))
 		for _, b := range neighbours {
 			if !scope.Contains(b) {
 				continue

@@ -97,7 +97,7 @@ func TestRank(t *testing.T) {
 }
 
 // TestRankProperties checks Rank's documented order for random costs.
-func TestRankKeepsItsPromises(t *testing.T) {
+func TestRankProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		// Few costs, so that ties are common.
 		cost := rapid.SliceOfN(rapid.SampledFrom([]float64{0, 0.5, 1, 1.5, 2.5, 100, math.Inf(1)}), 0, 12).Draw(t, "cost")

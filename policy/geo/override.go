@@ -30,8 +30,8 @@ func (t *Table) Override(list []Override) *Table {
 	if len(list) == 0 {
 		return data
 	}
-	by4, by6 := data.overriding(list)
-	o := &Table{source: data.source, asns: data.asns, data: data, overrides: list}
+	by4, by6 := data.overrideRuns(list)
+	o := &Table{source: data.source, asns: data.asns, base: data, overrides: list}
 	var placeOf []uint32
 	o.places, placeOf = data.placesWith(list)
 	at := func(place, by uint32) uint32 {
@@ -43,21 +43,21 @@ func (t *Table) Override(list []Override) *Table {
 	var v4 runs4[uint32]
 	var v6 runs6[uint32]
 	zip4(&data.v4, &by4, func(start, place, by uint32) { v4.append(start, at(place, by)) })
-	zip6(&data.v6, &by6, func(start word, place, by uint32) { v6.append(start, at(place, by)) })
-	o.space, o.by = newSpace(v4, v6), newSpace(by4, by6)
+	zip6(&data.v6, &by6, func(start uint128, place, by uint32) { v6.append(start, at(place, by)) })
+	o.addrMap, o.overrideAt = newAddrMap(v4, v6), newAddrMap(by4, by6)
 	return o
 }
 
 // withoutOverrides returns the underlying table that has only the database's places.
 func (t *Table) withoutOverrides() *Table {
-	if t.data != nil {
-		return t.data
+	if t.base != nil {
+		return t.base
 	}
 	return t
 }
 
 // overrideRuns maps every address to the index + 1 of the override that applies to it, or to 0 if none does.
-func (t *Table) overriding(list []Override) (v4 runs4[uint32], v6 runs6[uint32]) {
+func (t *Table) overrideRuns(list []Override) (v4 runs4[uint32], v6 runs6[uint32]) {
 	prefixes := make([]netip.Prefix, len(list)) // invalid for overrides by AS number, so they match nothing
 	byASN := map[uint32]uint32{}
 	for i, o := range list {
@@ -66,7 +66,7 @@ func (t *Table) overriding(list []Override) (v4 runs4[uint32], v6 runs6[uint32])
 			byASN[o.ASN] = uint32(i + 1)
 		}
 	}
-	return t.over(byASN, prefixes, func(asn, prefix uint32) uint32 {
+	return t.combineRuns(byASN, prefixes, func(asn, prefix uint32) uint32 {
 		if prefix > 0 {
 			return prefix
 		}
@@ -78,7 +78,7 @@ func (t *Table) overriding(list []Override) (v4 runs4[uint32], v6 runs6[uint32])
 func (t *Table) placesWith(list []Override) (places []Place, placeOf []uint32) {
 	indexOf := map[Place]uint32{}
 	for _, o := range list {
-		indexOf[o.Place.completed()] = inEmbedding // not known yet
+		indexOf[o.Place.withCountryDefaults()] = inEmbedding // not known yet
 	}
 	for i, p := range t.places {
 		if _, ok := indexOf[p]; ok {
@@ -87,7 +87,7 @@ func (t *Table) placesWith(list []Override) (places []Place, placeOf []uint32) {
 	}
 	places = t.places[:len(t.places):len(t.places)]
 	for _, o := range list {
-		p := o.Place.completed()
+		p := o.Place.withCountryDefaults()
 		if indexOf[p] == inEmbedding {
 			indexOf[p] = uint32(len(places))
 			places = append(places, p)
@@ -99,14 +99,14 @@ func (t *Table) placesWith(list []Override) (places []Place, placeOf []uint32) {
 
 // combineRuns maps every address to join(asn, prefix). asn is the value in byASN for the address's AS number, or 0.
 // prefix is the index + 1 of the longest of prefixes that contains the address, or 0.
-func (t *Table) over(byASN map[uint32]uint32, prefixes []netip.Prefix, join func(asn, prefix uint32) uint32) (v4 runs4[uint32], v6 runs6[uint32]) {
-	prefix4, prefix6 := nest(prefixes)
-	asn4, asn6 := runs4[uint32]{starts: []uint32{0}, values: []uint32{0}}, runs6[uint32]{starts: []word{{}}, values: []uint32{0}}
+func (t *Table) combineRuns(byASN map[uint32]uint32, prefixes []netip.Prefix, join func(asn, prefix uint32) uint32) (v4 runs4[uint32], v6 runs6[uint32]) {
+	prefix4, prefix6 := longestMatchRuns(prefixes)
+	asn4, asn6 := runs4[uint32]{starts: []uint32{0}, values: []uint32{0}}, runs6[uint32]{starts: []uint128{{}}, values: []uint32{0}}
 	if t.asns != nil && len(byASN) > 0 {
 		asn4, asn6 = t.asns.v4, t.asns.v6
 	}
 	zip4(&asn4, &prefix4, func(start, asn, prefix uint32) { v4.append(start, join(byASN[asn], prefix)) })
-	zip6(&asn6, &prefix6, func(start word, asn, prefix uint32) { v6.append(start, join(byASN[asn], prefix)) })
+	zip6(&asn6, &prefix6, func(start uint128, asn, prefix uint32) { v6.append(start, join(byASN[asn], prefix)) })
 	return v4, v6
 }
 
@@ -131,9 +131,9 @@ func (t *Table) Find(a netip.Addr) Finding {
 	if t.asns != nil {
 		f.ASN, _ = t.asns.lookup(a)
 	}
-	if t.data != nil {
-		_, bits = t.data.lookup(a)
-		if by, _ := t.by.lookup(a); by > 0 {
+	if t.base != nil {
+		_, bits = t.base.lookup(a)
+		if by, _ := t.overrideAt.lookup(a); by > 0 {
 			f.Override = t.overrides[by-1].String()
 		}
 	}

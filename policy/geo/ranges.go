@@ -5,36 +5,36 @@ import "math/bits"
 // classTable4 is the IPv4 lookup table that queries use to find a class. Compared with runs4 it takes a few more bytes
 // per run, and needs two or three memory reads instead of six. Each /16 is split into about as many cells as it has
 // runs, rounded to a power of 2. A cell that lies within one run holds the result, and any other points to its runs.
-type ranges struct {
+type classTable4 struct {
 	nets  [1 << 16]uint32 // by /16: index of its first cell << 5 | number of address bits that select the cell
 	cells []uint32        // a packResult value, or multiRun | index of the cell's first run
-	runs  []rangeFrom     // each cell's runs, followed by a sentinel
+	runs  []cellRun       // each cell's runs, followed by a sentinel
 }
 
 // cellRun is the first address and the class of a run that overlaps a cell.
-type rangeFrom struct {
-	start uint32
-	class uint16
-	last  bool // sentinel after a cell's runs; only start is valid
+type cellRun struct {
+	start    uint32
+	class    uint16
+	sentinel bool // sentinel after a cell's runs; only start is valid
 }
 
 // multiRun flags a cell that spans several runs.
-const several = 1 << 31
+const multiRun = 1 << 31
 
 // packResult encodes a class and the length of its widest prefix as a cell value.
-func found(class uint16, length int) uint32 { return uint32(class)<<8 | uint32(length) }
+func packResult(class uint16, length int) uint32 { return uint32(class)<<8 | uint32(length) }
 
-func newRanges(r *runs4[uint16]) *ranges {
-	t := new(ranges)
+func newClassTable4(r *runs4[uint16]) *classTable4 {
+	t := new(classTable4)
 	run := 0 // index of the run that contains the current address
-	reach := func(address uint32) int {
+	advanceTo := func(address uint32) int {
 		for run+1 < len(r.starts) && r.starts[run+1] <= address {
 			run++
 		}
 		return run
 	}
 	for net := range uint32(1 << 16) {
-		from, end := reach(net<<16), 0
+		from, end := advanceTo(net<<16), 0
 		for end = from; end+1 < len(r.starts) && r.starts[end+1] <= net<<16|0xffff; end++ {
 		}
 		width := bits.Len(uint(end - from)) // 0 if the /16 is one run
@@ -42,48 +42,48 @@ func newRanges(r *runs4[uint16]) *ranges {
 		for cell := range uint32(1) << width {
 			first := net<<16 | cell<<(16-width)
 			last := first | (1<<(16-width) - 1)
-			i := reach(first)
+			i := advanceTo(first)
 			if i+1 == len(r.starts) || r.starts[i+1] > last {
-				t.cells = append(t.cells, found(r.values[i], r.around(i, first)))
+				t.cells = append(t.cells, packResult(r.values[i], r.prefixLen(i, first)))
 				continue
 			}
-			t.cells = append(t.cells, several|uint32(len(t.runs)))
+			t.cells = append(t.cells, multiRun|uint32(len(t.runs)))
 			for ; i < len(r.starts) && r.starts[i] <= last; i++ {
-				t.runs = append(t.runs, rangeFrom{start: r.starts[i], class: r.values[i]})
+				t.runs = append(t.runs, cellRun{start: r.starts[i], class: r.values[i]})
 			}
-			next := rangeFrom{last: true} // a start of 0 stands for the end of the address space
+			next := cellRun{sentinel: true} // a start of 0 stands for the end of the address space
 			if i < len(r.starts) {
 				next.start = r.starts[i]
 			}
 			t.runs = append(t.runs, next)
 		}
 	}
-	t.cells, t.runs = append([]uint32(nil), t.cells...), append([]rangeFrom(nil), t.runs...)
+	t.cells, t.runs = append([]uint32(nil), t.cells...), append([]cellRun(nil), t.runs...)
 	return t
 }
 
 // cell returns the cell that contains x.
-func (t *ranges) cell(x uint32) *uint32 {
+func (t *classTable4) cell(x uint32) *uint32 {
 	net := t.nets[x>>16]
 	return &t.cells[net>>5+x<<16>>(32-net&31)]
 }
 
 // lookup returns the class of x and the length of the widest prefix around x that has that class.
-func (t *ranges) lookup(x uint32) (class uint16, length int) {
+func (t *classTable4) lookup(x uint32) (class uint16, length int) {
 	cell := *t.cell(x)
-	if cell&several == 0 {
+	if cell&multiRun == 0 {
 		return uint16(cell >> 8), int(cell & 0xff)
 	}
-	run := t.runs[cell&^several:]
-	for !run[1].last && run[1].start <= x {
+	run := t.runs[cell&^multiRun:]
+	for !run[1].sentinel && run[1].start <= x {
 		run = run[1:]
 	}
-	return run[0].class, between(x, run[0].start, run[1].start)
+	return run[0].class, widestPrefix(x, run[0].start, run[1].start)
 }
 
 // widestPrefix returns the length of the widest prefix around x that lies within [start, next). A next of 0 stands for
 // the end of the address space.
-func between(x, start, next uint32) (length int) {
+func widestPrefix(x, start, next uint32) (length int) {
 	if start > 0 {
 		length = bits.LeadingZeros32(x^(start-1)) + 1
 	}
@@ -93,4 +93,4 @@ func between(x, start, next uint32) (length int) {
 	return length
 }
 
-func (t *ranges) bytes() int { return 4*len(t.nets) + 4*len(t.cells) + 8*len(t.runs) }
+func (t *classTable4) bytes() int { return 4*len(t.nets) + 4*len(t.cells) + 8*len(t.runs) }

@@ -7,7 +7,7 @@ import (
 )
 
 // A classTable4 gives the same results as the runs that it was built from, even where they are dense.
-func TestRangesAreTheRuns(t *testing.T) {
+func TestClassTable4MatchesRuns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var runs runs4[uint16]
 		runs.append(0, 0)
@@ -20,7 +20,7 @@ func TestRangesAreTheRuns(t *testing.T) {
 			runs.append(uint32(at), rapid.SampledFrom([]uint16{0, 1, 2, MaxClasses - 1}).Draw(t, "class"))
 		}
 		runs.finish()
-		ranges := newRanges(&runs)
+		ranges := newClassTable4(&runs)
 		check := func(x uint32) {
 			class, length := runs.lookup(x)
 			if c, l := ranges.lookup(x); c != class || l != length {

@@ -9,26 +9,26 @@ import (
 // A runIndex narrows the search for a run by the top 64 bits of the address, called the key. It uses the first 16 bits,
 // and then as many more as that prefix needs to separate its runs, because most of the address space is empty and a few
 // 16-bit prefixes are dense.
-type index struct {
+type runIndex struct {
 	offset []uint32 // start in fine of each 16-bit prefix's entries, whose number is a power of 2
 	fine   []uint32 // the run that contains each entry's first address, followed by the last run
 }
 
 // singleRunIndex returns the index shared by all address spaces that are one run.
-var oneRun = sync.OnceValue(func() index { return buildIndex(1, nil) })
+var singleRunIndex = sync.OnceValue(func() runIndex { return buildIndex(1, nil) })
 
 // newIndex returns the index of n runs. begins returns the smallest key whose first address is at or after the start of
 // run i.
-func newIndex(n int, begins func(i int) uint64) index {
+func newIndex(n int, begins func(i int) uint64) runIndex {
 	if n == 1 {
-		return oneRun()
+		return singleRunIndex()
 	}
 	return buildIndex(n, begins)
 }
 
 // buildIndex is newIndex without the shortcut for a single run.
-func buildIndex(n int, begins func(i int) uint64) index {
-	x := index{offset: make([]uint32, 1<<16+1), fine: make([]uint32, 0, 1<<16+1)}
+func buildIndex(n int, begins func(i int) uint64) runIndex {
+	x := runIndex{offset: make([]uint32, 1<<16+1), fine: make([]uint32, 0, 1<<16+1)}
 	next := func(run int) (key uint64, ok bool) {
 		if run+1 == n {
 			return 0, false
@@ -67,7 +67,7 @@ func buildIndex(n int, begins func(i int) uint64) index {
 }
 
 // bounds returns the first and last run that can contain an address with the given key.
-func (x *index) around(key uint64) (low, high int) {
+func (x *runIndex) bounds(key uint64) (low, high int) {
 	p := key >> 48
 	first := x.offset[p]
 	width := bits.Len32(x.offset[p+1]-first) - 1
@@ -75,14 +75,14 @@ func (x *index) around(key uint64) (low, high int) {
 	return int(x.fine[entry]), int(x.fine[entry+1])
 }
 
-func (x *index) bytes() int { return 4 * (len(x.offset) + len(x.fine)) }
+func (x *runIndex) bytes() int { return 4 * (len(x.offset) + len(x.fine)) }
 
 // runs4 stores the IPv4 address space as runs: run i has values[i] from starts[i] up to the address before starts[i+1].
 // The first start is 0, and adjacent runs have different values.
 type runs4[V uint16 | uint32] struct {
 	starts []uint32
 	values []V
-	index  index
+	index  runIndex
 }
 
 // reserve allocates capacity for n runs.
@@ -105,7 +105,7 @@ func (r *runs4[V]) finish() {
 
 // lookup returns the value at x and the length of the widest prefix around x that lies within its run.
 func (r *runs4[V]) lookup(x uint32) (v V, length int) {
-	low, high := r.index.around(uint64(x) << 32)
+	low, high := r.index.bounds(uint64(x) << 32)
 	for low < high { // find the last run that begins at or before x
 		middle := int(uint(low+high+1) >> 1)
 		if r.starts[middle] <= x {
@@ -114,16 +114,16 @@ func (r *runs4[V]) lookup(x uint32) (v V, length int) {
 			high = middle - 1
 		}
 	}
-	return r.values[low], r.around(low, x)
+	return r.values[low], r.prefixLen(low, x)
 }
 
 // prefixLen returns the length of the widest prefix around x that lies within run i.
-func (r *runs4[V]) around(i int, x uint32) int {
+func (r *runs4[V]) prefixLen(i int, x uint32) int {
 	next := uint32(0)
 	if i+1 < len(r.starts) {
 		next = r.starts[i+1]
 	}
-	return between(x, r.starts[i], next)
+	return widestPrefix(x, r.starts[i], next)
 }
 
 func (r *runs4[V]) bytes() int {
@@ -154,20 +154,20 @@ func zip4(a, b *runs4[uint32], visit func(start, a, b uint32)) {
 	zip(func(a, b uint32) bool { return a < b }, a.starts, a.values, b.starts, b.values, visit)
 }
 
-func zip6(a, b *runs6[uint32], visit func(start word, a, b uint32)) {
-	zip(word.less, a.starts, a.values, b.starts, b.values, visit)
+func zip6(a, b *runs6[uint32], visit func(start uint128, a, b uint32)) {
+	zip(uint128.less, a.starts, a.values, b.starts, b.values, visit)
 }
 
 // runs6 is runs4 for IPv6.
 type runs6[V uint16 | uint32] struct {
-	starts []word
+	starts []uint128
 	values []V
-	index  index
+	index  runIndex
 }
 
-func (r *runs6[V]) reserve(n int) { r.starts, r.values = make([]word, 0, n), make([]V, 0, n) }
+func (r *runs6[V]) reserve(n int) { r.starts, r.values = make([]uint128, 0, n), make([]V, 0, n) }
 
-func (r *runs6[V]) append(start word, v V) {
+func (r *runs6[V]) append(start uint128, v V) {
 	if n := len(r.values); n == 0 || r.values[n-1] != v {
 		r.starts = append(r.starts, start)
 		r.values = append(r.values, v)
@@ -185,21 +185,21 @@ func (r *runs6[V]) finish() {
 	})
 }
 
-func (r *runs6[V]) lookup(x word) (v V, length int) {
-	low, high := r.index.around(x.hi)
+func (r *runs6[V]) lookup(x uint128) (v V, length int) {
+	low, high := r.index.bounds(x.hi)
 	for low < high {
 		middle := int(uint(low+high+1) >> 1)
-		if r.starts[middle].atMost(x) {
+		if r.starts[middle].lessOrEqual(x) {
 			low = middle
 		} else {
 			high = middle - 1
 		}
 	}
 	if low > 0 {
-		length = x.commonLength(r.starts[low].previous()) + 1
+		length = x.commonPrefixLen(r.starts[low].previous()) + 1
 	}
 	if low+1 < len(r.starts) {
-		length = max(length, x.commonLength(r.starts[low+1])+1)
+		length = max(length, x.commonPrefixLen(r.starts[low+1])+1)
 	}
 	return r.values[low], length
 }
@@ -210,30 +210,30 @@ func (r *runs6[V]) bytes() int {
 }
 
 // overwrite returns a copy of r with the value v throughout the spans, which must be sorted and not adjacent.
-func (r *runs6[V]) carve(spans []span, v V) runs6[V] {
-	out := runs6[V]{starts: make([]word, 0, len(r.starts)+2*len(spans)), values: make([]V, 0, len(r.starts)+2*len(spans))}
+func (r *runs6[V]) overwrite(spans []span, v V) runs6[V] {
+	out := runs6[V]{starts: make([]uint128, 0, len(r.starts)+2*len(spans)), values: make([]V, 0, len(r.starts)+2*len(spans))}
 	for i, start := range r.starts {
-		end := lastWord
+		end := maxUint128
 		if i+1 < len(r.starts) {
 			end = r.starts[i+1].previous()
 		}
-		whole := false // whether a span covers the rest of the run
-		for len(spans) > 0 && spans[0].first.atMost(end) && !whole {
+		covered := false // whether a span covers the rest of the run
+		for len(spans) > 0 && spans[0].first.lessOrEqual(end) && !covered {
 			s := spans[0]
 			if start.less(s.first) {
 				out.append(start, r.values[i])
 			}
-			if start.atMost(s.first) {
+			if start.lessOrEqual(s.first) {
 				out.append(s.first, v)
 			}
 			if end.less(s.last) {
-				whole = true
+				covered = true
 				continue
 			}
 			spans = spans[1:]
-			start, whole = s.last.next(), s.last == end
+			start, covered = s.last.next(), s.last == end
 		}
-		if !whole {
+		if !covered {
 			out.append(start, r.values[i])
 		}
 	}

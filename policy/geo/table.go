@@ -43,12 +43,12 @@ const (
 type Table struct {
 	source Source
 	places []Place
-	space[uint32]
+	addrMap[uint32]
 	asns *ASNs // nil without an ASN database
 
-	data      *Table // the table without the overrides; nil if there are none
-	overrides []Override
-	by        space[uint32] // index + 1 of the override that applies, or 0
+	base       *Table // the table without the overrides; nil if there are none
+	overrides  []Override
+	overrideAt addrMap[uint32] // index + 1 of the override that applies, or 0
 }
 
 // MaxClasses is the number of classes that [Table.Divide] can distinguish. Classes are numbered from 0.
@@ -56,12 +56,12 @@ const MaxClasses = 1<<16 - 1
 
 // newTable returns a table without overrides. v4 and v6 must each cover their whole address family.
 func newTable(source Source, places []Place, v4 runs4[uint32], v6 runs6[uint32]) *Table {
-	return &Table{source: source, places: places, space: newSpace(v4, v6)}
+	return &Table{source: source, places: places, addrMap: newAddrMap(v4, v6)}
 }
 
 // Nowhere returns a table for nodes without a database: no address has a place unless an override gives it one.
 func Nowhere() *Table {
-	return &Table{source: Source{Name: "no geographic data"}, places: []Place{{}}, space: everywhere(uint32(0))}
+	return &Table{source: Source{Name: "no geographic data"}, places: []Place{{}}, addrMap: uniformAddrMap(uint32(0))}
 }
 
 // Source describes the database that the table was loaded from.
@@ -73,12 +73,12 @@ func (t *Table) Places() []Place { return t.places }
 // Bytes returns the table's approximate size in memory, without the places. Memory that a table with overrides shares
 // with its underlying table counts for both.
 func (t *Table) Bytes() int {
-	n := t.space.bytes()
+	n := t.addrMap.bytes()
 	if t.asns != nil {
 		n += t.asns.bytes()
 	}
-	if t.data != nil {
-		n += t.by.bytes() + t.data.space.bytes()
+	if t.base != nil {
+		n += t.overrideAt.bytes() + t.base.addrMap.bytes()
 	}
 	return n
 }
@@ -94,12 +94,12 @@ func (t *Table) Lookup(a netip.Addr) (place uint32, bits int) {
 
 // Classes maps every address to a client class. It is immutable.
 type Classes struct {
-	none uint16 // the class of the zero Addr
-	v4   *ranges
-	v6   runs6[uint16] // embeddings are marked as in addrMap
+	zeroAddrClass uint16 // the class of the zero Addr
+	v4            *classTable4
+	v6            runs6[uint16] // embeddings are marked as in addrMap
 
-	table *Table   // set by Fold: an address has the class of its place in this table
-	of    []uint16 // set by Fold: the class of each place
+	table        *Table   // set by Fold: an address has the class of its place in this table
+	classOfPlace []uint16 // set by Fold: the class of each place
 }
 
 // Lookup returns the class of an address, and the length of the widest prefix around it whose addresses all have that
@@ -110,18 +110,18 @@ type Classes struct {
 // first address, and RFC 7871 section 7.3.1 makes the resolver cache the answer for just that prefix.
 func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 	if !a.IsValid() {
-		return c.none, 0
+		return c.zeroAddrClass, 0
 	}
-	if c.of != nil {
+	if c.classOfPlace != nil {
 		place, bits := c.table.lookup(a)
-		return c.of[place], bits
+		return c.classOfPlace[place], bits
 	}
 	if a.Is4() {
-		return c.v4.lookup(number4(a))
+		return c.v4.lookup(toUint32(a))
 	}
-	x := wordOf(a)
+	x := toUint128(a)
 	if class, bits = c.v6.lookup(x); class == ^uint16(0) {
-		x4, shift, _ := extract(x)
+		x4, shift, _ := extractIPv4(x)
 		class, bits = c.v4.lookup(x4)
 		bits += shift
 	}
@@ -131,8 +131,8 @@ func (c *Classes) Lookup(a netip.Addr) (class uint16, bits int) {
 // Bytes returns the approximate size of the classes in memory, without the table that the result of [Table.Fold] refers
 // to.
 func (c *Classes) Bytes() int {
-	if c.of != nil {
-		return 2 * len(c.of)
+	if c.classOfPlace != nil {
+		return 2 * len(c.classOfPlace)
 	}
 	return c.v4.bytes() + c.v6.bytes()
 }

@@ -41,7 +41,7 @@ func TestScopesOfRFC7871(t *testing.T) {
 	}
 }
 
-func TestClassifyWithOneClassNeedsNoPrefix(t *testing.T) {
+func TestSingleClassHasScopeZero(t *testing.T) {
 	table := tableOf(t, []entry{{netip.MustParsePrefix("1.2.0.0/20"), "DE"}, {netip.MustParsePrefix("2a02::/16"), "FR"}})
 	classOf := make([]uint16, len(table.Places()))
 	for i := range classOf {
@@ -55,7 +55,7 @@ func TestClassifyWithOneClassNeedsNoPrefix(t *testing.T) {
 	}
 }
 
-func TestEmbeddedIPv4IsWhereItsIPv4AddressIs(t *testing.T) {
+func TestLookupOfEmbeddedIPv4(t *testing.T) {
 	table := tableOf(t, []entry{{netip.MustParsePrefix("192.0.2.0/24"), "DE"}, {netip.MustParsePrefix("2000::/3"), "FR"}})
 	for _, c := range []struct {
 		client, country string
@@ -91,7 +91,7 @@ func TestZeroAddrIsAtNoPlace(t *testing.T) {
 	}
 }
 
-func TestDivideRefusesClassesThatDoNotFit(t *testing.T) {
+func TestDividePanicsOnClassOutOfRange(t *testing.T) {
 	table := tableOf(t, []entry{{netip.MustParsePrefix("192.0.2.0/24"), "DE"}})
 	defer func() {
 		if got, _ := recover().(string); !strings.Contains(got, "class 65535 for place 1") {

@@ -19,7 +19,7 @@ type walker struct {
 	v4    runs4[uint32]
 	next4 uint64 // the first address not yet covered
 	v6    runs6[uint32]
-	next6 word
+	next6 uint128
 	full6 bool
 }
 
@@ -68,7 +68,7 @@ func (w *walker) run() error {
 // add appends a network, which must follow all earlier ones. The gap before it gets the value 0.
 func (w *walker) add(prefix netip.Prefix, v uint32) {
 	if prefix.Addr().Is4() {
-		first := uint64(number4(prefix.Addr()))
+		first := uint64(toUint32(prefix.Addr()))
 		if first > w.next4 {
 			w.v4.append(uint32(w.next4), 0)
 		}
@@ -76,8 +76,8 @@ func (w *walker) add(prefix netip.Prefix, v uint32) {
 		w.next4 = first + 1<<(32-prefix.Bits())
 		return
 	}
-	first := wordOf(prefix.Addr())
-	if first == (word{}) && prefix.Bits() <= 96 { // the database keeps IPv4 at ::/96
+	first := toUint128(prefix.Addr())
+	if first == (uint128{}) && prefix.Bits() <= 96 { // the database keeps IPv4 at ::/96
 		w.add(netip.PrefixFrom(netip.IPv4Unspecified(), 0), v)
 	}
 	if w.next6.less(first) {
@@ -85,15 +85,15 @@ func (w *walker) add(prefix netip.Prefix, v uint32) {
 	}
 	w.v6.append(first, v)
 	last := lastOf(first, prefix.Bits())
-	w.next6, w.full6 = last.next(), last == lastWord
+	w.next6, w.full6 = last.next(), last == maxUint128
 }
 
 // lastOf returns the last address of an IPv6 prefix.
-func lastOf(first word, length int) word {
+func lastOf(first uint128, length int) uint128 {
 	if length >= 64 {
-		return word{first.hi, first.lo | ^uint64(0)>>(length-64)}
+		return uint128{first.hi, first.lo | ^uint64(0)>>(length-64)}
 	}
-	return word{first.hi | ^uint64(0)>>length, ^uint64(0)}
+	return uint128{first.hi | ^uint64(0)>>length, ^uint64(0)}
 }
 
 // source describes the database, with the attribution that its license requires.

@@ -7,65 +7,67 @@ import (
 )
 
 // uint128 is an IPv6 address as a number.
-type word struct{ hi, lo uint64 }
+type uint128 struct{ hi, lo uint64 }
 
-var lastWord = word{^uint64(0), ^uint64(0)}
+var maxUint128 = uint128{^uint64(0), ^uint64(0)}
 
-func (w word) less(x word) bool { return w.hi < x.hi || w.hi == x.hi && w.lo < x.lo }
+func (w uint128) less(x uint128) bool { return w.hi < x.hi || w.hi == x.hi && w.lo < x.lo }
 
-func (w word) atMost(x word) bool { return w.hi < x.hi || w.hi == x.hi && w.lo <= x.lo }
+func (w uint128) lessOrEqual(x uint128) bool { return w.hi < x.hi || w.hi == x.hi && w.lo <= x.lo }
 
-func (w word) compare(x word) int { return cmp.Or(cmp.Compare(w.hi, x.hi), cmp.Compare(w.lo, x.lo)) }
+func (w uint128) compare(x uint128) int {
+	return cmp.Or(cmp.Compare(w.hi, x.hi), cmp.Compare(w.lo, x.lo))
+}
 
-func (w word) plus(x word) word {
+func (w uint128) plus(x uint128) uint128 {
 	lo, carry := bits.Add64(w.lo, x.lo, 0)
-	return word{w.hi + x.hi + carry, lo}
+	return uint128{w.hi + x.hi + carry, lo}
 }
 
-func (w word) minus(x word) word {
+func (w uint128) minus(x uint128) uint128 {
 	lo, borrow := bits.Sub64(w.lo, x.lo, 0)
-	return word{w.hi - x.hi - borrow, lo}
+	return uint128{w.hi - x.hi - borrow, lo}
 }
 
-func (w word) next() word { return w.plus(word{0, 1}) }
+func (w uint128) next() uint128 { return w.plus(uint128{0, 1}) }
 
-func (w word) previous() word { return w.minus(word{0, 1}) }
+func (w uint128) previous() uint128 { return w.minus(uint128{0, 1}) }
 
 // commonPrefixLen returns the length of the longest prefix that two addresses share.
-func (w word) commonLength(x word) int {
+func (w uint128) commonPrefixLen(x uint128) int {
 	if d := w.hi ^ x.hi; d != 0 {
 		return bits.LeadingZeros64(d)
 	}
 	return 64 + bits.LeadingZeros64(w.lo^x.lo)
 }
 
-func (w word) trailingZeros() int {
+func (w uint128) trailingZeros() int {
 	if w.lo != 0 {
 		return bits.TrailingZeros64(w.lo)
 	}
 	return 64 + bits.TrailingZeros64(w.hi)
 }
 
-func (w word) shiftRight(n int) word {
+func (w uint128) shiftRight(n int) uint128 {
 	if n >= 64 {
-		return word{0, w.hi >> (n - 64)}
+		return uint128{0, w.hi >> (n - 64)}
 	}
-	return word{w.hi >> n, w.lo>>n | w.hi<<(64-n)}
+	return uint128{w.hi >> n, w.lo>>n | w.hi<<(64-n)}
 }
 
-func (w word) shiftLeft(n int) word {
+func (w uint128) shiftLeft(n int) uint128 {
 	if n >= 64 {
-		return word{w.lo << (n - 64), 0}
+		return uint128{w.lo << (n - 64), 0}
 	}
-	return word{w.hi<<n | w.lo>>(64-n), w.lo << n}
+	return uint128{w.hi<<n | w.lo>>(64-n), w.lo << n}
 }
 
 // appendDelta appends a compact encoding of w: a byte with the number of trailing zero bits, which prefixes have many
 // of, and then the remaining bits as varints. The top bit of the first byte is set if they have a high half, which then
 // comes first.
-func appendDelta(b []byte, w word) []byte {
+func appendDelta(b []byte, w uint128) []byte {
 	zeros := 0
-	if w != (word{}) {
+	if w != (uint128{}) {
 		zeros = w.trailingZeros()
 	}
 	w = w.shiftRight(zeros)
@@ -78,12 +80,12 @@ func appendDelta(b []byte, w word) []byte {
 }
 
 // delta decodes a number written by appendDelta.
-func (d *decoder) delta() word {
+func (d *decoder) delta() uint128 {
 	zeros := d.take(1)
 	if d.bad {
-		return word{}
+		return uint128{}
 	}
-	var w word
+	var w uint128
 	if zeros[0]&0x80 != 0 {
 		w.hi = d.uvarint()
 	}

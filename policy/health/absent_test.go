@@ -9,7 +9,7 @@ import (
 
 // parseVantages builds one check and its vantages from pairs of characters. The first is the vote: u (up), d (down), a
 // (abstains), s (silent) or x (absent). The second is the region.
-func votes(text string) ([]policy.Check, []Heard, Rule) {
+func parseVantages(text string) ([]policy.Check, []Heard, Rule) {
 	rule := Rule{Reachable: true}
 	var heard []Heard
 	for i := 0; i < len(text); i += 2 {
@@ -28,7 +28,7 @@ func votes(text string) ([]policy.Check, []Heard, Rule) {
 
 // Absent agents do not count. While any are absent, a down verdict needs votes from two regions if the voters span
 // several.
-func TestVerdictsWithoutTheAbsent(t *testing.T) {
+func TestVerdictsIgnoreAbsentAgents(t *testing.T) {
 	for _, c := range []struct {
 		votes  string
 		quorum string
@@ -46,7 +46,7 @@ func TestVerdictsWithoutTheAbsent(t *testing.T) {
 		{"d1d1a2x4", "", true},
 		{"d1d1u2x4", "2", true}, // an explicit quorum of two ignores regions
 	} {
-		checks, heard, rule := votes(c.votes)
+		checks, heard, rule := parseVantages(c.votes)
 		checks[0].Monitor.Quorum.Agree = c.quorum
 		s := policy.NewState()
 		s.Verdicts.Set(checks[0].ID, policy.Verdict{Check: checks[0].ID, Status: policy.Up, Revision: 1, Ramp: 100})
@@ -58,8 +58,8 @@ func TestVerdictsWithoutTheAbsent(t *testing.T) {
 }
 
 // In island mode every reachable vantage counts, even an agent that the last leader marked absent.
-func TestIslandHearsTheAbsent(t *testing.T) {
-	checks, heard, rule := votes("u1d2x3")
+func TestIslandCountsAbsentAgents(t *testing.T) {
+	checks, heard, rule := parseVantages("u1d2x3")
 	heard = append(heard, Heard{Vantage: rule.Assigned[2].ID, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down}}})
 	rule.Only = []bool{true, true, true}
 	if edges := Step(policy.NewState(), checks, heard, rule, int64(time.Hour)); len(edges) != 1 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 {
@@ -67,9 +67,9 @@ func TestIslandHearsTheAbsent(t *testing.T) {
 	}
 }
 
-func TestSpare(t *testing.T) {
+func TestFailureTolerance(t *testing.T) {
 	for votesOf, want := range map[string]int{"u1": 0, "u1u2": 0, "u1u2u3": 1, "u1d2s3": 0, "u1u2a3": 0, "u1s2s3": -1, "u1u2u3s4s5s6": -1, "u1u2u3x4x5x6": 1, "s1s2s3": -2, "u1u2u3u4u5": 2} {
-		checks, heard, rule := votes(votesOf)
+		checks, heard, rule := parseVantages(votesOf)
 		if got := Spare(checks, heard, rule); got != want {
 			t.Errorf("%s: %d, want %d", votesOf, got, want)
 		}
@@ -77,7 +77,7 @@ func TestSpare(t *testing.T) {
 			t.Errorf("%s without checks: %d, want %d", votesOf, got, want)
 		}
 	}
-	checks, heard, rule := votes("u1u1u2s3s3")
+	checks, heard, rule := parseVantages("u1u1u2s3s3")
 	checks = append(checks, checks[0], policy.Check{Monitor: policy.Monitor{Signal: &policy.SignalCheck{}}})
 	for _, c := range []struct {
 		of   [][]int32

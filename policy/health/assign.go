@@ -36,7 +36,7 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Assigned) [][]int
 	}
 	known := map[group][]int32{} // checks of one group share a list
 	orders := map[string][]int32{}
-	left := budgets(vantages)
+	left := newProbeBudgets(vantages)
 	of := make([][]int32, len(checks))
 	for i := range checks {
 		if checks[i].Monitor.Signal != nil {
@@ -56,7 +56,7 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Assigned) [][]int
 		}
 		list, ok := known[g]
 		if !ok {
-			list = assign(orders[g.region], g.region, g.rule, vantages)
+			list = selectVantages(orders[g.region], g.region, g.rule, vantages)
 			known[g] = list
 		}
 		of[i] = list
@@ -65,14 +65,14 @@ func Assign(s *policy.State, checks []policy.Check, vantages []Assigned) [][]int
 }
 
 // probeBudgets holds each vantage's remaining budget, in probes per second.
-type purse []float64
+type probeBudgets []float64
 
 // newProbeBudgets returns the vantages' full budgets, or nil if no vantage has a limit.
-func budgets(vantages []Assigned) purse {
-	var p purse
+func newProbeBudgets(vantages []Assigned) probeBudgets {
+	var p probeBudgets
 	for i, v := range vantages {
 		if v.Budget > 0 && p == nil {
-			p = make(purse, len(vantages))
+			p = make(probeBudgets, len(vantages))
 			for j := range p {
 				p[j] = math.Inf(1)
 			}
@@ -85,17 +85,17 @@ func budgets(vantages []Assigned) purse {
 }
 
 // assign selects vantages for a check, preferring those with enough budget left, and charges them for it.
-func (p purse) assign(c *policy.Check, order []int32, vantages []Assigned) []int32 {
-	cost := rate(c)
-	var able []int32
+func (p probeBudgets) assign(c *policy.Check, order []int32, vantages []Assigned) []int32 {
+	cost := probeRate(c)
+	var affordable []int32
 	for _, i := range order {
 		if p[i] >= cost {
-			able = append(able, i)
+			affordable = append(affordable, i)
 		}
 	}
-	list := assign(able, c.Region, c.Monitor.Vantages, vantages)
+	list := selectVantages(affordable, c.Region, c.Monitor.Vantages, vantages)
 	if len(list) == 0 {
-		list = assign(order, c.Region, c.Monitor.Vantages, vantages)
+		list = selectVantages(order, c.Region, c.Monitor.Vantages, vantages)
 	}
 	for _, i := range list {
 		p[i] -= cost
@@ -104,14 +104,14 @@ func (p purse) assign(c *policy.Check, order []int32, vantages []Assigned) []int
 }
 
 // probeRate returns the probes per second that a check costs each of its vantages.
-func rate(c *policy.Check) float64 { return 1 / time.Duration(c.Monitor.Interval).Seconds() }
+func probeRate(c *policy.Check) float64 { return 1 / time.Duration(c.Monitor.Interval).Seconds() }
 
 // Rates returns the probes per second assigned to each vantage. of is the result of [Assign]. Rates ignores that checks
 // with the same target share their probes.
 func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
 	rates := make([]float64, len(vantages))
 	for i := range checks {
-		r := rate(&checks[i])
+		r := probeRate(&checks[i])
 		for j := range vantages {
 			if of[i] == nil || slices.Contains(of[i], int32(j)) {
 				rates[j] += r
@@ -124,7 +124,7 @@ func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
 // selectVantages returns the sorted indexes of the vantages that a rule selects from order, which lists them by
 // preference. Absent vantages are included but do not count towards the rule's numbers. The result is nil if only
 // absent vantages match.
-func assign(order []int32, region string, rule policy.VantageRule, vantages []Assigned) []int32 {
+func selectVantages(order []int32, region string, rule policy.VantageRule, vantages []Assigned) []int32 {
 	var list []int32
 	take := func(n int, which func(Assigned) bool) {
 		for _, i := range order {
@@ -166,18 +166,18 @@ func byDistance(s *policy.State, region string, vantages []Assigned) []int32 {
 		return geo.Point{}, false
 	}
 	from, ok := place(region)
-	away := make([]float64, len(vantages))
+	distance := make([]float64, len(vantages))
 	order := make([]int32, len(vantages))
 	for i, v := range vantages {
-		order[i], away[i] = int32(i), 1e9
+		order[i], distance[i] = int32(i), 1e9
 		to, there := place(v.Region)
 		switch {
 		case v.Region == region && region != "":
-			away[i] = -1
+			distance[i] = -1
 		case ok && there:
-			away[i] = geo.Distance(from, to)
+			distance[i] = geo.Distance(from, to)
 		}
 	}
-	slices.SortStableFunc(order, func(a, b int32) int { return cmp.Compare(away[a], away[b]) })
+	slices.SortStableFunc(order, func(a, b int32) int { return cmp.Compare(distance[a], distance[b]) })
 	return order
 }

@@ -55,7 +55,7 @@ func TestAssignWithinBudgets(t *testing.T) {
 }
 
 // Other vantages take over the checks of an absent agent, which stays assigned for when it returns.
-func TestAssignWithoutTheAbsent(t *testing.T) {
+func TestAssignReplacesAbsentAgents(t *testing.T) {
 	s := policy.NewState()
 	for id, m := range map[string]policy.Member{"1": {Region: "eu", Agent: true, Absent: true}, "2": {Region: "eu"}, "3": {Region: "us"}, "4": {Region: "ap", Agent: true, Absent: true}} {
 		m.ID, m.Node = id, "ns"+id

@@ -19,11 +19,11 @@ const (
 // Times are nanoseconds on any monotonic clock, and a probe is identified by its start time. The argument need is the number of
 // further failures that would make the vantage vote down, or 0 if there is nothing to confirm.
 type Confirmation struct {
-	active  bool    // a failure is suspected, and no success has been counted since
-	pending []int64 // the running probes whose results would count
-	last    int64   // start of the latest probe
-	passed  int64   // start of the latest counted success
-	extras  int     // since the last scheduled probe
+	active      bool    // a failure is suspected, and no success has been counted since
+	pending     []int64 // the running probes whose results would count
+	last        int64   // start of the latest probe
+	lastSuccess int64   // start of the latest counted success
+	extras      int     // since the last scheduled probe
 }
 
 // Scheduled reports whether the scheduled probe that is due should be sent, and if so records its start. It is left out if it
@@ -56,7 +56,7 @@ func (c *Confirmation) Extra(now int64) {
 }
 
 // Stale reports whether a probe started before the latest counted success.
-func (c *Confirmation) Stale(started int64) bool { return started < c.passed }
+func (c *Confirmation) Stale(started int64) bool { return started < c.lastSuccess }
 
 // Finish records the result of a probe and reports whether it counts.
 func (c *Confirmation) Finish(started int64, s *policy.Sample) bool {
@@ -64,7 +64,7 @@ func (c *Confirmation) Finish(started int64, s *policy.Sample) bool {
 		return false
 	}
 	if s.OK {
-		c.passed = started
+		c.lastSuccess = started
 	}
 	c.pending = slices.DeleteFunc(c.pending, func(t int64) bool { return t == started || c.Stale(t) })
 	c.active = !s.OK && !s.Refused && !s.Blind

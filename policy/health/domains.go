@@ -9,9 +9,9 @@ import (
 )
 
 // domainMember is an endpoint that counts towards the downWhen rules of its failure domains.
-type judged struct {
-	in   []string // its domains that have a rule, smallest first
-	down bool     // by its verdicts, or because a smaller domain is down
+type domainMember struct {
+	domains []string // its domains that have a rule, smallest first
+	down    bool     // by its verdicts, or because a smaller domain is down
 }
 
 // Domains returns the failure domains that count as down, as a map from target ("region/us-east") to reason. down holds
@@ -25,10 +25,10 @@ func Domains(s *policy.State, down map[string]bool) map[string]string {
 
 // DomainsAssuming is like [Domains], but the statuses in assumed, by endpoint ID, replace those endpoints' verdicts.
 func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]policy.Status) map[string]string {
-	if !ruled(s) {
+	if !hasDomainRules(s) {
 		return nil
 	}
-	var list []judged
+	var list []domainMember
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
@@ -48,7 +48,7 @@ func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]p
 			if len(h.Checks) == 0 {
 				continue
 			}
-			one := judged{in: in, down: h.Status == policy.Down}
+			one := domainMember{domains: in, down: h.Status == policy.Down}
 			if status, ok := assumed[policy.EndpointID(o.Spec.Name, e.Name)]; ok {
 				one.down = status == policy.Down
 			}
@@ -57,18 +57,18 @@ func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]p
 	}
 	found := map[string]string{}
 	for _, kind := range []string{"az/", "region/", "provider/"} {
-		tally(s, list, kind, found)
+		markDownDomains(s, list, kind, found)
 	}
 	return found
 }
 
 // markDownDomains adds the domains of one kind that count as down to found, and marks all their endpoints in list as
 // down.
-func tally(s *policy.State, list []judged, kind string, found map[string]string) {
+func markDownDomains(s *policy.State, list []domainMember, kind string, found map[string]string) {
 	type count struct{ all, down int }
 	counts := map[string]count{}
 	for i := range list {
-		for _, id := range list[i].in {
+		for _, id := range list[i].domains {
 			if !strings.HasPrefix(id, kind) {
 				continue
 			}
@@ -85,12 +85,12 @@ func tally(s *policy.State, list []judged, kind string, found map[string]string)
 		}
 	}
 	for i := range list {
-		list[i].down = list[i].down || slices.ContainsFunc(list[i].in, func(id string) bool { return found[id] != "" })
+		list[i].down = list[i].down || slices.ContainsFunc(list[i].domains, func(id string) bool { return found[id] != "" })
 	}
 }
 
 // hasDomainRules reports whether any failure domain has a downWhen rule.
-func ruled(s *policy.State) bool {
+func hasDomainRules(s *policy.State) bool {
 	if s.Providers.Len() > 0 {
 		return true
 	}

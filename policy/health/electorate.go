@@ -26,7 +26,7 @@ const (
 type electorate struct {
 	voters   []int32
 	standIns []int32 // the voters that are not assigned to the check
-	fewer    bool    // agents were left out, so a majority for down must span two regions
+	reduced  bool    // agents were left out, so a majority for down must span two regions
 }
 
 // assigned returns the vantages that are assigned to a check.
@@ -34,7 +34,7 @@ func (b *ballotBox) assigned(check int) []int32 {
 	if check < len(b.rule.Of) && b.rule.Of[check] != nil {
 		return b.rule.Of[check]
 	}
-	return b.everybody
+	return b.allVantages
 }
 
 // electorate returns the electorate of a check. Consecutive checks usually have the same one.
@@ -52,18 +52,18 @@ func (b *ballotBox) electorate(check int) *electorate {
 
 // elect computes the electorate of a check with the given vantages and quorum.
 func (b *ballotBox) elect(assigned []int32, q policy.Quorum) electorate {
-	e := electorate{voters: filter(assigned, func(i int32) bool { return !b.rule.Assigned[i].Absent }), fewer: b.rule.fewer}
+	e := electorate{voters: filter(assigned, func(i int32) bool { return !b.rule.Assigned[i].Absent }), reduced: b.rule.reduced}
 	if slices.ContainsFunc(e.voters, b.missing) {
 		var ok bool
-		if e, ok = b.complete(e, q); !ok {
-			e, _ = b.complete(b.withNodes(e), q)
+		if e, ok = b.tryComplete(e, q); !ok {
+			e, _ = b.tryComplete(b.withNodes(e), q)
 		}
 	}
 	if b.rule.Only != nil {
-		e.voters = filter(b.everybody, func(i int32) bool {
+		e.voters = filter(b.allVantages, func(i int32) bool {
 			return b.rule.Only[i] && (slices.Contains(assigned, i) || slices.Contains(e.standIns, i))
 		})
-		e.fewer = b.rule.fewer
+		e.reduced = b.rule.reduced
 	}
 	return e
 }
@@ -73,7 +73,7 @@ func (b *ballotBox) missing(i int32) bool { return b.blank[i].Absent != Pending 
 
 // tryComplete returns e, without the agents of lost domains if it cannot decide with them, and reports whether the
 // result can decide.
-func (b *ballotBox) complete(e electorate, q policy.Quorum) (electorate, bool) {
+func (b *ballotBox) tryComplete(e electorate, q policy.Quorum) (electorate, bool) {
 	if b.canDecide(e, q) {
 		return e, true
 	}
@@ -91,13 +91,13 @@ func (b *ballotBox) canDecide(e electorate, q policy.Quorum) bool {
 			ballots[k].Status, ballots[k].Absent = policy.Down, ""
 		}
 	}
-	rule := Rule{fewer: e.fewer}
-	return count(ballots, rule.quorum(q, ballots)) == policy.Down
+	rule := Rule{reduced: e.reduced}
+	return countVotes(ballots, rule.quorum(q, ballots)) == policy.Down
 }
 
 // withNodes adds the nodes to e as stand-ins.
 func (b *ballotBox) withNodes(e electorate) electorate {
-	e.standIns = filter(b.everybody, func(i int32) bool { return b.rule.Assigned[i].Node && !slices.Contains(e.voters, i) })
+	e.standIns = filter(b.allVantages, func(i int32) bool { return b.rule.Assigned[i].Node && !slices.Contains(e.voters, i) })
 	e.voters = slices.Concat(e.voters, e.standIns)
 	slices.Sort(e.voters)
 	return e
@@ -117,7 +117,7 @@ func (b *ballotBox) withoutLost(e electorate) electorate {
 	if len(voting) < 2 {
 		return e
 	}
-	e.fewer = true
+	e.reduced = true
 	e.voters = filter(e.voters, func(i int32) bool {
 		v := &b.rule.Assigned[i]
 		if v.Node || !b.missing(i) {

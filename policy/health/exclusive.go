@@ -10,13 +10,13 @@ import (
 type claim struct {
 	check   int
 	prev, v policy.Verdict
-	claims  bool // the vantages agree that the endpoint is up
+	passing bool // the vantages agree that the endpoint is up
 }
 
 // resolveExclusive lets at most one endpoint per pool be up under an exclusive monitor (fencing), and returns the
 // resulting edges. An endpoint that is up stays up while it passes. Others that pass wait, and each lists its rivals.
 // If several pass while none is up, all stay down, because the right one cannot be determined.
-func settle(checks []policy.Check, claims []claim, box *ballotBox, now int64) (edges []policy.Edge) {
+func resolveExclusive(checks []policy.Check, claims []claim, box *ballotBox, now int64) (edges []policy.Edge) {
 	for len(claims) > 0 {
 		group := claims[:1]
 		of := func(c claim) (pool, monitor string) {
@@ -33,23 +33,23 @@ func settle(checks []policy.Check, claims []claim, box *ballotBox, now int64) (e
 			}
 		}
 		claims = rest
-		edges = append(edges, settleGroup(checks, group, box, now)...)
+		edges = append(edges, resolveExclusiveGroup(checks, group, box, now)...)
 	}
 	return edges
 }
 
 // resolveExclusiveGroup applies resolveExclusive's rule to the claims of one pool and monitor.
-func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64) (edges []policy.Edge) {
+func resolveExclusiveGroup(checks []policy.Check, group []claim, box *ballotBox, now int64) (edges []policy.Edge) {
 	holder, claiming := -1, 0 // holder is the endpoint that has been up longest, if any
 	for i, c := range group {
 		if c.prev.Status == policy.Up && c.v.Status == policy.Up && (holder < 0 || c.prev.Since < group[holder].prev.Since) {
 			holder = i
 		}
-		if c.claims {
+		if c.passing {
 			claiming++
 		}
 	}
-	if i := foremost(group, holder); i >= 0 {
+	if i := choosePrimary(group, holder); i >= 0 {
 		holder = i
 	}
 	for i, c := range group {
@@ -61,7 +61,7 @@ func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64
 				v.Status, v.Since = policy.Down, now
 			}
 		}
-		if !c.claims && v.Waits == policy.WaitsForRival {
+		if !c.passing && v.Waits == policy.WaitsForRival {
 			v.Waits = ""
 		}
 		if v.Waits == policy.WaitsForPenalty && i != holder && (holder >= 0 || claiming > 1) {
@@ -69,12 +69,12 @@ func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64
 		}
 		v.Rivals = nil
 		for j, other := range group {
-			if j != i && c.claims && other.claims {
+			if j != i && c.passing && other.passing {
 				v.Rivals = append(v.Rivals, checks[other.check].Endpoint)
 			}
 		}
-		if changed(c.prev, v) {
-			v.Ballots = cast(box.of(c.check)) // copy: the ballots of prev are immutable
+		if verdictChanged(c.prev, v) {
+			v.Ballots = storedBallots(box.ballotsFor(c.check)) // copy: the ballots of prev are immutable
 			edges = append(edges, box.edge(c.check, c.prev, v))
 		}
 	}
@@ -83,20 +83,20 @@ func settleGroup(checks []policy.Check, group []claim, box *ballotBox, now int64
 
 // choosePrimary returns the index of the claimant that the cluster manager names or that was promoted last. It returns
 // -1 if neither decides.
-func foremost(group []claim, holder int) int {
-	var standings []policy.Standing
-	var places []int
+func choosePrimary(group []claim, holder int) int {
+	var statuses []policy.Standing
+	var indexes []int
 	at := -1
 	for i, c := range group {
-		if c.claims && c.v.Standing != nil && c.v.Standing.Role == policy.RolePrimary {
+		if c.passing && c.v.Standing != nil && c.v.Standing.Role == policy.RolePrimary {
 			if i == holder {
-				at = len(places)
+				at = len(indexes)
 			}
-			standings, places = append(standings, *c.v.Standing), append(places, i)
+			statuses, indexes = append(statuses, *c.v.Standing), append(indexes, i)
 		}
 	}
-	if i, by := policy.Foremost(standings, at); i >= 0 && by != policy.ByHolding {
-		return places[i]
+	if i, by := policy.Foremost(statuses, at); i >= 0 && by != policy.ByHolding {
+		return indexes[i]
 	}
 	return -1
 }

@@ -7,13 +7,13 @@ import (
 )
 
 // Older nodes would drop the flags from a verdict, so their states would diverge.
-func TestStandingFlagsNeedFeatureFailover(t *testing.T) {
+func TestRoleFlagsNeedFeatureFailover(t *testing.T) {
 	lagging := policy.Standing{Role: policy.RoleReplica, Lagging: true}
 	hidden := lagging
 	hidden.Hidden = true
 	for seen, legacy := range map[policy.Standing]policy.Standing{hidden: lagging, {Router: true}: {Role: policy.RolePrimary}} {
 		for level, want := range map[int]policy.Standing{policy.FeatureGuards: legacy, policy.FeatureFailover: seen} {
-			s, checks, heard, rule := world(1, policy.Up)
+			s, checks, heard, rule := uniformCluster(1, policy.Up)
 			s.Feature, checks[0].Monitor.MongoDB = level, &policy.MongoDBCheck{}
 			for _, h := range heard {
 				h.Opinions[0].Roles, h.Opinions[0].Standing = true, seen

@@ -17,9 +17,9 @@ const (
 
 // The flap penalty (I-10).
 const (
-	firstPenalty = policy.Duration(5 * time.Second)
-	maxPenalty   = policy.Duration(5 * time.Minute)
-	calm         = policy.Duration(60 * time.Second) // being up for this long halves the penalty
+	firstPenalty    = policy.Duration(5 * time.Second)
+	maxPenalty      = policy.Duration(5 * time.Minute)
+	penaltyHalfLife = policy.Duration(60 * time.Second) // being up for this long halves the penalty
 )
 
 // Rule holds the parameters for turning opinions into verdicts.
@@ -47,7 +47,7 @@ type Rule struct {
 	Roles bool
 
 	legacyRoles bool // the cluster is below policy.FeatureFailover
-	fewer       bool // some agents are left out of the count; set by ballotBox
+	reduced     bool // some agents are left out of the count; set by ballotBox
 }
 
 // DefaultFreshFor is how long a report counts by default: five reporting periods of one second.
@@ -78,11 +78,11 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	if !rule.Reachable {
 		return prev, false
 	}
-	agreed := count(ballots, rule.quorum(check.Monitor.Quorum, ballots))
+	agreed := countVotes(ballots, rule.quorum(check.Monitor.Quorum, ballots))
 	if agreed == policy.Unknown {
 		return prev, false
 	}
-	v = next(prev, check.Monitor, agreed, now)
+	v = advanceVerdict(prev, check.Monitor, agreed, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	if !check.Monitor.Exclusive { // it may have been exclusive before
 		if v.Rivals = nil; v.Waits == policy.WaitsForRival {
@@ -91,29 +91,29 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	}
 	v.Standing = nil
 	if rule.Roles && check.Monitor.SeesRoles() {
-		v.Standing = stand(prev.Standing, v.Status, ballots)
+		v.Standing = agreedRole(prev.Standing, v.Status, ballots)
 		if rule.legacyRoles {
-			v.Standing = legacyStanding(v.Standing)
+			v.Standing = legacyRole(v.Standing)
 		}
 	}
 	if rule.OnlyRemove && (v.Status != policy.Down || prev.Status == policy.Down) {
 		return prev, false
 	}
-	if !changed(prev, v) {
+	if !verdictChanged(prev, v) {
 		return prev, false
 	}
-	v.Ballots = cast(ballots)
+	v.Ballots = storedBallots(ballots)
 	return v, true
 }
 
 // verdictChanged reports whether two verdicts differ enough to need a replicated entry.
-func changed(a, b policy.Verdict) bool {
+func verdictChanged(a, b policy.Verdict) bool {
 	return a.Status != b.Status || a.Revision != b.Revision || a.Ramp != b.Ramp || a.Waits != b.Waits || !slices.Equal(a.Rivals, b.Rivals) ||
-		!sameStanding(a.Standing, b.Standing)
+		!sameRole(a.Standing, b.Standing)
 }
 
 // storedBallots returns a copy of ballots without the fields that verdicts do not store.
-func cast(ballots []policy.Ballot) []policy.Ballot {
+func storedBallots(ballots []policy.Ballot) []policy.Ballot {
 	list := slices.Clone(ballots)
 	for i := range list {
 		list[i].Region, list[i].Provider, list[i].Continent, list[i].Standing = "", "", "", policy.Standing{}
@@ -123,7 +123,7 @@ func cast(ballots []policy.Ballot) []policy.Ballot {
 
 // countVotes returns the status that the vantages agree on. It returns Unknown if too few vote, if they are tied, or if
 // the votes for down come from fewer failure domains than the quorum requires.
-func count(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
+func countVotes(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
 	up, down := 0, 0
 	for i := range ballots {
 		switch {
@@ -140,7 +140,7 @@ func count(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
 	case len(ballots) == 0 || voted < Quorum(len(ballots)):
 		return policy.Unknown
 	case down >= need:
-		if !spread(ballots, quorum) {
+		if !spansDomains(ballots, quorum) {
 			return policy.Unknown
 		}
 		return policy.Down
@@ -153,7 +153,7 @@ func count(ballots []policy.Ballot, quorum policy.Quorum) policy.Status {
 // quorum returns the quorum needed to mark a check down. While agents are left out, a majority is smaller and could
 // come from a single location, so it must span two regions if the voters do.
 func (r *Rule) quorum(q policy.Quorum, ballots []policy.Ballot) policy.Quorum {
-	if !r.fewer || !q.Majority() {
+	if !r.reduced || !q.Majority() {
 		return q
 	}
 	region := ""
@@ -172,7 +172,7 @@ func (r *Rule) quorum(q policy.Quorum, ballots []policy.Ballot) policy.Quorum {
 }
 
 // spansDomains reports whether the votes for down come from as many regions, providers and continents as q requires.
-func spread(ballots []policy.Ballot, q policy.Quorum) bool {
+func spansDomains(ballots []policy.Ballot, q policy.Quorum) bool {
 	if q.Regions+q.Providers+q.Continents == 0 {
 		return true
 	}
@@ -195,7 +195,7 @@ func spread(ballots []policy.Ballot, q policy.Quorum) bool {
 //
 // majority is Unknown only for a stale signal. An unknown endpoint may be served, so going from down to unknown has the
 // same conditions as going up.
-func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64) policy.Verdict {
+func advanceVerdict(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64) policy.Verdict {
 	if v.Waits == policy.WaitsForPenalty {
 		v.Waits = "" // set again below if it still applies
 	}
@@ -203,7 +203,7 @@ func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64)
 	case v.Status == policy.Unknown && majority == policy.Unknown:
 	case v.Status == policy.Unknown:
 		if majority == policy.Down {
-			v.Penalty, v.PenaltyAt = flap(v, now), now
+			v.Penalty, v.PenaltyAt = flapPenalty(v, now), now
 			v.Ramp = 100
 		}
 		v.Status, v.Since, v.Ramp = majority, now, cmp.Or(v.Ramp, 100)
@@ -211,7 +211,7 @@ func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64)
 		v.Penalty = Remembered(v, now)
 		v.Status, v.Since = policy.Unknown, now
 	case v.Status == policy.Up && majority == policy.Down:
-		v.Penalty = flap(v, now)
+		v.Penalty = flapPenalty(v, now)
 		v.Status, v.Since, v.PenaltyAt = policy.Down, now, now
 		v.Ramp = 100 // unused while down, but fallback tiers must not see a weight of zero
 	case v.Status == policy.Down && majority != policy.Down:
@@ -224,10 +224,10 @@ func next(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64)
 			v.Waits = policy.WaitsForOperator
 		default:
 			v.Status, v.Since, v.Waits, v.Resumed = majority, now, "", false
-			v.Ramp = ramp(m.Ramp, 0)
+			v.Ramp = rampPercent(m.Ramp, 0)
 		}
 	case v.Status == policy.Up:
-		v.Ramp = max(v.Ramp, ramp(m.Ramp, elapsed(v.Since, now)))
+		v.Ramp = max(v.Ramp, rampPercent(m.Ramp, elapsed(v.Since, now)))
 	}
 	return v
 }
@@ -239,12 +239,12 @@ func Held(v policy.Verdict, m policy.Monitor, now int64) bool {
 
 // flapPenalty returns the penalty for an endpoint that goes from up to down now. The first failure of a stable endpoint
 // has none. A failure within a minute of recovery gets firstPenalty, and one while a penalty remains doubles it.
-func flap(v policy.Verdict, now int64) policy.Duration {
+func flapPenalty(v policy.Verdict, now int64) policy.Duration {
 	if p := Remembered(v, now); p > 0 {
 		return min(2*p, maxPenalty)
 	}
 	recovered := v.PenaltyAt != 0 // it has been down before, so Since is a recovery
-	if recovered && elapsed(v.Since, now) < calm {
+	if recovered && elapsed(v.Since, now) < penaltyHalfLife {
 		return firstPenalty
 	}
 	return 0
@@ -255,7 +255,7 @@ func flap(v policy.Verdict, now int64) policy.Duration {
 func Remembered(v policy.Verdict, now int64) policy.Duration {
 	p := v.Penalty
 	if v.Status != policy.Down {
-		for e := elapsed(v.Since, now); e >= calm && p > 0; e -= calm {
+		for e := elapsed(v.Since, now); e >= penaltyHalfLife && p > 0; e -= penaltyHalfLife {
 			if p /= 2; p < firstPenalty {
 				p = 0
 			}
@@ -266,7 +266,7 @@ func Remembered(v policy.Verdict, now int64) policy.Duration {
 
 // rampPercent returns the percentage of its weight that an endpoint has at the time since after its recovery. It starts
 // at 10, rises in steps of 10, and reaches 100 after the duration over.
-func ramp(over, since policy.Duration) int {
+func rampPercent(over, since policy.Duration) int {
 	if over <= 0 || since >= over {
 		return 100
 	}

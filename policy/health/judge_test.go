@@ -11,7 +11,7 @@ import (
 )
 
 // parseBallots returns one ballot per letter: u up, d down, s silent, a abstains, p pending.
-func poll(votes string) []policy.Ballot {
+func parseBallots(votes string) []policy.Ballot {
 	list := make([]policy.Ballot, len(votes))
 	for i, c := range votes {
 		b := policy.Ballot{Vantage: string(rune('A' + i))}
@@ -34,7 +34,7 @@ func poll(votes string) []policy.Ballot {
 
 var check = policy.Check{ID: "web/a@m", Revision: 3, Monitor: policy.Monitor{Fall: 3, Rise: 2}}
 
-func TestQuorum(t *testing.T) {
+func TestMajorityQuorum(t *testing.T) {
 	for _, c := range []struct {
 		was  policy.Status
 		vote string
@@ -65,7 +65,7 @@ func TestQuorum(t *testing.T) {
 		{policy.Down, "uudss", policy.Up},
 	} {
 		prev := policy.Verdict{Check: check.ID, Revision: 3, Status: c.was, Ramp: 100}
-		v, changed := Judge(prev, check, poll(c.vote), Rule{Reachable: true}, int64(time.Hour))
+		v, changed := Judge(prev, check, parseBallots(c.vote), Rule{Reachable: true}, int64(time.Hour))
 		if v.Status != c.want || changed != (c.want != c.was) {
 			t.Errorf("%v with %q: %v (changed %v), want %v", c.was, c.vote, v.Status, changed, c.want)
 		}
@@ -73,7 +73,7 @@ func TestQuorum(t *testing.T) {
 }
 
 // scriptStep is one step of a script: the votes at a time, and the verdict expected afterwards.
-type act struct {
+type scriptStep struct {
 	at      time.Duration
 	vote    string
 	want    policy.Status
@@ -82,14 +82,14 @@ type act struct {
 }
 
 // runScript applies a script to the verdict of one check, starting at a state clock of one hour.
-func run(t *testing.T, m policy.Monitor, script []act) policy.Verdict {
+func runScript(t *testing.T, m policy.Monitor, script []scriptStep) policy.Verdict {
 	t.Helper()
 	c := check
 	c.Monitor = m
 	v := policy.Verdict{Check: c.ID, Ramp: 100}
 	for i, a := range script {
-		v, _ = Judge(v, c, poll(a.vote), Rule{Reachable: true}, int64(time.Hour+a.at))
-		got := act{a.at, a.vote, v.Status, v.Ramp, time.Duration(v.Penalty)}
+		v, _ = Judge(v, c, parseBallots(a.vote), Rule{Reachable: true}, int64(time.Hour+a.at))
+		got := scriptStep{a.at, a.vote, v.Status, v.Ramp, time.Duration(v.Penalty)}
 		if got != a {
 			t.Fatalf("act %d: got %v, want %v", i, got, a)
 		}
@@ -100,17 +100,17 @@ func run(t *testing.T, m policy.Monitor, script []act) policy.Verdict {
 func TestRecovery(t *testing.T) {
 	const s = time.Second
 	t.Run("a simple failure heals at once", func(t *testing.T) {
-		run(t, policy.Monitor{}, []act{
+		runScript(t, policy.Monitor{}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
 			{1 * s, "ddd", policy.Down, 100, 0}, // right after the first verdict: not a flap
 			{2 * s, "uuu", policy.Up, 100, 0},
 		})
 	})
 	t.Run("an endpoint that starts down heals at once", func(t *testing.T) {
-		run(t, policy.Monitor{}, []act{{0, "ddd", policy.Down, 100, 0}, {1 * s, "uuu", policy.Up, 100, 0}})
+		runScript(t, policy.Monitor{}, []scriptStep{{0, "ddd", policy.Down, 100, 0}, {1 * s, "uuu", policy.Up, 100, 0}})
 	})
 	t.Run("hold-down", func(t *testing.T) {
-		run(t, policy.Monitor{HoldDown: policy.Duration(10 * s)}, []act{
+		runScript(t, policy.Monitor{HoldDown: policy.Duration(10 * s)}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
 			{5 * s, "ddd", policy.Down, 100, 0},
 			{6 * s, "uuu", policy.Down, 100, 0},
@@ -119,7 +119,7 @@ func TestRecovery(t *testing.T) {
 		})
 	})
 	t.Run("flaps double and calm halves", func(t *testing.T) {
-		run(t, policy.Monitor{}, []act{
+		runScript(t, policy.Monitor{}, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0},
 			{100 * s, "ddd", policy.Down, 100, 0},
 			{101 * s, "uuu", policy.Up, 100, 0},
@@ -140,9 +140,9 @@ func TestRecovery(t *testing.T) {
 		v := policy.Verdict{Check: check.ID, Revision: 3, Ramp: 100, Status: policy.Up, PenaltyAt: 1}
 		now := int64(time.Hour)
 		for range 12 {
-			v, _ = Judge(v, check, poll("d"), Rule{Reachable: true}, now)
+			v, _ = Judge(v, check, parseBallots("d"), Rule{Reachable: true}, now)
 			now += int64(v.Penalty)
-			v, _ = Judge(v, check, poll("u"), Rule{Reachable: true}, now)
+			v, _ = Judge(v, check, parseBallots("u"), Rule{Reachable: true}, now)
 			now++
 		}
 		if v.Penalty != maxPenalty || v.Status != policy.Up {
@@ -151,7 +151,7 @@ func TestRecovery(t *testing.T) {
 	})
 	t.Run("ramp", func(t *testing.T) {
 		m := policy.Monitor{Ramp: policy.Duration(90 * s)}
-		run(t, m, []act{
+		runScript(t, m, []scriptStep{
 			{0, "uuu", policy.Up, 100, 0}, // a first verdict is no recovery
 			{1 * s, "ddd", policy.Down, 100, 0},
 			{10 * s, "uuu", policy.Up, 10, 0},
@@ -167,28 +167,28 @@ func TestRecovery(t *testing.T) {
 }
 
 func TestEdges(t *testing.T) {
-	up := policy.Verdict{Check: check.ID, Status: policy.Up, Revision: 3, Ramp: 100, Since: 5, Ballots: poll("uuu")}
+	up := policy.Verdict{Check: check.ID, Status: policy.Up, Revision: 3, Ramp: 100, Since: 5, Ballots: parseBallots("uuu")}
 	now := int64(time.Hour)
 	live := Rule{Reachable: true}
 
-	if v, changed := Judge(up, check, poll("uud"), live, now); changed || !reflect.DeepEqual(v, up) {
+	if v, changed := Judge(up, check, parseBallots("uud"), live, now); changed || !reflect.DeepEqual(v, up) {
 		t.Errorf("ballots alone made an edge: %+v", v)
 	}
-	if _, changed := Judge(up, check, poll("ddd"), Rule{}, now); changed {
+	if _, changed := Judge(up, check, parseBallots("ddd"), Rule{}, now); changed {
 		t.Error("a judge whose references do not answer made an edge")
 	}
 
 	edited := check
 	edited.Revision = 4
-	if v, changed := Judge(up, edited, poll("uss"), live, now); changed || v.Revision != 3 {
+	if v, changed := Judge(up, edited, parseBallots("uss"), live, now); changed || v.Revision != 3 {
 		t.Errorf("an edited monitor lost its verdict before a quorum: %+v", v)
 	}
-	v, changed := Judge(up, edited, poll("uus"), live, now)
+	v, changed := Judge(up, edited, parseBallots("uus"), live, now)
 	if !changed || v.Revision != 4 || v.Status != policy.Up || v.Since != 5 {
 		t.Errorf("the quorum on a new revision: changed %v, %+v", changed, v)
 	}
 
-	cast := poll("dds")
+	cast := parseBallots("dds")
 	v, _ = Judge(up, check, cast, live, now)
 	if len(v.Ballots) != 3 || v.Ballots[2].Absent != Silent || v.Ballots[1].Vantage != "B" {
 		t.Errorf("ballots of an edge: %+v", v.Ballots)
@@ -221,12 +221,12 @@ func TestOnlyRemove(t *testing.T) {
 		{policy.Up, edited, "d", true},
 	} {
 		prev := policy.Verdict{Check: check.ID, Revision: 3, Status: c.was, Ramp: 100}
-		if v, changed := Judge(prev, c.check, poll(c.vote), island, int64(time.Hour)); changed != c.changed {
+		if v, changed := Judge(prev, c.check, parseBallots(c.vote), island, int64(time.Hour)); changed != c.changed {
 			t.Errorf("%v, revision %d, %q: changed is %v (%+v)", c.was, c.check.Revision, c.vote, changed, v)
 		}
 	}
 	ramping := policy.Verdict{Check: check.ID, Revision: 3, Status: policy.Up, Ramp: 10}
-	if v, changed := Judge(ramping, check, poll("u"), island, int64(time.Hour)); changed {
+	if v, changed := Judge(ramping, check, parseBallots("u"), island, int64(time.Hour)); changed {
 		t.Errorf("an island raised a weight: %+v", v)
 	}
 }
@@ -247,7 +247,7 @@ func TestJudgeProperties(t *testing.T) {
 			votes := rapid.StringOfN(rapid.RuneFrom([]rune("ududusap")), n, n, -1).Draw(t, "votes")
 			prev := v
 			var changed bool
-			v, changed = Judge(prev, c, poll(votes), Rule{Reachable: true}, now)
+			v, changed = Judge(prev, c, parseBallots(votes), Rule{Reachable: true}, now)
 			up, down := strings.Count(votes, "u"), strings.Count(votes, "d")
 			agrees := map[policy.Status]bool{policy.Up: up > down && up+down > n/2, policy.Down: down > up && up+down > n/2}
 			if changed != (v.Status != prev.Status || v.Revision != prev.Revision || v.Ramp != prev.Ramp || v.Waits != prev.Waits) {
@@ -291,7 +291,7 @@ func TestFlappingIsBounded(t *testing.T) {
 		for now := int64(1); now < 1000; now++ {
 			prev := v
 			votes := rapid.SampledFrom([]string{"u", "d"}).Draw(t, "vote")
-			if v, _ = Judge(prev, c, poll(votes), Rule{Reachable: true}, now); prev.Status == policy.Down && v.Status == policy.Up {
+			if v, _ = Judge(prev, c, parseBallots(votes), Rule{Reachable: true}, now); prev.Status == policy.Down && v.Status == policy.Up {
 				recoveries = append(recoveries, now)
 			}
 		}

@@ -48,11 +48,11 @@ func Losses(s *policy.State) []Loss {
 	if len(domains) == 0 {
 		return nil
 	}
-	checks := representatives(s, vantages)
+	checks := representativeChecks(s, vantages)
 	of := Assign(s, checks, vantages)
 	var list []Loss
 	for domain := range domains {
-		list = append(list, lose(s, checks, Rule{Assigned: vantages, Of: of}, domain)...)
+		list = append(list, simulateLoss(s, checks, Rule{Assigned: vantages, Of: of}, domain)...)
 	}
 	slices.SortFunc(list, func(a, b Loss) int { return cmp.Or(cmp.Compare(a.Monitor, b.Monitor), cmp.Compare(a.Domain, b.Domain)) })
 	return list
@@ -60,8 +60,8 @@ func Losses(s *policy.State) []Loss {
 
 // representativeChecks returns enough checks to cover every assignment. Without budgets, that is one for each monitor
 // and region.
-func representatives(s *policy.State, vantages []Assigned) (checks []policy.Check) {
-	if budgets(vantages) != nil {
+func representativeChecks(s *policy.State, vantages []Assigned) (checks []policy.Check) {
+	if newProbeBudgets(vantages) != nil {
 		return s.Checks()
 	}
 	seen := map[[2]string]bool{}
@@ -85,8 +85,8 @@ func representatives(s *policy.State, vantages []Assigned) (checks []policy.Chec
 }
 
 // simulateLoss returns each monitor's Loss for one domain.
-func lose(s *policy.State, checks []policy.Check, rule Rule, domain string) []Loss {
-	var heard []Heard
+func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain string) []Loss {
+	var reports []Heard
 	var voters, votersLeft, nodesLeft int
 	left, later := make([]bool, len(rule.Assigned)), slices.Clone(rule.Assigned)
 	for i, v := range rule.Assigned {
@@ -98,7 +98,7 @@ func lose(s *policy.State, checks []policy.Check, rule Rule, domain string) []Lo
 			later[i].Absent = !v.Node
 			continue
 		}
-		left[i], heard = true, append(heard, Heard{Vantage: v.ID})
+		left[i], reports = true, append(reports, Heard{Vantage: v.ID})
 		if v.Node {
 			nodesLeft++
 		}
@@ -110,8 +110,8 @@ func lose(s *policy.State, checks []policy.Check, rule Rule, domain string) []Lo
 	if leaderless {
 		rule.Only = left
 	}
-	now := newBallotBox(rule, checks, heard)
-	afterAbsence := newBallotBox(Rule{Assigned: later, Of: Assign(s, checks, later)}, checks, heard)
+	now := newBallotBox(rule, checks, reports)
+	afterAbsence := newBallotBox(Rule{Assigned: later, Of: Assign(s, checks, later)}, checks, reports)
 
 	isNode := func(i int32) bool { return rule.Assigned[i].Node }
 	worst := map[string]Loss{}

@@ -32,18 +32,18 @@ func cluster(members string, m policy.Monitor) *policy.State {
 
 // verdictAfter returns the verdict on the endpoint, given one letter per member: up (u), down (d), silent (s) or no
 // opinion yet (p). A member votes only if it probes the endpoint.
-func vote(s *policy.State, says string) policy.Status {
+func verdictAfter(s *policy.State, votes string) policy.Status {
 	checks, vantages := s.Checks(), Vantages(s)
 	rule := Rule{Assigned: vantages, Of: Assign(s, checks, vantages), Reachable: true}
 	var heard []Heard
 	for i, v := range vantages {
-		if says[i] != 's' {
+		if votes[i] != 's' {
 			heard = append(heard, Heard{Vantage: v.ID, Opinions: make([]policy.Opinion, 1)})
 		}
 	}
 	for _, h := range heard {
 		if len(Workload(checks, rule, h.Vantage, StandIn(checks, heard, rule, h.Vantage))) > 0 {
-			h.Opinions[0].Status = map[byte]policy.Status{'u': policy.Up, 'd': policy.Down}[says[h.Vantage[0]-'0']]
+			h.Opinions[0].Status = map[byte]policy.Status{'u': policy.Up, 'd': policy.Down}[votes[h.Vantage[0]-'0']]
 		}
 	}
 	for _, e := range Step(s, checks, heard, rule, int64(time.Hour)) {
@@ -87,7 +87,7 @@ func TestVotesAfterALoss(t *testing.T) {
 		{"an explicit quorum is kept", "n1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Regions: 3}}, "sdd", policy.Unknown},
 		{"an explicit number is kept", "n1 a1 n2 n3", policy.Monitor{Quorum: policy.Quorum{Agree: "4"}}, "ssdd", policy.Unknown},
 	} {
-		if got := vote(cluster(c.members, c.monitor), c.says); got != c.want {
+		if got := verdictAfter(cluster(c.members, c.monitor), c.says); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -21,7 +21,7 @@ func Near(s *policy.State, checks []policy.Check, only []bool, heard []Heard, ru
 			continue
 		}
 		v, _ := s.Verdicts.Get(checks[i].ID)
-		if samples, ok := box.samples(i, v.Status, checks[i].Monitor); ok {
+		if samples, ok := box.samplesUntilChange(i, v.Status, checks[i].Monitor); ok {
 			if near == nil {
 				near = map[string]policy.Duration{}
 			}
@@ -37,7 +37,7 @@ func Near(s *policy.State, checks []policy.Check, only []bool, heard []Heard, ru
 
 // samplesUntilChange returns how many more samples a verdict needs to change. ok is false if that is still the
 // monitor's full fall or rise.
-func (b *ballotBox) samples(check int, verdict policy.Status, m policy.Monitor) (n int, ok bool) {
+func (b *ballotBox) samplesUntilChange(check int, verdict policy.Status, m policy.Monitor) (n int, ok bool) {
 	full := m.Fall
 	switch verdict {
 	case policy.Unknown:

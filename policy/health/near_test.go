@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// TestNear checks how many samples a verdict still needs to change, across its voters.
-func TestNear(t *testing.T) {
+// TestTimeToChange checks how many samples a verdict still needs to change, across its voters.
+func TestTimeToChange(t *testing.T) {
 	const up, down, none = policy.Up, policy.Down, policy.Unknown
 	type vantage struct {
 		says    policy.Status

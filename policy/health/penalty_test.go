@@ -21,7 +21,7 @@ func TestWaitsForPenalty(t *testing.T) {
 		"resume is manual":    {monitor: policy.Monitor{Resume: policy.Manual}, vote: "uuu"},
 	} {
 		prev := policy.Verdict{Status: policy.Down, Penalty: 40 * second, Waits: c.waited, Ramp: 100}
-		v, differs := Judge(prev, policy.Check{Monitor: c.monitor}, poll(c.vote), Rule{Reachable: true}, int64(10*second))
+		v, differs := Judge(prev, policy.Check{Monitor: c.monitor}, parseBallots(c.vote), Rule{Reachable: true}, int64(10*second))
 		if v.Status != policy.Down || v.Waits != c.want || differs != (c.want != c.waited) {
 			t.Errorf("%s: %v, waits for %q, differs: %v", name, v.Status, v.Waits, differs)
 		}

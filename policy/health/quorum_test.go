@@ -10,7 +10,7 @@ import (
 
 // parseLocatedBallots returns one ballot per letter (u up, d down, s silent), each from a different region. The first
 // two vantages share a provider and a continent, and the others each have their own.
-func pollFrom(votes string) []policy.Ballot {
+func parseLocatedBallots(votes string) []policy.Ballot {
 	var list []policy.Ballot
 	for i, v := range votes {
 		b := policy.Ballot{Vantage: string(rune('A' + i)), Region: string(rune('1' + i)), Provider: "p" + string(rune('0'+max(1, i))), Continent: "c" + string(rune('0'+max(1, i)))}
@@ -27,7 +27,7 @@ func pollFrom(votes string) []policy.Ballot {
 	return list
 }
 
-func TestQuorums(t *testing.T) {
+func TestQuorumSettings(t *testing.T) {
 	q := func(agree string) policy.Quorum { return policy.Quorum{Agree: agree} }
 	for _, c := range []struct {
 		quorum policy.Quorum
@@ -44,7 +44,7 @@ func TestQuorums(t *testing.T) {
 		{policy.Quorum{Providers: 2, Continents: 2}, "ddd", policy.Down}, {policy.Quorum{Regions: 3}, "ddu", policy.Unknown}, {policy.Quorum{Regions: 2}, "ddu", policy.Down},
 		{policy.Quorum{Agree: "any", Continents: 2}, "uduu", policy.Unknown},
 	} {
-		if got := count(pollFrom(c.votes), c.quorum); got != c.want {
+		if got := countVotes(parseLocatedBallots(c.votes), c.quorum); got != c.want {
 			t.Errorf("%s by %s is %v, want %v", c.votes, c.quorum, got, c.want)
 		}
 	}
@@ -56,7 +56,7 @@ func TestManualResume(t *testing.T) {
 	v, now := policy.Verdict{Check: check.ID, Ramp: 100}, int64(1e12)
 	step := func(votes, want, waits string) {
 		t.Helper()
-		v, _ = Judge(v, check, pollFrom(votes), Rule{Reachable: true}, now)
+		v, _ = Judge(v, check, parseLocatedBallots(votes), Rule{Reachable: true}, now)
 		now += 1e12
 		if v.Status.String() != want || v.Waits != waits {
 			t.Fatalf("after %s: %s, waits for %q; want %s, %q", votes, v.Status, v.Waits, want, waits)

@@ -25,18 +25,18 @@ type Said struct {
 }
 
 const (
-	quickly  = 10 * time.Minute // a change within this time of the previous one counts as quick
-	calmDown = 10 * time.Second // hold time after the first quick change; doubles with each further one
-	calmMost = 5 * time.Minute
-	calmTTL  = time.Minute // minimum time between changes of the TTL alone
+	quickChangeWindow = 10 * time.Minute // a change within this time of the previous one counts as quick
+	minHoldTime       = 10 * time.Second // hold time after the first quick change; doubles with each further one
+	maxHoldTime       = 5 * time.Minute
+	ttlHoldTime       = time.Minute // minimum time between changes of the TTL alone
 )
 
 // holdTime returns how long a name keeps its addresses after the given number of consecutive quick changes.
-func rest(quick int) time.Duration {
+func holdTime(quick int) time.Duration {
 	if quick == 0 {
 		return 0
 	}
-	return min(calmMost, calmDown<<min(quick-1, 10))
+	return min(maxHoldTime, minHoldTime<<min(quick-1, 10))
 }
 
 // Resolve combines the vantages' lookups of a hostname into its next Resolution, and reports whether that differs from
@@ -45,10 +45,10 @@ func rest(quick int) time.Duration {
 //
 // A name whose answers keep changing is updated with exponential backoff, down to once in five minutes. Each change
 // goes through the log, and such addresses stay valid for longer than they are advertised.
-func Resolve(was policy.Resolution, said []Said, now int64) (next policy.Resolution, changed bool) {
+func Resolve(was policy.Resolution, lookups []Said, now int64) (next policy.Resolution, changed bool) {
 	var answers []Lookup
 	failed, why := 0, ""
-	for _, v := range said {
+	for _, v := range lookups {
 		switch {
 		case len(v.Addresses) > 0:
 			answers = append(answers, v.Lookup)
@@ -59,15 +59,15 @@ func Resolve(was policy.Resolution, said []Said, now int64) (next policy.Resolut
 		}
 	}
 	next = was
-	if 2*len(answers) <= len(said) {
-		if 2*(len(answers)+failed) <= len(said) || was.Failing != 0 {
+	if 2*len(answers) <= len(lookups) {
+		if 2*(len(answers)+failed) <= len(lookups) || was.Failing != 0 {
 			return was, false // too few reported, or it is already marked as failing
 		}
-		next.Failing, next.Error = now, Clip(fmt.Sprintf("%d of %d vantages get no answer; %s", len(said)-len(answers), len(said), why))
+		next.Failing, next.Error = now, Clip(fmt.Sprintf("%d of %d vantages get no answer; %s", len(lookups)-len(answers), len(lookups), why))
 		return next, true
 	}
 	next.Failing, next.Error = 0, ""
-	addresses, ttl := agreed(answers, was.Addresses), uint32(0)
+	addresses, ttl := agreedAddresses(answers, was.Addresses), uint32(0)
 	for _, a := range answers {
 		ttl = max(ttl, a.TTL)
 	}
@@ -76,25 +76,25 @@ func Resolve(was policy.Resolution, said []Said, now int64) (next policy.Resolut
 	case len(was.Addresses) == 0:
 		next.Addresses, next.TTL, next.At = addresses, ttl, now
 	case !slices.Equal(addresses, was.Addresses):
-		if since < rest(was.Quick) {
+		if since < holdTime(was.Quick) {
 			break
 		}
 		next.Addresses, next.TTL, next.At, next.Quick = addresses, ttl, now, 0
-		if since < quickly {
+		if since < quickChangeWindow {
 			next.Quick = min(was.Quick+1, 10)
 		}
-	case off(ttl, was.TTL) && since >= calmTTL:
+	case ttlDiffers(ttl, was.TTL) && since >= ttlHoldTime:
 		next.TTL, next.At = ttl, now
 	}
 	return next, next.At != was.At || next.Failing != was.Failing
 }
 
 // ttlDiffers reports whether two TTLs differ by more than a tenth, which a resolver's countdown would not explain.
-func off(a, b uint32) bool { return max(a, b)-min(a, b) > max(a, b)/10 }
+func ttlDiffers(a, b uint32) bool { return max(a, b)-min(a, b) > max(a, b)/10 }
 
 // agreedAddresses returns the addresses that the lookups agree on, for each family. It omits a family that fewer than
 // half of them have.
-func agreed(answers []Lookup, held []netip.Addr) (list []netip.Addr) {
+func agreedAddresses(answers []Lookup, held []netip.Addr) (list []netip.Addr) {
 	for _, v4 := range []bool{true, false} {
 		of := func(all []netip.Addr) (some []netip.Addr) {
 			for _, a := range all {
@@ -111,7 +111,7 @@ func agreed(answers []Lookup, held []netip.Addr) (list []netip.Addr) {
 			}
 		}
 		if 2*len(sets) >= len(answers) {
-			list = append(list, elected(sets, of(held))...)
+			list = append(list, electAddresses(sets, of(held))...)
 		}
 	}
 	return list
@@ -120,7 +120,7 @@ func agreed(answers []Lookup, held []netip.Addr) (list []netip.Addr) {
 // electAddresses returns the addresses that more than half of the sets contain. If there are none, because the name
 // rotates or depends on the location, it returns the most common whole set. Ties go to the set that overlaps most with
 // held, to avoid needless changes.
-func elected(sets [][]netip.Addr, held []netip.Addr) (list []netip.Addr) {
+func electAddresses(sets [][]netip.Addr, held []netip.Addr) (list []netip.Addr) {
 	votes := map[netip.Addr]int{}
 	for _, set := range sets {
 		for _, a := range set {

@@ -15,7 +15,7 @@ import (
 
 // parseLookups returns one lookup per word: comma-separated addresses, "-" for a vantage that did not report, or an
 // error in upper case.
-func told(text string) (said []Said) {
+func parseLookups(text string) (lookups []Said) {
 	for i, word := range strings.Fields(text) {
 		v := Said{Vantage: fmt.Sprint("ns", i+1)}
 		switch {
@@ -28,12 +28,12 @@ func told(text string) (said []Said) {
 				v.Addresses = append(v.Addresses, netip.MustParseAddr(a))
 			}
 		}
-		said = append(said, v)
+		lookups = append(lookups, v)
 	}
-	return said
+	return lookups
 }
 
-func shown(r policy.Resolution) string {
+func formatResolution(r policy.Resolution) string {
 	var list []string
 	for _, a := range r.Addresses {
 		list = append(list, a.String())
@@ -66,10 +66,10 @@ func TestResolve(t *testing.T) {
 	} {
 		was := policy.Resolution{Name: policy.MustName("db.example.net"), TTL: 60}
 		if c.was != "" {
-			was.Addresses = told(c.was)[0].Addresses
+			was.Addresses = parseLookups(c.was)[0].Addresses
 		}
-		next, changed := Resolve(was, told(c.said), int64(time.Hour))
-		if got := shown(next); got != c.want || changed != (shown(was) != c.want) {
+		next, changed := Resolve(was, parseLookups(c.said), int64(time.Hour))
+		if got := formatResolution(next); got != c.want || changed != (formatResolution(was) != c.want) {
 			t.Errorf("%q, then %s: %q (changed: %v), want %q", c.was, c.said, got, changed, c.want)
 		}
 	}
@@ -77,11 +77,11 @@ func TestResolve(t *testing.T) {
 
 // TestResolveTTL checks that a TTL counted down by a resolver is not a change, and that a different TTL is.
 func TestResolveTTL(t *testing.T) {
-	was, _ := Resolve(policy.Resolution{}, told("1.1.1.1"), int64(time.Hour))
+	was, _ := Resolve(policy.Resolution{}, parseLookups("1.1.1.1"), int64(time.Hour))
 	for ttl, want := range map[uint32]uint32{60: 60, 57: 60, 30: 30, 300: 300} {
-		said := told("1.1.1.1")
-		said[0].TTL = ttl
-		if next, changed := Resolve(was, said, int64(2*time.Hour)); next.TTL != want || changed != (want != 60) {
+		lookups := parseLookups("1.1.1.1")
+		lookups[0].TTL = ttl
+		if next, changed := Resolve(was, lookups, int64(2*time.Hour)); next.TTL != want || changed != (want != 60) {
 			t.Errorf("a TTL of %d s makes %d (changed: %v)", ttl, next.TTL, changed)
 		}
 	}
@@ -89,11 +89,11 @@ func TestResolveTTL(t *testing.T) {
 
 // TestResolveBacksOff checks that a constantly changing name is written to the log less and less often, and that a
 // single change is applied at once.
-func TestResolveCalms(t *testing.T) {
+func TestResolveBacksOff(t *testing.T) {
 	var at []time.Duration
 	r, now := policy.Resolution{}, time.Hour
 	for i := 0; now < 2*time.Hour; i++ {
-		next, changed := Resolve(r, told(fmt.Sprintf("1.1.%d.%d", i/250, i%250)), int64(now))
+		next, changed := Resolve(r, parseLookups(fmt.Sprintf("1.1.%d.%d", i/250, i%250)), int64(now))
 		if changed {
 			at = append(at, now-time.Hour)
 		}
@@ -102,17 +102,17 @@ func TestResolveCalms(t *testing.T) {
 	if len(at) < 10 || len(at) > 20 || at[1] != 2*time.Second {
 		t.Errorf("it changed %d times, at first at %v", len(at), at[:min(len(at), 20)])
 	}
-	next, changed := Resolve(r, told("9.9.9.9"), int64(now+quicklyOver))
+	next, changed := Resolve(r, parseLookups("9.9.9.9"), int64(now+pastQuickWindow))
 	if !changed || next.Quick != 0 {
 		t.Errorf("after a quiet time it is followed slowly: %+v", next)
 	}
 }
 
-const quicklyOver = quickly + time.Second
+const pastQuickWindow = quickChangeWindow + time.Second
 
 // TestResolveKeepsAddresses checks that a name never loses all its addresses, and that it eventually has every address
 // that a majority reports.
-func TestResolveKeeps(t *testing.T) {
+func TestResolveKeepsAddresses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		address := rapid.Custom(func(t *rapid.T) netip.Addr {
 			if last := byte(rapid.IntRange(1, 4).Draw(t, "last")); rapid.Bool().Draw(t, "v4") {
@@ -135,32 +135,32 @@ func TestResolveKeeps(t *testing.T) {
 		})
 		r, now := policy.Resolution{}, int64(time.Hour)
 		n := rapid.IntRange(1, 5).Draw(t, "vantages")
-		var said []Said
+		var lookups []Said
 		for range rapid.IntRange(1, 20).Draw(t, "steps") {
-			said = said[:0]
+			lookups = lookups[:0]
 			for i := range n {
-				said = append(said, Said{fmt.Sprint("ns", i), lookup.Draw(t, "said")})
+				lookups = append(lookups, Said{fmt.Sprint("ns", i), lookup.Draw(t, "said")})
 			}
-			next, changed := Resolve(r, said, now)
+			next, changed := Resolve(r, lookups, now)
 			if len(r.Addresses) > 0 && len(next.Addresses) == 0 {
-				t.Fatalf("%v has lost its addresses by %v", r, said)
+				t.Fatalf("%v has lost its addresses by %v", r, lookups)
 			}
-			if again, more := Resolve(next, said, now); changed && more {
+			if again, more := Resolve(next, lookups, now); changed && more {
 				t.Fatalf("the same answers change it twice: %v, then %v", next, again)
 			}
 			r, now = next, now+int64(rapid.Int64Range(0, int64(20*time.Minute)).Draw(t, "pause"))
 		}
 		heard := 0
-		for _, v := range said {
+		for _, v := range lookups {
 			if len(v.Addresses) > 0 {
 				heard++
 			}
 		}
-		r, _ = Resolve(r, said, now+int64(time.Hour))
-		for _, v := range said {
+		r, _ = Resolve(r, lookups, now+int64(time.Hour))
+		for _, v := range lookups {
 			for _, a := range v.Addresses {
 				votes := 0
-				for _, other := range said {
+				for _, other := range lookups {
 					if slices.Contains(other.Addresses, a) {
 						votes++
 					}

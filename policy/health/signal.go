@@ -7,24 +7,24 @@ import (
 )
 
 // signalGracePeriod is how long a new leader waits for signals that went stale before it could accept any.
-const catchUp = 30 * time.Second
+const signalGracePeriod = 30 * time.Second
 
 // judgeSignal is like Judge for a check that follows a signal in the state. It needs no vantages, and works even if the
 // judging node's reference targets are unreachable.
 func judgeSignal(s *policy.State, prev policy.Verdict, check *policy.Check, rule Rule, now int64) (v policy.Verdict, differs bool) {
 	r := s.ReadSignal(&check.Monitor, now)
-	says := r.Says
-	if r.Keep || r.Given && !r.Fresh && r.Signal.At < rule.Began && now < rule.Began+int64(catchUp) {
-		says = prev.Status
+	status := r.Says
+	if r.Keep || r.Given && !r.Fresh && r.Signal.At < rule.Began && now < rule.Began+int64(signalGracePeriod) {
+		status = prev.Status
 	}
-	v = next(prev, check.Monitor, says, now)
+	v = advanceVerdict(prev, check.Monitor, status, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	if v.Rivals = nil; v.Waits == policy.WaitsForRival { // left over from when the monitor was exclusive
 		v.Waits = ""
 	}
-	if !changed(prev, v) {
+	if !verdictChanged(prev, v) {
 		return prev, false
 	}
-	v.Ballots = []policy.Ballot{{Vantage: r.Vantage(), Status: says, Error: Clip(r.Text())}}
+	v.Ballots = []policy.Ballot{{Vantage: r.Vantage(), Status: status, Error: Clip(r.Text())}}
 	return v, true
 }

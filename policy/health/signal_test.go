@@ -10,13 +10,13 @@ import (
 const second = int64(time.Second)
 
 // signalCheck returns a check that follows the signal "ok".
-func billing(m policy.Monitor, whenStale string) policy.Check {
+func signalCheck(m policy.Monitor, whenStale string) policy.Check {
 	m.Name, m.Signal = "billing", &policy.SignalCheck{Name: "ok", WhenStale: whenStale}
 	return policy.Check{ID: "web/a@billing", Revision: 7, Monitor: m.WithDefaults()}
 }
 
 // signalFixture is a state with one signal check.
-type signalled struct {
+type signalFixture struct {
 	*testing.T
 	s     *policy.State
 	check policy.Check
@@ -24,24 +24,24 @@ type signalled struct {
 }
 
 // setSignal sets the signal at a time in seconds. It stays fresh for 60 s.
-func (x *signalled) give(status policy.Status, at int64) {
-	x.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: status, Reason: "why", At: at * second, MaxAge: policy.Duration(60 * second)})
+func (f *signalFixture) setSignal(status policy.Status, at int64) {
+	f.s.Signals.Set("ok", policy.Signal{Name: "ok", Status: status, Reason: "why", At: at * second, MaxAge: policy.Duration(60 * second)})
 }
 
 // stepAt runs Step at a time in seconds, stores the edges and returns the verdict.
-func (x *signalled) at(now int64) policy.Verdict {
-	for _, e := range Step(x.s, []policy.Check{x.check}, nil, x.rule, now*second) {
-		x.s.Verdicts.Set(e.Check, e.Verdict)
+func (f *signalFixture) stepAt(now int64) policy.Verdict {
+	for _, e := range Step(f.s, []policy.Check{f.check}, nil, f.rule, now*second) {
+		f.s.Verdicts.Set(e.Check, e.Verdict)
 	}
-	v, _ := x.s.Verdicts.Get(x.check.ID)
+	v, _ := f.s.Verdicts.Get(f.check.ID)
 	return v
 }
 
 // want runs Step at a time in seconds and checks the resulting status.
-func (x *signalled) want(now int64, status policy.Status) {
-	x.Helper()
-	if v := x.at(now); v.Status != status {
-		x.Errorf("at %d s it is %s, want %s: %+v", now, v.Status, status, v)
+func (f *signalFixture) want(now int64, status policy.Status) {
+	f.Helper()
+	if v := f.stepAt(now); v.Status != status {
+		f.Errorf("at %d s it is %s, want %s: %+v", now, v.Status, status, v)
 	}
 }
 
@@ -55,17 +55,17 @@ func TestSignalVerdicts(t *testing.T) {
 	} {
 		for _, invert := range []bool{false, true} {
 			for i, first := range []policy.Status{policy.Unknown, policy.Up, policy.Down} {
-				x := &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{Invert: invert}, whenStale)}
+				x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{Invert: invert}, whenStale)}
 				if first != policy.Unknown {
-					told := first
+					sent := first
 					if invert {
-						told = policy.Up + policy.Down - first
+						sent = policy.Up + policy.Down - first
 					}
-					x.give(told, 100)
+					x.setSignal(sent, 100)
 					x.want(100, first)
 					x.want(159, first)
 				}
-				if v := x.at(160); v.Status != want[i] {
+				if v := x.stepAt(160); v.Status != want[i] {
 					t.Errorf("whenStale %q, invert %v, last %s: it is %s, want %s", whenStale, invert, first, v.Status, want[i])
 				}
 			}
@@ -75,20 +75,20 @@ func TestSignalVerdicts(t *testing.T) {
 
 // A signal's verdict has one ballot that explains it, and repeating a step yields no second edge.
 func TestSignalBallot(t *testing.T) {
-	x := &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleDown)}
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleDown)}
 	wants := func(now int64, text string) {
 		t.Helper()
 		edges := Step(x.s, []policy.Check{x.check}, nil, x.rule, now*second)
 		if len(edges) != 1 || len(edges[0].Ballots) != 1 || edges[0].Ballots[0] != (policy.Ballot{Vantage: "signal/ok", Status: edges[0].Status, Error: text}) {
 			t.Fatalf("%+v, want the text %q", edges, text)
 		}
-		x.at(now)
+		x.stepAt(now)
 		if again := Step(x.s, []policy.Check{x.check}, nil, x.rule, now*second); len(again) != 0 {
 			t.Errorf("again: %+v", again)
 		}
 	}
 	wants(1, "never given; whenStale: down")
-	x.give(policy.Up, 100)
+	x.setSignal(policy.Up, 100)
 	wants(100, "why")
 	wants(165, "stale: given 1m5s ago, counts for 1m0s; whenStale: down")
 	if v, _ := x.s.Verdicts.Get(x.check.ID); v.Since != 165*second || v.Revision != 7 {
@@ -98,9 +98,9 @@ func TestSignalBallot(t *testing.T) {
 
 // A leader with unreachable reference targets still judges signals. A node in island mode, which cannot receive
 // signals, leaves their verdicts alone.
-func TestSignalBlindAndIsland(t *testing.T) {
-	x := &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleDown)}
-	x.give(policy.Up, 100)
+func TestSignalWhenCutOff(t *testing.T) {
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleDown)}
+	x.setSignal(policy.Up, 100)
 	x.want(100, policy.Up) // Reachable is false
 	for _, rule := range []Rule{{Reachable: true, Only: []bool{}}, {Reachable: true, OnlyRemove: true}} {
 		x.rule = rule
@@ -112,8 +112,8 @@ func TestSignalBlindAndIsland(t *testing.T) {
 
 // A new leader grants a grace period to signals that could not be renewed before it was elected.
 func TestSignalNewLeader(t *testing.T) {
-	x := &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleDown)}
-	x.give(policy.Up, 100)
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleDown)}
+	x.setSignal(policy.Up, 100)
 	x.want(100, policy.Up)
 	x.rule.Began = 500 * second
 	x.want(529, policy.Up)
@@ -126,56 +126,56 @@ func TestSignalNewLeader(t *testing.T) {
 
 // Hold-down, penalty, ramp and manual resume apply to signals as to any verdict. Passing through unknown does not
 // bypass them.
-func TestSignalComesBack(t *testing.T) {
+func TestSignalRecovery(t *testing.T) {
 	m := policy.Monitor{HoldDown: policy.Duration(20 * second), Ramp: policy.Duration(90 * second)}
-	x := &signalled{T: t, s: policy.NewState(), check: billing(m, policy.StaleUnknown)}
-	x.give(policy.Up, 0)
+	x := &signalFixture{T: t, s: policy.NewState(), check: signalCheck(m, policy.StaleUnknown)}
+	x.setSignal(policy.Up, 0)
 	x.want(0, policy.Up)
-	x.give(policy.Down, 10)
+	x.setSignal(policy.Down, 10)
 	x.want(10, policy.Down)
 	x.s.Signals.Delete("ok")
 	x.want(29, policy.Down) // held down
 	x.want(30, policy.Unknown)
-	x.give(policy.Up, 31)
-	if v := x.at(31); v.Status != policy.Up || v.Ramp != 10 {
+	x.setSignal(policy.Up, 31)
+	if v := x.stepAt(31); v.Status != policy.Up || v.Ramp != 10 {
 		t.Errorf("after unknown: %+v", v)
 	}
-	if v := x.at(61); v.Ramp != 40 {
+	if v := x.stepAt(61); v.Ramp != 40 {
 		t.Errorf("a third of the ramp: %+v", v)
 	}
 	x.want(91, policy.Unknown) // stale
-	x.give(policy.Up, 92)
-	if v := x.at(92); v.Ramp != 40 { // the ramp resumes where it was
+	x.setSignal(policy.Up, 92)
+	if v := x.stepAt(92); v.Ramp != 40 { // the ramp resumes where it was
 		t.Errorf("given again: %+v", v)
 	}
 	// Down soon after a recovery, through unknown or not, is a flap.
 	x.s.Signals.Delete("ok")
 	x.want(93, policy.Unknown)
-	x.give(policy.Down, 94)
-	if v := x.at(94); v.Status != policy.Down || v.Penalty != firstPenalty {
+	x.setSignal(policy.Down, 94)
+	if v := x.stepAt(94); v.Status != policy.Down || v.Penalty != firstPenalty {
 		t.Errorf("a flap: %+v", v)
 	}
 
 	// A penalty decays while the verdict is not down, including while it is unknown.
 	for unknownFor, want := range map[int64]policy.Duration{1: 40 * policy.Duration(second), 61: 20 * policy.Duration(second)} {
-		x = &signalled{T: t, s: policy.NewState(), check: billing(policy.Monitor{}, policy.StaleUnknown)}
+		x = &signalFixture{T: t, s: policy.NewState(), check: signalCheck(policy.Monitor{}, policy.StaleUnknown)}
 		x.s.Verdicts.Set(x.check.ID, policy.Verdict{Check: x.check.ID, Status: policy.Up, Revision: 7, Ramp: 100, Penalty: 40 * policy.Duration(second), PenaltyAt: 1})
 		x.want(70, policy.Unknown)
-		x.give(policy.Down, 70+unknownFor)
-		if v := x.at(70 + unknownFor); v.Status != policy.Down || v.Penalty != want {
+		x.setSignal(policy.Down, 70+unknownFor)
+		if v := x.stepAt(70 + unknownFor); v.Status != policy.Down || v.Penalty != want {
 			t.Errorf("unknown for %d s: %+v, want a penalty of %v", unknownFor, v, want)
 		}
 	}
 
 	m = policy.Monitor{Resume: policy.Manual}
-	x = &signalled{T: t, s: policy.NewState(), check: billing(m, policy.StaleUnknown)}
-	x.give(policy.Down, 0)
+	x = &signalFixture{T: t, s: policy.NewState(), check: signalCheck(m, policy.StaleUnknown)}
+	x.setSignal(policy.Down, 0)
 	x.want(0, policy.Down)
 	x.s.Signals.Delete("ok")
-	if v := x.at(1); v.Status != policy.Down || v.Waits != policy.WaitsForOperator {
+	if v := x.stepAt(1); v.Status != policy.Down || v.Waits != policy.WaitsForOperator {
 		t.Errorf("nobody has resumed it: %+v", v)
 	}
-	v := x.at(1)
+	v := x.stepAt(1)
 	v.Resumed = true
 	x.s.Verdicts.Set(v.Check, v)
 	x.want(2, policy.Unknown)
@@ -183,8 +183,8 @@ func TestSignalComesBack(t *testing.T) {
 
 // A signal check has no vantages, and does not affect the probed checks next to it.
 func TestSignalBesideProbes(t *testing.T) {
-	s, checks, heard, rule := world(1, policy.Down)
-	c := billing(policy.Monitor{}, policy.StaleKeep)
+	s, checks, heard, rule := uniformCluster(1, policy.Down)
+	c := signalCheck(policy.Monitor{}, policy.StaleKeep)
 	c.ID = checks[0].ID + "x" // sorts directly after the first check
 	checks = append(checks, c)
 	rule.Of = Assign(s, checks, rule.Assigned)

@@ -7,7 +7,7 @@ import "github.com/meridian-gtm/meridian/policy"
 // A primary loses its role as soon as the majority stops seeing it. Writers stay with it until another server is
 // promoted, and it must not compete with that one. A replica keeps its role until it is down, so that one lost probe
 // does not cost it its readers.
-func stand(prev *policy.Standing, status policy.Status, ballots []policy.Ballot) *policy.Standing {
+func agreedRole(prev *policy.Standing, status policy.Status, ballots []policy.Ballot) *policy.Standing {
 	voted, routers, roles := 0, 0, map[string]int{}
 	for i := range ballots {
 		if b := &ballots[i]; b.Absent == "" {
@@ -21,26 +21,26 @@ func stand(prev *policy.Standing, status policy.Status, ballots []policy.Ballot)
 	if voted < Quorum(len(ballots)) {
 		return prev
 	}
-	var is policy.Standing
+	var agreed policy.Standing
 	switch {
 	case 2*roles[policy.RolePrimary] > voted:
-		is = of(policy.RolePrimary, ballots)
+		agreed = mergeRoleBallots(policy.RolePrimary, ballots)
 	case 2*roles[policy.RoleReplica] > voted:
-		is = of(policy.RoleReplica, ballots)
+		agreed = mergeRoleBallots(policy.RoleReplica, ballots)
 	case 2*routers > voted:
-		is.Router = true
+		agreed.Router = true
 	case prev != nil && (prev.Router || prev.Role == policy.RoleReplica && status != policy.Down):
 		return prev
 	}
-	if prev != nil && *prev == is {
+	if prev != nil && *prev == agreed {
 		return prev
 	}
-	return &is
+	return &agreed
 }
 
 // mergeRoleBallots combines the replication statuses in the ballots that report the given role.
-func of(role string, ballots []policy.Ballot) policy.Standing {
-	is := policy.Standing{Role: role}
+func mergeRoleBallots(role string, ballots []policy.Ballot) policy.Standing {
+	merged := policy.Standing{Role: role}
 	all, decided, lagging, hidden := 0, 0, 0, 0
 	for i := range ballots {
 		b := &ballots[i]
@@ -57,16 +57,16 @@ func of(role string, ballots []policy.Ballot) policy.Standing {
 		if b.Standing.Hidden {
 			hidden++
 		}
-		if b.Standing.Term > is.Term || is.Cluster == 0 {
-			is.Term, is.Cluster = max(is.Term, b.Standing.Term), b.Standing.Cluster
+		if b.Standing.Term > merged.Term || merged.Cluster == 0 {
+			merged.Term, merged.Cluster = max(merged.Term, b.Standing.Term), b.Standing.Cluster
 		}
 	}
-	is.Decided, is.Lagging, is.Hidden = 2*decided > all, 2*lagging > all, 2*hidden > all
-	return is
+	merged.Decided, merged.Lagging, merged.Hidden = 2*decided > all, 2*lagging > all, 2*hidden > all
+	return merged
 }
 
 // legacyRole returns s as it is stored below policy.FeatureFailover, where a router counts as a primary.
-func legacyStanding(s *policy.Standing) *policy.Standing {
+func legacyRole(s *policy.Standing) *policy.Standing {
 	if s == nil || !s.Hidden && !s.Router {
 		return s
 	}
@@ -79,6 +79,6 @@ func legacyStanding(s *policy.Standing) *policy.Standing {
 }
 
 // sameRole reports whether two replication statuses are equal. Either may be nil.
-func sameStanding(a, b *policy.Standing) bool {
+func sameRole(a, b *policy.Standing) bool {
 	return a == b || a != nil && b != nil && *a == *b
 }

@@ -9,7 +9,7 @@ import (
 
 // parseRoleBallots returns one ballot per character: p primary, r replica, l lagging replica, - up without a role, x
 // silent.
-func ballotsOf(text string) (list []policy.Ballot) {
+func parseRoleBallots(text string) (list []policy.Ballot) {
 	for _, c := range text {
 		b := policy.Ballot{Status: policy.Up}
 		switch c {
@@ -25,11 +25,11 @@ func ballotsOf(text string) (list []policy.Ballot) {
 	return list
 }
 
-func TestStand(t *testing.T) {
+func TestAgreedRole(t *testing.T) {
 	var is *policy.Standing
 	for i, c := range strings.Fields("---: rr-:replica rp-:replica ---:replica rlx:replica lll:replica~ xxr:replica~ pp-:primary+ pxx:primary+ p--: ppp:primary+ ---:") {
 		votes, want, _ := strings.Cut(c, ":")
-		is = stand(is, policy.Up, ballotsOf(votes))
+		is = agreedRole(is, policy.Up, parseRoleBallots(votes))
 		got := is.Role
 		if is.Decided {
 			got += "+"
@@ -41,7 +41,7 @@ func TestStand(t *testing.T) {
 			t.Errorf("%d: %s gives %q, want %q", i, votes, got, want)
 		}
 	}
-	if is = stand(&policy.Standing{Role: policy.RoleReplica}, policy.Down, ballotsOf("---")); is.Role != "" {
+	if is = agreedRole(&policy.Standing{Role: policy.RoleReplica}, policy.Down, parseRoleBallots("---")); is.Role != "" {
 		t.Error("who is down is a replica still")
 	}
 }
@@ -60,8 +60,8 @@ func TestTrackOfRoles(t *testing.T) {
 			s.Standing = policy.Standing{Role: policy.RoleReplica, Lagging: says == "l"}
 		}
 		track = track.Next(s, m)
-		got := map[string]string{"": "-", policy.RolePrimary: "p", policy.RoleReplica: "r"}[track.standing.Role]
-		if track.standing.Lagging {
+		got := map[string]string{"": "-", policy.RolePrimary: "p", policy.RoleReplica: "r"}[track.replication.Role]
+		if track.replication.Lagging {
 			got = "l"
 		}
 		if got != want {

@@ -43,10 +43,10 @@ func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now 
 			at++
 			return
 		}
-		rule.fewer = box.electorate(at).fewer
-		v, changed := Judge(prev, checks[at], box.of(at), rule, now)
+		rule.reduced = box.electorate(at).reduced
+		v, changed := Judge(prev, checks[at], box.ballotsFor(at), rule, now)
 		if checks[at].Monitor.Exclusive && rule.Reachable {
-			claims = append(claims, claim{at, prev, v, count(box.of(at), checks[at].Monitor.Quorum) == policy.Up})
+			claims = append(claims, claim{at, prev, v, countVotes(box.ballotsFor(at), checks[at].Monitor.Quorum) == policy.Up})
 		} else if changed {
 			edges = append(edges, box.edge(at, prev, v))
 		}
@@ -66,7 +66,7 @@ func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now 
 		fresh()
 	}
 	if len(claims) > 0 {
-		edges = append(edges, settle(checks, claims, box, now)...)
+		edges = append(edges, resolveExclusive(checks, claims, box, now)...)
 		slices.SortFunc(edges, func(a, b policy.Edge) int { return strings.Compare(a.Check, b.Check) })
 	}
 	return edges
@@ -74,19 +74,19 @@ func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now 
 
 // edge returns the Edge from prev to v, and adds the vantages' error texts to v's ballots.
 func (b *ballotBox) edge(check int, prev, v policy.Verdict) policy.Edge {
-	b.explain(check, v.Ballots)
+	b.addErrors(check, v.Ballots)
 	return policy.Edge{Verdict: v, Was: prev.Status}
 }
 
 // A ballotBox builds the ballots of one check at a time from the vantages' reports.
 type ballotBox struct {
-	blank     []policy.Ballot    // each vantage's ballot when it has no opinion
-	reports   [][]policy.Opinion // by vantage, then check; nil for a vantage that cannot vote
-	rule      Rule
-	checks    []policy.Check
-	everybody []int32
-	ballots   []policy.Ballot // scratch
-	last      struct {        // the latest result of elect
+	blank       []policy.Ballot    // each vantage's ballot when it has no opinion
+	reports     [][]policy.Opinion // by vantage, then check; nil for a vantage that cannot vote
+	rule        Rule
+	checks      []policy.Check
+	allVantages []int32
+	ballots     []policy.Ballot // scratch
+	last        struct {        // the latest result of elect
 		valid      bool
 		assigned   []int32
 		quorum     policy.Quorum
@@ -94,18 +94,18 @@ type ballotBox struct {
 	}
 }
 
-func newBallotBox(rule Rule, checks []policy.Check, heard []Heard) *ballotBox {
+func newBallotBox(rule Rule, checks []policy.Check, reports []Heard) *ballotBox {
 	freshFor := rule.FreshFor
 	if freshFor == 0 {
 		freshFor = DefaultFreshFor
 	}
 	n := len(rule.Assigned)
-	rule.fewer = slices.ContainsFunc(rule.Assigned, func(a Assigned) bool { return a.Absent })
+	rule.reduced = slices.ContainsFunc(rule.Assigned, func(a Assigned) bool { return a.Absent })
 	b := &ballotBox{blank: make([]policy.Ballot, n), reports: make([][]policy.Opinion, n), rule: rule, checks: checks}
 	for i, a := range rule.Assigned {
-		b.everybody = append(b.everybody, int32(i))
+		b.allVantages = append(b.allVantages, int32(i))
 		b.blank[i] = policy.Ballot{Vantage: a.Label, Absent: Silent, Region: a.Region, Provider: a.Provider, Continent: a.Continent}
-		h := youngest(heard, a.ID)
+		h := latestReport(reports, a.ID)
 		switch {
 		case h == nil || h.Age > freshFor:
 		case h.Abstaining:
@@ -119,7 +119,7 @@ func newBallotBox(rule Rule, checks []policy.Check, heard []Heard) *ballotBox {
 }
 
 // latestReport returns the most recent report from a vantage, or nil.
-func youngest(heard []Heard, id string) *Heard {
+func latestReport(heard []Heard, id string) *Heard {
 	var found *Heard
 	for i := range heard {
 		if h := &heard[i]; h.Vantage == id && (found == nil || h.Age < found.Age) {
@@ -130,7 +130,7 @@ func youngest(heard []Heard, id string) *Heard {
 }
 
 // ballotsFor returns the ballots on a check. They are valid until the next call.
-func (b *ballotBox) of(check int) []policy.Ballot {
+func (b *ballotBox) ballotsFor(check int) []policy.Ballot {
 	b.ballots = b.ballots[:0]
 	e := b.electorate(check)
 	for _, i := range e.voters {
@@ -151,7 +151,7 @@ func (b *ballotBox) voters(check int) []int32 { return b.electorate(check).voter
 
 // addErrors fills in the vantages' error texts in the ballots on a check. Only edges need them, which are rare, and
 // formatting costs more than judging.
-func (b *ballotBox) explain(check int, ballots []policy.Ballot) {
+func (b *ballotBox) addErrors(check int, ballots []policy.Ballot) {
 	for k, i := range b.voters(check) {
 		if list := b.reports[i]; check < len(list) && k < len(ballots) {
 			ballots[k].Error = list[check].Cause.Text(list[check].Detail)

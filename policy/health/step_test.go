@@ -128,7 +128,7 @@ func TestNewLeaderWaitsForQuorum(t *testing.T) {
 
 // A mass failure produces one edge per check, and none in later steps.
 func TestMassFailure(t *testing.T) {
-	s, checks, heard, rule := world(2000, policy.Down)
+	s, checks, heard, rule := uniformCluster(2000, policy.Down)
 	edges := Step(s, checks, heard, rule, int64(time.Hour))
 	if len(edges) != len(checks) {
 		t.Fatalf("%d edges for %d checks", len(edges), len(checks))
@@ -143,7 +143,7 @@ func TestMassFailure(t *testing.T) {
 
 // uniformCluster returns a state in which n checks are up, and three vantages that report the given status for all of
 // them.
-func world(n int, says policy.Status) (*policy.State, []policy.Check, []Heard, Rule) {
+func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check, []Heard, Rule) {
 	s := policy.NewState()
 	var checks []policy.Check
 	rule := Rule{Reachable: true}
@@ -153,7 +153,7 @@ func world(n int, says policy.Status) (*policy.State, []policy.Check, []Heard, R
 		checks = append(checks, policy.Check{ID: id, Revision: 1})
 		s.Verdicts.Set(id, policy.Verdict{Check: id, Status: policy.Up, Revision: 1, Ramp: 100})
 		for v := range heard {
-			heard[v].Opinions = append(heard[v].Opinions, policy.Opinion{Key: uint64(i + 1), Status: says, Cause: policy.CauseStatus, Detail: 503})
+			heard[v].Opinions = append(heard[v].Opinions, policy.Opinion{Key: uint64(i + 1), Status: status, Cause: policy.CauseStatus, Detail: 503})
 		}
 	}
 	for v := range heard {
@@ -164,7 +164,7 @@ func world(n int, says policy.Status) (*policy.State, []policy.Check, []Heard, R
 }
 
 func BenchmarkStep(b *testing.B) {
-	s, checks, heard, rule := world(10_000, policy.Up)
+	s, checks, heard, rule := uniformCluster(10_000, policy.Up)
 	b.ReportAllocs()
 	for b.Loop() {
 		if e := Step(s, checks, heard, rule, int64(time.Hour)); len(e) != 0 {

@@ -20,9 +20,9 @@ type Track struct {
 	detail  uint16
 	latency uint32 // microseconds
 
-	standing policy.Standing // from the last sample, except that Lagging follows rise and fall
-	lag      policy.Duration
-	lagging  int // consecutive samples that contradict replication.Lagging
+	replication policy.Standing // from the last sample, except that Lagging follows rise and fall
+	lag         policy.Duration
+	lagAgainst  int // consecutive samples that contradict replication.Lagging
 }
 
 // Next returns the track after one more sample.
@@ -40,10 +40,10 @@ func (t Track) Next(s policy.Sample, rule policy.Monitor) Track {
 	case s.Blind && failed:
 		return Track{cause: causeOf(s), detail: s.Detail}
 	}
-	t = t.seen(s, rule)
-	says, need := policy.Down, rule.Fall
+	t = t.withRole(s, rule)
+	observed, need := policy.Down, rule.Fall
 	if s.OK {
-		says, need = policy.Up, rule.Rise
+		observed, need = policy.Up, rule.Rise
 		t.latency = policy.Micros(s.Took)
 		if t.status == policy.Unknown {
 			need = 1
@@ -51,10 +51,10 @@ func (t Track) Next(s policy.Sample, rule policy.Monitor) Track {
 	} else {
 		t.cause, t.detail = causeOf(s), s.Detail
 	}
-	if says == t.status {
+	if observed == t.status {
 		t.against = 0
 	} else if t.against++; t.against >= need {
-		t.status, t.against = says, 0
+		t.status, t.against = observed, 0
 	}
 	if t.status == policy.Up && s.OK {
 		t.cause, t.detail = policy.CauseNone, 0 // healthy, so the old failure is irrelevant
@@ -64,24 +64,24 @@ func (t Track) Next(s policy.Sample, rule policy.Monitor) Track {
 
 // withRole returns the track with the database role from a sample. The role changes at once, because writers must
 // follow a promotion. The lagging flag follows rise and fall, so a replica that falls behind briefly keeps its readers.
-func (t Track) seen(s policy.Sample, rule policy.Monitor) Track {
-	was := t.standing
-	if t.standing, t.lag = s.Standing, s.Lag; s.Standing.Role != policy.RoleReplica {
-		t.lagging = 0
+func (t Track) withRole(s policy.Sample, rule policy.Monitor) Track {
+	was := t.replication
+	if t.replication, t.lag = s.Standing, s.Lag; s.Standing.Role != policy.RoleReplica {
+		t.lagAgainst = 0
 		return t
 	}
 	if was.Role != policy.RoleReplica || was.Lagging == s.Standing.Lagging {
-		t.lagging = 0
+		t.lagAgainst = 0
 		return t
 	}
 	need := rule.Rise
 	if s.Standing.Lagging {
 		need = rule.Fall
 	}
-	if t.lagging++; t.lagging >= need {
-		t.lagging = 0
+	if t.lagAgainst++; t.lagAgainst >= need {
+		t.lagAgainst = 0
 	} else {
-		t.standing.Lagging = was.Lagging
+		t.replication.Lagging = was.Lagging
 	}
 	return t
 }
@@ -98,7 +98,7 @@ func causeOf(s policy.Sample) policy.Cause {
 func (t Track) Opinion(check policy.Check) policy.Opinion {
 	return policy.Opinion{
 		Key: check.Key, Status: t.status, Against: uint8(min(t.against, math.MaxUint8)), Cause: t.cause, Detail: t.detail, Latency: t.latency,
-		Roles: check.Monitor.SeesRoles(), Standing: t.standing, Lag: t.lag,
+		Roles: check.Monitor.SeesRoles(), Standing: t.replication, Lag: t.lag,
 	}
 }
 

@@ -65,7 +65,7 @@ func TestTrackOfAnInvertedMonitor(t *testing.T) {
 	}
 }
 
-func TestTrackKeepsWhatExplainsIt(t *testing.T) {
+func TestTrackKeepsCauseAndLatency(t *testing.T) {
 	rule := policy.Monitor{Fall: 2, Rise: 2}
 	check := policy.Check{ID: "web/a@m", Revision: 7, Key: 99}
 	var track Track

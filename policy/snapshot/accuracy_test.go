@@ -20,7 +20,7 @@ import (
 )
 
 // syntheticDB is a generated City database, with its contents kept for reference.
-type globe struct {
+type syntheticDB struct {
 	spots   []*[2]float64 // latitude and longitude; nil for a record without coordinates
 	codes   []string      // country code of each spot
 	spot    map[netip.Prefix]int
@@ -39,7 +39,7 @@ var accuracyRegions = [6][2]float64{
 }
 
 // drawSpots generates n locations, including difficult ones. Each gets its own record in the file.
-func (g *globe) drawSpots(r *rand.Rand, n int) {
+func (g *syntheticDB) drawSpots(r *rand.Rand, n int) {
 	add := func(lat, lon float64) { g.spots, g.codes = append(g.spots, &[2]float64{lat, lon}), append(g.codes, "") }
 	for i := range accuracyRegions { // equidistant from two regions, within about 3 km
 		for j := range i {
@@ -80,10 +80,10 @@ func (g *globe) drawSpots(r *rand.Rand, n int) {
 }
 
 // newSyntheticDB generates a database with the given number of nested prefixes.
-func makeGlobe(t *testing.T, prefixes int) *globe {
+func newSyntheticDB(t *testing.T, prefixes int) *syntheticDB {
 	t.Helper()
 	r := rand.New(rand.NewPCG(1871, 7871))
-	g := &globe{spot: make(map[netip.Prefix]int, prefixes)}
+	g := &syntheticDB{spot: make(map[netip.Prefix]int, prefixes)}
 	g.drawSpots(r, 20_000)
 	w, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "GeoLite2-City", DisableIPv4Aliasing: true, IncludeReservedNetworks: true, KeyGenerator: spotKey{}})
 	if err != nil {
@@ -148,7 +148,7 @@ func drawV6(r *rand.Rand) netip.Addr {
 
 // point returns the coordinates of the longest prefix that contains a. For a record with only a country it uses
 // geo.CountryPlace.
-func (g *globe) point(a netip.Addr) (p [2]float64, located bool) {
+func (g *syntheticDB) point(a netip.Addr) (p [2]float64, located bool) {
 	family := 0
 	if a.Is6() {
 		family = 1
@@ -205,12 +205,12 @@ func accuracyState() *policy.State {
 // TestNearestMatchesIndependentDistance checks, for 100,000 addresses and a database of a million prefixes, that the
 // answering region is the one that an independent computation finds. Among regions within 1 km of the nearest, and for
 // clients without a place, the first in the configuration wins.
-func TestNearestIsNearest(t *testing.T) {
+func TestNearestMatchesIndependentDistance(t *testing.T) {
 	prefixes := 1_000_000
 	if testing.Short() {
 		prefixes = 50_000
 	}
-	g := makeGlobe(t, prefixes)
+	g := newSyntheticDB(t, prefixes)
 	table, err := geo.Load(g.file, "globe.mmdb")
 	if err != nil {
 		t.Fatal(err)
@@ -225,7 +225,7 @@ func TestNearestIsNearest(t *testing.T) {
 		regions[i] = vector(at[0], at[1])
 	}
 	r := rand.New(rand.NewPCG(2, 3))
-	ties, homeless := 0, 0
+	ties, unlocated := 0, 0
 	var answered [6]int
 	for i := range 100_000 {
 		client := drawV4(r)
@@ -235,7 +235,7 @@ func TestNearestIsNearest(t *testing.T) {
 		want := 0
 		at, located := g.point(client)
 		if !located {
-			homeless++
+			unlocated++
 		} else {
 			var km [6]float64
 			nearest := math.Inf(1)
@@ -258,8 +258,8 @@ func TestNearestIsNearest(t *testing.T) {
 		}
 		answered[got]++
 	}
-	t.Logf("%d prefixes: answered by region %v; %d ties within 1 km, %d clients without a place", len(g.spot), answered, ties, homeless)
-	if ties < 100 || homeless < 100 || answered[5] > 0 || min(answered[0], answered[1], answered[2], answered[3], answered[4]) < 100 {
+	t.Logf("%d prefixes: answered by region %v; %d ties within 1 km, %d clients without a place", len(g.spot), answered, ties, unlocated)
+	if ties < 100 || unlocated < 100 || answered[5] > 0 || min(answered[0], answered[1], answered[2], answered[3], answered[4]) < 100 {
 		t.Error("the addresses do not try all there is to try")
 	}
 }

@@ -21,12 +21,12 @@ func (svc *Service) aliasWarnings(tree *steer.Tree) (list []string) {
 // explainSplit adds to x whether this client gets an alias or addresses. tmp holds the answer sets of o.
 func (x *Explanation) explainSplit(svc, tmp *Service, o *outcome, q ExplainQuery) {
 	x.Reasons = append(x.Reasons, "each client network gets either a hostname or addresses, the same for every type, because a CNAME holds for all types")
-	who := svc.whom(q.asked())
-	if q.Somebody != (policy.Subject{}) || !who.addr.IsValid() {
+	src := svc.clientSource(q.query())
+	if q.Somebody != (policy.Subject{}) || !src.addr.IsValid() {
 		return
 	}
 	tmp.sticky = svc.sticky
-	d := tmp.decideSplit(q.asked(), &who, o, x.Scope)
+	d := tmp.decideSplit(q.query(), &src, o, x.Scope)
 	x.Scope = d.Scope
 	gets := "addresses"
 	switch {

@@ -8,9 +8,9 @@ import (
 )
 
 // TestServiceKeyCoversAllFields checks that services that differ in any field except their names get different keys.
-func TestLikenessHasAllOfAService(t *testing.T) {
+func TestServiceKeyCoversAllFields(t *testing.T) {
 	var svc policy.Service
-	plain := likenessOf(&svc)
+	plain := serviceKeyOf(&svc)
 	v := reflect.ValueOf(&svc).Elem()
 	for i := range v.NumField() {
 		f, name := v.Field(i), v.Type().Field(i).Name
@@ -26,7 +26,7 @@ func TestLikenessHasAllOfAService(t *testing.T) {
 		default:
 			f.Set(reflect.New(f.Type().Elem()))
 		}
-		if likenessOf(&svc) == plain {
+		if serviceKeyOf(&svc) == plain {
 			t.Errorf("services with another %s pass for the same", name)
 		}
 		f.SetZero()

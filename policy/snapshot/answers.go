@@ -8,7 +8,7 @@ import (
 
 // poolAnswers returns the records of each endpoint of a pool. It reuses those of prev if the state still holds the same
 // endpoint slice and no endpoint is flattened, since flattened addresses depend on zones.
-func (s *Snapshot) answers(prev *Snapshot, pool *policy.Pool) []steer.Answers {
+func (s *Snapshot) poolAnswers(prev *Snapshot, pool *policy.Pool) []steer.Answers {
 	fixed := true
 	for i := range pool.Endpoints {
 		fixed = fixed && !pool.Endpoints[i].Flattens()

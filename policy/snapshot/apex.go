@@ -7,20 +7,20 @@ import (
 )
 
 // zonesWithChangedApex returns the sorted keys of the zones whose signing, serial or expiry differs between two states.
-func restyled(was, is *policy.State) []string {
-	keys := slices.Concat(is.Signings.Touched(was.Signings), is.Editions.Touched(was.Editions), refetched(was, is))
+func zonesWithChangedApex(was, is *policy.State) []string {
+	keys := slices.Concat(is.Signings.Touched(was.Signings), is.Editions.Touched(was.Editions), zonesWithChangedExpiry(was, is))
 	slices.Sort(keys)
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return !is.Zones.Has(key) })
 }
 
 // updateApex puts the served serial and keys at the apex, and sets the zone-wide fields that queries read.
-func (z *Zone) finish(s *policy.State) {
+func (z *Zone) updateApex(s *policy.State) {
 	key := z.Name.Key()
 	fetched := s.Fetched.Ref(key)
 	wasSigned := z.Signing != nil
 	z.Signing, z.Expired = s.Signings.Ref(key), fetched != nil && fetched.Expired
 	if wasSigned != (z.Signing != nil) {
-		z.settleProofs()
+		z.updateProofVisibility()
 	}
 	managed := z.Signing != nil || s.Editions.Has(key)
 	if managed || z.managed {

@@ -47,7 +47,7 @@ func manyServices(n int, steer func(own ...policy.Branch) policy.Steering) *poli
 func nearestOf(b ...policy.Branch) policy.Steering { return policy.Steering{Nearest: b} }
 
 // flipVerdict returns a copy of s in which endpoint a of a pool has the opposite verdict.
-func flip(s *policy.State, pool string) *policy.State {
+func flipVerdict(s *policy.State, pool string) *policy.State {
 	next := s.Clone()
 	next.Index++
 	v, _ := next.Verdicts.Get(pool + "/a@m")
@@ -65,14 +65,14 @@ func embedded(t testing.TB) *geo.Table {
 }
 
 // TestVerdictRecompilesOnlyDependents checks that a verdict recompiles the services that use its pool, and no others.
-func TestFlipCompilesWhatDependsOnIt(t *testing.T) {
+func TestVerdictRecompilesOnlyDependents(t *testing.T) {
 	state := manyServices(200, nearestOf)
 	s, err := Compile(nil, state, Local{Geo: embedded(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for pool, want := range map[string]int{"own7": 1, "shared0-eu": 64, "shared3-ap": 200 - 3*64} {
-		state = flip(state, pool)
+		state = flipVerdict(state, pool)
 		next, err := Compile(s, state, Local{Geo: embedded(t)})
 		if err != nil {
 			t.Fatal(err)
@@ -89,22 +89,22 @@ func TestFlipCompilesWhatDependsOnIt(t *testing.T) {
 
 // TestDecideAllocatesNothing covers every kind of branch.
 func TestDecideAllocatesNothing(t *testing.T) {
-	for name, q := range decisions(t) {
+	for name, q := range decisionCases(t) {
 		if n := testing.AllocsPerRun(100, func() { q.s.Decide(q.q) }); n != 0 {
 			t.Errorf("%s: %v allocations", name, n)
 		}
 	}
 }
 
-type decision struct {
+type decisionCase struct {
 	s *Snapshot
 	q Query
 }
 
 // decisionCases returns a snapshot and a query for each kind of branch and option.
-func decisions(t testing.TB) map[string]decision {
+func decisionCases(t testing.TB) map[string]decisionCase {
 	de := &policy.Match{Countries: []string{"DE"}, CIDRs: []netip.Prefix{netip.MustParsePrefix("91.10.0.0/16")}}
-	list := map[string]decision{}
+	list := map[string]decisionCase{}
 	for name, change := range map[string]func(*policy.Service){
 		"pool":     func(s *policy.Service) { s.Steer = s.Steer.Nearest[0].Steering },
 		"failover": func(s *policy.Service) { s.Steer = policy.Steering{Failover: s.Steer.Nearest} },
@@ -129,13 +129,13 @@ func decisions(t testing.TB) map[string]decision {
 		if err != nil {
 			t.Fatal(err)
 		}
-		list[name] = decision{s, Query{Client: netip.MustParseAddr("91.10.0.1"), Bits: 32, Rand: 1 << 60}}
+		list[name] = decisionCase{s, Query{Client: netip.MustParseAddr("91.10.0.1"), Bits: 32, Rand: 1 << 60}}
 	}
 	return list
 }
 
 func BenchmarkDecide(b *testing.B) {
-	for name, q := range decisions(b) {
+	for name, q := range decisionCases(b) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for range b.N {
@@ -156,7 +156,7 @@ func BenchmarkCompileFlip(b *testing.B) {
 		for name, pool := range map[string]string{"one": "own7", "64": "shared0-eu"} {
 			b.Run(fmt.Sprintf("%d/%s", n, name), func(b *testing.B) {
 				for range b.N {
-					state = flip(state, pool)
+					state = flipVerdict(state, pool)
 					if s, err = Compile(s, state, Local{Geo: s.local.Geo}); err != nil {
 						b.Fatal(err)
 					}

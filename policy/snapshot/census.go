@@ -11,14 +11,14 @@ import (
 
 // countryBlock counts the IPv4 addresses of one country in one client class. As in effects, only addresses with a place
 // count.
-type parcel struct {
+type countryBlock struct {
 	country   string
 	class     uint16
 	addresses float64
 }
 
 // countryBlocksOf sums parts into blocks, sorted by class and then country.
-func parcelsOf(places []geo.Place, parts []geo.Part) (list []parcel) {
+func countryBlocksOf(indexes []geo.Place, parts []geo.Part) (list []countryBlock) {
 	type key struct {
 		country string
 		class   uint16
@@ -26,13 +26,13 @@ func parcelsOf(places []geo.Place, parts []geo.Part) (list []parcel) {
 	sum := map[key]float64{}
 	for _, p := range parts {
 		if p.Place != 0 && p.Addresses > 0 {
-			sum[key{places[p.Place].Country, p.Class}] += p.Addresses
+			sum[key{indexes[p.Place].Country, p.Class}] += p.Addresses
 		}
 	}
 	for k, n := range sum {
-		list = append(list, parcel{k.country, k.class, n})
+		list = append(list, countryBlock{k.country, k.class, n})
 	}
-	slices.SortFunc(list, func(a, b parcel) int {
+	slices.SortFunc(list, func(a, b countryBlock) int {
 		return cmp.Or(cmp.Compare(a.class, b.class), strings.Compare(a.country, b.country))
 	})
 	return list
@@ -41,17 +41,17 @@ func parcelsOf(places []geo.Place, parts []geo.Part) (list []parcel) {
 // A census counts each country's addresses in a geolocation table. It is computed on first use.
 type census struct {
 	once      sync.Once
-	parts     []geo.Part // by place
-	countries []parcel   // all with class 0
+	parts     []geo.Part     // by place
+	countries []countryBlock // all with class 0
 	total     float64
 }
 
 // load computes the census for t on the first call, and returns c.
-func (c *census) of(t *geo.Table) *census {
+func (c *census) load(t *geo.Table) *census {
 	c.once.Do(func() {
 		_, c.parts = t.Divide(nil, nil, func(uint32, uint32, int) uint16 { return 0 })
-		if c.countries = parcelsOf(t.Places(), c.parts); len(c.countries) == 0 {
-			c.countries = []parcel{{addresses: 1}} // without data, all clients form one block
+		if c.countries = countryBlocksOf(t.Places(), c.parts); len(c.countries) == 0 {
+			c.countries = []countryBlock{{addresses: 1}} // without data, all clients form one block
 		}
 		for _, p := range c.countries {
 			c.total += p.addresses
@@ -61,10 +61,10 @@ func (c *census) of(t *geo.Table) *census {
 }
 
 // countryBlocksIn returns the blocks of a classifier, and the census that they add up to.
-func (s *Snapshot) parcelsIn(g *geography) ([]parcel, *census) {
-	c := s.census.of(s.geo)
-	if g.classes == nil || len(g.parcels) == 0 {
+func (s *Snapshot) countryBlocksIn(g *classifier) ([]countryBlock, *census) {
+	c := s.census.load(s.geo)
+	if g.classes == nil || len(g.countryBlocks) == 0 {
 		return c.countries, c
 	}
-	return g.parcels, c
+	return g.countryBlocks, c
 }

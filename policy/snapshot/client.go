@@ -20,7 +20,7 @@ type client struct {
 }
 
 // A ranker orders the children of one nearest, latency or geo branch for a client.
-type asker struct {
+type ranker struct {
 	kind       string
 	candidates []geo.Candidate // for nearest and latency: each child's place
 	regions    [][]string      // for latency: the regions whose round-trip times count for each child
@@ -29,8 +29,8 @@ type asker struct {
 	match      map[string]int  // for geo: child index by the text of a match entry
 }
 
-func newAsker(n *steer.Node) asker {
-	a := asker{kind: n.Kind, fence: n.Fence, fallback: -1}
+func newRanker(n *steer.Node) ranker {
+	a := ranker{kind: n.Kind, fence: n.Fence, fallback: -1}
 	for i, c := range n.Children {
 		a.candidates = append(a.candidates, c.Place)
 		a.regions = append(a.regions, c.Regions)
@@ -66,9 +66,9 @@ func continentText(code string) string { return "continent " + code }
 
 // geoMatches returns the children of a geo branch that match a client, most specific first, and the entry that matched
 // each.
-func (a *asker) best(c *client) (children []int, by []string) {
+func (r *ranker) geoMatches(c *client) (children []int, by []string) {
 	try := func(text string) {
-		if i, ok := a.match[text]; ok && !slices.Contains(children, i) {
+		if i, ok := r.match[text]; ok && !slices.Contains(children, i) {
 			children = append(children, i)
 			by = append(by, text)
 		}
@@ -92,23 +92,23 @@ func (a *asker) best(c *client) (children []int, by []string) {
 }
 
 // geoOrder returns the order in which a client tries the children of a geo branch.
-func (a *asker) geo(c *client) []uint8 {
-	matched, _ := a.best(c)
+func (r *ranker) geoOrder(c *client) []uint8 {
+	matched, _ := r.geoMatches(c)
 	order := []uint8{}
 	for _, i := range matched {
 		order = append(order, uint8(i))
 	}
 	switch {
-	case a.fence && len(order) > 0:
+	case r.fence && len(order) > 0:
 		return order[:1]
-	case a.fence && a.fallback >= 0:
-		return append(order, uint8(a.fallback))
-	case a.fence:
+	case r.fence && r.fallback >= 0:
+		return append(order, uint8(r.fallback))
+	case r.fence:
 		return order
-	case a.fallback >= 0 && !slices.Contains(order, uint8(a.fallback)):
-		order = append(order, uint8(a.fallback))
+	case r.fallback >= 0 && !slices.Contains(order, uint8(r.fallback)):
+		order = append(order, uint8(r.fallback))
 	}
-	for i := range a.candidates {
+	for i := range r.candidates {
 		if !slices.Contains(order, uint8(i)) {
 			order = append(order, uint8(i))
 		}
@@ -124,34 +124,34 @@ const kmPerMs = 50
 const sameLatency = 1.0
 
 // childCost is the distance or latency from a client to one child of a nearest or latency branch.
-type leg struct {
-	km       float64 // great-circle distance; infinite if either place is unknown
-	ms       float64 // measured round-trip time, or 0
-	measured string  // subject of the measurement, or ""
-	region   string  // region of the measurement
-	at       int64   // time of the measurement, on the state clock
-	cost     float64 // the value to rank by: km or ms, with the bias applied
+type childCost struct {
+	km      float64 // great-circle distance; infinite if either place is unknown
+	ms      float64 // measured round-trip time, or 0
+	subject string  // subject of the measurement, or ""
+	region  string  // region of the measurement
+	at      int64   // time of the measurement, on the state clock
+	cost    float64 // the value to rank by: km or ms, with the bias applied
 }
 
 // costs returns the cost of each child for a client. A latency branch uses distance where it has no measurement.
-func (a *asker) legs(c *client, rtt *latencies) []leg {
-	legs := make([]leg, len(a.candidates))
+func (r *ranker) costs(c *client, rtt *latencies) []childCost {
+	costs := make([]childCost, len(r.candidates))
 	measured := false
-	for i, to := range a.candidates {
-		l := &legs[i]
+	for i, to := range r.candidates {
+		l := &costs[i]
 		l.km, l.cost = math.Inf(1), math.Inf(1)
 		if c.place.Located && to.Located {
 			l.km = geo.Distance(c.place.Point, to.Point)
 		}
-		if a.kind == "latency" {
-			rtt.best(c, a.regions[i], l)
-			measured = measured || l.measured != ""
+		if r.kind == "latency" {
+			rtt.lowest(c, r.regions[i], l)
+			measured = measured || l.subject != ""
 		}
 	}
-	for i := range legs {
-		l, bias := &legs[i], a.candidates[i].Bias
+	for i := range costs {
+		l, bias := &costs[i], r.candidates[i].Bias
 		switch {
-		case l.measured != "":
+		case l.subject != "":
 			l.cost = geo.Biased(l.ms, bias)
 		case measured:
 			l.cost = geo.Biased(l.km/kmPerMs, bias)
@@ -159,45 +159,45 @@ func (a *asker) legs(c *client, rtt *latencies) []leg {
 			l.cost = geo.Biased(l.km, bias)
 		}
 	}
-	return legs
+	return costs
 }
 
 // order returns the order in which a client tries the branch's children, and their costs. A geo branch has no costs.
-func (a *asker) order(c *client, rtt *latencies) ([]uint8, []leg) {
-	if a.kind == "geo" {
-		return a.geo(c), nil
+func (r *ranker) order(c *client, rtt *latencies) ([]uint8, []childCost) {
+	if r.kind == "geo" {
+		return r.geoOrder(c), nil
 	}
-	legs := a.legs(c, rtt)
-	cost := make([]float64, len(legs))
+	costs := r.costs(c, rtt)
+	cost := make([]float64, len(costs))
 	same := geo.SameDistance
-	for i, l := range legs {
+	for i, l := range costs {
 		cost[i] = l.cost
-		if l.measured != "" {
+		if l.subject != "" {
 			same = sameLatency
 		}
 	}
-	return geo.Rank(cost, geo.DefaultNearest, same), legs
+	return geo.Rank(cost, geo.DefaultNearest, same), costs
 }
 
 // latencies holds the measured round-trip times by subject (a prefix, AS number or country).
 type latencies struct {
-	sum uint64 // hash of State.Latencies
-	of  map[string][]policy.RTT
+	sum       uint64 // hash of State.Latencies
+	bySubject map[string][]policy.RTT
 }
 
 // lowest stores in l the lowest round-trip time from a client to any of the regions. It uses the longest prefix that
 // has one, then the AS number, then the country.
-func (t *latencies) best(c *client, regions []string, l *leg) {
+func (t *latencies) lowest(c *client, regions []string, l *childCost) {
 	if t == nil {
 		return
 	}
 	try := func(subject string) bool {
-		for _, r := range t.of[subject] {
-			if slices.Contains(regions, r.Region) && (l.measured != subject || r.Ms < l.ms) {
-				l.ms, l.measured, l.region, l.at = r.Ms, subject, r.Region, r.At
+		for _, r := range t.bySubject[subject] {
+			if slices.Contains(regions, r.Region) && (l.subject != subject || r.Ms < l.ms) {
+				l.ms, l.subject, l.region, l.at = r.Ms, subject, r.Region, r.At
 			}
 		}
-		return l.measured != ""
+		return l.subject != ""
 	}
 	for _, p := range c.prefixes {
 		if try(p.String()) {

@@ -31,78 +31,78 @@ func Compile(prev *Snapshot, state *policy.State, local Local) (*Snapshot, error
 	if prev == nil {
 		prev = &Snapshot{State: policy.NewState()}
 	}
-	s, err := compileAs(prev, state, local, prev.folds)
-	if errors.Is(err, errFolds) {
-		s, err = compileAs(prev, state, local, !prev.folds)
+	s, err := compileWith(prev, state, local, prev.folded)
+	if errors.Is(err, errRefold) {
+		s, err = compileWith(prev, state, local, !prev.folded)
 	}
 	if err == nil {
-		s.hide(prev)
+		s.hideConflicts(prev)
 	}
 	return s, err
 }
 
 // compileWith does the work of Compile with folded or divided classifiers. It returns errRefold if their number calls
 // for the other mode.
-func compileAs(prev *Snapshot, state *policy.State, local Local, folds bool) (*Snapshot, error) {
+func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (*Snapshot, error) {
 	state = state.WithControls(local.Controls).WithExpired(local.Expired)
 	s := &Snapshot{
 		Position: policy.Position{Epoch: state.Epoch, Index: state.Index, Generation: local.Generation},
-		State:    state, local: local, folds: folds, trees: new(sync.Map),
+		State:    state, local: local, folded: folds, evaluatedByTree: new(sync.Map),
 	}
 	s.domains = health.Domains(state, local.Down)
-	s.own = controlled(state)
-	if d, ok := s.since(prev); ok && folds == prev.folds {
+	s.hasOwnControls = servicesWithControls(state)
+	if d, ok := s.deltaSince(prev); ok && folds == prev.folded {
 		return s, s.update(prev, d)
 	}
-	s.world(prev)
-	s.index = &index{pools: make(map[string]int32, state.Pools.Len()), services: make(map[string]int32, state.Services.Len())}
+	s.loadClientData(prev)
+	s.index = &nameIndex{pools: make(map[string]int32, state.Pools.Len()), services: make(map[string]int32, state.Services.Len())}
 	pools := make([]*steer.Pool, 0, state.Pools.Len())
-	s.maps, s.alike = map[string]*geography{}, map[likeness]*Service{}
+	s.classifiers, s.interned = map[string]*classifier{}, map[serviceKey]*Service{}
 	for name, o := range state.Pools.Refs {
-		p := prev.lastPool(name).Renew(state, &o.Spec, s.answers(prev, &o.Spec), s.beside())
+		p := prev.lastPool(name).Renew(state, &o.Spec, s.poolAnswers(prev, &o.Spec), s.poolInputs())
 		s.index.pools[name] = int32(len(pools))
 		pools = append(pools, p)
 	}
 	s.pools = NewList(len(pools), func(i int32) *steer.Pool { return pools[i] })
 	for _, r := range state.Regions.All {
-		s.index.entangled = s.index.entangled || r.Spec.Capacity != nil
+		s.index.sharedCapacity = s.index.sharedCapacity || r.Spec.Capacity != nil
 	}
-	s.placeServices()
+	s.indexServices()
 	services := make([]*Service, 0, state.Services.Len())
 	for id, o := range state.Services.Refs {
 		var last *Service
-		if i, ok := prev.place(id); ok {
+		if i, ok := prev.serviceIndex(id); ok {
 			last = prev.Services.Last(i)
 		}
-		svc, err := s.service(prev, last, id, o)
+		svc, err := s.compileService(prev, last, id, o)
 		if err != nil {
 			return nil, fmt.Errorf("service %s: %w", id, err)
 		}
 		services = append(services, svc)
 	}
-	if folds != (len(s.maps) > maxDivided) {
-		return nil, errFolds
+	if folds != (len(s.classifiers) > maxDivided) {
+		return nil, errRefold
 	}
-	s.divide()
-	s.Services = LaterList(len(services), func(i int32) *Service { return services[i] }, s.again)
+	s.buildClassifiers()
+	s.Services = LaterList(len(services), func(i int32) *Service { return services[i] }, s.refreshService)
 	s.overlayZones(prev)
-	s.alike = nil
+	s.interned = nil
 	return s, nil
 }
 
 // poolInputs returns the inputs for resolving a pool that are not in the state.
-func (s *Snapshot) beside() steer.Beside {
+func (s *Snapshot) poolInputs() steer.Beside {
 	return steer.Beside{Down: s.local.Down, Passing: s.local.Passing, Writers: s.local.Writers, Near: s.local.Near, Domains: s.domains}
 }
 
 // nameIndex maps the names of pools and services to their list indexes. It is shared until the next full compilation.
-type index struct {
+type nameIndex struct {
 	pools, services map[string]int32
-	entangled       bool // some region has a capacity, so its pools depend on each other
+	sharedCapacity  bool // some region has a capacity, so its pools depend on each other
 }
 
 // servicesWithControls returns the IDs of the services that a control targets directly, or nil if there are none.
-func controlled(s *policy.State) (own map[string]bool) {
+func servicesWithControls(s *policy.State) (own map[string]bool) {
 	for _, c := range s.Controls.All {
 		if t, err := policy.ParseTarget(c.Target); err == nil && t.Kind == "service" {
 			if own == nil {
@@ -118,7 +118,7 @@ func controlled(s *policy.State) (own map[string]bool) {
 // controls and gets private copies. The copies reflect the same verdicts, so a verdict changes a copy only if it
 // changes the shared pool.
 func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(name string) *steer.Pool {
-	if !s.own[id] {
+	if !s.hasOwnControls[id] {
 		return s.pool
 	}
 	pools := map[string]*steer.Pool{}
@@ -127,7 +127,7 @@ func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(n
 		if pools[name] != nil || !ok {
 			continue
 		}
-		by := s.beside()
+		by := s.poolInputs()
 		by.Service = id
 		p := steer.NewPool(s.State, &o.Spec, s.pool(name).Answers, by)
 		if old != nil {
@@ -142,7 +142,7 @@ func (s *Snapshot) poolsOf(old *Service, id string, spec *policy.Service) func(n
 
 // pool returns the named pool, or nil.
 func (s *Snapshot) pool(name string) *steer.Pool {
-	if i, ok := s.poolPlace(name); ok {
+	if i, ok := s.poolIndex(name); ok {
 		return s.pools.At(i)
 	}
 	return nil
@@ -150,7 +150,7 @@ func (s *Snapshot) pool(name string) *steer.Pool {
 
 // lastPool returns the most recently built version of a pool, possibly from an earlier snapshot, or nil.
 func (s *Snapshot) lastPool(name string) *steer.Pool {
-	if i, ok := s.poolPlace(name); ok {
+	if i, ok := s.poolIndex(name); ok {
 		return s.pools.Last(i)
 	}
 	return nil
@@ -158,25 +158,25 @@ func (s *Snapshot) lastPool(name string) *steer.Pool {
 
 // serviceByID returns a service, evaluating it if necessary, or nil.
 func (s *Snapshot) serviceByID(id string) *Service {
-	if i, ok := s.place(id); ok {
+	if i, ok := s.serviceIndex(id); ok {
 		return s.Services.At(i)
 	}
 	return nil
 }
 
 // serviceIndex returns the index of a service in s.Services.
-func (s *Snapshot) place(id string) (i int32, ok bool) {
+func (s *Snapshot) serviceIndex(id string) (i int32, ok bool) {
 	if i, ok = s.moved[id]; !ok && s.index != nil {
 		i, ok = s.index.services[id]
 	}
-	return i, ok && i != nowhere
+	return i, ok && i != deletedIndex
 }
 
 // deletedIndex is the index of a service that was deleted.
-const nowhere = -1
+const deletedIndex = -1
 
 // poolIndex returns the index of a pool in s.pools.
-func (s *Snapshot) poolPlace(name string) (i int32, ok bool) {
+func (s *Snapshot) poolIndex(name string) (i int32, ok bool) {
 	if i, ok = s.newPools[name]; !ok && s.index != nil {
 		i, ok = s.index.pools[name]
 	}
@@ -185,27 +185,27 @@ func (s *Snapshot) poolPlace(name string) (i int32, ok bool) {
 
 // loadClientData sets the geolocation table, with the configured overrides applied, and the measured round-trip times.
 // It reuses those of prev if they are unchanged.
-func (s *Snapshot) world(prev *Snapshot) {
+func (s *Snapshot) loadClientData(prev *Snapshot) {
 	s.geo, s.census = prev.geo, prev.census
 	if s.geo == nil || prev.local.Geo != s.local.Geo || prev.State.Places.Sum() != s.State.Places.Sum() {
 		if s.geo = s.local.Geo; s.geo == nil {
 			s.geo = geo.Nowhere()
 		}
-		if list := overrides(s.State); len(list) > 0 {
+		if list := placeOverrides(s.State); len(list) > 0 {
 			s.geo = s.geo.Override(list)
 		}
 		s.census = new(census)
 	}
 	if s.rtt = prev.rtt; s.rtt == nil || s.rtt.sum != s.State.Latencies.Sum() {
-		s.rtt = &latencies{sum: s.State.Latencies.Sum(), of: make(map[string][]policy.RTT, s.State.Latencies.Len())}
+		s.rtt = &latencies{sum: s.State.Latencies.Sum(), bySubject: make(map[string][]policy.RTT, s.State.Latencies.Len())}
 		for subject, l := range s.State.Latencies.All {
-			s.rtt.of[subject] = l.Regions
+			s.rtt.bySubject[subject] = l.Regions
 		}
 	}
 }
 
 // placeOverrides converts the configured places to geolocation overrides.
-func overrides(s *policy.State) (list []geo.Override) {
+func placeOverrides(s *policy.State) (list []geo.Override) {
 	for _, o := range s.Places.All {
 		p := geo.Place{Country: o.Spec.Country, Continent: o.Spec.Continent, Subdivision: o.Spec.Subdivision, City: o.Spec.City}
 		if lat, lon, ok := o.Spec.Place.Coordinates(); ok {

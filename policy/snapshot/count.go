@@ -16,7 +16,7 @@ func (s *Snapshot) Count() (e policy.EndpointCount, list policy.ServiceCount) {
 			switch m := &p.Members[i]; {
 			case m.Drained != "":
 				e.Drained++
-			case m.Status == policy.Up && (m.Ramp < 100 || m.Share < 100 || m.Measured != policy.Up), spared(p, m):
+			case m.Status == policy.Up && (m.Ramp < 100 || m.Share < 100 || m.Measured != policy.Up), servedByPanic(p, m):
 				e.Degraded++
 			case m.Status == policy.Up:
 				e.Up++
@@ -43,7 +43,7 @@ func (s *Snapshot) Count() (e policy.EndpointCount, list policy.ServiceCount) {
 }
 
 // servedByPanic reports whether a member is down but served because its pool is in panic mode.
-func spared(p *steer.Pool, m *steer.Member) bool {
+func servedByPanic(p *steer.Pool, m *steer.Member) bool {
 	for k := range policy.AnswerKinds {
 		if m.Has[k] && p.Spares(m, k) {
 			return true

@@ -28,7 +28,7 @@ func drawService(t *rapid.T, s *policy.State, i int) policy.Service {
 	if rapid.IntRange(0, 3).Draw(t, "range") == 0 {
 		svc.TTL.Max += 100
 	}
-	if svc.Sticky == nil && !aliases(s, &svc) {
+	if svc.Sticky == nil && !hasAlias(s, &svc) {
 		svc.Answers = rapid.SampledFrom([]int{0, 0, 2, 3, 8}).Draw(t, "answers")
 	}
 	if rapid.IntRange(0, 7).Draw(t, "resort") == 0 && svc.Steer.LastResort == nil {
@@ -38,7 +38,7 @@ func drawService(t *rapid.T, s *policy.State, i int) policy.Service {
 }
 
 // hasAlias reports whether any endpoint of a service is answered as a CNAME.
-func aliases(s *policy.State, svc *policy.Service) bool {
+func hasAlias(s *policy.State, svc *policy.Service) bool {
 	for name := range s.PoolsOf(svc) {
 		p, _ := s.Pools.Get(name)
 		for i := range p.Spec.Endpoints {
@@ -118,8 +118,8 @@ func drawSteering(t *rapid.T, pools []string, templates bool, depth int) policy.
 }
 
 var (
-	countries = []string{"US", "DE", "SG", "BR"}
-	worldwide = []string{"NA", "EU", "AS", "SA"}
+	countries  = []string{"US", "DE", "SG", "BR"}
+	continents = []string{"NA", "EU", "AS", "SA"}
 )
 
 // drawNet draws an IPv4 or IPv6 network near the clients of drawClient.
@@ -149,7 +149,7 @@ func drawMatch(t *rapid.T, taken map[string]bool) *policy.Match {
 	if c := rapid.SampledFrom(countries).Draw(t, "country"); take(c) {
 		m.Countries = append(m.Countries, c)
 	}
-	if c := rapid.SampledFrom(worldwide).Draw(t, "continent"); take("in " + c) {
+	if c := rapid.SampledFrom(continents).Draw(t, "continent"); take("in " + c) {
 		m.Continents = append(m.Continents, c)
 	}
 	return m
@@ -181,7 +181,7 @@ func drawMeasured(t *rapid.T, s *policy.State) {
 }
 
 // alwaysAnswers reports whether a service answers every client, because it has no fence and no nodata last resort.
-func always(s *policy.State, svc *policy.Service) bool {
+func alwaysAnswers(s *policy.State, svc *policy.Service) bool {
 	if r := svc.LastResort; r != nil && (r.Mode == policy.ResortNoData || r.Mode == "" && !unfenced(s, &r.Steering)) {
 		return false
 	}

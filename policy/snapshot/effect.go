@@ -43,11 +43,11 @@ const (
 )
 
 // addressSample is a sample of the IPv4 address space: one address from each /18, if it has a place.
-type world struct {
-	addresses []netip.Addr
-	countries []string
-	of        map[string]float64 // number of samples in each country
-	counted   map[[2]*geography][]cohort
+type addressSample struct {
+	addresses   []netip.Addr
+	countries   []string
+	perCountry  map[string]float64 // number of samples in each country
+	cohortCache map[[2]*classifier][]cohort
 }
 
 // A cohort counts the samples of one country that share a class before a change and a class after it.
@@ -58,18 +58,18 @@ type cohort struct {
 }
 
 // maxCachedCohorts limits the pairs of classifiers whose cohorts are cached.
-const maxCounted = 256
+const maxCachedCohorts = 256
 
 // cohorts groups the sample by its classes in two versions of a service, either of which may be nil. The order is
 // fixed, because floating-point sums depend on it.
-func (w *world) cohorts(was, is *Service) []cohort {
-	var key [2]*geography
+func (w *addressSample) cohorts(was, is *Service) []cohort {
+	var key [2]*classifier
 	for i, svc := range []*Service{was, is} {
 		if svc != nil {
-			key[i] = svc.geo
+			key[i] = svc.classifier
 		}
 	}
-	list, ok := w.counted[key]
+	list, ok := w.cohortCache[key]
 	if ok {
 		return list
 	}
@@ -77,10 +77,10 @@ func (w *world) cohorts(was, is *Service) []cohort {
 	for i, a := range w.addresses {
 		c := cohort{country: w.countries[i]}
 		if was != nil {
-			c.was, _ = was.geo.lookup(a, 32)
+			c.was, _ = was.classifier.lookup(a, 32)
 		}
 		if is != nil {
-			c.now, _ = is.geo.lookup(a, 32)
+			c.now, _ = is.classifier.lookup(a, 32)
 		}
 		count[c]++
 	}
@@ -91,14 +91,14 @@ func (w *world) cohorts(was, is *Service) []cohort {
 	slices.SortFunc(list, func(a, b cohort) int {
 		return cmp.Or(strings.Compare(a.country, b.country), cmp.Compare(a.was, b.was), cmp.Compare(a.now, b.now))
 	})
-	if len(w.counted) < maxCounted {
-		w.counted[key] = list
+	if len(w.cohortCache) < maxCachedCohorts {
+		w.cohortCache[key] = list
 	}
 	return list
 }
 
 // sampleAddresses iterates over the addresses of the sample, each with the index of its place.
-func (s *Snapshot) inWorld(yield func(addr netip.Addr, place int) bool) {
+func (s *Snapshot) sampleAddresses(yield func(addr netip.Addr, place int) bool) {
 	for i := range uint32(1 << 18) {
 		a := i<<14 | uint32(mix(uint64(i)))>>18 // a fixed pseudo-random address in the /18
 		addr := netip.AddrFrom4([4]byte{byte(a >> 24), byte(a >> 16), byte(a >> 8), byte(a)})
@@ -124,10 +124,10 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 		if !svc.tree.Serves[k] {
 			continue
 		}
-		given := make([]bool, len(svc.classes[k]))
+		given := make([]bool, len(svc.outcomes[k]))
 		any := false
-		for class := range svc.classes[k] {
-			for _, at := range svc.classes[k][class].sets {
+		for class := range svc.outcomes[k] {
+			for _, at := range svc.outcomes[k][class].sets {
 				given[class] = given[class] || slices.Contains(svc.Sets[at].Endpoints, endpoint)
 			}
 			any = any || given[class]
@@ -135,8 +135,8 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 		if !any {
 			continue
 		}
-		for addr := range s.inWorld {
-			if class, _ := svc.geo.lookup(addr, 32); given[class] {
+		for addr := range s.sampleAddresses {
+			if class, _ := svc.classifier.lookup(addr, 32); given[class] {
 				return Client{addr, k}, true
 			}
 		}
@@ -145,17 +145,17 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 }
 
 // newAddressSample collects the sample for the snapshot's geolocation table.
-func (s *Snapshot) sample() *world {
-	w := &world{of: map[string]float64{}, counted: map[[2]*geography][]cohort{}}
-	places := s.geo.Places()
-	for addr, at := range s.inWorld {
+func (s *Snapshot) newAddressSample() *addressSample {
+	w := &addressSample{perCountry: map[string]float64{}, cohortCache: map[[2]*classifier][]cohort{}}
+	indexes := s.geo.Places()
+	for addr, at := range s.sampleAddresses {
 		w.addresses = append(w.addresses, addr)
-		w.countries = append(w.countries, places[at].Country)
-		w.of[places[at].Country]++
+		w.countries = append(w.countries, indexes[at].Country)
+		w.perCountry[indexes[at].Country]++
 	}
 	if len(w.addresses) == 0 { // without data, one address stands for all clients
 		w.addresses, w.countries = []netip.Addr{netip.AddrFrom4([4]byte{})}, []string{""}
-		w.of[""] = 1
+		w.perCountry[""] = 1
 	}
 	return w
 }
@@ -175,7 +175,7 @@ func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
 
 // effectsFrom implements EffectsFrom with a limit on the number of effects.
 func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more int) {
-	var w *world
+	var w *addressSample
 	known := map[[2]*steer.Tree]Effect{} // services that share a tree have the same effect
 	for _, id := range s.Differing(before) {
 		if len(list) == limit {
@@ -183,16 +183,16 @@ func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more
 			continue
 		}
 		if w == nil {
-			w = s.sample()
+			w = s.newAddressSample()
 		}
 		was, is := before.serviceByID(id), s.serviceByID(id)
 		var e Effect
 		if was == nil || is == nil {
-			e = effect(id, was, is, w)
+			e = serviceEffect(id, was, is, w)
 		} else {
 			trees, ok := [2]*steer.Tree{was.tree, is.tree}, false
 			if e, ok = known[trees]; !ok {
-				e = effect(id, was, is, w)
+				e = serviceEffect(id, was, is, w)
 				known[trees] = e
 			}
 		}
@@ -240,7 +240,7 @@ func (s *Snapshot) Healthy(service string) (up, all int) {
 
 // serviceEffect compares two versions of a service, either of which may be nil, for the first kind of answer that one
 // of them has.
-func effect(id string, was, is *Service, w *world) Effect {
+func serviceEffect(id string, was, is *Service, w *addressSample) Effect {
 	k := policy.IPv4
 	for k < policy.AnswerKinds && (was == nil || !was.tree.Serves[k]) && (is == nil || !is.tree.Serves[k]) {
 		k++
@@ -248,11 +248,11 @@ func effect(id string, was, is *Service, w *world) Effect {
 	if k == policy.AnswerKinds {
 		return Effect{Service: id}
 	}
-	return effectOn(id, was, is, k, w)
+	return effectForKind(id, was, is, k, w)
 }
 
 // effectForKind compares two versions of a service for one kind of answer.
-func effectOn(id string, was, is *Service, k policy.AnswerKind, w *world) Effect {
+func effectForKind(id string, was, is *Service, k policy.AnswerKind, w *addressSample) Effect {
 	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}}
 	flows := map[Move]float64{}
 	type classes struct{ was, now uint16 }
@@ -260,14 +260,14 @@ func effectOn(id string, was, is *Service, k policy.AnswerKind, w *world) Effect
 	for _, p := range w.cohorts(was, is) {
 		c := classes{p.was, p.now}
 		if known[c] == nil {
-			known[c] = flow(was.mixture(k, p.was), is.mixture(k, p.now))
+			known[c] = minimalMoves(was.distribution(k, p.was), is.distribution(k, p.now))
 		}
 		for move, part := range known[c] { // keys are distinct, so map order does not affect the sums
 			flows[Move{Country: p.country, From: move[0], To: move[1]}] += part * p.samples
 		}
 	}
 	for m, n := range flows {
-		m.Share, m.OfCountry = min(n/float64(len(w.addresses)), 1), min(n/w.of[m.Country], 1)
+		m.Share, m.OfCountry = min(n/float64(len(w.addresses)), 1), min(n/w.perCountry[m.Country], 1)
 		e.Moved = min(e.Moved+m.Share, 1) // clamp rounding errors
 		e.Moves = append(e.Moves, m)
 	}
@@ -282,29 +282,29 @@ func effectOn(id string, was, is *Service, k policy.AnswerKind, w *world) Effect
 }
 
 // answerKey identifies an answer by its endpoints and their regions.
-type answered struct{ endpoints, regions string }
+type answerKey struct{ endpoints, regions string }
 
 // distribution returns the probability of each answer for a client class. svc may be nil.
-func (svc *Service) mixture(k policy.AnswerKind, class uint16) map[answered]float64 {
-	m := map[answered]float64{}
-	if svc == nil || !svc.tree.Serves[k] || len(svc.classes[k][class].sets) == 0 {
-		m[answered{"nothing", ""}] = 1
+func (svc *Service) distribution(k policy.AnswerKind, class uint16) map[answerKey]float64 {
+	m := map[answerKey]float64{}
+	if svc == nil || !svc.tree.Serves[k] || len(svc.outcomes[k][class].sets) == 0 {
+		m[answerKey{"nothing", ""}] = 1
 		return m
 	}
-	o := &svc.classes[k][class]
+	o := &svc.outcomes[k][class]
 	for i, at := range o.sets {
 		set := &svc.Sets[at]
-		m[answered{strings.Join(set.Endpoints, "+"), strings.Join(set.Regions, "+")}] += o.probs[i]
+		m[answerKey{strings.Join(set.Endpoints, "+"), strings.Join(set.Regions, "+")}] += o.probs[i]
 	}
 	return m
 }
 
 // minimalMoves returns the share of clients that moves between each pair of regions or endpoints when one distribution
 // replaces another. It assumes that the share common to both stays where it is.
-func flow(was, is map[answered]float64) map[[2]string]float64 {
-	var from, to []answered
-	loses, gains, total := map[answered]float64{}, map[answered]float64{}, 0.0
-	order := func(a, b answered) int {
+func minimalMoves(was, is map[answerKey]float64) map[[2]string]float64 {
+	var from, to []answerKey
+	loses, gains, total := map[answerKey]float64{}, map[answerKey]float64{}, 0.0
+	order := func(a, b answerKey) int {
 		return cmp.Or(strings.Compare(a.regions, b.regions), strings.Compare(a.endpoints, b.endpoints))
 	}
 	for _, a := range slices.SortedFunc(maps.Keys(was), order) {

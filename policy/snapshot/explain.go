@@ -36,7 +36,7 @@ type ExplainQuery struct {
 }
 
 // query returns the equivalent Query for Decide, without a service or kind.
-func (q *ExplainQuery) asked() *Query {
+func (q *ExplainQuery) query() *Query {
 	return &Query{Client: q.Client.Addr(), Bits: q.Client.Bits(), Told: q.Told || !q.Client.IsSingleIP(), Resolver: q.Resolver}
 }
 
@@ -167,10 +167,10 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 		return x, nil
 	}
 	x.Service, x.TTL = svc.ID, svc.TTL
-	tree := s.branches(svc)
+	tree := s.fullTree(svc)
 	if len(q.Assume) > 0 {
 		var err error
-		if tree, err = s.assume(svc, q.Assume); err != nil {
+		if tree, err = s.treeAssuming(svc, q.Assume); err != nil {
 			return nil, err
 		}
 	}
@@ -191,13 +191,13 @@ func (s *Snapshot) explainStatic(x *Explanation, z *Zone, o *policy.Owner, typ u
 	}
 	x.Result, x.TTL = "static", set.TTL
 	share := Share{Probability: 1, Answers: []string{}}
-	share.Answers = append(share.Answers, texts(set.Type, set.Data)...)
+	share.Answers = append(share.Answers, formatRData(set.Type, set.Data)...)
 	x.Distribution = []Share{share}
 	x.Reasons = append(x.Reasons, fmt.Sprintf("%d %s record(s) of zone %s, the same for every client", len(set.Data), zonefile.TypeString(set.Type), z.Name))
 }
 
 // formatRData returns the master file form of each record's data.
-func texts(typ uint16, data [][]byte) []string {
+func formatRData(typ uint16, data [][]byte) []string {
 	list := make([]string, len(data))
 	for i, d := range data {
 		text, err := zonefile.FormatRData(typ, d)
@@ -211,21 +211,21 @@ func texts(typ uint16, data [][]byte) []string {
 
 // explainSteered fills in x for a query that a service answers, by evaluating tree with a trace.
 func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree, k policy.AnswerKind, q ExplainQuery) {
-	who := s.explainClient(x, svc, q)
-	orders, _ := svc.geo.orderOf(&who)
+	cl := s.explainClient(x, svc, q)
+	orders, _ := svc.classifier.orderOf(&cl)
 	for i, n := range tree.Ordered {
-		s.explainOrder(x, svc, n, &svc.geo.ask[i], &who)
+		s.explainOrder(x, svc, n, &svc.classifier.rankers[i], &cl)
 	}
 	class := steer.Class{Orders: orders}
-	if at := slices.IndexFunc(svc.geo.orders, func(o [][]uint8) bool { return slices.EqualFunc(o, orders, slices.Equal[[]uint8]) }); at >= 0 && tree.Bounded() {
-		if w := svc.whom(q.asked()); q.Somebody == (policy.Subject{}) && w.addr.IsValid() {
-			c, _ := svc.geo.lookup(w.addr, w.bits)
+	if at := slices.IndexFunc(svc.classifier.orders, func(o [][]uint8) bool { return slices.EqualFunc(o, orders, slices.Equal[[]uint8]) }); at >= 0 && tree.Bounded() {
+		if w := svc.clientSource(q.query()); q.Somebody == (policy.Subject{}) && w.addr.IsValid() {
+			c, _ := svc.classifier.lookup(w.addr, w.bits)
 			at = int(c)
 		}
-		crowds := s.crowds(&Service{details: details{ID: svc.ID, spec: svc.spec, geo: svc.geo, tree: tree}})
+		crowds := s.weightedClasses(&Service{compiled: compiled{ID: svc.ID, spec: svc.spec, classifier: svc.classifier, tree: tree}})
 		class = crowds[at].Class
 	}
-	r := tree.Evaluate(k, class, svc.together(), &x.Branches)
+	r := tree.Evaluate(k, class, svc.familiesTogether(), &x.Branches)
 	x.Result, x.Tier = "answer", r.Text()
 	if r.Tier >= steer.Nothing {
 		x.Result = "nodata"
@@ -233,13 +233,13 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 	if r.Declined {
 		x.Result = "servfail"
 	}
-	tmp := &Service{details: details{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
-	b := outcomes{svc: tmp, known: map[setKey]int32{}}
+	tmp := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
+	b := outcomeBuilder{svc: tmp, known: map[setKey]int32{}}
 	o := b.outcome(r, k)
 	x.TTL = o.ttl
 	for i, at := range o.sets {
 		set := tmp.Sets[at]
-		share := Share{Probability: o.probs[i], Endpoint: set.Endpoints[0], Endpoints: set.Endpoints, Region: set.Regions[0], Regions: set.Regions, Answers: texts(set.Type, set.Data)}
+		share := Share{Probability: o.probs[i], Endpoint: set.Endpoints[0], Endpoints: set.Endpoints, Region: set.Regions[0], Regions: set.Regions, Answers: formatRData(set.Type, set.Data)}
 		if set.CNAME != "" {
 			share.Answers = append(share.Answers, set.CNAME.FQDN())
 		} else if set.Type != q.Type && q.Type != policy.TypeANY {
@@ -250,10 +250,10 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 	}
 	for _, p := range tree.Pools {
 		for i := range p.Members {
-			x.Endpoints = append(x.Endpoints, s.standing(p, i, k))
+			x.Endpoints = append(x.Endpoints, s.explainEndpoint(p, i, k))
 		}
 	}
-	x.panics(tree, k)
+	x.addPanicReasons(tree, k)
 	for _, kept := range tree.Kept[k] {
 		switch {
 		case kept.Acts && r.Tier == steer.LastResort:
@@ -262,11 +262,11 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 			x.Reasons = append(x.Reasons, fmt.Sprintf("safety rule %s is not satisfied: %s", kept.Rule, kept.Text))
 		}
 	}
-	x.reasons(svc, r, o.ttl, who.place)
+	x.addReasons(svc, r, o.ttl, cl.place)
 	if r.Split {
 		x.explainSplit(svc, tmp, &o, q)
 	} else if q.Somebody.Country == "" && q.Somebody.ASN == 0 {
-		x.scopeReason(svc)
+		x.addScopeReason(svc)
 	}
 	if svc.sticky != nil && len(r.Picks) > 1 && !r.Split {
 		x.explainSticky(svc, tmp, &b, r, k, q)
@@ -275,19 +275,19 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 }
 
 // explainSticky adds to x which answer this client of a sticky service keeps.
-func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomes, r steer.Result, k policy.AnswerKind, q ExplainQuery) {
+func (x *Explanation) explainSticky(svc, tmp *Service, b *outcomeBuilder, r steer.Result, k policy.AnswerKind, q ExplainQuery) {
 	if q.Somebody != (policy.Subject{}) {
 		x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: each /%d (IPv4) or /%d (IPv6) keeps one of these answers while it is available", svc.sticky.IPv4, svc.sticky.IPv6))
 		return
 	}
-	who := svc.whom(q.asked())
-	if !who.addr.IsValid() {
+	src := svc.clientSource(q.query())
+	if !src.addr.IsValid() {
 		x.Reasons = append(x.Reasons, "sticky: the resolver's address decides which answer it gets")
 		return
 	}
-	o := outcome{draw: b.choices(r.Shares, k), first: len(r.Shares)}
-	hash, length := stickyHash(svc.sticky, who.addr, who.bits)
-	set := &tmp.Sets[o.stick(hash)]
+	o := outcome{choices: b.choices(r.Shares, k), topLevel: len(r.Shares)}
+	hash, length := stickyHash(svc.sticky, src.addr, src.bits)
+	set := &tmp.Sets[o.stickySet(hash)]
 	x.Sticky = strings.Join(set.Endpoints, ", ")
 	x.Reasons = append(x.Reasons, fmt.Sprintf("sticky: the client's /%d stays on %s while it is available", length, x.Sticky))
 }
@@ -308,7 +308,7 @@ func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 			}
 			for _, set := range sets {
 				if len(set.Data) > 0 {
-					x.Reasons = append(x.Reasons, fmt.Sprintf("%s flattens %s: %s, cacheable for %d s", p.Members[i].ID, target, strings.Join(texts(set.Type, set.Data), ", "), set.TTL))
+					x.Reasons = append(x.Reasons, fmt.Sprintf("%s flattens %s: %s, cacheable for %d s", p.Members[i].ID, target, strings.Join(formatRData(set.Type, set.Data), ", "), set.TTL))
 				}
 			}
 			if r, _ := s.State.ResolutionOf(&o.Spec.Endpoints[i]); r.Failing != 0 {
@@ -319,7 +319,7 @@ func (s *Snapshot) explainFlattened(x *Explanation, tree *steer.Tree) {
 }
 
 // explainEndpoint describes the health of member i of a pool.
-func (s *Snapshot) standing(p *steer.Pool, i int, k policy.AnswerKind) Standing {
+func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) Standing {
 	m := &p.Members[i]
 	st := Standing{Endpoint: m.ID, Region: m.Region, Measured: m.Measured, Status: m.Status, Role: m.Role, Drained: m.Drained, Forced: m.Forced, Why: m.Why}
 	if m.Share != 100 {
@@ -360,13 +360,13 @@ func placeText(p *ExplainedPlace) string {
 }
 
 // treeAssuming builds a service's tree as if the assumptions held.
-func (s *Snapshot) assume(svc *Service, list []string) (*steer.Tree, error) {
-	assumed, controls, err := s.assumed(list)
+func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error) {
+	assumed, controls, err := s.parseAssumptions(list)
 	if err != nil {
 		return nil, err
 	}
 	state := s.State.WithControls(controls)
-	by := s.beside()
+	by := s.poolInputs()
 	by.Service, by.Domains = svc.ID, health.DomainsAssuming(state, s.local.Down, assumed)
 	pools := map[string]*steer.Pool{}
 	for name := range state.PoolsOf(svc.Spec()) {
@@ -395,7 +395,7 @@ func (s *Snapshot) assume(svc *Service, list []string) (*steer.Tree, error) {
 const assumedID = "assumed"
 
 // parseAssumptions converts assumptions to statuses, by endpoint ID, and to controls. Later assumptions win.
-func (s *Snapshot) assumed(list []string) (status map[string]policy.Status, controls []policy.Control, err error) {
+func (s *Snapshot) parseAssumptions(list []string) (status map[string]policy.Status, controls []policy.Control, err error) {
 	status = map[string]policy.Status{}
 	for i, a := range list {
 		verb, id, _ := strings.Cut(a, ":")
@@ -415,7 +415,7 @@ func (s *Snapshot) assumed(list []string) (status map[string]policy.Status, cont
 		id = policy.PlainTarget(id)
 		t, err := policy.ParseTarget(id)
 		if c.Target = id; !ok || err != nil {
-			return nil, nil, policy.Errorf(policy.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptions)
+			return nil, nil, policy.Errorf(policy.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 		switch c.Action {
 		case policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share:
@@ -428,11 +428,11 @@ func (s *Snapshot) assumed(list []string) (status map[string]policy.Status, cont
 				}
 			}
 		default:
-			return nil, nil, policy.Errorf(policy.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptions)
+			return nil, nil, policy.Errorf(policy.Invalid, "%q is not an assumption; write %s, as in down:region/us-east", a, assumptionSyntax)
 		}
 	}
 	return status, controls, nil
 }
 
 // assumptionSyntax lists the valid forms for error messages.
-const assumptions = "down:TARGET, up:TARGET, drain:TARGET, force-up:TARGET, force-down:TARGET or share:TARGET=PERCENT"
+const assumptionSyntax = "down:TARGET, up:TARGET, drain:TARGET, force-up:TARGET, force-down:TARGET or share:TARGET=PERCENT"

@@ -14,7 +14,7 @@ import (
 // explainClient determines the client that a query is about, and adds its location, the source of that location and the
 // scope to x.
 func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) client {
-	var who client
+	var cl client
 	source := s.geo.Source()
 	from := "no geographic data is loaded"
 	if source.Kind != "" {
@@ -22,27 +22,27 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 	}
 	switch {
 	case q.City != nil:
-		who.place, from = q.City.Place, "the built-in city list"
+		cl.place, from = q.City.Place, "the built-in city list"
 		if source.Kind == geo.KindCountry {
 			x.Reasons = append(x.Reasons, "this node locates addresses by country only, so real clients in this city get the answer for "+q.Somebody.String()+"; load a city database to steer by city")
 		}
 	case q.Somebody.ASN != 0:
-		who.asn, from = q.Somebody.ASN, "the request, which gives no location"
+		cl.asn, from = q.Somebody.ASN, "the request, which gives no location"
 	case q.Somebody.Country != "":
-		who.place = geo.Place{Country: q.Somebody.Country}
+		cl.place = geo.Place{Country: q.Somebody.Country}
 		if p, ok := geo.CountryPlace(q.Somebody.Country); ok {
-			who.place = p
+			cl.place = p
 		}
 		from = "the request, using the center of the country"
 	default:
-		w := svc.whom(q.asked())
-		_, scope := svc.geo.lookup(w.addr, w.bits)
+		w := svc.clientSource(q.query())
+		_, scope := svc.classifier.lookup(w.addr, w.bits)
 		if svc.sticky != nil {
 			_, length := stickyHash(svc.sticky, w.addr, w.bits)
 			scope = max(scope, length)
 		}
 		x.Scope = w.scope(scope)
-		if w.instead {
+		if w.isResolver {
 			by := "address unknown"
 			if w.addr.IsValid() {
 				by = w.addr.String()
@@ -54,24 +54,24 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 			}
 		}
 		addr, _, _ := geo.Normalize(w.addr, w.bits)
-		who = svc.geo.clientAt(addr)
+		cl = svc.classifier.clientAt(addr)
 		if f := s.geo.Find(addr); f.Override != "" {
 			from = "the configuration: places, " + f.Override
 		}
 	}
-	p := who.place
+	p := cl.place
 	x.Place = &ExplainedPlace{
-		Country: p.Country, Continent: p.Continent, City: p.City, Subdivision: p.Subdivision, ASN: who.asn,
+		Country: p.Country, Continent: p.Continent, City: p.City, Subdivision: p.Subdivision, ASN: cl.asn,
 		Lat: p.Point.Lat, Lon: p.Point.Lon, Located: p.Located, Source: from,
 	}
-	return who
+	return cl
 }
 
 // explainOrder adds to x the matches or distances that order a branch's children for the client.
-func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *asker, who *client) {
+func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *ranker, cl *client) {
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
 	if a.kind == "geo" {
-		children, by := a.best(who)
+		children, by := a.geoMatches(cl)
 		for i, c := range children {
 			add("%s matches %s", n.Children[c].Path, strings.TrimPrefix(by[i], "continent "))
 		}
@@ -80,19 +80,19 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 		}
 		return
 	}
-	legs := a.legs(who, svc.geo.rtt)
+	costs := a.costs(cl, svc.classifier.rtt)
 	measured := 0
-	for _, l := range legs {
-		if l.measured != "" {
+	for _, l := range costs {
+		if l.subject != "" {
 			measured++
 		}
 	}
-	for i, l := range legs {
+	for i, l := range costs {
 		to := Leg{Branch: n.Children[i].Path, Km: l.km, Ms: l.ms, Biased: l.cost}
 		switch {
-		case l.measured != "":
+		case l.subject != "":
 			age := time.Duration(max(0, s.State.Clock-l.at)).Round(time.Second)
-			to.Source = fmt.Sprintf("measured for %s to %s %s ago", l.measured, l.region, age)
+			to.Source = fmt.Sprintf("measured for %s to %s %s ago", l.subject, l.region, age)
 		case math.IsInf(l.km, 1):
 			continue
 		case a.kind == "latency" && measured > 0:
@@ -105,13 +105,13 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 		}
 		x.Distances = append(x.Distances, to)
 	}
-	if a.kind == "latency" && measured < len(legs) {
-		add("%s: round-trip times are known for %d of %d branches; the others are estimated from distance", n.Path, measured, len(legs))
+	if a.kind == "latency" && measured < len(costs) {
+		add("%s: round-trip times are known for %d of %d branches; the others are estimated from distance", n.Path, measured, len(costs))
 	}
 }
 
 // addPanicReasons adds a reason for each pool that serves down endpoints in panic mode.
-func (x *Explanation) panics(tree *steer.Tree, k policy.AnswerKind) {
+func (x *Explanation) addPanicReasons(tree *steer.Tree, k policy.AnswerKind) {
 	for _, p := range tree.Pools {
 		if p.Panics(k) {
 			x.Reasons = append(x.Reasons, fmt.Sprintf("pool %s is served as if healthy: %s", p.Name, p.Panic))
@@ -120,16 +120,16 @@ func (x *Explanation) panics(tree *steer.Tree, k policy.AnswerKind) {
 }
 
 // addReasons adds the reasons for the client's location, the branches taken, the tier and the TTL.
-func (x *Explanation) reasons(svc *Service, r steer.Result, ttl uint32, place geo.Place) {
+func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place geo.Place) {
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
-	if len(svc.geo.ask) > 0 {
+	if len(svc.classifier.rankers) > 0 {
 		if place.Located {
 			add("the client is in %s, according to %s", placeText(x.Place), x.Place.Source)
 		} else {
 			add("the client's location is unknown (%s), so branches are tried in their configured order", x.Place.Source)
 		}
 	}
-	x.branchReasons()
+	x.addBranchReasons()
 	add("%s", answeredFrom(r))
 	if r.Together {
 		add("answers use only regions that have both IPv4 and IPv6 (families: together)")
@@ -149,7 +149,7 @@ func (x *Explanation) reasons(svc *Service, r steer.Result, ttl uint32, place ge
 }
 
 // addScopeReason explains the ECS scope. Only a query for an address has one.
-func (x *Explanation) scopeReason(svc *Service) {
+func (x *Explanation) addScopeReason(svc *Service) {
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
 	switch {
 	case x.Scope == 0:

@@ -8,7 +8,7 @@ import (
 
 // ClassOf returns a client's class for the service at an index.
 func (s *Snapshot) ClassOf(service int, client netip.Addr) uint16 {
-	class, _ := s.Services.At(int32(service)).geo.lookup(client, client.BitLen())
+	class, _ := s.Services.At(int32(service)).classifier.lookup(client, client.BitLen())
 	return class
 }
 
@@ -24,7 +24,7 @@ func (s *Snapshot) Reused(from *Snapshot) int {
 }
 
 // Updated reports whether s was compiled incrementally and shares its classifiers with its predecessor.
-func (s *Snapshot) Updated() bool { return s.borrowed }
+func (s *Snapshot) Updated() bool { return s.sharesClassifiers }
 
 // SameZone reports whether two snapshots share a zone.
 func (s *Snapshot) SameZone(other *Snapshot, name policy.Name) bool {

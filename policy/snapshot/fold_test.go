@@ -10,42 +10,42 @@ import (
 )
 
 // Geographies counts the distinct maps of places in use.
-func (s *Snapshot) Geographies() int { return len(s.maps) }
+func (s *Snapshot) Geographies() int { return len(s.classifiers) }
 
 // TestManyClassifiersAreFolded checks that beyond maxDivided classifiers, services give the same answers with far less
 // memory, however the state was reached.
-func TestManyGeographiesAreFolded(t *testing.T) {
-	places := []string{"IAD", "FRA", "SIN", "GRU", "JNB", "SYD", "NRT", "LHR", "LAX", "BOM", "DXB", "SCL"}
+func TestManyClassifiersAreFolded(t *testing.T) {
+	indexes := []string{"IAD", "FRA", "SIN", "GRU", "JNB", "SYD", "NRT", "LHR", "LAX", "BOM", "DXB", "SCL"}
 	var pools []policy.Pool
 	state := func(services int) *policy.State {
 		var list []policy.Service
 		for n := range services { // each uses a different three of the places
 			var names []string
-			for i := range places {
+			for i := range indexes {
 				if want := [3]int{n % 12, (n%12 + 1 + n/12%5) % 12, (n%12 + 6 + n/60%5) % 12}; i == want[0] || i == want[1] || i == want[2] {
-					names = append(names, places[i])
+					names = append(names, indexes[i])
 				}
 			}
 			list = append(list, service(fmt.Sprintf("s%d.example.com", n), nearest(names...)))
 		}
 		s := recordsState(t, pools, list...)
-		for _, name := range places {
+		for _, name := range indexes {
 			s.Regions.Set(name, policy.Object[policy.Region]{Rev: 1, Spec: policy.Region{Name: name, Place: &policy.Place{IATA: name}}})
 		}
 		return s
 	}
-	for i, name := range places {
+	for i, name := range indexes {
 		pools = append(pools, policy.Pool{Name: name, Region: name, Endpoints: []policy.Endpoint{{Name: "a", Addresses: addrs(fmt.Sprintf("192.0.2.%d", i+1), fmt.Sprintf("2001:db8::%d", i+1))}}})
 	}
 	few, many := compile(t, nil, state(20)), compile(t, nil, state(200))
-	if few.folds || !many.folds || many.Geographies() <= maxDivided {
-		t.Fatalf("of %d geographies it folds: %v; of %d: %v", few.Geographies(), few.folds, many.Geographies(), many.folds)
+	if few.folded || !many.folded || many.Geographies() <= maxDivided {
+		t.Fatalf("of %d geographies it folds: %v; of %d: %v", few.Geographies(), few.folded, many.Geographies(), many.folded)
 	}
 	size := func(s *Snapshot) (n int) {
-		for _, g := range s.maps {
+		for _, g := range s.classifiers {
 			n += g.classes.Bytes()
 		}
-		return n / len(s.maps)
+		return n / len(s.classifiers)
 	}
 	if a, b := size(few), size(many); b*50 > a {
 		t.Errorf("a geography takes %d octets folded and %d divided", b, a)
@@ -76,7 +76,7 @@ func TestManyGeographiesAreFolded(t *testing.T) {
 				wider++
 			}
 		}
-		if (wider > 0) != (a.folds != b.folds) {
+		if (wider > 0) != (a.folded != b.folded) {
 			t.Errorf("%s: %d scopes differ", what, wider)
 		}
 	}
@@ -84,8 +84,8 @@ func TestManyGeographiesAreFolded(t *testing.T) {
 	grown := compile(t, few, state(200))
 	same("grown", few, grown)
 	shrunk := compile(t, grown, state(20))
-	if !grown.folds || shrunk.folds {
-		t.Errorf("grown it folds: %v; shrunk again: %v", grown.folds, shrunk.folds)
+	if !grown.folded || shrunk.folded {
+		t.Errorf("grown it folds: %v; shrunk again: %v", grown.folded, shrunk.folded)
 	}
 	same("shrunk", few, shrunk)
 }

@@ -17,18 +17,18 @@ import (
 
 // A classifier maps every address to a client class, and every class to an order for the children of each
 // client-dependent branch. Services whose branches use the same client properties share one.
-type geography struct {
-	key     string
-	classes *geo.Classes // nil when there is one class only
-	orders  [][][]uint8  // by class, then by ordered branch; nil until build runs
-	first   [][]bool     // by ordered branch and child: whether any located client tries it first
-	weight  []float64    // each class's share of all IPv4 addresses
-	parcels []parcel     // addresses by class and country
-	extra   []float64    // by class: mean added cost of the second choice in the first branch that has costs
+type classifier struct {
+	key           string
+	classes       *geo.Classes   // nil when there is one class only
+	orders        [][][]uint8    // by class, then by ordered branch; nil until build runs
+	firstChoice   [][]bool       // by ordered branch and child: whether any located client tries it first
+	weight        []float64      // each class's share of all IPv4 addresses
+	countryBlocks []countryBlock // addresses by class and country
+	extraCost     []float64      // by class: mean added cost of the second choice in the first branch that has costs
 
-	outcomes recentOutcomes // shared by the services that use this classifier
+	outcomes outcomeCache // shared by the services that use this classifier
 
-	ask      []asker
+	rankers  []ranker
 	rtt      *latencies
 	table    *geo.Table
 	prefixes []netip.Prefix // prefixes that the branches match or have measurements for
@@ -39,7 +39,7 @@ type geography struct {
 }
 
 // classifierKey returns a string that identifies everything that a tree's ordered branches use to rank clients.
-func geographyKey(t *steer.Tree, rtt *latencies) string {
+func classifierKey(t *steer.Tree, rtt *latencies) string {
 	var b strings.Builder
 	for _, n := range t.Ordered {
 		fmt.Fprintf(&b, "%s,%v,%v;", n.Kind, n.Fence, n.Default)
@@ -74,50 +74,52 @@ func geographyKey(t *steer.Tree, rtt *latencies) string {
 const maxDivided = 64
 
 // errRefold means that the number of classifiers crossed maxDivided, so compilation must restart in the other mode.
-var errFolds = errors.New("the number of geographies has passed a bound")
+var errRefold = errors.New("the number of geographies has passed a bound")
 
 // classifierFor returns the classifier for a tree. It reuses one from s or prev if possible.
-func (s *Snapshot) geography(prev *Snapshot, t *steer.Tree) *geography {
-	key := geographyKey(t, s.rtt)
-	if g := s.maps[key]; g != nil {
+func (s *Snapshot) classifierFor(prev *Snapshot, t *steer.Tree) *classifier {
+	key := classifierKey(t, s.rtt)
+	if g := s.classifiers[key]; g != nil {
 		return g
 	}
-	g := prev.maps[key]
-	if g == nil || !s.likewise(prev) {
-		g = newGeography(key, t, s.geo, s.rtt)
+	g := prev.classifiers[key]
+	if g == nil || !s.canReuseClassifiers(prev) {
+		g = newClassifier(key, t, s.geo, s.rtt)
 	}
-	s.keep(g)
+	s.addClassifier(g)
 	return g
 }
 
 // foldParts returns the geolocation table's parts by place if classifiers are folded, or else nil.
-func (s *Snapshot) parts() []geo.Part {
-	if !s.folds {
+func (s *Snapshot) foldParts() []geo.Part {
+	if !s.folded {
 		return nil
 	}
-	return s.census.of(s.geo).parts
+	return s.census.load(s.geo).parts
 }
 
 // canReuseClassifiers reports whether prev has the same geolocation table and folding mode.
-func (s *Snapshot) likewise(prev *Snapshot) bool { return prev.geo == s.geo && prev.folds == s.folds }
+func (s *Snapshot) canReuseClassifiers(prev *Snapshot) bool {
+	return prev.geo == s.geo && prev.folded == s.folded
+}
 
 // addClassifier registers a classifier for other services and for the next compilation.
-func (s *Snapshot) keep(g *geography) {
-	if s.maps[g.key] == g {
+func (s *Snapshot) addClassifier(g *classifier) {
+	if s.classifiers[g.key] == g {
 		return
 	}
-	if s.borrowed {
-		s.maps, s.borrowed = maps.Clone(s.maps), false
+	if s.sharesClassifiers {
+		s.classifiers, s.sharesClassifiers = maps.Clone(s.classifiers), false
 	}
-	s.maps[g.key] = g
+	s.classifiers[g.key] = g
 }
 
 // newClassifier collects the client properties that a tree uses. The caller must call build before any lookup.
-func newGeography(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *geography {
-	g := &geography{key: key, table: table, rtt: rtt, bounded: t.Bounded()}
+func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *classifier {
+	g := &classifier{key: key, table: table, rtt: rtt, bounded: t.Bounded()}
 	for _, n := range t.Ordered {
-		g.ask = append(g.ask, newAsker(n))
-		g.first = append(g.first, make([]bool, len(n.Children)))
+		g.rankers = append(g.rankers, newRanker(n))
+		g.firstChoice = append(g.firstChoice, make([]bool, len(n.Children)))
 		for _, c := range n.Children {
 			if c.Match != nil {
 				g.prefixes = append(g.prefixes, c.Match.CIDRs...)
@@ -125,7 +127,7 @@ func newGeography(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *
 			}
 		}
 		if n.Kind == "latency" {
-			for subject := range rtt.of {
+			for subject := range rtt.bySubject {
 				s, _ := policy.ParseSubject(subject)
 				if s.Prefix.IsValid() {
 					g.prefixes = append(g.prefixes, s.Prefix)
@@ -135,7 +137,7 @@ func newGeography(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *
 			}
 		}
 	}
-	g.nest()
+	g.nestPrefixes()
 	g.private = geo.NewPrivate(g.prefixes, table.Named())
 	slices.Sort(g.asns)
 	g.asns = slices.Compact(g.asns)
@@ -143,7 +145,7 @@ func newGeography(key string, t *steer.Tree, table *geo.Table, rtt *latencies) *
 }
 
 // nestPrefixes sorts g.prefixes and records in g.within which contain which.
-func (g *geography) nest() {
+func (g *classifier) nestPrefixes() {
 	slices.SortFunc(g.prefixes, func(a, b netip.Prefix) int { return -longestFirst(a, b) })
 	g.prefixes = slices.Compact(g.prefixes)
 	at := make(map[netip.Prefix]int, len(g.prefixes))
@@ -166,17 +168,17 @@ func (g *geography) nest() {
 
 // build assigns every address its class. parts holds the table's parts by place if the classifier is to be folded, and
 // is otherwise nil.
-func (g *geography) divide(parts []geo.Part) {
-	if len(g.ask) == 0 || g.table == nil {
+func (g *classifier) build(parts []geo.Part) {
+	if len(g.rankers) == 0 || g.table == nil {
 		orders, _ := g.orderOf(&client{})
-		g.orders, g.weight, g.extra = [][][]uint8{orders}, []float64{1}, []float64{0}
+		g.orders, g.weight, g.extraCost = [][][]uint8{orders}, []float64{1}, []float64{0}
 		return
 	}
-	places := g.table.Places()
+	indexes := g.table.Places()
 	known := map[string]uint16{}
-	var harm [][2]float64 // by class: the sum of extra, and the number of terms
+	var extraSums [][2]float64 // by class: the sum of extra, and the number of terms
 	classOf := func(place, asn uint32, prefix int) uint16 {
-		c := client{place: places[place], asn: asn}
+		c := client{place: indexes[place], asn: asn}
 		if prefix >= 0 {
 			for _, i := range g.within[prefix] {
 				c.prefixes = append(c.prefixes, g.prefixes[i])
@@ -187,21 +189,21 @@ func (g *geography) divide(parts []geo.Part) {
 		for j, o := range orders {
 			name = append(append(name, o...), 0xff)
 			if c.place.Located && len(o) > 0 {
-				g.first[j][o[0]] = true
+				g.firstChoice[j][o[0]] = true
 			}
 		}
 		if g.bounded { // clients with a cheaper alternative are shed first, so they need their own class
-			name = strconv.AppendInt(name, int64(bucket(extra)), 10)
+			name = strconv.AppendInt(name, int64(costBucket(extra)), 10)
 		}
 		class, ok := known[string(name)]
 		if !ok && len(known) < geo.MaxClasses-1 {
 			class = uint16(len(g.orders))
 			known[string(name)] = class
 			g.orders = append(g.orders, orders)
-			harm = append(harm, [2]float64{})
+			extraSums = append(extraSums, [2]float64{})
 		}
-		harm[class][0] += extra
-		harm[class][1]++
+		extraSums[class][0] += extra
+		extraSums[class][1]++
 		return class // 0 once all classes are used up
 	}
 	var classes *geo.Classes
@@ -210,18 +212,18 @@ func (g *geography) divide(parts []geo.Part) {
 	} else {
 		classes, parts = g.table.Divide(g.prefixes, g.asns, classOf)
 	}
-	g.weight, g.extra = make([]float64, len(g.orders)), make([]float64, len(g.orders))
+	g.weight, g.extraCost = make([]float64, len(g.orders)), make([]float64, len(g.orders))
 	total := 0.0
 	for _, p := range parts {
 		g.weight[p.Class] += p.Addresses
 		total += p.Addresses
 	}
-	g.parcels = parcelsOf(places, parts)
+	g.countryBlocks = countryBlocksOf(indexes, parts)
 	for class := range g.weight {
 		if total > 0 {
 			g.weight[class] /= total
 		}
-		g.extra[class] = harm[class][0] / harm[class][1]
+		g.extraCost[class] = extraSums[class][0] / extraSums[class][1]
 	}
 	if len(g.orders) > 1 {
 		g.classes = classes
@@ -230,14 +232,14 @@ func (g *geography) divide(parts []geo.Part) {
 
 // orderOf returns each branch's order for a client. extra is how much more the second choice costs than the first, in
 // the first branch that has costs.
-func (g *geography) orderOf(c *client) (orders [][]uint8, extra float64) {
+func (g *classifier) orderOf(c *client) (orders [][]uint8, extra float64) {
 	found := false
-	for i := range g.ask {
-		order, legs := g.ask[i].order(c, g.rtt)
+	for i := range g.rankers {
+		order, costs := g.rankers[i].order(c, g.rtt)
 		orders = append(orders, order)
-		if !found && len(legs) > 1 {
+		if !found && len(costs) > 1 {
 			found = true
-			if a, b := legs[order[0]].cost, legs[order[1]].cost; !math.IsInf(b, 1) {
+			if a, b := costs[order[0]].cost, costs[order[1]].cost; !math.IsInf(b, 1) {
 				extra = max(0, b-a)
 			}
 		}
@@ -246,10 +248,10 @@ func (g *geography) orderOf(c *client) (orders [][]uint8, extra float64) {
 }
 
 // costBucket quantizes the added cost of a second choice, to limit the number of classes.
-func bucket(extra float64) int { return min(int(extra/500), 40) }
+func costBucket(extra float64) int { return min(int(extra/500), 40) }
 
 // lookup returns a client's class, and the length of the widest prefix around it that has that class.
-func (g *geography) lookup(client netip.Addr, bits int) (class uint16, scope uint8) {
+func (g *classifier) lookup(client netip.Addr, bits int) (class uint16, scope uint8) {
 	if g.classes == nil || !client.IsValid() {
 		return 0, 0
 	}
@@ -259,7 +261,7 @@ func (g *geography) lookup(client netip.Addr, bits int) (class uint16, scope uin
 }
 
 // clientAt returns the place, AS number and matching prefixes of an address.
-func (g *geography) clientAt(addr netip.Addr) client {
+func (g *classifier) clientAt(addr netip.Addr) client {
 	if g.table == nil {
 		return client{}
 	}

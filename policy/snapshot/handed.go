@@ -11,21 +11,21 @@ import (
 // it may have. All kinds of answer count, including flattened names and CNAMEs. The response section makes no
 // difference, because additional records carry the TTL decided here too.
 func (svc *Service) Handed(yield func(endpoint string, ttl uint32)) {
-	for endpoint, ttl := range svc.handed() {
+	for endpoint, ttl := range svc.servedTTLs() {
 		yield(endpoint, ttl)
 	}
 }
 
 // servedTTLs returns the largest TTL of each endpoint that the service may answer with.
-func (svc *Service) handed() map[string]uint32 {
+func (svc *Service) servedTTLs() map[string]uint32 {
 	most := append(make([]uint32, 0, fewSets), make([]uint32, len(svc.Sets))...) // TTL+1 of each set that some class gets
-	for k := range svc.classes {
-		for i := range svc.classes[k] {
-			o := &svc.classes[k][i]
+	for k := range svc.outcomes {
+		for i := range svc.outcomes[k] {
+			o := &svc.outcomes[k][i]
 			for _, set := range o.sets {
 				most[set] = max(most[set], min(o.ttl, svc.Sets[set].TTL)+1)
 			}
-			for _, c := range o.draw {
+			for _, c := range o.choices {
 				if c.set >= 0 {
 					most[c.set] = max(most[c.set], min(o.ttl, svc.Sets[c.set].TTL)+1)
 				}
@@ -103,9 +103,9 @@ func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 	for _, k := range order {
 		var now map[string]uint32
 		if svc := first[k][1]; svc != nil {
-			now = svc.handed()
+			now = svc.servedTTLs()
 		}
-		for endpoint, ttl := range first[k][0].handed() {
+		for endpoint, ttl := range first[k][0].servedTTLs() {
 			left, stays := now[endpoint]
 			if !stays || left < ttl {
 				list = append(list, Departure{Services: groups[k], Endpoint: endpoint, TTL: ttl, Stays: stays})
@@ -119,7 +119,7 @@ func (s *Snapshot) Left(prev *Snapshot) (list []Departure) {
 const fewSets = 8
 
 // hasAnyEndpoint reports whether any answer set of the service contains one of the endpoints.
-func (svc *Service) names(endpoints map[string]bool) bool {
+func (svc *Service) hasAnyEndpoint(endpoints map[string]bool) bool {
 	return slices.ContainsFunc(svc.Sets, func(a AnswerSet) bool {
 		return slices.ContainsFunc(a.Endpoints, func(e string) bool { return endpoints[e] })
 	})
@@ -131,30 +131,30 @@ func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, servi
 	var pools []int32
 	for id := range endpoints {
 		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-		if at, ok := s.poolPlace(pool); ok {
+		if at, ok := s.poolIndex(pool); ok {
 			pools = append(pools, at)
 		}
 	}
 	slices.Sort(pools)
-	alike := map[*steer.Tree]map[string]uint32{} // by tree: the TTLs of the requested endpoints that it serves
-	for _, i := range s.usersOf(slices.Compact(pools)) {
+	byTree := map[*steer.Tree]map[string]uint32{} // by tree: the TTLs of the requested endpoints that it serves
+	for _, i := range s.dependentsOf(slices.Compact(pools)) {
 		svc := s.Services.At(i)
-		if len(svc.Sets) <= fewSets && !svc.names(endpoints) {
+		if len(svc.Sets) <= fewSets && !svc.hasAnyEndpoint(endpoints) {
 			continue
 		}
-		handed, ok := alike[svc.tree]
+		served, ok := byTree[svc.tree]
 		if !ok {
-			for endpoint, ttl := range svc.handed() {
+			for endpoint, ttl := range svc.servedTTLs() {
 				if endpoints[endpoint] {
-					if handed == nil {
-						handed = map[string]uint32{}
+					if served == nil {
+						served = map[string]uint32{}
 					}
-					handed[endpoint] = ttl
+					served[endpoint] = ttl
 				}
 			}
-			alike[svc.tree] = handed
+			byTree[svc.tree] = served
 		}
-		for endpoint, ttl := range handed {
+		for endpoint, ttl := range served {
 			yield(i, svc.ID, endpoint, ttl)
 		}
 	}

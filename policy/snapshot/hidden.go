@@ -12,12 +12,12 @@ import (
 // A hider removes the records that conflict with a service from secondary zones.
 type hider struct {
 	*Snapshot
-	own map[string]bool // keys of the zones that it has copied
+	copied map[string]bool // keys of the zones that it has copied
 }
 
 // hideConflicts hides the records of secondary zones that conflict with services. It runs after zones and services are
 // compiled, and costs nothing when only health has changed.
-func (s *Snapshot) hide(prev *Snapshot) {
+func (s *Snapshot) hideConflicts(prev *Snapshot) {
 	was, is := prev.State, s.State
 	if is.Fetched.Len()+was.Fetched.Len() == 0 {
 		return
@@ -30,7 +30,7 @@ func (s *Snapshot) hide(prev *Snapshot) {
 		for key, z := range s.zones {
 			if (endpoints || z != prev.zones[key]) && (is.Fetched.Has(key) || was.Fetched.Has(key)) {
 				for _, over := range z.overlaid {
-					h.show(key, over.name)
+					h.updateOwner(key, over.name)
 				}
 			}
 		}
@@ -39,14 +39,14 @@ func (s *Snapshot) hide(prev *Snapshot) {
 		o, _ := is.Services.Get(id)
 		for _, name := range o.Spec.Owners() {
 			if z := is.ZoneFor(name); z != nil {
-				h.show(z.Name.Key(), name)
+				h.updateOwner(z.Name.Key(), name)
 			}
 		}
 	}
 }
 
 // updateOwner makes a steered name hold exactly its visible RRsets.
-func (h hider) show(key string, name policy.Name) {
+func (h hider) updateOwner(key string, name policy.Name) {
 	z := h.zones[key]
 	given := z.static.Owner(name)
 	if given == nil {
@@ -67,27 +67,27 @@ func (h hider) show(key string, name policy.Name) {
 	if slices.EqualFunc(sets, served.RRsets, func(a, b policy.RRset) bool { return a.Type == b.Type }) {
 		return
 	}
-	z = h.open(key)
+	z = h.writableZone(key)
 	z.edit(name, func(o *policy.Owner) { o.RRsets = sets })
 	z.Apex, _ = z.Owners.Get(key)
 	z.SOA = z.Apex.Find(policy.TypeSOA)
 }
 
 // writableZone returns a copy of a zone that no other snapshot shares.
-func (h hider) open(key string) *Zone {
-	if len(h.own) == 0 {
+func (h hider) writableZone(key string) *Zone {
+	if len(h.copied) == 0 {
 		h.zones = maps.Clone(h.zones)
 	}
-	if !h.own[key] {
+	if !h.copied[key] {
 		z := *h.zones[key]
 		z.Owners = z.Owners.Copy()
-		h.zones[key], h.own[key] = &z, true
+		h.zones[key], h.copied[key] = &z, true
 	}
 	return h.zones[key]
 }
 
 // zonesWithChangedExpiry returns the keys of the zones that became or stopped being secondary or expired.
-func refetched(was, is *policy.State) []string {
+func zonesWithChangedExpiry(was, is *policy.State) []string {
 	return slices.DeleteFunc(is.Fetched.Touched(was.Fetched), func(key string) bool {
 		before, after := was.Fetched.Ref(key), is.Fetched.Ref(key)
 		return before != nil && after != nil && before.Expired == after.Expired

@@ -17,7 +17,7 @@ func (s *Snapshot) Kept() map[string][]steer.Kept {
 				if kept.Text == "" {
 					continue
 				}
-				kept.Acts = kept.Acts && slices.ContainsFunc(svc.classes[k], func(o outcome) bool { return o.tier == steer.LastResort })
+				kept.Acts = kept.Acts && slices.ContainsFunc(svc.outcomes[k], func(o outcome) bool { return o.tier == steer.LastResort })
 				kept.Text = "service " + svc.ID + ": " + kept.Text
 				if !slices.Contains(all[kept.Rule], kept) {
 					all[kept.Rule] = append(all[kept.Rule], kept)

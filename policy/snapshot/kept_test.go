@@ -14,7 +14,7 @@ import (
 
 // A safety rule for automation changes an answer only where nothing is available, so it never serves down endpoints
 // alongside healthy ones. Incremental and full compilation agree on its effect.
-func TestRulesForAutomationPutNothingDeadBesideTheLiving(t *testing.T) {
+func TestAutomationRulesNeverMixDownWithUp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		without := drawState(t)
 		local := drawLocal(t, without, 0)
@@ -26,7 +26,7 @@ func TestRulesForAutomationPutNothingDeadBesideTheLiving(t *testing.T) {
 		again := compile(t, plain, with, local) // compiled incrementally
 		client := drawClient(t)
 		for i, svc := range plain.Services.All() {
-			for _, f := range both {
+			for _, f := range families {
 				if _, ok := svc.Kind(f.Type()); !ok {
 					continue
 				}

@@ -12,7 +12,7 @@ import (
 
 // TestLazyMatchesFullCompile checks that lazily evaluated services equal those of a full compilation, regardless of the
 // changes and queries in between.
-func TestLaterIsAsAtOnce(t *testing.T) {
+func TestLazyMatchesFullCompile(t *testing.T) {
 	local := Local{Geo: embedded(t)}
 	for seed := range uint64(6) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -22,12 +22,12 @@ func TestLaterIsAsAtOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := "" // the changes so far, for failure messages
+		history := "" // the changes so far, for failure messages
 		for step := range 40 {
 			state = state.Clone()
 			state.Index++
 			for range 1 + r.IntN(2) {
-				told += changeSomething(r, state) + "; "
+				history += changeSomething(r, state) + "; "
 			}
 			if s, err = Compile(s, state, local); err != nil {
 				t.Fatal(err)
@@ -47,14 +47,14 @@ func TestLaterIsAsAtOnce(t *testing.T) {
 			}
 			for i, svc := range whole.Services.All() {
 				later := s.Services.At(int32(i))
-				if later.ID != svc.ID || later.TTL != svc.TTL || !maps.Equal(later.handed(), svc.handed()) {
-					t.Fatalf("seed %d, step %d: %s hands out %v, and is to hand out %v, after %s", seed, step, svc.ID, later.handed(), svc.handed(), told)
+				if later.ID != svc.ID || later.TTL != svc.TTL || !maps.Equal(later.servedTTLs(), svc.servedTTLs()) {
+					t.Fatalf("seed %d, step %d: %s hands out %v, and is to hand out %v, after %s", seed, step, svc.ID, later.servedTTLs(), svc.servedTTLs(), history)
 				}
 				for _, client := range []string{"8.8.8.8", "91.0.0.1", "116.14.0.1"} {
 					q := Query{Service: int32(i), Client: netip.MustParseAddr(client), Bits: 32, Rand: r.Uint64()}
 					a, b := s.Decide(q), whole.Decide(q)
 					if a.TTL != b.TTL || a.Scope != b.Scope || (a.Set < 0) != (b.Set < 0) || a.Set >= 0 && fmt.Sprint(later.Sets[a.Set]) != fmt.Sprint(svc.Sets[b.Set]) {
-						t.Fatalf("seed %d, step %d: %s answers %s %+v %+v, and is to answer %+v %+v, after %s", seed, step, svc.ID, client, a, later.Sets, b, svc.Sets, told)
+						t.Fatalf("seed %d, step %d: %s answers %s %+v %+v, and is to answer %+v %+v, after %s", seed, step, svc.ID, client, a, later.Sets, b, svc.Sets, history)
 					}
 				}
 			}

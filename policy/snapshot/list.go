@@ -12,33 +12,33 @@ type List[T any] struct {
 	chunks []atomic.Pointer[chunk[T]]
 	length int
 	// lazyChunk creates the chunks that [List.AllAnew] left nil. Finish clears it.
-	later *atomic.Pointer[func(n int) *chunk[T]]
+	lazyChunk *atomic.Pointer[func(n int) *chunk[T]]
 }
 
 const (
 	chunkBits = 8
-	inChunk   = 1<<chunkBits - 1
+	chunkMask = 1<<chunkBits - 1
 )
 
 // A chunk holds 256 consecutive elements. Those that are not built yet are nil.
 type chunk[T any] struct {
-	made [1 << chunkBits]atomic.Pointer[T]
-	todo atomic.Pointer[todo[T]] // nil once all elements are built
+	elems   [1 << chunkBits]atomic.Pointer[T]
+	builder atomic.Pointer[chunkBuilder[T]] // nil once all elements are built
 }
 
 // A chunkBuilder builds the missing elements of a chunk from their previous versions.
-type todo[T any] struct {
-	last *[1 << chunkBits]*T // previous version of each element; if nil, they are in source
-	of   *chunk[T]           // a fully built chunk
-	make func(i int32, last *T) *T
+type chunkBuilder[T any] struct {
+	last   *[1 << chunkBits]*T // previous version of each element; if nil, they are in source
+	source *chunk[T]           // a fully built chunk
+	build  func(i int32, last *T) *T
 }
 
 // previous returns the previous version of element i.
-func (t *todo[T]) before(i int32) *T {
-	if t.last == nil {
-		return t.of.made[i&inChunk].Load()
+func (b *chunkBuilder[T]) previous(i int32) *T {
+	if b.last == nil {
+		return b.source.elems[i&chunkMask].Load()
 	}
-	return t.last[i&inChunk]
+	return b.last[i&chunkMask]
 }
 
 // chunk returns chunk n, creating it if necessary.
@@ -46,7 +46,7 @@ func (l *List[T]) chunk(n int) *chunk[T] {
 	if c := l.chunks[n].Load(); c != nil {
 		return c
 	}
-	if later := l.later.Load(); later != nil { // nil if a concurrent Finish has just created it
+	if later := l.lazyChunk.Load(); later != nil { // nil if a concurrent Finish has just created it
 		l.chunks[n].CompareAndSwap(nil, (*later)(n))
 	}
 	return l.chunks[n].Load()
@@ -54,7 +54,7 @@ func (l *List[T]) chunk(n int) *chunk[T] {
 
 // resized returns a list of length n with its own chunk table. It shares l's chunks, and any additional ones are empty.
 func (l *List[T]) resized(n int) List[T] {
-	next := List[T]{length: n, chunks: make([]atomic.Pointer[chunk[T]], (n+inChunk)>>chunkBits)}
+	next := List[T]{length: n, chunks: make([]atomic.Pointer[chunk[T]], (n+chunkMask)>>chunkBits)}
 	for c := range next.chunks {
 		if c < len(l.chunks) {
 			next.chunks[c].Store(l.chunk(c))
@@ -71,18 +71,18 @@ func (l *List[T]) Len() int { return l.length }
 // At returns element i, building it if necessary. Concurrent callers may each build it, but all get the same result.
 func (l *List[T]) At(i int32) *T {
 	if c := l.chunks[i>>chunkBits].Load(); c != nil {
-		if v := c.made[i&inChunk].Load(); v != nil {
+		if v := c.elems[i&chunkMask].Load(); v != nil {
 			return v
 		}
 	}
-	return l.chunk(int(i >> chunkBits)).fill(i)
+	return l.chunk(int(i >> chunkBits)).buildElem(i)
 }
 
 // buildElem builds and returns element i.
-func (c *chunk[T]) fill(i int32) *T {
-	at := &c.made[i&inChunk]
-	if todo := c.todo.Load(); todo != nil { // nil if a concurrent Finish has just built it
-		at.CompareAndSwap(nil, todo.make(i, todo.before(i)))
+func (c *chunk[T]) buildElem(i int32) *T {
+	at := &c.elems[i&chunkMask]
+	if builder := c.builder.Load(); builder != nil { // nil if a concurrent Finish has just built it
+		at.CompareAndSwap(nil, builder.build(i, builder.previous(i)))
 	}
 	return at.Load()
 }
@@ -91,11 +91,11 @@ func (c *chunk[T]) fill(i int32) *T {
 // element.
 func (l *List[T]) Last(i int32) *T {
 	c := l.chunk(int(i >> chunkBits))
-	todo := c.todo.Load()
-	if v := c.made[i&inChunk].Load(); v != nil || todo == nil {
+	builder := c.builder.Load()
+	if v := c.elems[i&chunkMask].Load(); v != nil || builder == nil {
 		return v
 	}
-	return todo.before(i)
+	return builder.previous(i)
 }
 
 // All iterates over the elements, building them as needed.
@@ -110,7 +110,7 @@ func (l *List[T]) All() iter.Seq2[int, *T] {
 }
 
 // indexes iterates over the indexes without building any element.
-func (l *List[T]) places(yield func(int32) bool) {
+func (l *List[T]) indexes(yield func(int32) bool) {
 	for i := range int32(l.length) {
 		if !yield(i) {
 			return
@@ -123,7 +123,7 @@ func (l *List[T]) places(yield func(int32) bool) {
 func (l *List[T]) Finish(more func() bool) (ok bool) {
 	for n := range l.chunks {
 		c := l.chunk(n)
-		if c.todo.Load() == nil {
+		if c.builder.Load() == nil {
 			continue
 		}
 		for i := n << chunkBits; i < min(l.length, (n+1)<<chunkBits); i++ {
@@ -131,10 +131,10 @@ func (l *List[T]) Finish(more func() bool) (ok bool) {
 				return false
 			}
 		}
-		c.todo.Store(nil)
+		c.builder.Store(nil)
 	}
-	if l.later != nil {
-		l.later.Store(nil)
+	if l.lazyChunk != nil {
+		l.lazyChunk.Store(nil)
 	}
 	return true
 }
@@ -143,21 +143,21 @@ func (l *List[T]) Finish(more func() bool) (ok bool) {
 func NewList[T any](n int, at func(int32) *T) List[T] {
 	l := new(List[T]).resized(n)
 	for i := range n {
-		l.chunk(i >> chunkBits).made[i&inChunk].Store(at(int32(i)))
+		l.chunk(i >> chunkBits).elems[i&chunkMask].Store(at(int32(i)))
 	}
 	return l
 }
 
 // LaterList returns a list of n elements, in which element i is built on first access by build(i, last(i)). last is
 // called immediately.
-func LaterList[T any](n int, last func(int32) *T, make func(i int32, last *T) *T) List[T] {
+func LaterList[T any](n int, last func(int32) *T, build func(i int32, last *T) *T) List[T] {
 	l := new(List[T]).resized(n)
 	for c := range l.chunks {
-		todo := &todo[T]{make: make, last: new([1 << chunkBits]*T)}
+		builder := &chunkBuilder[T]{build: build, last: new([1 << chunkBits]*T)}
 		for i := c << chunkBits; i < min(n, (c+1)<<chunkBits); i++ {
-			todo.last[i&inChunk] = last(int32(i))
+			builder.last[i&chunkMask] = last(int32(i))
 		}
-		l.chunk(c).todo.Store(todo)
+		l.chunk(c).builder.Store(builder)
 	}
 	return l
 }
@@ -173,38 +173,38 @@ func (l List[T]) Shorter() List[T] {
 
 // With returns a copy of l in which the element at each of the sorted indexes is at(i). The copy shares all other
 // chunks.
-func (l List[T]) With(places []int32, at func(int32) *T) List[T] {
-	return l.change(places, nil, func(c *chunk[T], i int32) { c.made[i&inChunk].Store(at(i)) })
+func (l List[T]) With(indexes []int32, at func(int32) *T) List[T] {
+	return l.edit(indexes, nil, func(c *chunk[T], i int32) { c.elems[i&chunkMask].Store(at(i)) })
 }
 
 // Anew returns a copy of l in which the elements at the sorted indexes are rebuilt on first access. The rebuild starts
 // from last(i), or from the old element if last is nil. The copy shares all other chunks. In the affected chunks, build
 // also replaces the function of any element that is still unbuilt.
-func (l List[T]) Anew(places []int32, last func(int32) *T, make func(i int32, last *T) *T) List[T] {
-	return l.change(places, make, func(c *chunk[T], i int32) {
-		if c.made[i&inChunk].Store(nil); last != nil {
-			c.todo.Load().last[i&inChunk] = last(i)
+func (l List[T]) Anew(indexes []int32, last func(int32) *T, build func(i int32, last *T) *T) List[T] {
+	return l.edit(indexes, build, func(c *chunk[T], i int32) {
+		if c.elems[i&chunkMask].Store(nil); last != nil {
+			c.builder.Load().last[i&chunkMask] = last(i)
 		}
 	})
 }
 
 // AllAnew is like [List.Anew] for every index. Even the chunks are created only on first access.
-func (l List[T]) AllAnew(again func(i int32, last *T) *T) List[T] {
+func (l List[T]) AllAnew(build func(i int32, last *T) *T) List[T] {
 	old := l.resized(l.length) // create all of l's chunks, so that creating a new one does not recurse
-	later := func(n int) *chunk[T] { return old.chunk(n).emptied(again) }
-	l.chunks, l.later = make([]atomic.Pointer[chunk[T]], len(l.chunks)), new(atomic.Pointer[func(int) *chunk[T]])
-	l.later.Store(&later)
+	later := func(n int) *chunk[T] { return old.chunk(n).invalidated(build) }
+	l.chunks, l.lazyChunk = make([]atomic.Pointer[chunk[T]], len(l.chunks)), new(atomic.Pointer[func(int) *chunk[T]])
+	l.lazyChunk.Store(&later)
 	return l
 }
 
 // edit returns a copy of l with private copies of the chunks that hold the sorted indexes, and calls at for each index.
-func (l List[T]) change(places []int32, make func(i int32, last *T) *T, at func(*chunk[T], int32)) List[T] {
+func (l List[T]) edit(indexes []int32, build func(i int32, last *T) *T, at func(*chunk[T], int32)) List[T] {
 	l = l.resized(l.length)
 	last := -1
-	for _, i := range places {
+	for _, i := range indexes {
 		if n := int(i >> chunkBits); n != last {
 			last = n
-			l.chunks[n].Store(l.chunk(n).copy(make))
+			l.chunks[n].Store(l.chunk(n).copy(build))
 		}
 		at(l.chunk(last), i)
 	}
@@ -212,38 +212,38 @@ func (l List[T]) change(places []int32, make func(i int32, last *T) *T, at func(
 }
 
 // invalidated returns a chunk whose elements are all built lazily from those of c.
-func (c *chunk[T]) emptied(make func(i int32, last *T) *T) *chunk[T] {
-	if c.todo.Load() == nil {
+func (c *chunk[T]) invalidated(build func(i int32, last *T) *T) *chunk[T] {
+	if c.builder.Load() == nil {
 		next := new(chunk[T])
-		next.todo.Store(&todo[T]{make: make, of: c})
+		next.builder.Store(&chunkBuilder[T]{build: build, source: c})
 		return next
 	}
-	next := c.copy(make)
-	clear(next.made[:])
+	next := c.copy(build)
+	clear(next.elems[:])
 	return next
 }
 
 // copy returns a private copy of c. Missing elements are built by build, or by c's own builder if build is nil.
-func (c *chunk[T]) copy(make func(i int32, last *T) *T) *chunk[T] {
-	next, before := new(chunk[T]), c.todo.Load() // load the builder first: if it is nil, all elements are present
-	var later *todo[T]
-	if make != nil {
-		later = &todo[T]{make: make, last: new([1 << chunkBits]*T)}
+func (c *chunk[T]) copy(build func(i int32, last *T) *T) *chunk[T] {
+	next, oldBuilder := new(chunk[T]), c.builder.Load() // load the builder first: if it is nil, all elements are present
+	var builder *chunkBuilder[T]
+	if build != nil {
+		builder = &chunkBuilder[T]{build: build, last: new([1 << chunkBits]*T)}
 	}
-	for i := range c.made {
-		v := c.made[i].Load()
-		next.made[i].Store(v)
-		if later == nil {
+	for i := range c.elems {
+		v := c.elems[i].Load()
+		next.elems[i].Store(v)
+		if builder == nil {
 			continue
 		}
-		if later.last[i] = v; v == nil && before != nil {
-			later.last[i] = before.before(int32(i))
+		if builder.last[i] = v; v == nil && oldBuilder != nil {
+			builder.last[i] = oldBuilder.previous(int32(i))
 		}
 	}
-	if later == nil {
-		later = before
+	if builder == nil {
+		builder = oldBuilder
 	}
-	next.todo.Store(later)
+	next.builder.Store(builder)
 	return next
 }
 

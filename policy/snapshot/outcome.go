@@ -17,22 +17,22 @@ const MaxVariants = 256
 
 // An outcome is the precomputed distribution of answer sets for one kind of answer and one client class.
 type outcome struct {
-	only int32  // index + 1 of the set that all clients get; 0 if there are several or none; Declined+1 if the query is refused
-	most uint32 // the TTL of that set
+	only    int32  // index + 1 of the set that all clients get; 0 if there are several or none; Declined+1 if the query is refused
+	onlyTTL uint32 // the TTL of that set
 
-	sets  []int32
-	until []uint64 // sets[i] is picked if Query.Rand < thresholds[i]; the last is MaxUint64
-	probs []float64
-	draw  []choice // for a sticky or split outcome, replaces thresholds; starts with the top level
-	first int      // number of choices in the top level
-	ttl   uint32
-	split bool // as steer.Result.Split: the top level is chosen by client, even without sticky
-	tier  steer.Tier
+	sets       []int32
+	thresholds []uint64 // sets[i] is picked if Query.Rand < thresholds[i]; the last is MaxUint64
+	probs      []float64
+	choices    []choice // for a sticky or split outcome, replaces thresholds; starts with the top level
+	topLevel   int      // number of choices in the top level
+	ttl        uint32
+	split      bool // as steer.Result.Split: the top level is chosen by client, even without sticky
+	tier       steer.Tier
 }
 
 func sameOutcome(a, b outcome) bool {
-	return a.only == b.only && a.most == b.most && a.first == b.first && a.ttl == b.ttl && a.tier == b.tier && a.split == b.split &&
-		slices.Equal(a.sets, b.sets) && slices.Equal(a.until, b.until) && slices.Equal(a.probs, b.probs) && slices.Equal(a.draw, b.draw)
+	return a.only == b.only && a.onlyTTL == b.onlyTTL && a.topLevel == b.topLevel && a.ttl == b.ttl && a.tier == b.tier && a.split == b.split &&
+		slices.Equal(a.sets, b.sets) && slices.Equal(a.thresholds, b.thresholds) && slices.Equal(a.probs, b.probs) && slices.Equal(a.choices, b.choices)
 }
 
 // A choice is a node in the tree used for rendezvous hashing: either an answer set or a group of further choices.
@@ -48,13 +48,13 @@ type choice struct {
 type setKey string
 
 // An outcomeBuilder builds the outcomes of one service, and adds their answer sets to it.
-type outcomes struct {
+type outcomeBuilder struct {
 	svc   *Service
 	known map[setKey]int32
 }
 
 // outcome converts an evaluation result to an outcome, adding the answer sets that it needs.
-func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
+func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	picks := r.Picks
 	if len(picks) > MaxVariants {
 		picks = slices.Clone(picks)
@@ -71,9 +71,9 @@ func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	}
 	var variants []variant
 	if n := b.svc.spec.Spec.Answers; n > 1 {
-		variants = several(picks, n)
+		variants = multiVariants(picks, n)
 	} else {
-		variants = single(picks)
+		variants = singleVariants(picks)
 	}
 	reached, total := 0.0, 0.0
 	for _, v := range variants {
@@ -88,21 +88,21 @@ func (b *outcomes) outcome(r steer.Result, k policy.AnswerKind) outcome {
 		if i < len(variants)-1 {
 			until = uint64(min(reached, 1-0x1p-53) * 0x1p64)
 		}
-		o.sets = append(o.sets, b.set(v.picks, k))
-		o.until = append(o.until, until)
+		o.sets = append(o.sets, b.setIndex(v.picks, k))
+		o.thresholds = append(o.thresholds, until)
 		o.probs = append(o.probs, v.probability/total)
 	}
 	if len(o.sets) == 1 && !r.Split {
-		o.only, o.most = o.sets[0]+1, min(ttl, b.svc.Sets[o.sets[0]].TTL)
+		o.only, o.onlyTTL = o.sets[0]+1, min(ttl, b.svc.Sets[o.sets[0]].TTL)
 	}
 	if b.svc.sticky != nil && len(picks) > 1 || r.Split {
-		o.draw, o.first = b.choices(r.Shares, k), len(r.Shares)
+		o.choices, o.topLevel = b.choices(r.Shares, k), len(r.Shares)
 	}
 	return o
 }
 
 // choices flattens a tree of shares into a list, level by level.
-func (b *outcomes) choices(shares []steer.Share, k policy.AnswerKind) []choice {
+func (b *outcomeBuilder) choices(shares []steer.Share, k policy.AnswerKind) []choice {
 	type level struct {
 		shares []steer.Share
 		of     int // index of the parent choice
@@ -115,7 +115,7 @@ func (b *outcomes) choices(shares []steer.Share, k policy.AnswerKind) []choice {
 		for _, s := range todo[0].shares {
 			c := choice{seed: hashName(s.Name), weight: s.Part, set: -1}
 			if s.Of == nil {
-				c.set = b.set([]steer.Pick{{Pool: s.Pool, Member: s.Member}}, k)
+				c.set = b.setIndex([]steer.Pick{{Pool: s.Pool, Member: s.Member}}, k)
 			} else {
 				todo = append(todo, level{s.Of, len(list)})
 			}
@@ -126,7 +126,7 @@ func (b *outcomes) choices(shares []steer.Share, k policy.AnswerKind) []choice {
 }
 
 // setIndex returns the index of the answer set for picks, adding the set if it is new.
-func (b *outcomes) set(picks []steer.Pick, k policy.AnswerKind) int32 {
+func (b *outcomeBuilder) setIndex(picks []steer.Pick, k policy.AnswerKind) int32 {
 	key := append(make([]byte, 0, 128), byte(k)) // on the stack
 	for _, p := range picks {
 		key = append(append(key, p.Pool.Members[p.Member].ID...), 0)
@@ -135,13 +135,13 @@ func (b *outcomes) set(picks []steer.Pick, k policy.AnswerKind) int32 {
 	if !ok {
 		at = int32(len(b.svc.Sets))
 		b.known[setKey(key)] = at
-		b.svc.Sets = append(b.svc.Sets, answerSet(picks, k, b.svc.TTL))
+		b.svc.Sets = append(b.svc.Sets, newAnswerSet(picks, k, b.svc.TTL))
 	}
 	return at
 }
 
 // newAnswerSet merges the records of the picked endpoints into one answer.
-func answerSet(picks []steer.Pick, k policy.AnswerKind, ttl uint32) AnswerSet {
+func newAnswerSet(picks []steer.Pick, k policy.AnswerKind, ttl uint32) AnswerSet {
 	a := AnswerSet{Type: k.Type(), TTL: ttl}
 	for _, p := range picks {
 		m, own := &p.Pool.Members[p.Member], &p.Pool.Answers[p.Member]
@@ -176,7 +176,7 @@ type variant struct {
 }
 
 // singleVariants returns one variant for each endpoint.
-func single(picks []steer.Pick) []variant {
+func singleVariants(picks []steer.Pick) []variant {
 	var list []variant
 	for i, p := range picks {
 		list = append(list, variant{picks[i : i+1], p.Probability})
@@ -187,12 +187,12 @@ func single(picks []steer.Pick) []variant {
 // multiVariants returns variants of n endpoints each, or of all if there are fewer. An endpoint appears with n times
 // its probability, capped at 1. Systematic sampling (Madow 1949) achieves that exactly, with no more variants than
 // endpoints.
-func several(picks []steer.Pick, n int) []variant {
+func multiVariants(picks []steer.Pick, n int) []variant {
 	n = min(n, len(picks))
 	if n == 0 {
 		return nil
 	}
-	share := inclusion(picks, n)
+	share := inclusionProbabilities(picks, n)
 	cuts := []float64{0, 1} // offsets in [0, 1] at which the sample changes
 	end := make([]float64, len(picks))
 	sum := 0.0
@@ -225,7 +225,7 @@ func several(picks []steer.Pick, n int) []variant {
 
 // inclusionProbabilities returns the probability of each endpoint appearing in an answer of n endpoints. That is n
 // times its own probability, capped at 1, with the excess shared among the others.
-func inclusion(picks []steer.Pick, n int) []float64 {
+func inclusionProbabilities(picks []steer.Pick, n int) []float64 {
 	share := make([]float64, len(picks))
 	left, rest := float64(n), 0.0
 	for _, p := range picks {
@@ -255,7 +255,7 @@ func inclusion(picks []steer.Pick, n int) []float64 {
 
 // stickySet returns a client's answer set by weighted rendezvous hashing, level by level. Changing the weight of one
 // choice moves clients only to or from that choice. It does not allocate.
-func (o *outcome) stick(client uint64) int32 { return o.descend(o.draw[:o.first], client) }
+func (o *outcome) stickySet(client uint64) int32 { return o.descend(o.choices[:o.topLevel], client) }
 
 // descend is like stickySet, but starts at the given level.
 func (o *outcome) descend(level []choice, client uint64) int32 {
@@ -264,16 +264,16 @@ func (o *outcome) descend(level []choice, client uint64) int32 {
 		if best.n == 0 {
 			return best.set
 		}
-		level = o.draw[best.from : best.from+best.n]
+		level = o.choices[best.from : best.from+best.n]
 	}
 }
 
 // rendezvous returns the choice in one level that wins for a client.
 func rendezvous(level []choice, client uint64) *choice {
-	best, most := &level[0], unit(client, level[0].seed)
+	best, most := &level[0], unitHash(client, level[0].seed)
 	for i := 1; i < len(level); i++ {
 		c := &level[i]
-		u := unit(client, c.seed)
+		u := unitHash(client, c.seed)
 		// The smallest -ln(u)/weight wins. Most comparisons need no logarithm.
 		if u > most && c.weight >= best.weight || (u > most || c.weight > best.weight) && math.Log(u)*best.weight > math.Log(most)*c.weight {
 			best, most = c, u
@@ -283,7 +283,7 @@ func rendezvous(level []choice, client uint64) *choice {
 }
 
 // unitHash hashes a client and a choice's seed to a number between 0 and 1.
-func unit(client, seed uint64) float64 { return (float64(mix(client^seed)>>11) + 0.5) * 0x1p-53 }
+func unitHash(client, seed uint64) float64 { return (float64(mix(client^seed)>>11) + 0.5) * 0x1p-53 }
 
 // stickyHash returns the hash of a client's network, truncated to the sticky prefix length or to the known bits if
 // those are fewer. length is the sticky prefix length in the address's own family.

@@ -15,7 +15,7 @@ import (
 
 // TestMultiVariants checks that each endpoint appears with n times its probability, capped at 1, and that every answer
 // has exactly n distinct endpoints.
-func TestSeveral(t *testing.T) {
+func TestMultiVariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 1000), 1, 40).Draw(t, "weights")
 		n := rapid.IntRange(1, 12).Draw(t, "n")
@@ -27,7 +27,7 @@ func TestSeveral(t *testing.T) {
 		for i, w := range weights {
 			picks = append(picks, steer.Pick{Member: i, Probability: float64(w) / total})
 		}
-		variants := several(picks, n)
+		variants := multiVariants(picks, n)
 		if len(variants) > len(picks)+1 {
 			t.Fatalf("%d variants of %d endpoints", len(variants), len(picks))
 		}
@@ -101,21 +101,21 @@ func poolOf(name string, n int) *steer.Pool {
 }
 
 // stickyEndpoints returns the endpoint that each of many client networks gets.
-func drawn(shares []steer.Share, clients int) []string {
-	b := outcomes{svc: &Service{}, known: map[setKey]int32{}}
-	o := outcome{draw: b.choices(shares, policy.IPv4), first: len(shares)}
+func stickyEndpoints(shares []steer.Share, clients int) []string {
+	b := outcomeBuilder{svc: &Service{}, known: map[setKey]int32{}}
+	o := outcome{choices: b.choices(shares, policy.IPv4), topLevel: len(shares)}
 	list := make([]string, clients)
 	k := policy.Sticky{}.WithDefaults()
 	for i := range list {
 		a := netip.AddrFrom4([4]byte{byte(i >> 16), byte(i >> 8), byte(i), 7})
 		hash, _ := stickyHash(&k, a, 32)
-		list[i] = b.svc.Sets[o.stick(hash)].Endpoints[0]
+		list[i] = b.svc.Sets[o.stickySet(hash)].Endpoints[0]
 	}
 	return list
 }
 
 // TestStickyFollowsWeights uses Pearson's chi-squared test, at five standard deviations.
-func TestStickyFitsTheWeights(t *testing.T) {
+func TestStickyFollowsWeights(t *testing.T) {
 	p, q := poolOf("p", 5), poolOf("q", 3)
 	weights, other := []int{1, 2, 3, 4, 10}, []int{5, 5, 1}
 	shares := []steer.Share{{Name: "pool/p", Part: 0.3, Of: sharesOf(p, weights)}, {Name: "pool/q", Part: 0.7, Of: sharesOf(q, other)}}
@@ -128,7 +128,7 @@ func TestStickyFitsTheWeights(t *testing.T) {
 	}
 	const clients = 200_000
 	got := map[string]float64{}
-	for _, e := range drawn(shares, clients) {
+	for _, e := range stickyEndpoints(shares, clients) {
 		got[e]++
 	}
 	chi := 0.0
@@ -155,7 +155,7 @@ func TestStickyMovesOnlyItsShare(t *testing.T) {
 			return []steer.Share{{Name: "pool/p", Part: 0.5, Of: inner}, {Name: "pool/q", Part: 0.5, Of: sharesOf(q, []int{1, 2, 3})}}
 		}
 		const clients = 4000
-		was, is := drawn(tree(before), clients), drawn(tree(after), clients)
+		was, is := stickyEndpoints(tree(before), clients), stickyEndpoints(tree(after), clients)
 		moved := 0.0
 		for i := range was {
 			if was[i] == is[i] {
@@ -215,13 +215,13 @@ func BenchmarkStick(b *testing.B) {
 			weights[i] = i + 1
 		}
 		shares := sharesOf(p, weights)
-		made := outcomes{svc: &Service{}, known: map[setKey]int32{}}
-		o := outcome{draw: made.choices(shares, policy.IPv4), first: len(shares)}
+		made := outcomeBuilder{svc: &Service{}, known: map[setKey]int32{}}
+		o := outcome{choices: made.choices(shares, policy.IPv4), topLevel: len(shares)}
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			r := rand.Uint64()
 			for i := range b.N {
-				o.stick(r + uint64(i))
+				o.stickySet(r + uint64(i))
 			}
 		})
 	}

@@ -39,7 +39,7 @@ func (s *Service) Standbys() (sets []AnswerSet) {
 				}
 			}
 			for _, v := range standbyVariants(picks, s.spec.Spec.Answers) {
-				sets = append(sets, answerSet(v.picks, k, s.TTL))
+				sets = append(sets, newAnswerSet(v.picks, k, s.TTL))
 			}
 		}
 	}
@@ -49,12 +49,12 @@ func (s *Service) Standbys() (sets []AnswerSet) {
 // standbyVariants returns the variants of one pool for [Service.Standbys].
 func standbyVariants(picks []steer.Pick, answers int) []variant {
 	if answers <= 1 {
-		return single(picks)
+		return singleVariants(picks)
 	}
-	list := several(picks, answers)
+	list := multiVariants(picks, answers)
 	if len(picks) <= 2*answers {
 		for i := range picks {
-			list = append(list, several(slices.Concat(picks[:i], picks[i+1:]), answers)...)
+			list = append(list, multiVariants(slices.Concat(picks[:i], picks[i+1:]), answers)...)
 		}
 	}
 	return list

@@ -12,7 +12,7 @@ func isProof(set policy.RRset) bool { return policy.IsProof(set.Type) }
 // updateProofVisibility hides an earlier signer's RRSIG, NSEC and NSEC3 records while Meridian signs the zone, along
 // with names that have nothing else. Otherwise it shows them. It visits every name, so it runs only when signing starts
 // or ends.
-func (z *Zone) settleProofs() {
+func (z *Zone) updateProofVisibility() {
 	for key, static := range z.static.Owners.All {
 		if !slices.ContainsFunc(static.RRsets, isProof) {
 			continue

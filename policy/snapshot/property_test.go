@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-var both = []policy.AnswerKind{policy.IPv4, policy.IPv6}
+var families = []policy.AnswerKind{policy.IPv4, policy.IPv6}
 
 func compile(t rapid.TB, prev *snapshot.Snapshot, s *policy.State, l snapshot.Local) *snapshot.Snapshot {
 	next, err := snapshot.Compile(prev, s, l)
@@ -72,12 +72,12 @@ func hasAddress(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool 
 }
 
 // isMixed reports whether a service has both aliases and addresses.
-func mixed(s *policy.State, svc *policy.Service) bool {
+func isMixed(s *policy.State, svc *policy.Service) bool {
 	return s.AnyEndpoint(svc, (*policy.Endpoint).Alias) && (hasAddress(s, svc, policy.IPv4) || hasAddress(s, svc, policy.IPv6))
 }
 
 // isSplit reports whether an explanation divides clients between aliases and addresses by their network.
-func splits(x *snapshot.Explanation) bool {
+func isSplit(x *snapshot.Explanation) bool {
 	return slices.ContainsFunc(x.Reasons, func(r string) bool { return strings.Contains(r, "either a hostname or addresses") })
 }
 
@@ -93,15 +93,15 @@ func TestAnswersAreNeverEmpty(t *testing.T) {
 		view := answer.NewView(nil, s)
 		client := drawClient(t)
 		for _, svc := range s.Services.All() {
-			for _, f := range both {
+			for _, f := range families {
 				x := explain(t, s, svc, f, client)
 				for _, random := range []uint64{0, math.MaxUint64, rand.Uint64()} {
-					got := asked(t, view, svc.Spec().Name, f, client, random)
-					switch exists := has(state, svc.Spec(), f); {
+					got := resolveOnWire(t, view, svc.Spec().Name, f, client, random)
+					switch exists := hasKind(state, svc.Spec(), f); {
 					case !exists && (len(got) > 0 || x.Result != "nodata"):
 						t.Fatalf("%s %s: %v out of nothing (explain: %s)", svc.ID, f, got, x.Result)
-					case exists && len(got) == 0 && !always(state, svc.Spec()):
-					case len(got) == 0 && mixed(state, svc.Spec()) && len(asked(t, view, svc.Spec().Name, 1-f, client, random)) > 0 && !hasAddress(state, svc.Spec(), f):
+					case exists && len(got) == 0 && !alwaysAnswers(state, svc.Spec()):
+					case len(got) == 0 && isMixed(state, svc.Spec()) && len(resolveOnWire(t, view, svc.Spec().Name, 1-f, client, random)) > 0 && !hasAddress(state, svc.Spec(), f):
 					case exists && len(got) == 0:
 						t.Fatalf("%s %s: an empty answer\n%s", svc.ID, f, x.Text())
 					case exists && !slices.ContainsFunc(x.Distribution, func(d snapshot.Share) bool { return sameSet(d.Answers, got) }):
@@ -121,7 +121,7 @@ func sameSet(a, b []string) bool {
 }
 
 // resolveOnWire sends a packet to a responder, and returns the addresses or the CNAME target in the answer.
-func asked(t *rapid.T, v *answer.View, name policy.Name, f policy.AnswerKind, client netip.Addr, random uint64) []string {
+func resolveOnWire(t *rapid.T, v *answer.View, name policy.Name, f policy.AnswerKind, client netip.Addr, random uint64) []string {
 	q := new(dns.Msg)
 	q.SetQuestion(name.FQDN(), f.Type())
 	packet, err := q.Pack()
@@ -151,15 +151,15 @@ func asked(t *rapid.T, v *answer.View, name policy.Name, f policy.AnswerKind, cl
 }
 
 // Decide draws from exactly the distribution that Explain reports.
-func TestDecideFitsExplain(t *testing.T) {
+func TestDecideMatchesExplain(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
 		s := compile(t, nil, state, drawLocal(t, state, 0))
 		client := drawClient(t)
 		for i, svc := range s.Services.All() {
-			for _, f := range both {
+			for _, f := range families {
 				x := explain(t, s, svc, f, client)
-				if splits(x) {
+				if isSplit(x) {
 					continue // see TestSplitHoldsOverClients
 				}
 				sum := 0.0
@@ -209,17 +209,17 @@ func TestDecideFitsExplain(t *testing.T) {
 
 // All clients within a returned scope get the same distribution. Otherwise a resolver's cache would give one client's
 // answer to another for whom it is wrong (RFC 7871 section 7.3.1).
-func TestScopeIsOfOneDistribution(t *testing.T) {
+func TestScopeHasOneDistribution(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
 		s := compile(t, nil, state, drawLocal(t, state, 0))
 		client := drawClient(t)
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "others"), 3))
 		for _, svc := range s.Services.All() {
-			for _, f := range both {
+			for _, f := range families {
 				x := explain(t, s, svc, f, client)
 				for range 8 {
-					other := within(r, netip.PrefixFrom(client, int(x.Scope)))
+					other := randomAddrIn(r, netip.PrefixFrom(client, int(x.Scope)))
 					if y := explain(t, s, svc, f, other); fmt.Sprint(y.Distribution) != fmt.Sprint(x.Distribution) || y.Scope != x.Scope {
 						t.Fatalf("%s: %s and %s are both in a scope of /%d\n%s\n%s", svc.ID, client, other, x.Scope, x.Text(), y.Text())
 					}
@@ -230,7 +230,7 @@ func TestScopeIsOfOneDistribution(t *testing.T) {
 }
 
 // randomAddrIn returns a random address in p.
-func within(r *rand.Rand, p netip.Prefix) netip.Addr {
+func randomAddrIn(r *rand.Rand, p netip.Prefix) netip.Addr {
 	b := p.Addr().AsSlice()
 	for i := range b {
 		for bit := range 8 {
@@ -244,7 +244,7 @@ func within(r *rand.Rand, p netip.Prefix) netip.Addr {
 }
 
 // Health, drains and island verdicts change neither classes nor scopes, which depend only on places.
-func TestHealthMovesNoClass(t *testing.T) {
+func TestHealthDoesNotChangeClasses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		state := drawState(t)
 		local := drawLocal(t, state, 0)
@@ -265,7 +265,7 @@ func TestHealthMovesNoClass(t *testing.T) {
 					t.Fatalf("%s was in class %d and is in %d", client, a, b)
 				}
 				q := snapshot.Query{Service: int32(i), Client: client, Bits: client.BitLen()}
-				if a, b := before.Decide(q), after.Decide(q); a.Scope != b.Scope && !mixed(state, before.Services.At(int32(i)).Spec()) {
+				if a, b := before.Decide(q), after.Decide(q); a.Scope != b.Scope && !isMixed(state, before.Services.At(int32(i)).Spec()) {
 					t.Fatalf("%s had scope %d and has %d", client, a.Scope, b.Scope)
 				}
 			}
@@ -291,7 +291,7 @@ func TestCompileFromPrevious(t *testing.T) {
 				local.Generation++
 			}
 			s = compile(t, s, state, local)
-			compare(t, s, compile(t, nil, state, local))
+			checkSameAnswers(t, s, compile(t, nil, state, local))
 		}
 	})
 }
@@ -339,7 +339,7 @@ func mutate(t *rapid.T, s *policy.State) string {
 }
 
 // checkSameAnswers fails the test if two snapshots differ in warnings, explanations or decisions.
-func compare(t *rapid.T, a, b *snapshot.Snapshot) {
+func checkSameAnswers(t *rapid.T, a, b *snapshot.Snapshot) {
 	if a.Position != b.Position || a.Services.Len() != b.Services.Len() || a.Geographies() != b.Geographies() {
 		t.Fatalf("%v with %d services and %d geographies, %v with %d and %d", a.Position, a.Services.Len(), a.Geographies(), b.Position, b.Services.Len(), b.Geographies())
 	}
@@ -352,7 +352,7 @@ func compare(t *rapid.T, a, b *snapshot.Snapshot) {
 		if svc.ID != other.ID || svc.TTL != other.TTL || !slices.Equal(svc.Regions(), other.Regions()) {
 			t.Fatalf("%s and %s: %v and %v", svc.ID, other.ID, svc.Regions(), other.Regions())
 		}
-		for _, f := range both {
+		for _, f := range families {
 			x, _ := json.Marshal(explain(t, a, svc, f, client))
 			y, _ := json.Marshal(explain(t, b, other, f, client))
 			if string(x) != string(y) {
@@ -360,7 +360,7 @@ func compare(t *rapid.T, a, b *snapshot.Snapshot) {
 			}
 			for k := range uint64(32) {
 				q := snapshot.Query{Service: int32(i), Kind: f, Client: client, Bits: client.BitLen(), Rand: k<<59 | k}
-				if x, y := decided(a, q), decided(b, q); x != y {
+				if x, y := decisionText(a, q), decisionText(b, q); x != y {
 					t.Fatalf("%s %s: %s and %s", svc.ID, f, x, y)
 				}
 			}
@@ -369,7 +369,7 @@ func compare(t *rapid.T, a, b *snapshot.Snapshot) {
 }
 
 // decisionText formats a decision for comparison, since set indexes differ between snapshots.
-func decided(s *snapshot.Snapshot, q snapshot.Query) string {
+func decisionText(s *snapshot.Snapshot, q snapshot.Query) string {
 	if k, ok := s.Services.At(q.Service).Kind(q.Kind.Type()); !ok || k != q.Kind {
 		return fmt.Sprintf("nothing: %v %v", k, ok)
 	}

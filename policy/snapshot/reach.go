@@ -56,11 +56,11 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 		return nil, nil, policy.Errorf(policy.NotFound, "there is no service %q", service)
 	}
 	if len(assume) > 0 {
-		tree, err := s.assume(svc, assume)
+		tree, err := s.treeAssuming(svc, assume)
 		if err != nil {
 			return nil, nil, err
 		}
-		other := &Service{details: svc.details}
+		other := &Service{compiled: svc.compiled}
 		other.tree = tree
 		s.evaluate(other)
 		svc = other
@@ -71,9 +71,9 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 		return nil, nil, policy.Errorf(policy.Invalid, "service %s has no endpoints with records of that type", service)
 	}
 	r.Type = k.TypeName()
-	w := newTally()
-	s.reach(w, svc.geo, []reached{{svc, k}}, true)
-	w.into(r, s.census.total)
+	w := newReachTally()
+	s.tallyReach(w, svc.classifier, []serviceKind{{svc, k}}, true)
+	w.fill(r, s.census.total)
 	return r, svc, nil
 }
 
@@ -81,39 +81,39 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 // as a plan would report it.
 func (s *Snapshot) ReachFrom(before *Snapshot, is *Service, typ uint16) Effect {
 	k, _ := is.Kind(typ)
-	return effectOn(is.ID, before.serviceByID(is.ID), is, k, s.sample())
+	return effectForKind(is.ID, before.serviceByID(is.ID), is, k, s.newAddressSample())
 }
 
 // World returns the distribution of answers by country and region, averaged over all services. It does not list
 // endpoints.
 func (s *Snapshot) World() *Reach {
 	r := &Reach{Index: s.State.Index}
-	groups := map[*geography][]reached{}
-	var order []*geography
+	groups := map[*classifier][]serviceKind{}
+	var order []*classifier
 	work := 0
 	for _, svc := range s.Services.All() {
 		k := svc.firstKind()
 		if k == policy.AnswerKinds {
 			continue
 		}
-		for i := range svc.classes[k] {
-			work += 1 + len(svc.classes[k][i].sets)
+		for i := range svc.outcomes[k] {
+			work += 1 + len(svc.outcomes[k][i].sets)
 		}
 		if work > maxReachWork {
 			r.LeftOut++
 			continue
 		}
-		if groups[svc.geo] == nil {
-			order = append(order, svc.geo)
+		if groups[svc.classifier] == nil {
+			order = append(order, svc.classifier)
 		}
-		groups[svc.geo] = append(groups[svc.geo], reached{svc, k})
+		groups[svc.classifier] = append(groups[svc.classifier], serviceKind{svc, k})
 		r.Services++
 	}
-	w := newTally()
+	w := newReachTally()
 	for _, g := range order {
-		s.reach(w, g, groups[g], false)
+		s.tallyReach(w, g, groups[g], false)
 	}
-	w.into(r, s.census.of(s.geo).total*float64(max(1, r.Services)))
+	w.fill(r, s.census.load(s.geo).total*float64(max(1, r.Services)))
 	return r
 }
 
@@ -126,7 +126,7 @@ func (svc *Service) firstKind() (k policy.AnswerKind) {
 }
 
 // serviceKind is a service and the kind of answer to count for it.
-type reached struct {
+type serviceKind struct {
 	svc  *Service
 	kind policy.AnswerKind
 }
@@ -137,30 +137,30 @@ type reachTally struct {
 	weight    map[string]float64
 }
 
-func newTally() *reachTally {
+func newReachTally() *reachTally {
 	return &reachTally{countries: map[string]map[ReachShare]float64{}, weight: map[string]float64{}}
 }
 
 // tallyReach adds services that share the classifier g to w. It counts by endpoint if endpoints is set, and otherwise
 // by region.
-func (s *Snapshot) reach(w *reachTally, g *geography, services []reached, endpoints bool) {
-	parcels, _ := s.parcelsIn(g)
-	for i := 0; i < len(parcels); {
-		class, from := parcels[i].class, i
-		for i < len(parcels) && parcels[i].class == class {
+func (s *Snapshot) tallyReach(w *reachTally, g *classifier, services []serviceKind, endpoints bool) {
+	blocks, _ := s.countryBlocksIn(g)
+	for i := 0; i < len(blocks); {
+		class, from := blocks[i].class, i
+		for i < len(blocks) && blocks[i].class == class {
 			i++
 		}
 		sum := map[ReachShare]float64{}
 		for _, r := range services {
-			r.svc.shares(r.kind, class, endpoints, sum)
+			r.svc.addShares(r.kind, class, endpoints, sum)
 		}
-		for _, p := range parcels[from:i] {
+		for _, p := range blocks[from:i] {
 			into := w.countries[p.country]
 			if into == nil {
 				into = map[ReachShare]float64{}
 				w.countries[p.country] = into
 			}
-			for _, key := range slices.SortedFunc(maps.Keys(sum), orderShares) { // floating-point sums depend on their order
+			for _, key := range slices.SortedFunc(maps.Keys(sum), compareShares) { // floating-point sums depend on their order
 				into[key] += sum[key] * p.addresses
 			}
 			w.weight[p.country] += p.addresses * float64(len(services))
@@ -169,8 +169,8 @@ func (s *Snapshot) reach(w *reachTally, g *geography, services []reached, endpoi
 }
 
 // addShares adds the answer probabilities of one client class to sum.
-func (svc *Service) shares(k policy.AnswerKind, class uint16, endpoints bool, sum map[ReachShare]float64) {
-	o := &svc.classes[k][class]
+func (svc *Service) addShares(k policy.AnswerKind, class uint16, endpoints bool, sum map[ReachShare]float64) {
+	o := &svc.outcomes[k][class]
 	for i, at := range o.sets {
 		set := &svc.Sets[at]
 		if !endpoints {
@@ -198,12 +198,12 @@ func (svc *Service) regionOf(endpoint string) string {
 }
 
 // fill stores the tallies in r, as shares of total.
-func (w *reachTally) into(r *Reach, total float64) {
+func (w *reachTally) fill(r *Reach, total float64) {
 	regions, all := map[ReachShare]float64{}, map[ReachShare]float64{}
 	r.Countries, r.Nothing = []CountryReach{}, 1
 	for _, country := range slices.Sorted(maps.Keys(w.weight)) {
 		c := CountryReach{Country: country, Weight: min(w.weight[country]/total, 1)}
-		for _, key := range slices.SortedFunc(maps.Keys(w.countries[country]), orderShares) {
+		for _, key := range slices.SortedFunc(maps.Keys(w.countries[country]), compareShares) {
 			n := w.countries[country][key]
 			regions[ReachShare{Region: key.Region}] += n / total
 			r.Nothing -= n / total
@@ -211,26 +211,26 @@ func (w *reachTally) into(r *Reach, total float64) {
 				all[key] += n / total
 			}
 		}
-		c.Distribution, c.More = listShares(w.countries[country], w.weight[country], maxReachShares)
+		c.Distribution, c.More = topShares(w.countries[country], w.weight[country], maxReachShares)
 		r.Countries = append(r.Countries, c)
 	}
 	slices.SortStableFunc(r.Countries, func(a, b CountryReach) int { return cmp.Compare(b.Weight, a.Weight) })
 	if r.Nothing < 1e-9 { // rounding error
 		r.Nothing = 0
 	}
-	r.Regions, _ = listShares(regions, 1, len(regions))
-	r.Endpoints, r.More = listShares(all, 1, maxReachEndpoints)
+	r.Regions, _ = topShares(regions, 1, len(regions))
+	r.Endpoints, r.More = topShares(all, 1, maxReachEndpoints)
 }
 
 // topShares returns the largest entries, up to most, as shares of total, and the number omitted.
-func listShares(of map[ReachShare]float64, total float64, most int) (list []ReachShare, more int) {
+func topShares(of map[ReachShare]float64, total float64, most int) (list []ReachShare, more int) {
 	list = []ReachShare{}
 	for key, n := range of {
 		key.Probability = min(n/total, 1) // clamp rounding errors
 		list = append(list, key)
 	}
 	slices.SortFunc(list, func(a, b ReachShare) int {
-		return cmp.Or(cmp.Compare(b.Probability, a.Probability), orderShares(a, b))
+		return cmp.Or(cmp.Compare(b.Probability, a.Probability), compareShares(a, b))
 	})
 	if more = max(0, len(list)-most); more > 0 {
 		list = list[:most]
@@ -239,6 +239,6 @@ func listShares(of map[ReachShare]float64, total float64, most int) (list []Reac
 }
 
 // compareShares orders shares by region, then by endpoint.
-func orderShares(a, b ReachShare) int {
+func compareShares(a, b ReachShare) int {
 	return cmp.Or(strings.Compare(a.Region, b.Region), strings.Compare(a.Endpoint, b.Endpoint))
 }

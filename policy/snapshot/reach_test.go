@@ -9,7 +9,7 @@ import (
 
 // TestReachMatchesExplain compares each country's distribution in a Reach with the explanation for that country, with
 // and without assumptions. The embedded data has only countries, so all clients of a country get the same answers.
-func TestReachIsWhatIsExplained(t *testing.T) {
+func TestReachMatchesExplain(t *testing.T) {
 	s, err := Compile(nil, manyServices(3, nearestOf), Local{Geo: embedded(t)})
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestWorldIsTheMeanOfServices(t *testing.T) {
 			t.Errorf("region %s has %v of the world, and %v on average", g.Region, g.Probability, mean[g.Region])
 		}
 	}
-	if next, err := Compile(s, flip(state, "own7"), Local{Geo: embedded(t)}); err != nil || next.census != s.census {
+	if next, err := Compile(s, flipVerdict(state, "own7"), Local{Geo: embedded(t)}); err != nil || next.census != s.census {
 		t.Errorf("a verdict has the addresses counted anew: %v", err)
 	}
 }

@@ -35,8 +35,8 @@ func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 	if r.known == nil || r.at != s.Position || len(r.known) >= maxReasons {
 		r.at, r.known = s.Position, map[reasonKey]string{}
 	}
-	who := svc.whom(&q)
-	class, _ := svc.geo.lookup(who.addr, who.bits)
+	src := svc.clientSource(&q)
+	class, _ := svc.classifier.lookup(src.addr, src.bits)
 	key := reasonKey{svc.tree, kind, class}
 	if r.known[key] == "" {
 		r.known[key] = s.reason(svc, kind, class)
@@ -46,12 +46,12 @@ func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 
 // reason evaluates a service's tree for one class with a trace, and summarizes it in one line.
 func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16) string {
-	whole := svc.called(svc.ID, svc.spec)
-	whole.tree = s.branches(svc)
+	whole := svc.cloneAs(svc.ID, svc.spec)
+	whole.tree = s.fullTree(svc)
 	var x Explanation
-	result := whole.tree.Evaluate(kind, s.crowds(whole)[class].Class, svc.together(), &x.Branches)
-	x.panics(whole.tree, kind)
-	x.branchReasons()
+	result := whole.tree.Evaluate(kind, s.weightedClasses(whole)[class].Class, svc.familiesTogether(), &x.Branches)
+	x.addPanicReasons(whole.tree, kind)
+	x.addBranchReasons()
 	if more := len(x.Reasons) - maxReasonSteps; more > 0 {
 		x.Reasons = append(x.Reasons[:maxReasonSteps], fmt.Sprintf("and %d more", more))
 	}
@@ -59,7 +59,7 @@ func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16) st
 }
 
 // addBranchReasons adds a reason for each child that a branch used or skipped.
-func (x *Explanation) branchReasons() {
+func (x *Explanation) addBranchReasons() {
 	for _, b := range x.Branches {
 		if b.Kind != "pool" && len(b.Kept) > 0 {
 			x.Reasons = append(x.Reasons, b.Path+" uses "+strings.Join(b.Kept, ", "))

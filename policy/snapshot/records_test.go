@@ -110,7 +110,7 @@ func explain(t testing.TB, s *Snapshot, name, typ, client string, assume ...stri
 const american, german = "8.8.8.8", "91.10.0.1"
 
 // summarize formats an explanation's distribution, result and TTL as one line.
-func said(x *Explanation) string {
+func summarize(x *Explanation) string {
 	var out []string
 	for _, d := range x.Distribution {
 		out = append(out, fmt.Sprintf("%g %s", d.Probability, strings.Join(d.Answers, " + ")))
@@ -149,14 +149,14 @@ func TestExplainOfRecords(t *testing.T) {
 		{"lb.example.com", "A", german, nil, "1 192.0.2.80 + 192.0.2.81; static ttl 20", ""},
 	} {
 		x := explain(t, s, c.name, c.typ, c.client, c.assume...)
-		if got := said(x); got != c.want || !strings.Contains(strings.Join(x.Reasons, "\n"), c.reason) {
+		if got := summarize(x); got != c.want || !strings.Contains(strings.Join(x.Reasons, "\n"), c.reason) {
 			t.Errorf("%s %s for %s, %v: %s\nwant %s because %q\n%s", c.name, c.typ, c.client, c.assume, got, c.want, c.reason, x.Text())
 		}
 	}
 }
 
 // Endpoint records are parsed once and reused, but a zone change reaches the endpoints that flatten its names.
-func TestCompileTakesAnswersOver(t *testing.T) {
+func TestCompileReusesAnswers(t *testing.T) {
 	pools := append(twoRegions(), policy.Pool{Name: "flat", Endpoints: []policy.Endpoint{{Name: "lb", Hostname: policy.MustName("alias.example.com"), Resolve: "flatten"}}})
 	state := recordsState(t, pools, service("www.example.com", nearest("us", "eu")), service("flat.example.com", policy.Steering{Pool: "flat"}))
 	one := compile(t, nil, state)
@@ -172,7 +172,7 @@ func TestCompileTakesAnswersOver(t *testing.T) {
 	if one.serviceByID("www.example.com") != two.serviceByID("www.example.com") || &one.pool("us").Answers[0] != &two.pool("us").Answers[0] {
 		t.Error("a service that no zone has part in was compiled again")
 	}
-	if got := said(explain(t, two, "flat.example.com", "A", german)); got != "1 192.0.2.99; answer ttl 5" {
+	if got := summarize(explain(t, two, "flat.example.com", "A", german)); got != "1 192.0.2.99; answer ttl 5" {
 		t.Errorf("flattened: %s", got)
 	}
 	p, _ := state.Pools.Get("us")
@@ -182,7 +182,7 @@ func TestCompileTakesAnswersOver(t *testing.T) {
 	state = state.Clone()
 	state.Pools.Set("us", p)
 	three := compile(t, two, state)
-	if got := said(explain(t, three, "www.example.com", "MX", american)); got != "1 1 new.example.com.; answer ttl 30" {
+	if got := summarize(explain(t, three, "www.example.com", "MX", american)); got != "1 1 new.example.com.; answer ttl 30" {
 		t.Errorf("after a change of the records: %s", got)
 	}
 	if w := strings.Join(three.Warnings(), "\n"); !strings.Contains(w, "service www.example.com: region us has no TXT endpoint, so its clients get the TXT records of another region") {

@@ -45,7 +45,7 @@ func mustCompile(t *testing.T, prev *Snapshot, state *policy.State) *Snapshot {
 
 // An edit that keeps a pool's shape defers the evaluation of its services. Every edit gives the same result as a full
 // compilation.
-func TestEditedPoolsAreAsCompiledWhole(t *testing.T) {
+func TestEditedPoolsMatchFullCompile(t *testing.T) {
 	prev := mustCompile(t, nil, sharingServices())
 	prev.Finish(func() bool { return true })
 	for name, c := range map[string]struct {
@@ -67,7 +67,7 @@ func TestEditedPoolsAreAsCompiledWhole(t *testing.T) {
 		if later := s.Services.Last(0) == prev.Services.At(0); later != c.later {
 			t.Errorf("%s: left for later is %t", name, later)
 		}
-		if got, want := allAbout(s, prev), allAbout(whole, prev); !slices.Equal(got, want) {
+		if got, want := describe(s, prev), describe(whole, prev); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 		if got, want := s.Services.At(0).AppendTypes(nil), whole.Services.At(0).AppendTypes(nil); !slices.Equal(got, want) {
@@ -90,7 +90,7 @@ func toAlias(p *policy.Pool) {
 }
 
 // Identically steered services share their answers, but only the one with a long name may need a size warning.
-func TestPoolWarningsMindEachName(t *testing.T) {
+func TestPoolWarningsCheckEachName(t *testing.T) {
 	state := sharingServices()
 	o, _ := state.Services.Get("s0.example.com")
 	o.Spec.Name = policy.MustName(strings.Repeat(strings.Repeat("z", 60)+".", 3) + "example.com")

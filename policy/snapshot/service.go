@@ -12,16 +12,16 @@ import (
 
 // compileService compiles a service without evaluating its answers. It returns old, the service's version in prev or
 // nil, if none of its inputs changed.
-func (s *Snapshot) service(prev *Snapshot, old *Service, id string, o *policy.Object[policy.Service]) (*Service, error) {
+func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *policy.Object[policy.Service]) (*Service, error) {
 	pool := s.poolsOf(old, id, &o.Spec)
-	if old != nil && !s.kept(&o.Spec) && old.spec == o && s.likewise(prev) && (prev.rtt == s.rtt || !old.measured) &&
-		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.tree.Bounded() || s.sameDemand(prev, old)) && old.uses(pool) {
-		s.keep(old.geo)
+	if old != nil && !s.hasAutomationRule(&o.Spec) && old.spec == o && s.canReuseClassifiers(prev) && (prev.rtt == s.rtt || !old.usesLatency) &&
+		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.tree.Bounded() || s.sameDemand(prev, old)) && old.usesPools(pool) {
+		s.addClassifier(old.classifier)
 		return old, nil
 	}
-	key, shares := likenessOf(&o.Spec), !s.own[id] && !s.kept(&o.Spec)
-	if like := s.alike[key]; like != nil && shares {
-		return like.called(id, o), nil
+	key, shares := serviceKeyOf(&o.Spec), !s.hasOwnControls[id] && !s.hasAutomationRule(&o.Spec)
+	if like := s.interned[key]; like != nil && shares {
+		return like.cloneAs(id, o), nil
 	}
 	tree, err := steer.Build(&o.Spec, pool, s.State.Template)
 	if err != nil {
@@ -29,90 +29,90 @@ func (s *Snapshot) service(prev *Snapshot, old *Service, id string, o *policy.Ob
 	}
 	ttl := o.Spec.TTLRange()
 	tree.Keep(s.State, &o.Spec)
-	svc := &Service{details: details{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), classes: &noOutcomes, geo: s.geography(prev, tree)}}
+	svc := &Service{compiled: compiled{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), outcomes: &noOutcomes, classifier: s.classifierFor(prev, tree)}}
 	if o.Spec.Sticky != nil {
 		k := o.Spec.Sticky.WithDefaults()
 		svc.sticky = &k
 	}
-	svc.measured = slices.ContainsFunc(tree.Ordered, func(n *steer.Node) bool { return n.Kind == "latency" })
+	svc.usesLatency = slices.ContainsFunc(tree.Ordered, func(n *steer.Node) bool { return n.Kind == "latency" })
 	for _, p := range tree.Pools {
 		svc.aliases = svc.aliases || slices.ContainsFunc(p.Answers, func(a steer.Answers) bool { return a.CNAME != "" })
 	}
 	if shares && !tree.Bounded() { // with a capacity, the service's own load affects its answers
-		s.alike[key] = svc
+		s.interned[key] = svc
 	}
 	return svc, nil
 }
 
 // usesPools reports whether the service was compiled with exactly the pools that pool returns.
-func (svc *Service) uses(pool func(name string) *steer.Pool) bool {
+func (svc *Service) usesPools(pool func(name string) *steer.Pool) bool {
 	return !slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return pool(p.Name) != p })
 }
 
 // cloneAs returns a service that shares the compiled form of svc but has another ID and configuration.
-func (svc *Service) called(id string, o *policy.Object[policy.Service]) *Service {
-	other := &Service{details: svc.details}
+func (svc *Service) cloneAs(id string, o *policy.Object[policy.Service]) *Service {
+	other := &Service{compiled: svc.compiled}
 	other.ID, other.spec = id, o
 	return other
 }
 
 // refreshService returns the evaluated version of last for the current pools. Its classifier stays the same. It is the
 // build function of s.Services, so queries may call it.
-func (s *Snapshot) again(_ int32, last *Service) *Service {
-	if like, ok := s.trees.Load(last.tree); ok && like.(*Service).tree != last.tree && !s.own[last.ID] { // its pools have changed
-		return like.(*Service).called(last.ID, last.spec)
+func (s *Snapshot) refreshService(_ int32, last *Service) *Service {
+	if like, ok := s.evaluatedByTree.Load(last.tree); ok && like.(*Service).tree != last.tree && !s.hasOwnControls[last.ID] { // its pools have changed
+		return like.(*Service).cloneAs(last.ID, last.spec)
 	}
 	pool := s.poolsOf(last, last.ID, &last.spec.Spec)
-	if !last.uses(pool) {
-		return s.workOut(last, pool)
+	if !last.usesPools(pool) {
+		return s.evaluatedCopy(last, pool)
 	}
-	if !last.ready && last.worked.Load() == nil { // the first caller evaluates it for all snapshots that share it
-		last.worked.CompareAndSwap(nil, s.workOut(last, nil))
+	if !last.ready && last.evaluated.Load() == nil { // the first caller evaluates it for all snapshots that share it
+		last.evaluated.CompareAndSwap(nil, s.evaluatedCopy(last, nil))
 	}
-	if worked := last.worked.Load(); worked != nil {
-		return worked
+	if evaluated := last.evaluated.Load(); evaluated != nil {
+		return evaluated
 	}
 	return last
 }
 
 // evaluatedCopy returns a copy of last with its answers evaluated. If pool is not nil, it supplies new pools.
-func (s *Snapshot) workOut(last *Service, pool func(name string) *steer.Pool) *Service {
-	if like, ok := s.trees.Load(last.tree); ok && !s.own[last.ID] {
-		return like.(*Service).called(last.ID, last.spec)
+func (s *Snapshot) evaluatedCopy(last *Service, pool func(name string) *steer.Pool) *Service {
+	if like, ok := s.evaluatedByTree.Load(last.tree); ok && !s.hasOwnControls[last.ID] {
+		return like.(*Service).cloneAs(last.ID, last.spec)
 	}
-	svc := last.called(last.ID, last.spec)
+	svc := last.cloneAs(last.ID, last.spec)
 	svc.Common = new(atomic.Value)
 	bare := last.tree
 	if pool == nil {
-		svc.tree = s.branches(last)
+		svc.tree = s.fullTree(last)
 	} else {
-		svc.tree = s.rebuild(last, pool)
+		svc.tree = s.rebuildTree(last, pool)
 		svc.tree.Keep(s.State, last.Spec())
 		bare = svc.tree.Bare()
 	}
 	s.evaluate(svc)
 	svc.tree = bare
-	if !s.own[last.ID] {
-		if like, ok := s.trees.LoadOrStore(last.tree, svc); ok {
-			return like.(*Service).called(last.ID, last.spec)
+	if !s.hasOwnControls[last.ID] {
+		if like, ok := s.evaluatedByTree.LoadOrStore(last.tree, svc); ok {
+			return like.(*Service).cloneAs(last.ID, last.spec)
 		}
 	}
 	return svc
 }
 
 // fullTree rebuilds a service's tree with its branches. A compiled service keeps only the bare tree.
-func (s *Snapshot) branches(svc *Service) *steer.Tree {
+func (s *Snapshot) fullTree(svc *Service) *steer.Tree {
 	pools := make(map[string]*steer.Pool, len(svc.tree.Pools))
 	for _, p := range svc.tree.Pools {
 		pools[p.Name] = p
 	}
-	tree := s.rebuild(svc, func(name string) *steer.Pool { return pools[name] })
+	tree := s.rebuildTree(svc, func(name string) *steer.Pool { return pools[name] })
 	tree.Kept = svc.tree.Kept
 	return tree
 }
 
 // rebuildTree builds the tree of a service that has been compiled before, with the same templates and pool names.
-func (s *Snapshot) rebuild(svc *Service, pool func(name string) *steer.Pool) *steer.Tree {
+func (s *Snapshot) rebuildTree(svc *Service, pool func(name string) *steer.Pool) *steer.Tree {
 	tree, err := steer.Build(svc.Spec(), pool, s.State.Template)
 	if err != nil {
 		panic("snapshot: a compiled service cannot be built again: " + err.Error())
@@ -121,45 +121,45 @@ func (s *Snapshot) rebuild(svc *Service, pool func(name string) *steer.Pool) *st
 }
 
 // buildClassifiers builds the classes of every new classifier.
-func (s *Snapshot) divide() {
-	for _, g := range s.maps {
+func (s *Snapshot) buildClassifiers() {
+	for _, g := range s.classifiers {
 		if g.orders == nil {
-			g.divide(s.parts())
+			g.build(s.foldParts())
 		}
 	}
 }
 
 // evalScratch holds reusable buffers for evaluating a service.
-type workbench struct {
-	known  map[setKey]int32
-	sets   []AnswerSet
-	crowds []steer.Crowd
-	table  outcomeTable
+type evalScratch struct {
+	known   map[setKey]int32
+	sets    []AnswerSet
+	classes []steer.Crowd
+	table   outcomeTable
 }
 
-var workbenches = sync.Pool{New: func() any { return &workbench{known: map[setKey]int32{}} }}
+var evalScratchPool = sync.Pool{New: func() any { return &evalScratch{known: map[setKey]int32{}} }}
 
 // evaluate computes a service's answer sets, and the outcome for each kind of answer and client class.
 func (s *Snapshot) evaluate(svc *Service) {
-	w := workbenches.Get().(*workbench)
+	w := evalScratchPool.Get().(*evalScratch)
 	clear(w.known)
-	b := outcomes{svc: svc, known: w.known}
-	svc.Sets, w.crowds = w.sets[:0], s.appendCrowds(w.crowds[:0], svc)
+	b := outcomeBuilder{svc: svc, known: w.known}
+	svc.Sets, w.classes = w.sets[:0], s.appendWeightedClasses(w.classes[:0], svc)
 	for k := range policy.AnswerKinds {
 		list := w.table[k][:0]
-		for i := 0; i < len(w.crowds) && svc.tree.Serves[k]; i++ {
-			list = append(list, b.outcome(svc.tree.Evaluate(k, w.crowds[i].Class, svc.together(), nil), k))
+		for i := 0; i < len(w.classes) && svc.tree.Serves[k]; i++ {
+			list = append(list, b.outcome(svc.tree.Evaluate(k, w.classes[i].Class, svc.familiesTogether(), nil), k))
 		}
 		w.table[k] = list
 	}
 	w.sets, svc.Sets = svc.Sets, append([]AnswerSet(nil), svc.Sets...)
-	svc.classes, svc.ready = svc.geo.outcomes.share(&w.table), true
-	workbenches.Put(w)
+	svc.outcomes, svc.ready = svc.classifier.outcomes.intern(&w.table), true
+	evalScratchPool.Put(w)
 }
 
 // hasAutomationRule reports whether a safety rule for automation covers a service. Its answers then depend on more than
 // its pools.
-func (s *Snapshot) kept(svc *policy.Service) bool {
+func (s *Snapshot) hasAutomationRule(svc *policy.Service) bool {
 	for _, o := range s.State.SafetyRules.All {
 		if o.Spec.Binds(policy.ForAutomation) && o.Spec.Guards(svc) {
 			return true
@@ -169,18 +169,20 @@ func (s *Snapshot) kept(svc *policy.Service) bool {
 }
 
 // weightedClasses returns a service's client classes, with the share of each that overloaded pools shed.
-func (s *Snapshot) crowds(svc *Service) []steer.Crowd { return s.appendCrowds(nil, svc) }
+func (s *Snapshot) weightedClasses(svc *Service) []steer.Crowd {
+	return s.appendWeightedClasses(nil, svc)
+}
 
 // appendWeightedClasses is like weightedClasses, but appends to list, which must be empty.
-func (s *Snapshot) appendCrowds(list []steer.Crowd, svc *Service) []steer.Crowd {
-	g := svc.geo
+func (s *Snapshot) appendWeightedClasses(list []steer.Crowd, svc *Service) []steer.Crowd {
+	g := svc.classifier
 	for i := range g.orders {
-		list = append(list, steer.Crowd{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extra[i]})
+		list = append(list, steer.Crowd{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extraCost[i]})
 	}
 	if svc.tree.Bounded() {
 		for k := range policy.AnswerKinds {
 			if svc.tree.Serves[k] { // one kind decides for all, so that they stay together
-				svc.tree.Shed(list, k, svc.together(), s.demand(svc.ID))
+				svc.tree.Shed(list, k, svc.familiesTogether(), s.demand(svc.ID))
 				break
 			}
 		}
@@ -190,31 +192,31 @@ func (s *Snapshot) appendCrowds(list []steer.Crowd, svc *Service) []steer.Crowd 
 
 // demand returns a service's share in the load of its pools.
 func (s *Snapshot) demand(service string) steer.Demand {
-	l := s.load(service)
-	return steer.Demand{Load: l.Value, Known: l.Target != "", Sharers: s.sharers}
+	l := s.serviceLoad(service)
+	return steer.Demand{Load: l.Value, Known: l.Target != "", Sharers: s.dependentCount}
 }
 
 // sameDemand reports whether a service of prev still has the same share of its pools' load.
 func (s *Snapshot) sameDemand(prev *Snapshot, svc *Service) bool {
-	return prev.load(svc.ID) == s.load(svc.ID) &&
-		!slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return prev.sharers(p.Name) != s.sharers(p.Name) })
+	return prev.serviceLoad(svc.ID) == s.serviceLoad(svc.ID) &&
+		!slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool { return prev.dependentCount(p.Name) != s.dependentCount(p.Name) })
 }
 
 // serviceLoad returns the load reported for a service, or the zero Load if there is none.
-func (s *Snapshot) load(service string) policy.Load {
+func (s *Snapshot) serviceLoad(service string) policy.Load {
 	l, _ := s.State.Loads.Get("service/" + service)
 	l.At, l.MaxAge = 0, 0 // the age matters only for expiry
 	return l
 }
 
 // familiesTogether reports whether the service keeps IPv4 and IPv6 answers in the same regions.
-func (svc *Service) together() bool { return svc.spec.Spec.Families != "independent" }
+func (svc *Service) familiesTogether() bool { return svc.spec.Spec.Families != "independent" }
 
 // Regions returns the sorted regions of the service's current answers, over all classes and kinds.
 func (svc *Service) Regions() []string {
 	seen := map[string]bool{}
-	for k := range svc.classes {
-		for _, o := range svc.classes[k] {
+	for k := range svc.outcomes {
+		for _, o := range svc.outcomes[k] {
 			for _, i := range o.sets {
 				for _, r := range svc.Sets[i].Regions {
 					seen[r] = true

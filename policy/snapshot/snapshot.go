@@ -31,20 +31,20 @@ type Snapshot struct {
 	// domains maps each failure domain that counts as down, as a target, to the reason.
 	domains map[string]string
 	// The next compilation reuses these fields.
-	pools    List[steer.Pool]
-	index    *index
-	moved    map[string]int32      // indexes of the services added, deleted or moved since index was built
-	newPools map[string]int32      // indexes of the pools added since then
-	users    List[users]           // by pool index: the services that use it
-	own      map[string]bool       // IDs of the services that have their own controls
-	maps     map[string]*geography // by classifierKey
-	folds    bool                  // there are over maxDivided classifiers, so they are folded
-	borrowed bool                  // classifiers is the previous snapshot's map; clone it before writing
+	pools             List[steer.Pool]
+	index             *nameIndex
+	moved             map[string]int32       // indexes of the services added, deleted or moved since index was built
+	newPools          map[string]int32       // indexes of the pools added since then
+	dependents        List[dependents]       // by pool index: the services that use it
+	hasOwnControls    map[string]bool        // IDs of the services that have their own controls
+	classifiers       map[string]*classifier // by classifierKey
+	folded            bool                   // there are over maxDivided classifiers, so they are folded
+	sharesClassifiers bool                   // classifiers is the previous snapshot's map; clone it before writing
 
 	// interned holds the first service compiled for each key, during compilation only. evaluatedByTree maps a service's
 	// previous tree to its evaluated version, so that identically steered services are evaluated once.
-	alike map[likeness]*Service
-	trees *sync.Map
+	interned        map[serviceKey]*Service
+	evaluatedByTree *sync.Map
 }
 
 // Zone is a zone with its steered names overlaid.
@@ -58,10 +58,10 @@ type Zone struct {
 	Presigned   bool            // it came from its primary with signatures, and is served with those
 	Expired     bool            // its primaries have been unreachable for too long
 
-	static    *policy.Zone
-	overlaid  []overlay // the steered names overlaid on static
-	resteered bool      // steered names have been edited since overlaid was set
-	managed   bool      // its apex has a serial or keys that static lacks
+	static         *policy.Zone
+	overlaid       []overlay // the steered names overlaid on static
+	overlaysEdited bool      // steered names have been edited since overlaid was set
+	managed        bool      // its apex has a serial or keys that static lacks
 }
 
 // Effective returns an endpoint's effective status, ignoring drains. why gives the reason if verdicts alone do not
@@ -88,7 +88,7 @@ func (s *Snapshot) Effective(pool, endpoint string) (status policy.Status, why s
 // completes, the snapshot keeps parts of earlier snapshots in memory.
 func (s *Snapshot) Finish(more func() bool) {
 	if s.pools.Finish(more) && s.Services.Finish(more) {
-		s.trees.Clear() // its keys are the previous snapshot's trees
+		s.evaluatedByTree.Clear() // its keys are the previous snapshot's trees
 	}
 }
 
@@ -98,31 +98,31 @@ func (s *Snapshot) Zone(key []byte) *Zone { return s.zones[string(key)] }
 // Service is a compiled service.
 type Service struct {
 	// Memo lets callers cache data derived from the answers. It lasts as long as the answers are unchanged.
-	Memo   atomic.Value
-	worked atomic.Pointer[Service] // if ready is false: the evaluated version, once it has been requested
-	details
-	unwarned atomic.Bool // cached: the service has no warnings
+	Memo      atomic.Value
+	evaluated atomic.Pointer[Service] // if ready is false: the evaluated version, once it has been requested
+	compiled
+	noWarnings atomic.Bool // cached: the service has no warnings
 }
 
 // compiled is the compiled form of a service. Identically steered services differ only in ID and spec.
-type details struct {
+type compiled struct {
 	// The fields that every query reads come first.
-	TTL     uint32 // the maximum TTL
-	minTTL  uint32
-	geo     *geography
-	sticky  *policy.Sticky // with defaults applied; nil if each query draws at random
-	classes *outcomeTable  // shared; must not be modified
+	TTL        uint32 // the maximum TTL
+	minTTL     uint32
+	classifier *classifier
+	sticky     *policy.Sticky // with defaults applied; nil if each query draws at random
+	outcomes   *outcomeTable  // shared; must not be modified
 
 	ID   string
 	Sets []AnswerSet // the possible answers; Decision.Set is an index into them
 	// Common is like Memo, but shared by all services that share Sets.
 	Common *atomic.Value
 
-	spec     *policy.Object[policy.Service]
-	tree     *steer.Tree // bare (see steer.Tree.Bare), except during evaluation
-	ready    bool        // Sets and outcomes have been evaluated
-	measured bool        // the tree has a latency branch
-	aliases  bool        // some endpoint is answered as a CNAME
+	spec        *policy.Object[policy.Service]
+	tree        *steer.Tree // bare (see steer.Tree.Bare), except during evaluation
+	ready       bool        // Sets and outcomes have been evaluated
+	usesLatency bool        // the tree has a latency branch
+	aliases     bool        // some endpoint is answered as a CNAME
 }
 
 // Kind returns the kind of answer that the service uses for queries of an RR type. That is the type's own kind if any

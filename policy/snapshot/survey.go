@@ -11,7 +11,7 @@ import (
 func (s *Snapshot) Pools() iter.Seq2[int, *steer.Pool] { return s.pools.All() }
 
 // ServiceIndex returns the index of a service in s.Services.
-func (s *Snapshot) ServiceIndex(id string) (at int32, ok bool) { return s.place(id) }
+func (s *Snapshot) ServiceIndex(id string) (at int32, ok bool) { return s.serviceIndex(id) }
 
 // Pools returns the service's pools, with its own controls applied. The caller must not modify them.
 func (svc *Service) Pools() []*steer.Pool { return svc.tree.Pools }
@@ -27,7 +27,7 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 	known := map[*outcome]Tiers{} // many services share one list of outcomes
 	for _, svc := range s.Services.All() {
 		var all Tiers
-		for _, list := range svc.classes {
+		for _, list := range svc.outcomes {
 			if len(list) == 0 {
 				continue
 			}
@@ -49,10 +49,10 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 // RegionShares returns each region's share of the service's answers if every located IPv4 address asked equally often.
 // It uses A records where there are any. An answer with several regions is split evenly between them.
 func (svc *Service) RegionShares() map[string]float64 {
-	shares, weights := map[string]float64{}, svc.geo.locatedWeights()
+	shares, weights := map[string]float64{}, svc.classifier.locatedWeights()
 	kind, _ := svc.Kind(policy.TypeANY)
-	for class := range svc.classes[kind] {
-		o := &svc.classes[kind][class]
+	for class := range svc.outcomes[kind] {
+		o := &svc.outcomes[kind][class]
 		for i, set := range o.sets {
 			regions := svc.Sets[set].Regions
 			for _, region := range regions {
@@ -64,12 +64,12 @@ func (svc *Service) RegionShares() map[string]float64 {
 }
 
 // locatedWeights returns each class's share of the addresses that have a place, or of all addresses if none has.
-func (g *geography) locatedWeights() []float64 {
-	if len(g.parcels) == 0 {
+func (g *classifier) locatedWeights() []float64 {
+	if len(g.countryBlocks) == 0 {
 		return g.weight
 	}
 	weights, total := make([]float64, len(g.weight)), 0.0
-	for _, p := range g.parcels {
+	for _, p := range g.countryBlocks {
 		weights[p.class] += p.addresses
 		total += p.addresses
 	}

@@ -144,7 +144,7 @@ func TestEffective(t *testing.T) {
 }
 
 // TestUnmatchablePrefixWarnings checks the warning for prefixes that no client can match.
-func TestDesertedPrefixes(t *testing.T) {
+func TestUnmatchablePrefixWarnings(t *testing.T) {
 	s := tierState()
 	for _, cidr := range []string{"2001:0:102::/48", "2002:c000:201:7::/64", "2002:c000:200::/40", "2001::/32", "2001:db8::/64"} {
 		p := netip.MustParsePrefix(cidr)

@@ -11,29 +11,29 @@ import (
 )
 
 // A delta lists what may have changed since the previous snapshot. Everything else can be reused.
-type news struct {
-	everybody bool     // controls, failure domains or local inputs changed, so any pool or service may have
-	judged    []string // pools whose verdicts changed
-	pools     []string // pools whose configuration changed
-	services  []string // services whose configuration changed, but not their names
-	added     []string // new services
-	deleted   []string // deleted services
-	newPools  []string
-	zones     []string // keys of the zones whose records, keys or serial changed
+type delta struct {
+	all          bool     // controls, failure domains or local inputs changed, so any pool or service may have
+	verdictPools []string // pools whose verdicts changed
+	pools        []string // pools whose configuration changed
+	services     []string // services whose configuration changed, but not their names
+	added        []string // new services
+	deleted      []string // deleted services
+	newPools     []string
+	zones        []string // keys of the zones whose records, keys or serial changed
 }
 
 // maxEditedServices is the number of edited services beyond which a full compilation is faster.
-const maxDeclared = 256
+const maxEditedServices = 256
 
 // churnDivisor limits the services and pools added or deleted since the last full compilation to 1/churnDivisor of its
 // services.
-const addedPart = 16
+const churnDivisor = 16
 
 // deltaSince returns the changes since prev. ok is false if they need a full compilation.
-func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
+func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	was, is := prev.State, s.State
-	if prev.index == nil || prev.local.Geo != s.local.Geo || prev.index.entangled || catalogsDiffer(was, is) {
-		return n, false
+	if prev.index == nil || prev.local.Geo != s.local.Geo || prev.index.sharedCapacity || catalogsDiffer(was, is) {
+		return d, false
 	}
 	for _, sums := range [][2]uint64{
 		{was.Regions.Sum(), is.Regions.Sum()}, {was.Monitors.Sum(), is.Monitors.Sum()},
@@ -41,83 +41,83 @@ func (s *Snapshot) since(prev *Snapshot) (n news, ok bool) {
 		{was.Providers.Sum(), is.Providers.Sum()}, {was.Places.Sum(), is.Places.Sum()}, {was.Latencies.Sum(), is.Latencies.Sum()}, {was.Loads.Sum(), is.Loads.Sum()},
 	} {
 		if sums[0] != sums[1] {
-			return n, false
+			return d, false
 		}
 	}
 	services := is.Services.Touched(was.Services)
-	if len(services) > maxDeclared {
-		return n, false
+	if len(services) > maxEditedServices {
+		return d, false
 	}
 	for _, id := range services {
 		switch before, after := was.Services.Ref(id), is.Services.Ref(id); {
 		case before == nil && after == nil:
 		case after == nil && len(was.HiddenBy(&before.Spec)) > 0: // hidden records reappear
-			return n, false
+			return d, false
 		case after != nil && before != nil && !slices.Equal(before.Spec.Owners(), after.Spec.Owners()): // names leave the zones
-			return n, false
+			return d, false
 		case !slices.Equal(boundedPools(is, before), boundedPools(is, after)): // the pools' other services get a different share of the load
-			return n, false
+			return d, false
 		case after == nil:
-			n.deleted = append(n.deleted, id)
+			d.deleted = append(d.deleted, id)
 		case before == nil:
-			n.added = append(n.added, id)
+			d.added = append(d.added, id)
 		default:
-			n.services = append(n.services, id)
+			d.services = append(d.services, id)
 		}
 	}
 	pools, ok := is.Pools.Since(was.Pools)
 	if !ok && is.Pools.Sum() != was.Pools.Sum() {
-		return n, false
+		return d, false
 	}
 	slices.Sort(pools)
 	for _, name := range slices.Compact(pools) {
 		switch {
 		case !is.Pools.Has(name):
-			return n, false
+			return d, false
 		case was.Pools.Has(name):
-			n.pools = append(n.pools, name)
+			d.pools = append(d.pools, name)
 		default:
-			n.newPools = append(n.newPools, name)
+			d.newPools = append(d.newPools, name)
 		}
 	}
-	if len(prev.moved)+len(n.added)+len(n.deleted)+len(prev.newPools)+len(n.newPools) > len(prev.index.services)/addedPart {
-		return n, false
+	if len(prev.moved)+len(d.added)+len(d.deleted)+len(prev.newPools)+len(d.newPools) > len(prev.index.services)/churnDivisor {
+		return d, false
 	}
-	if n.zones, ok = since(is.Zones, was.Zones); !ok {
-		return n, false
+	if d.zones, ok = editedKeys(is.Zones, was.Zones); !ok {
+		return d, false
 	}
-	for _, key := range n.zones {
+	for _, key := range d.zones {
 		z, _ := is.Zones.Get(key)
 		if _, ok := z.Owners.Since(prev.zones[key].static.Owners); !ok { // the zone was replaced as a whole
-			return n, false
+			return d, false
 		}
 	}
-	if len(n.zones) > 0 || was.Resolutions.Sum() != is.Resolutions.Sum() {
-		n.pools = append(n.pools, resolving(is)...)
-		slices.Sort(n.pools)
-		n.pools = slices.Compact(n.pools)
+	if len(d.zones) > 0 || was.Resolutions.Sum() != is.Resolutions.Sum() {
+		d.pools = append(d.pools, flatteningPools(is)...)
+		slices.Sort(d.pools)
+		d.pools = slices.Compact(d.pools)
 	}
-	n.zones = append(n.zones, restyled(was, is)...)
-	n.everybody = was.Controls.Sum() != is.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains) ||
+	d.zones = append(d.zones, zonesWithChangedApex(was, is)...)
+	d.all = was.Controls.Sum() != is.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains) ||
 		!maps.Equal(prev.local.Passing, s.local.Passing) || !maps.Equal(prev.local.Writers, s.local.Writers)
-	if !n.everybody {
+	if !d.all {
 		checks, ok := is.Verdicts.Since(was.Verdicts)
-		for _, check := range slices.Concat(checks, differ(prev.local.Near, s.local.Near), is.Primaries.Touched(was.Primaries)) {
+		for _, check := range slices.Concat(checks, changedKeys(prev.local.Near, s.local.Near), is.Primaries.Touched(was.Primaries)) {
 			pool, _, _ := strings.Cut(check, "/")
-			if _, declared := slices.BinarySearch(n.pools, pool); !declared {
-				n.judged = append(n.judged, pool)
+			if _, declared := slices.BinarySearch(d.pools, pool); !declared {
+				d.verdictPools = append(d.verdictPools, pool)
 			}
 		}
-		slices.Sort(n.judged)
-		n.judged = slices.Compact(n.judged)
-		n.everybody = !ok
+		slices.Sort(d.verdictPools)
+		d.verdictPools = slices.Compact(d.verdictPools)
+		d.all = !ok
 	}
-	return n, true
+	return d, true
 }
 
 // editedKeys returns the sorted keys whose values differ between two trees. ok is false if a key was added or removed,
 // or the differences are unknown.
-func since[T any](is, was *policy.Tree[T]) (names []string, ok bool) {
+func editedKeys[T any](is, was *policy.Tree[T]) (names []string, ok bool) {
 	if is.Sum() == was.Sum() && is.Len() == was.Len() {
 		return nil, true
 	}
@@ -143,7 +143,7 @@ func boundedPools(s *policy.State, o *policy.Object[policy.Service]) (pools []st
 }
 
 // flatteningPools returns the pools that have an endpoint that flattens a hostname.
-func resolving(s *policy.State) (pools []string) {
+func flatteningPools(s *policy.State) (pools []string) {
 	for name := range s.Flattening {
 		pools = append(pools, name)
 	}
@@ -151,7 +151,7 @@ func resolving(s *policy.State) (pools []string) {
 }
 
 // changedKeys returns the keys whose values differ between two maps.
-func differ(a, b map[string]policy.Duration) (keys []string) {
+func changedKeys(a, b map[string]policy.Duration) (keys []string) {
 	for k, v := range a {
 		if b[k] != v {
 			keys = append(keys, k)
@@ -167,75 +167,75 @@ func differ(a, b map[string]policy.Duration) (keys []string) {
 
 // update compiles s incrementally. It reuses the unchanged parts of prev, and marks the rest to be rebuilt on first
 // access. Only edited services, and those whose pools changed shape, are compiled at once.
-func (s *Snapshot) update(prev *Snapshot, n news) error {
-	s.geo, s.census, s.rtt, s.index, s.users, s.maps, s.zones, s.borrowed = prev.geo, prev.census, prev.rtt, prev.index, prev.users, prev.maps, prev.zones, true
+func (s *Snapshot) update(prev *Snapshot, d delta) error {
+	s.geo, s.census, s.rtt, s.index, s.dependents, s.classifiers, s.zones, s.sharesClassifiers = prev.geo, prev.census, prev.rtt, prev.index, prev.dependents, prev.classifiers, prev.zones, true
 	s.pools, s.Services, s.moved, s.newPools = prev.pools, prev.Services, prev.moved, prev.newPools
-	if n.everybody {
-		s.pools, s.Services = s.pools.AllAnew(s.poolAgain), s.Services.AllAnew(s.again)
+	if d.all {
+		s.pools, s.Services = s.pools.AllAnew(s.refreshPool), s.Services.AllAnew(s.refreshService)
 	}
-	if len(n.added)+len(n.deleted) > 0 {
-		s.moved = copyOf(s.moved)
+	if len(d.added)+len(d.deleted) > 0 {
+		s.moved = cloneIndexes(s.moved)
 	}
 	var steered []overlay
-	var unused []*geography // classifiers that may have lost their last service
-	for _, id := range n.deleted {
-		i, _ := s.place(id)
-		unused = append(unused, s.Services.Last(i).geo)
-		steered = append(steered, s.remove(i)...)
+	var unused []*classifier // classifiers that may have lost their last service
+	for _, id := range d.deleted {
+		i, _ := s.serviceIndex(id)
+		unused = append(unused, s.Services.Last(i).classifier)
+		steered = append(steered, s.removeService(i)...)
 	}
-	s.addPools(prev, n.newPools)
-	judged := s.renewPools(prev, n.judged)
+	s.addPools(prev, d.newPools)
+	refreshed := s.renewPools(prev, d.verdictPools)
 	var reshaped []int32
-	for _, i := range s.renewPools(prev, n.pools) {
+	for _, i := range s.renewPools(prev, d.pools) {
 		if prev.pools.At(i).SameShape(s.pools.At(i)) { // for example a new address: its services keep their classifiers
-			judged = append(judged, i)
+			refreshed = append(refreshed, i)
 		} else {
 			reshaped = append(reshaped, i)
 		}
 	}
-	declared := s.usersOf(reshaped)
-	if slices.ContainsFunc(judged, func(i int32) bool { return s.users.At(i).len() > s.Services.Len()/2 }) {
-		s.Services = s.Services.AllAnew(s.again) // faster than listing them
-	} else if len(judged) > 0 {
-		s.Services = s.Services.Anew(s.usersOf(judged), nil, s.again)
+	recompile := s.dependentsOf(reshaped)
+	if slices.ContainsFunc(refreshed, func(i int32) bool { return s.dependents.At(i).len() > s.Services.Len()/2 }) {
+		s.Services = s.Services.AllAnew(s.refreshService) // faster than listing them
+	} else if len(refreshed) > 0 {
+		s.Services = s.Services.Anew(s.dependentsOf(refreshed), nil, s.refreshService)
 	}
-	for i, id := range n.added {
+	for i, id := range d.added {
 		s.moved[id] = int32(s.Services.Len() + i)
 		steered = append(steered, overlays(&s.State.Services.Ref(id).Spec, s.moved[id])...)
 	}
-	s.editZones(n.zones, steered)
-	edited := make(map[int32]string, len(n.services)+len(n.added))
-	for _, id := range slices.Concat(n.services, n.added) {
-		i, _ := s.place(id)
+	s.editZones(d.zones, steered)
+	edited := make(map[int32]string, len(d.services)+len(d.added))
+	for _, id := range slices.Concat(d.services, d.added) {
+		i, _ := s.serviceIndex(id)
 		edited[i] = id
 	}
-	if len(edited)+len(declared)+len(unused) == 0 {
+	if len(edited)+len(recompile)+len(unused) == 0 {
 		return nil
 	}
-	declared = slices.AppendSeq(declared, maps.Keys(edited))
-	slices.Sort(declared)
-	return s.declare(prev, slices.Compact(declared), edited, unused)
+	recompile = slices.AppendSeq(recompile, maps.Keys(edited))
+	slices.Sort(recompile)
+	return s.recompileServices(prev, slices.Compact(recompile), edited, unused)
 }
 
 // cloneIndexes is like maps.Clone, but never returns nil.
-func copyOf(places map[string]int32) map[string]int32 {
-	if places == nil {
+func cloneIndexes(indexes map[string]int32) map[string]int32 {
+	if indexes == nil {
 		return map[string]int32{}
 	}
-	return maps.Clone(places)
+	return maps.Clone(indexes)
 }
 
 // removeService deletes the service at an index and moves the last service there. It returns the resulting changes to
 // the zones' steered names.
-func (s *Snapshot) remove(place int32) []overlay {
+func (s *Snapshot) removeService(index int32) []overlay {
 	end := int32(s.Services.Len() - 1)
-	gone, last := s.Services.Last(place), s.Services.Last(end)
-	s.employ(place, gone.Spec(), last.Spec())
-	s.employ(end, last.Spec(), new(policy.Service))
-	s.Services = s.Services.Anew([]int32{place}, func(int32) *Service { return last }, s.again).Shorter()
-	s.moved[last.ID] = place
-	s.moved[gone.ID] = nowhere
-	return append(overlays(last.Spec(), place), overlays(gone.Spec(), nowhere)...)
+	gone, last := s.Services.Last(index), s.Services.Last(end)
+	s.updateDependents(index, gone.Spec(), last.Spec())
+	s.updateDependents(end, last.Spec(), new(policy.Service))
+	s.Services = s.Services.Anew([]int32{index}, func(int32) *Service { return last }, s.refreshService).Shorter()
+	s.moved[last.ID] = index
+	s.moved[gone.ID] = deletedIndex
+	return append(overlays(last.Spec(), index), overlays(gone.Spec(), deletedIndex)...)
 }
 
 // addPools appends new pools to s.pools.
@@ -243,54 +243,54 @@ func (s *Snapshot) addPools(prev *Snapshot, names []string) {
 	if len(names) == 0 {
 		return
 	}
-	s.newPools = copyOf(s.newPools)
-	places := make([]int32, len(names))
+	s.newPools = cloneIndexes(s.newPools)
+	indexes := make([]int32, len(names))
 	for i, name := range names {
-		places[i] = int32(s.pools.Len() + i)
-		s.newPools[name] = places[i]
+		indexes[i] = int32(s.pools.Len() + i)
+		s.newPools[name] = indexes[i]
 	}
-	s.users = s.users.Longer(len(names)).With(places, func(int32) *users { return new(users) })
-	s.pools = s.pools.Longer(len(names)).With(places, func(i int32) *steer.Pool { return s.newPool(prev, names[i-places[0]]) })
+	s.dependents = s.dependents.Longer(len(names)).With(indexes, func(int32) *dependents { return new(dependents) })
+	s.pools = s.pools.Longer(len(names)).With(indexes, func(i int32) *steer.Pool { return s.newPool(prev, names[i-indexes[0]]) })
 }
 
 // newPool resolves the named pool against the current state.
 func (s *Snapshot) newPool(prev *Snapshot, name string) *steer.Pool {
 	spec := &s.State.Pools.Ref(name).Spec
-	return steer.NewPool(s.State, spec, s.answers(prev, spec), s.beside())
+	return steer.NewPool(s.State, spec, s.poolAnswers(prev, spec), s.poolInputs())
 }
 
 // renewPools recompiles the named pools of prev, and returns the sorted indexes of those that changed.
 func (s *Snapshot) renewPools(prev *Snapshot, names []string) []int32 {
 	made := map[int32]*steer.Pool{}
 	for _, name := range names {
-		if i, ok := prev.poolPlace(name); ok { // otherwise the pool is new, or the verdict is for a deleted pool
+		if i, ok := prev.poolIndex(name); ok { // otherwise the pool is new, or the verdict is for a deleted pool
 			if p := s.newPool(prev, name); !prev.pools.At(i).Equal(p) {
 				made[i] = p
 			}
 		}
 	}
-	places := slices.Sorted(maps.Keys(made))
-	if len(places) > 0 {
-		s.pools = s.pools.With(places, func(i int32) *steer.Pool { return made[i] })
+	indexes := slices.Sorted(maps.Keys(made))
+	if len(indexes) > 0 {
+		s.pools = s.pools.With(indexes, func(i int32) *steer.Pool { return made[i] })
 	}
-	return places
+	return indexes
 }
 
 // refreshPool returns last updated for the current verdicts and controls. It is the build function of s.pools, so
 // queries may call it.
-func (s *Snapshot) poolAgain(_ int32, last *steer.Pool) *steer.Pool {
+func (s *Snapshot) refreshPool(_ int32, last *steer.Pool) *steer.Pool {
 	o := s.State.Pools.Ref(last.Name)
-	return last.Renew(s.State, &o.Spec, last.Answers, s.beside())
+	return last.Renew(s.State, &o.Spec, last.Answers, s.poolInputs())
 }
 
 // recompileServices compiles the services at the sorted indexes. Those in edited, which maps indexes to IDs, are
 // compiled from scratch. unused lists classifiers to drop if no service needs them any more.
-func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]string, unused []*geography) error {
-	s.alike = map[likeness]*Service{}
-	defer func() { s.alike = nil }()
-	services, added := make([]*Service, 0, len(places)), 0
+func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map[int32]string, unused []*classifier) error {
+	s.interned = map[serviceKey]*Service{}
+	defer func() { s.interned = nil }()
+	services, added := make([]*Service, 0, len(indexes)), 0
 	var none policy.Service
-	for _, i := range places {
+	for _, i := range indexes {
 		var last *Service
 		was := &none
 		if int(i) < s.Services.Len() {
@@ -304,42 +304,42 @@ func (s *Snapshot) declare(prev *Snapshot, places []int32, edited map[int32]stri
 		var spec *policy.Object[policy.Service]
 		if isEdited {
 			spec = s.State.Services.Ref(id)
-			s.employ(i, was, &spec.Spec)
+			s.updateDependents(i, was, &spec.Spec)
 		} else {
 			id, old, spec = last.ID, last, last.spec
 		}
-		svc, err := s.service(prev, old, id, spec)
+		svc, err := s.compileService(prev, old, id, spec)
 		if err != nil {
 			return fmt.Errorf("service %s: %w", id, err)
 		}
 		services = append(services, svc)
-		if last != nil && svc.geo != last.geo && !slices.Contains(unused, last.geo) { // a pool's centroid moved, or the tree uses other places
-			unused = append(unused, last.geo)
+		if last != nil && svc.classifier != last.classifier && !slices.Contains(unused, last.classifier) { // a pool's centroid moved, or the tree uses other places
+			unused = append(unused, last.classifier)
 		}
 	}
-	s.Services = s.Services.Longer(added).Anew(places, func(i int32) *Service {
-		at, _ := slices.BinarySearch(places, i)
+	s.Services = s.Services.Longer(added).Anew(indexes, func(i int32) *Service {
+		at, _ := slices.BinarySearch(indexes, i)
 		return services[at]
-	}, s.again)
-	s.forget(unused)
-	if (len(s.maps) > maxDivided) != s.folds {
-		return errFolds
+	}, s.refreshService)
+	s.dropUnusedClassifiers(unused)
+	if (len(s.classifiers) > maxDivided) != s.folded {
+		return errRefold
 	}
-	s.divide()
+	s.buildClassifiers()
 	return nil
 }
 
 // dropUnusedClassifiers removes those of the given classifiers that no service uses.
-func (s *Snapshot) forget(geographies []*geography) {
-	unused := map[*geography]bool{}
-	for _, g := range geographies {
+func (s *Snapshot) dropUnusedClassifiers(candidates []*classifier) {
+	unused := map[*classifier]bool{}
+	for _, g := range candidates {
 		unused[g] = true
 	}
 	for i := 0; i < s.Services.Len() && len(unused) > 0; i++ {
-		delete(unused, s.Services.Last(int32(i)).geo)
+		delete(unused, s.Services.Last(int32(i)).classifier)
 	}
 	if len(unused) > 0 {
-		s.maps, s.borrowed = maps.Clone(s.maps), false
-		maps.DeleteFunc(s.maps, func(_ string, g *geography) bool { return unused[g] })
+		s.classifiers, s.sharesClassifiers = maps.Clone(s.classifiers), false
+		maps.DeleteFunc(s.classifiers, func(_ string, g *classifier) bool { return unused[g] })
 	}
 }

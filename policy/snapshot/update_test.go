@@ -12,7 +12,7 @@ import (
 
 // Adding and deleting services and pools, among other changes, gives the same result as a full compilation, and rarely
 // needs one.
-func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
+func TestAddAndDeleteMatchFullCompile(t *testing.T) {
 	compile := func(prev *Snapshot, state *policy.State) *Snapshot {
 		s, err := Compile(prev, state, Local{})
 		if err != nil {
@@ -30,7 +30,7 @@ func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
 		state = state.Clone()
 		state.Index++
 		for range 1 + r.IntN(3) {
-			comeOrGo(r, state)
+			addOrDelete(r, state)
 		}
 		next := compile(s, state)
 		if next.index == s.index {
@@ -38,7 +38,7 @@ func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
 		}
 		if step%4 == 3 { // in between, leave many services unevaluated
 			next.Finish(func() bool { return true })
-			got, want := allAbout(next, s), allAbout(compile(nil, state), s)
+			got, want := describe(next, s), describe(compile(nil, state), s)
 			for i := range max(len(got), len(want)) {
 				if i >= min(len(got), len(want)) || got[i] != want[i] {
 					t.Fatalf("step %d: %q, want %q", step, got[i:min(i+1, len(got))], want[i:min(i+1, len(want))])
@@ -53,7 +53,7 @@ func TestComingAndGoingIsAsCompiledWhole(t *testing.T) {
 }
 
 // addOrDelete randomly adds or deletes a service and its pool, or makes another change.
-func comeOrGo(r *rand.Rand, s *policy.State) {
+func addOrDelete(r *rand.Rand, s *policy.State) {
 	id := fmt.Sprintf("s%d.example.com", 760+r.IntN(16)) // changeSomething leaves these alone
 	switch r.IntN(5) {
 	case 0:
@@ -71,20 +71,20 @@ func comeOrGo(r *rand.Rand, s *policy.State) {
 
 // describe returns a sorted description of a snapshot and its departures since prev that does not depend on list
 // indexes.
-func allAbout(s, prev *Snapshot) []string {
-	list := append(s.Warnings(), fmt.Sprint(s.Services.Len(), slices.Sorted(maps.Keys(s.maps))))
+func describe(s, prev *Snapshot) []string {
+	list := append(s.Warnings(), fmt.Sprint(s.Services.Len(), slices.Sorted(maps.Keys(s.classifiers))))
 	for _, z := range s.zones {
 		for key, o := range z.Owners.All {
 			list = append(list, fmt.Sprint(key, o.Children))
 			if o.Service > 0 {
 				svc := s.Services.At(o.Service - 1)
-				list = append(list, fmt.Sprint(key, svc.ID, svc.handed(), svc.Sets, s.serviceByID(svc.ID) == svc))
+				list = append(list, fmt.Sprint(key, svc.ID, svc.servedTTLs(), svc.Sets, s.serviceByID(svc.ID) == svc))
 			}
 		}
 	}
 	for i, p := range s.Pools() {
-		for _, user := range s.usersOf([]int32{int32(i)}) {
-			list = append(list, fmt.Sprint(p.Name, " serves ", s.Services.At(user).ID, " of ", s.sharers(p.Name)))
+		for _, user := range s.dependentsOf([]int32{int32(i)}) {
+			list = append(list, fmt.Sprint(p.Name, " serves ", s.Services.At(user).ID, " of ", s.dependentCount(p.Name)))
 		}
 	}
 	for _, d := range s.Left(prev) {

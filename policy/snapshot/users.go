@@ -7,38 +7,38 @@ import (
 )
 
 // dependents is the immutable set of the indexes of the services that use a pool.
-type users struct {
-	list  []int32 // sorted
-	since *flips  // changes to list, or nil
+type dependents struct {
+	list    []int32  // sorted
+	toggles *toggles // changes to list, or nil
 }
 
 // toggles records the indexes added to or removed from a long list, so that a change need not copy it.
-type flips struct {
-	places []int32 // sorted
-	gained int
+type toggles struct {
+	indexes []int32 // sorted
+	gained  int
 }
 
 // maxToggles is the number of toggles beyond which they are merged into the list.
-const maxFlips = 256
+const maxToggles = 256
 
-func (u *users) len() int {
-	if u.since == nil {
+func (u *dependents) len() int {
+	if u.toggles == nil {
 		return len(u.list)
 	}
-	return len(u.list) + u.since.gained
+	return len(u.list) + u.toggles.gained
 }
 
 // appendTo appends the indexes to list, in order.
-func (u *users) appendTo(list []int32) []int32 {
+func (u *dependents) appendTo(list []int32) []int32 {
 	rest := u.list
-	if u.since != nil {
+	if u.toggles != nil {
 		list = slices.Grow(list, u.len())
-		for _, place := range u.since.places {
-			at, left := slices.BinarySearch(rest, place)
+		for _, index := range u.toggles.indexes {
+			at, left := slices.BinarySearch(rest, index)
 			if list, rest = append(list, rest[:at]...), rest[at:]; left {
 				rest = rest[1:]
 			} else {
-				list = append(list, place)
+				list = append(list, index)
 			}
 		}
 	}
@@ -46,33 +46,33 @@ func (u *users) appendTo(list []int32) []int32 {
 }
 
 // toggled returns a copy of u with an index removed if it is present, or else added.
-func (u *users) flipped(place int32) *users {
-	var f flips
-	if u.since != nil {
-		f = flips{slices.Clone(u.since.places), u.since.gained}
+func (u *dependents) toggled(index int32) *dependents {
+	var f toggles
+	if u.toggles != nil {
+		f = toggles{slices.Clone(u.toggles.indexes), u.toggles.gained}
 	}
-	at, again := slices.BinarySearch(f.places, place)
+	at, again := slices.BinarySearch(f.indexes, index)
 	if again {
-		f.places = slices.Delete(f.places, at, at+1)
+		f.indexes = slices.Delete(f.indexes, at, at+1)
 	} else {
-		f.places = slices.Insert(f.places, at, place)
+		f.indexes = slices.Insert(f.indexes, at, index)
 	}
-	if _, listed := slices.BinarySearch(u.list, place); listed == again {
+	if _, listed := slices.BinarySearch(u.list, index); listed == again {
 		f.gained++
 	} else {
 		f.gained--
 	}
-	next := &users{u.list, &f}
-	if len(f.places) > min(maxFlips, len(u.list)) {
-		return &users{list: next.appendTo(nil)}
+	next := &dependents{u.list, &f}
+	if len(f.indexes) > min(maxToggles, len(u.list)) {
+		return &dependents{list: next.appendTo(nil)}
 	}
 	return next
 }
 
 // poolIndexes returns the sorted, distinct indexes of a service's pools.
-func (s *Snapshot) poolPlaces(svc *policy.Service) (list []int32) {
+func (s *Snapshot) poolIndexes(svc *policy.Service) (list []int32) {
 	for name := range s.State.PoolsOf(svc) {
-		if i, ok := s.poolPlace(name); ok {
+		if i, ok := s.poolIndex(name); ok {
 			list = append(list, i)
 		}
 	}
@@ -81,39 +81,39 @@ func (s *Snapshot) poolPlaces(svc *policy.Service) (list []int32) {
 }
 
 // indexServices assigns every service its index, and finds the dependents of each pool.
-func (s *Snapshot) placeServices() {
-	all := make([]users, s.pools.Len())
+func (s *Snapshot) indexServices() {
+	all := make([]dependents, s.pools.Len())
 	var last policy.SteeringID
 	var pools []int32
 	for id, o := range s.State.Services.Refs {
 		if steering := o.Spec.SteeringID(); steering != last {
-			last, pools = steering, s.poolPlaces(&o.Spec)
+			last, pools = steering, s.poolIndexes(&o.Spec)
 		}
-		place := int32(len(s.index.services))
+		index := int32(len(s.index.services))
 		for _, i := range pools {
-			all[i].list = append(all[i].list, place)
+			all[i].list = append(all[i].list, index)
 		}
-		s.index.services[id] = place
+		s.index.services[id] = index
 	}
-	s.users = NewList(len(all), func(i int32) *users { return &all[i] })
+	s.dependents = NewList(len(all), func(i int32) *dependents { return &all[i] })
 }
 
 // updateDependents records that the service at an index now uses the pools of is instead of those of was.
-func (s *Snapshot) employ(place int32, was, is *policy.Service) {
-	before, now := s.poolPlaces(was), s.poolPlaces(is)
+func (s *Snapshot) updateDependents(index int32, was, is *policy.Service) {
+	before, now := s.poolIndexes(was), s.poolIndexes(is)
 	changed := slices.DeleteFunc(slices.Concat(before, now), func(i int32) bool { return slices.Contains(before, i) && slices.Contains(now, i) })
 	if len(changed) > 0 {
 		slices.Sort(changed)
-		s.users = s.users.With(changed, func(i int32) *users { return s.users.At(i).flipped(place) })
+		s.dependents = s.dependents.With(changed, func(i int32) *dependents { return s.dependents.At(i).toggled(index) })
 	}
 }
 
 // dependentsOf returns the sorted indexes of the services that use any of the pools.
-func (s *Snapshot) usersOf(pools []int32) (list []int32) {
+func (s *Snapshot) dependentsOf(pools []int32) (list []int32) {
 	for _, i := range pools {
-		list = s.users.At(i).appendTo(list)
+		list = s.dependents.At(i).appendTo(list)
 		if len(list) > s.Services.Len() {
-			return s.manyUsersOf(pools)
+			return s.dependentsOfMany(pools)
 		}
 	}
 	slices.Sort(list)
@@ -122,28 +122,28 @@ func (s *Snapshot) usersOf(pools []int32) (list []int32) {
 
 // dependentsOfMany is dependentsOf for pools that share many services. Marking those is faster than sorting the
 // duplicates.
-func (s *Snapshot) manyUsersOf(pools []int32) (list []int32) {
+func (s *Snapshot) dependentsOfMany(pools []int32) (list []int32) {
 	var uses []bool
 	for _, i := range pools {
-		list = s.users.At(i).appendTo(list[:0])
+		list = s.dependents.At(i).appendTo(list[:0])
 		if n := len(list); n > 0 && int(list[n-1]) >= len(uses) {
 			uses = append(uses, make([]bool, int(list[n-1])+1-len(uses))...)
 		}
-		for _, place := range list {
-			uses[place] = true
+		for _, index := range list {
+			uses[index] = true
 		}
 	}
 	list = list[:0]
-	for place, used := range uses {
+	for index, used := range uses {
 		if used {
-			list = append(list, int32(place))
+			list = append(list, int32(index))
 		}
 	}
 	return list
 }
 
 // dependentCount returns the number of services that use a pool.
-func (s *Snapshot) sharers(pool string) int {
-	i, _ := s.poolPlace(pool)
-	return s.users.At(i).len()
+func (s *Snapshot) dependentCount(pool string) int {
+	i, _ := s.poolIndex(pool)
+	return s.dependents.At(i).len()
 }

@@ -17,7 +17,7 @@ import (
 // client reaches with the loaded geolocation data, missing kinds of answer that move traffic away from a region, and
 // records that bypass steering.
 func (s *Snapshot) Warnings() []string {
-	list := s.warningsOf(s.Services.places)
+	list := s.warningsOf(s.Services.indexes)
 	for _, o := range s.State.Pools.Refs {
 		list = append(list, s.answerWarnings(&o.Spec)...)
 	}
@@ -27,18 +27,18 @@ func (s *Snapshot) Warnings() []string {
 // PoolWarnings returns the subset of [Snapshot.Warnings] about one pool and the services that use it, and about
 // monitors if the pool is monitored.
 func (s *Snapshot) PoolWarnings(name string) []string {
-	at, ok := s.poolPlace(name)
+	at, ok := s.poolIndex(name)
 	if !ok {
 		return nil
 	}
-	pool, places := &s.State.Pools.Ref(name).Spec, s.users.At(at).appendTo(nil)
-	list := append(s.warningsOf(slices.Values(places)), s.answerWarnings(pool)...)
+	pool, indexes := &s.State.Pools.Ref(name).Spec, s.dependents.At(at).appendTo(nil)
+	list := append(s.warningsOf(slices.Values(indexes)), s.answerWarnings(pool)...)
 	if pool.Monitored() {
 		list = append(list, s.monitorWarnings()...)
 	}
 	var hidden []policy.HiddenSet
 	if s.State.Fetched.Len() > 0 {
-		for _, i := range places {
+		for _, i := range indexes {
 			hidden = append(hidden, s.State.HiddenBy(s.Services.Last(i).Spec())...)
 		}
 	}
@@ -46,40 +46,40 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 }
 
 // maxCachedTrees limits the trees that warningsOf caches for identically steered services.
-const recentTrees = 64
+const maxCachedTrees = 64
 
 // warningsOf returns the warnings about the services at the given indexes.
-func (s *Snapshot) warningsOf(places iter.Seq[int32]) (list []string) {
+func (s *Snapshot) warningsOf(indexes iter.Seq[int32]) (list []string) {
 	whole := map[*steer.Tree]*steer.Tree{} // by the bare tree; nil if it has no warnings
 	quiet := map[*steer.Tree]bool{}        // previous trees without warnings: services that shared one compile identically again
-	for i := range places {
+	for i := range indexes {
 		last := s.Services.Last(i)
-		if quiet[last.tree] && !s.own[last.ID] {
+		if quiet[last.tree] && !s.hasOwnControls[last.ID] {
 			continue
 		}
 		svc := s.Services.At(i)
-		if svc.unwarned.Load() {
+		if svc.noWarnings.Load() {
 			continue
 		}
 		tree, known := whole[svc.tree]
 		if !known {
-			if len(whole) == recentTrees {
+			if len(whole) == maxCachedTrees {
 				clear(whole)
 				clear(quiet)
 			}
-			if tree = s.branches(svc); len(s.treeWarnings(svc, tree)) == 0 {
+			if tree = s.fullTree(svc); len(s.treeWarnings(svc, tree)) == 0 {
 				tree = nil
 			}
 			whole[svc.tree] = tree
 		}
-		if tree == nil && svc.alwaysFits() && !s.own[svc.ID] {
+		if tree == nil && svc.fitsUDPUnderAnyName() && !s.hasOwnControls[svc.ID] {
 			quiet[last.tree] = true
 		}
 		found := svc.sizeWarnings()
 		if tree != nil {
 			found = append(s.treeWarnings(svc, tree), found...)
 		}
-		svc.unwarned.Store(len(found) == 0 && svc.TTL >= shortTTL && svc.TTL <= longTTL) // other TTLs get a warning once a pool has a monitor
+		svc.noWarnings.Store(len(found) == 0 && svc.TTL >= shortTTL && svc.TTL <= longTTL) // other TTLs get a warning once a pool has a monitor
 		list = append(list, found...)
 	}
 	return list
@@ -98,7 +98,7 @@ func (s *Snapshot) otherWarnings() []string {
 	}
 	for key, o := range s.State.Places.All {
 		if o.Spec.ASN == 0 && !geo.Inhabited(o.Spec.CIDR) {
-			list = append(list, fmt.Sprintf("place %s matches no client: %s", key, deserted))
+			list = append(list, fmt.Sprintf("place %s matches no client: %s", key, unmatchableReason))
 		}
 	}
 	for _, z := range s.State.Zones.All {
@@ -110,7 +110,7 @@ func (s *Snapshot) otherWarnings() []string {
 // ServiceWarnings returns the subset of [Snapshot.Warnings] about one service.
 func (s *Snapshot) ServiceWarnings(id string) []string {
 	if svc := s.serviceByID(id); svc != nil {
-		return slices.Concat(s.treeWarnings(svc, s.branches(svc)), svc.sizeWarnings(), HiddenWarnings(s.State.HiddenBy(svc.Spec())))
+		return slices.Concat(s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), HiddenWarnings(s.State.HiddenBy(svc.Spec())))
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
 }
 
 // unmatchableReason explains why no client can match certain IPv6 prefixes.
-const deserted = "these clients are located by their embedded IPv4 address (6to4, Teredo, NAT64), and this prefix does not end inside it; use the IPv4 prefix"
+const unmatchableReason = "these clients are located by their embedded IPv4 address (6to4, Teredo, NAT64), and this prefix does not end inside it; use the IPv4 prefix"
 
 // orderWarnings warns of branches that no client reaches, or that give some clients no answer.
 func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string) {
@@ -134,8 +134,8 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 			continue
 		}
 		for i, c := range n.Children {
-			if c.Place.Located && !svc.geo.reaches(j, n, i) {
-				add("%s is not the nearest for any client, so it is only a fallback. %s", c.Path, s.advice())
+			if c.Place.Located && !svc.classifier.isFirstChoice(j, n, i) {
+				add("%s is not the nearest for any client, so it is only a fallback. %s", c.Path, s.geoAdvice())
 			}
 			if !c.Place.Located {
 				add("%s has no place, so it is tried last; set a place on its region", c.Path)
@@ -159,7 +159,7 @@ func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...an
 		}
 		for _, cidr := range c.Match.CIDRs {
 			if !geo.Inhabited(cidr) {
-				add("%s matches %s, which contains no clients: %s", c.Path, cidr, deserted)
+				add("%s matches %s, which contains no clients: %s", c.Path, cidr, unmatchableReason)
 			}
 		}
 		if len(c.Match.ASNs) > 0 && !asns {
@@ -178,9 +178,9 @@ func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...an
 
 // isFirstChoice reports whether any client tries first a given child of a nearest or latency branch, or another child
 // at the same place.
-func (g *geography) reaches(branch int, n *steer.Node, child int) bool {
+func (g *classifier) isFirstChoice(branch int, n *steer.Node, child int) bool {
 	for i, c := range n.Children {
-		if c.Group == n.Children[child].Group && g.first[branch][i] {
+		if c.Group == n.Children[child].Group && g.firstChoice[branch][i] {
 			return true
 		}
 	}
@@ -188,7 +188,7 @@ func (g *geography) reaches(branch int, n *steer.Node, child int) bool {
 }
 
 // geoAdvice explains, based on the loaded geolocation data, why a branch may be nearest for no client.
-func (s *Snapshot) advice() string {
+func (s *Snapshot) geoAdvice() string {
 	switch {
 	case s.geo.Source().Kind == "":
 		return "No geographic data is loaded: set geo.database."

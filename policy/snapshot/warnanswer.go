@@ -122,7 +122,7 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 }
 
 // fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
-func (svc *Service) alwaysFits() bool {
+func (svc *Service) fitsUDPUnderAnyName() bool {
 	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
 		return policy.MaxName+zonefile.AnswerSize("", "", policy.RRset{Type: set.Type, Data: set.Data}) > zonefile.SafeAnswer
 	})

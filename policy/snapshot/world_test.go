@@ -41,7 +41,7 @@ var tables = sync.OnceValue(func() []*geo.Table {
 					"latitude": mmdbtype.Float64(r.Float64()*150 - 70), "longitude": mmdbtype.Float64(r.Float64()*360 - 180)}}
 				if i := r.IntN(2 * len(countries)); i < len(countries) {
 					record["country"] = mmdbtype.Map{"iso_code": mmdbtype.String(countries[i])}
-					record["continent"] = mmdbtype.Map{"code": mmdbtype.String(worldwide[i])}
+					record["continent"] = mmdbtype.Map{"code": mmdbtype.String(continents[i])}
 				}
 				v6 := netip.AddrFrom16([16]byte{0x2a, 0, a.As4()[1], a.As4()[2], a.As4()[3], byte(r.Uint32())})
 				for _, p := range []netip.Prefix{netip.PrefixFrom(a, bits), netip.PrefixFrom(v6, bits+8)} {
@@ -224,7 +224,7 @@ func putService(s *policy.State, svc policy.Service) {
 
 // hasKind reports whether any endpoint of a service has a kind of answer. It reads only the configuration, and ignores
 // health.
-func has(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
+func hasKind(s *policy.State, svc *policy.Service, k policy.AnswerKind) bool {
 	for name := range s.PoolsOf(svc) {
 		p, _ := s.Pools.Get(name)
 		for i := range p.Spec.Endpoints {

@@ -15,9 +15,9 @@ type overlay struct {
 }
 
 // overlays returns the overlays for the names of the service at an index, which may be deletedIndex.
-func overlays(svc *policy.Service, place int32) (list []overlay) {
+func overlays(svc *policy.Service, index int32) (list []overlay) {
 	for _, name := range svc.Owners() {
-		list = append(list, overlay{name, place + 1})
+		list = append(list, overlay{name, index + 1})
 	}
 	return list
 }
@@ -25,8 +25,8 @@ func overlays(svc *policy.Service, place int32) (list []overlay) {
 // overlayZones builds s.zones, reusing the zones of prev whose records and steered names are unchanged. The cost of
 // rebuilding a zone depends on its steered names and not on its records, because the record tree is shared.
 func (s *Snapshot) overlayZones(prev *Snapshot) {
-	stale := restyled(prev.State, s.State)
-	if len(prev.moved)+len(stale) == 0 && s.named(prev) && !catalogsDiffer(prev.State, s.State) {
+	stale := zonesWithChangedApex(prev.State, s.State)
+	if len(prev.moved)+len(stale) == 0 && s.sameRecordsAndNames(prev) && !catalogsDiffer(prev.State, s.State) {
 		s.zones = prev.zones
 		return
 	}
@@ -42,7 +42,7 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 	for key, static := range s.State.Zones.All {
 		over := steered[static.Name]
 		_, differs := slices.BinarySearch(stale, key)
-		if old := prev.zones[key]; old != nil && !differs && old.static == static && !old.resteered && slices.Equal(old.overlaid, over) {
+		if old := prev.zones[key]; old != nil && !differs && old.static == static && !old.overlaysEdited && slices.Equal(old.overlaid, over) {
 			s.zones[key] = old
 			continue
 		}
@@ -52,7 +52,7 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 }
 
 // sameRecordsAndNames reports whether prev has the same records, and the same names in the same services.
-func (s *Snapshot) named(prev *Snapshot) bool {
+func (s *Snapshot) sameRecordsAndNames(prev *Snapshot) bool {
 	was, is := prev.State, s.State
 	edited, related := is.Zones.Since(was.Zones)
 	changed, ok := is.Services.Since(was.Services)
@@ -80,10 +80,10 @@ func newZone(state *policy.State, static *policy.Zone, over []overlay) *Zone {
 	if len(over) > 0 {
 		z.Owners = static.Owners.Copy()
 		for _, o := range over {
-			z.steer(o)
+			z.applyOverlay(o)
 		}
 	}
-	z.finish(state)
+	z.updateApex(state)
 	return z
 }
 
@@ -117,19 +117,19 @@ func (s *Snapshot) editZones(edited []string, steered []overlay) {
 	for _, over := range steered {
 		if static := s.State.ZoneFor(over.name); static != nil {
 			z := open(static.Name.Key())
-			z.steer(over)
-			z.resteered = true
+			z.applyOverlay(over)
+			z.overlaysEdited = true
 		}
 	}
 	s.zones = maps.Clone(s.zones)
 	for key, z := range own {
-		z.finish(s.State)
+		z.updateApex(s.State)
 		s.zones[key] = z
 	}
 }
 
 // applyOverlay points a name at its service, or clears the service.
-func (z *Zone) steer(over overlay) {
+func (z *Zone) applyOverlay(over overlay) {
 	z.edit(over.name, func(o *policy.Owner) { o.Service = over.index })
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Editing records and adding services gives the same names and answers as a full compilation, and rarely needs one.
-func TestEditedZonesAreAsCompiledWhole(t *testing.T) {
+func TestEditedZonesMatchFullCompile(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	apex := policy.MustName("example.com")
 	state := manyServices(250, nearestOf) // added services soon need another chunk
@@ -21,7 +21,7 @@ func TestEditedZonesAreAsCompiledWhole(t *testing.T) {
 			line := fmt.Sprint(policy.NameOfKey(key), o.RRsets, o.Children)
 			if o.Service > 0 {
 				svc := s.Services.At(o.Service - 1)
-				line += fmt.Sprint(svc.ID, svc.handed(), s.serviceByID(svc.ID) == svc)
+				line += fmt.Sprint(svc.ID, svc.servedTTLs(), s.serviceByID(svc.ID) == svc)
 			}
 			list = append(list, line)
 		}
@@ -76,7 +76,7 @@ func TestEditedZonesAreAsCompiledWhole(t *testing.T) {
 }
 
 // A canary's draft and the next real change have the same revision number, but must not share a compiled service.
-func TestADraftOfTheSameRevisionIsNotKept(t *testing.T) {
+func TestDraftWithSameRevisionIsNotReused(t *testing.T) {
 	base := manyServices(3, nearestOf)
 	var s *Snapshot
 	for _, ttl := range []policy.Seconds{77, 99} {
@@ -97,7 +97,7 @@ func TestADraftOfTheSameRevisionIsNotKept(t *testing.T) {
 
 // Services split the load of a pool that has a capacity, so a new one changes what the others shed.
 func TestSharingABoundedPoolRecompilesItsServices(t *testing.T) {
-	state := manyServices(4*addedPart, nearestOf)
+	state := manyServices(4*churnDivisor, nearestOf)
 	pool, _ := state.Pools.Get("own1")
 	pool.Spec.Capacity = &policy.Capacity{Limit: 100}
 	state.Pools.Set("own1", pool)

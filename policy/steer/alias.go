@@ -7,17 +7,17 @@ import (
 )
 
 // answerForm selects the members that an evaluation considers, by whether they answer with a CNAME or with addresses.
-type form uint8
+type answerForm uint8
 
 const (
-	anyForm       form = iota // members with the kind of answer; an alias has both families
-	anyFamily                 // aliases, and members with an address of either family
-	onlyAliases               // aliases only
-	onlyAddresses             // members with an address of the kind
+	anyForm       answerForm = iota // members with the kind of answer; an alias has both families
+	anyFamily                       // aliases, and members with an address of either family
+	onlyAliases                     // aliases only
+	onlyAddresses                   // members with an address of the kind
 )
 
 // considers reports whether the evaluation considers a member for a kind of answer.
-func (e *evaluation) gives(m *Member, k policy.AnswerKind) bool {
+func (e *evaluation) considers(m *Member, k policy.AnswerKind) bool {
 	switch e.form {
 	case anyFamily:
 		return m.Has[policy.IPv4] || m.Has[policy.IPv6]
@@ -45,12 +45,12 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 		deciding = policy.IPv6
 	}
 	all := t.evaluate(deciding, anyFamily, class, false, nil)
-	aliases, part := filter(all.Shares, func(m *Member) bool { return m.Alias })
-	_, rest := filter(all.Shares, func(m *Member) bool { return !m.Alias })
+	aliases, part := filterShares(all.Shares, func(m *Member) bool { return m.Alias })
+	_, rest := filterShares(all.Shares, func(m *Member) bool { return !m.Alias })
 	if rest == 0 {
 		return t.evaluate(deciding, anyFamily, class, false, trace)
 	}
-	if t.aliasesRescue(class) {
+	if t.mustUseAliases(class) {
 		r := t.evaluate(k, onlyAliases, class, false, trace)
 		r.Need = sooner(r.Need, all.Need)
 		return r
@@ -61,7 +61,7 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 		return r
 	}
 	r := t.evaluate(deciding, anyFamily, class, false, trace)
-	addresses, found := filter(all.Shares, func(m *Member) bool { return !m.Alias && m.Has[k] })
+	addresses, found := filterShares(all.Shares, func(m *Member) bool { return !m.Alias && m.Has[k] })
 	if found == 0 {
 		addresses = append([]Share{}, t.evaluate(k, onlyAddresses, class, together, nil).Shares...)
 	}
@@ -74,7 +74,7 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 // mustUseAliases reports whether all clients move to the aliases because one family has no working address left. Far
 // fewer clients depend on IPv6, so its loss moves them only to aliases that are known to be up and are not a last
 // resort.
-func (t *Tree) aliasesRescue(class Class) bool {
+func (t *Tree) mustUseAliases(class Class) bool {
 	if t.addresses != [2]bool{true, true} {
 		return false
 	}
@@ -102,11 +102,11 @@ func (r *Result) works() bool {
 
 // filterShares returns the shares of the members that keep accepts, scaled to sum to 1, and the part of the whole that
 // they had.
-func filter(shares []Share, keep func(*Member) bool) (kept []Share, part float64) {
+func filterShares(shares []Share, keep func(*Member) bool) (kept []Share, part float64) {
 	for _, s := range shares {
 		if s.Of != nil {
 			var inner float64
-			s.Of, inner = filter(s.Of, keep)
+			s.Of, inner = filterShares(s.Of, keep)
 			s.Part *= inner
 		} else if !keep(&s.Pool.Members[s.Member]) {
 			continue
@@ -115,7 +115,7 @@ func filter(shares []Share, keep func(*Member) bool) (kept []Share, part float64
 			kept = append(kept, s)
 		}
 	}
-	return scaled(kept), sum(kept)
+	return normalized(kept), sumParts(kept)
 }
 
 // Divides returns the path of the first branch that shares clients between aliases and addresses by weight, or "".
@@ -124,13 +124,13 @@ func (t *Tree) Divides() string {
 		return ""
 	}
 	path := ""
-	t.Root.forms(&path)
+	t.Root.findSplit(&path)
 	return path
 }
 
 // findSplit reports whether a branch has weighted aliases and weighted addresses, and sets path as [Tree.Divides]
 // describes.
-func (n *Node) forms(path *string) (aliases, addresses bool) {
+func (n *Node) findSplit(path *string) (aliases, addresses bool) {
 	divides := false
 	if n.Pool != nil {
 		for i := range n.Pool.Members {
@@ -142,7 +142,7 @@ func (n *Node) forms(path *string) (aliases, addresses bool) {
 	}
 	groups := map[int][2]bool{} // by group of children that share by weight: has aliases, has addresses
 	for _, c := range n.Children {
-		alias, address := c.forms(path)
+		alias, address := c.findSplit(path)
 		aliases, addresses = aliases || alias, addresses || address
 		if c.Weight == 0 || n.Kind == "failover" || n.Kind == "geo" {
 			continue
@@ -159,7 +159,7 @@ func (n *Node) forms(path *string) (aliases, addresses bool) {
 		*path = n.Path
 	}
 	if n.Resort != nil && n.Resort.Branch != nil {
-		n.Resort.Branch.forms(path)
+		n.Resort.Branch.findSplit(path)
 	}
 	return aliases, addresses
 }

@@ -33,8 +33,8 @@ func TestAliasesBesideAddresses(t *testing.T) {
 	} {
 		tree := newWorld().pool("web", "us", 0, c.web...).pool("cdn", "eu", 0, "a cname "+c.cdn).treeOf(t, c.svc)
 		for k, want := range map[policy.AnswerKind]string{policy.IPv4: c.a, policy.IPv6: c.aaaa} {
-			if got := shares(tree.Evaluate(k, Class{}, true, nil)); !close2(got, expect(t, want)) {
-				t.Errorf("%s: %s gets %q, want %q", name, k, text(got), want)
+			if got := shares(tree.Evaluate(k, Class{}, true, nil)); !approxEqual(got, parseShares(t, want)) {
+				t.Errorf("%s: %s gets %q, want %q", name, k, formatShares(got), want)
 			}
 		}
 		if got := tree.Divides() != ""; got != (c.svc == split) {

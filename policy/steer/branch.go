@@ -10,10 +10,10 @@ import (
 // the branch is unavailable, and sums to less than 1 if it sheds clients. need is the minimum time until the result can
 // change, or 0.
 func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
-	if e.tier == LastResort && n.Resort != nil && !e.whole {
+	if e.tier == LastResort && n.Resort != nil && !e.overrideResort {
 		return e.resort(n, k)
 	}
-	shares, need = e.inner(n, k)
+	shares, need = e.branchWithoutResort(n, k)
 	if len(shares) == 0 && e.tier >= LastResort && n.Resort != nil && n.Resort.Branch != nil {
 		return e.branch(n.Resort.Branch, k) // drained like everything else, but the only endpoints of this kind (I-01)
 	}
@@ -21,54 +21,54 @@ func (e *evaluation) branch(n *Node, k policy.AnswerKind) (shares []Share, need 
 }
 
 // childResult caches the evaluation of one child of a branch.
-type child struct {
-	shares      []Share // empty if the child is unavailable
-	need        policy.Duration
-	tried, kept bool
+type childResult struct {
+	shares          []Share // empty if the child is unavailable
+	need            policy.Duration
+	evaluated, kept bool
 }
 
 // fewChildren is the number of children that can be evaluated with buffers on the stack.
 const fewChildren = 8
 
 // branchWithoutResort is like branch, but ignores the node's own lastResort.
-func (e *evaluation) inner(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
+func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
 	if n.Kind == "pool" {
 		return e.pool(n, k)
 	}
 	order := e.appendOrder(make([]int, 0, fewChildren), n)
-	at := e.begin(n)
-	children := append(make([]child, 0, fewChildren), make([]child, len(n.Children))...)
+	at := e.beginStep(n)
+	children := append(make([]childResult, 0, fewChildren), make([]childResult, len(n.Children))...)
 	// One available child is usually enough, and inOrder evaluates the others only if it needs them.
-	oneWillDo := e.tier == Available && e.trace == nil && n.Min == 1 && n.Kind != "weighted"
+	stopAtFirst := e.tier == Available && e.trace == nil && n.Min == 1 && n.Kind != "weighted"
 	count := 0
 	for _, i := range order {
-		c := e.try(n, k, children, i)
+		c := e.evalChild(n, k, children, i)
 		if need = sooner(need, c.need); len(c.shares) > 0 {
-			if count++; oneWillDo {
+			if count++; stopAtFirst {
 				break
 			}
 		}
 	}
 	if e.tier <= Unjudged && count < n.Min {
 		if count > 0 {
-			e.drop(at, "%s: %d of its branches are available, %d needed", n.Path, count, n.Min)
+			e.traceDropped(at, "%s: %d of its branches are available, %d needed", n.Path, count, n.Min)
 		}
 		return nil, need
 	}
 	if n.Kind == "weighted" {
-		shares = n.mix(order, children)
+		shares = n.splitByWeight(order, children)
 	} else {
 		shares, need = e.inOrder(n, k, order, children)
 	}
-	e.told(at, n, k, order, children)
+	e.traceChildren(at, n, k, order, children)
 	return shares, need
 }
 
 // evalChild returns the result of child i, evaluating it on first use.
-func (e *evaluation) try(n *Node, k policy.AnswerKind, children []child, i int) child {
-	if c := &children[i]; !c.tried {
+func (e *evaluation) evalChild(n *Node, k policy.AnswerKind, children []childResult, i int) childResult {
+	if c := &children[i]; !c.evaluated {
 		c.shares, c.need = e.branch(n.Children[i], k)
-		c.tried = true
+		c.evaluated = true
 	}
 	return children[i]
 }
@@ -83,11 +83,11 @@ func sooner(a, b policy.Duration) policy.Duration {
 
 // inOrder gives the clients to the first available child and the others in its group. Clients that those shed go to the
 // next child. Only evaluated children contribute to need.
-func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children []child) (shares []Share, need policy.Duration) {
+func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children []childResult) (shares []Share, need policy.Duration) {
 	left := 1.0
 	var stages []Share
 	for at, i := range order {
-		c := e.try(n, k, children, i)
+		c := e.evalChild(n, k, children, i)
 		need = sooner(need, c.need)
 		if len(c.shares) == 0 || c.kept {
 			continue
@@ -96,11 +96,11 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 		for _, j := range order[at+1:] {
 			if (n.Kind == "nearest" || n.Kind == "latency") && n.Children[j].Group == n.Children[i].Group {
 				group = append(group, j)
-				need = sooner(need, e.try(n, k, children, j).need)
+				need = sooner(need, e.evalChild(n, k, children, j).need)
 			}
 		}
-		list := n.mix(group, children)
-		total := sum(list)
+		list := n.splitByWeight(group, children)
+		total := sumParts(list)
 		stage := Share{Name: n.Children[i].Name, Part: left * total, Of: list}
 		if left *= 1 - total; left < 1e-6 && stages == nil {
 			return list, need
@@ -113,14 +113,14 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 		return stages[0].Of, need
 	}
 	for i := range stages {
-		stages[i].Of = scaled(stages[i].Of)
+		stages[i].Of = normalized(stages[i].Of)
 	}
 	return stages, need
 }
 
 // splitByWeight divides clients among the given children by weight. A child of weight 0 is a reserve, used only if no
 // other is available. Clients that one child sheds go to the children that shed none.
-func (n *Node) mix(among []int, children []child) []Share {
+func (n *Node) splitByWeight(among []int, children []childResult) []Share {
 	if len(among) == 1 {
 		c := &children[among[0]]
 		c.kept = len(c.shares) > 0
@@ -145,7 +145,7 @@ func (n *Node) mix(among []int, children []child) []Share {
 			part = float64(n.Children[i].Weight) / float64(total)
 		}
 		children[i].kept, last = true, i
-		stays := min(sum(children[i].shares), 1)
+		stays := min(sumParts(children[i].shares), 1)
 		if shed += part * (1 - stays); stays > 1-1e-9 {
 			whole += part
 		}
@@ -156,17 +156,17 @@ func (n *Node) mix(among []int, children []child) []Share {
 	}
 	for i := range shares {
 		s := &shares[i]
-		if sum(s.Of) > 1-1e-9 && whole > 0 {
+		if sumParts(s.Of) > 1-1e-9 && whole > 0 {
 			s.Part += shed * s.Part / whole
 		}
-		s.Of = scaled(s.Of)
+		s.Of = normalized(s.Of)
 	}
 	return shares
 }
 
 // normalized returns the shares scaled to sum to 1. It does not modify list.
-func scaled(list []Share) []Share {
-	total := sum(list)
+func normalized(list []Share) []Share {
+	total := sumParts(list)
 	if total > 1-1e-12 && total < 1+1e-12 {
 		return list
 	}

@@ -23,7 +23,7 @@ const (
 )
 
 // servesDrained reports whether the tier serves drained endpoints.
-func (t Tier) drained() bool { return t == Drained || t == DrainedDown }
+func (t Tier) servesDrained() bool { return t == Drained || t == DrainedDown }
 
 // asIfHealthy reports whether the tier serves endpoints that are down.
 func (t Tier) asIfHealthy() bool { return t == LastResort || t == DrainedDown }
@@ -125,29 +125,29 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 	} else {
 		r = t.evaluate(k, anyForm, class, together, trace)
 	}
-	if slices.ContainsFunc(r.Picks, func(p Pick) bool { return t.declines(p.Pool) }) {
+	if slices.ContainsFunc(r.Picks, func(p Pick) bool { return t.refusesWriters(p.Pool) }) {
 		return Result{Tier: Withheld, Need: 1, Declined: true}
 	}
 	return r
 }
 
 // evaluate returns the result of the first pass that has one, among the members of a form.
-func (t *Tree) evaluate(k policy.AnswerKind, f form, class Class, together bool, trace *[]Step) Result {
+func (t *Tree) evaluate(k policy.AnswerKind, f answerForm, class Class, together bool, trace *[]Step) Result {
 	for _, p := range t.passes() {
-		e := evaluation{tree: t, pass: p, form: f, class: class, whole: t.whole(k)}
+		e := evaluation{tree: t, pass: p, form: f, class: class, overrideResort: t.overridesResort(k)}
 		if together && t.Serves[policy.IPv4] && t.Serves[policy.IPv6] {
-			e.only = t.both(&e)
-			if len(e.only) > 0 && e.alive(policy.IPv4) && e.alive(policy.IPv6) && e.alive(k) && !e.missesResort(k) {
+			e.regions = t.dualStackRegions(&e)
+			if len(e.regions) > 0 && e.hasAnswer(policy.IPv4) && e.hasAnswer(policy.IPv6) && e.hasAnswer(k) && !e.missesResort(k) {
 				return e.result(k, trace)
 			}
-			e.only = nil
+			e.regions = nil
 		}
 		if trace == nil && class.Shed == nil { // hasAnswer would repeat the work of result
 			e.withheld = false
 			if r := e.result(k, nil); len(r.Shares) > 0 {
 				return r
 			}
-		} else if e.alive(k) {
+		} else if e.hasAnswer(k) {
 			return e.result(k, trace)
 		}
 		if e.withheld {
@@ -169,13 +169,13 @@ func (e *evaluation) missesResort(k policy.AnswerKind) bool {
 		return false
 	}
 	anywhere := *e
-	anywhere.only = nil
+	anywhere.regions = nil
 	kept, free := e.result(k, nil), anywhere.result(k, nil)
 	return !kept.works() && len(free.Picks) > 0 && free.works()
 }
 
 // dualStackRegions returns the regions that have usable endpoints of both families.
-func (t *Tree) both(e *evaluation) map[string]bool {
+func (t *Tree) dualStackRegions(e *evaluation) map[string]bool {
 	has := map[string][2]bool{}
 	for _, n := range t.leaves {
 		for f := policy.IPv4; f <= policy.IPv6; f++ {
@@ -200,17 +200,17 @@ func (t *Tree) both(e *evaluation) map[string]bool {
 type evaluation struct {
 	tree *Tree
 	pass
-	form     form
-	only     map[string]bool // the regions allowed; nil for all
-	class    Class
-	good     int64 // at LastResort: exclude members that went down before this time
-	withheld bool  // a branch's lastResort is nodata
-	whole    bool  // at LastResort: a safety rule overrides lastResort and serves all undrained members
-	trace    *[]Step
+	form           answerForm
+	regions        map[string]bool // the regions allowed; nil for all
+	class          Class
+	lastGoodCutoff int64 // at LastResort: exclude members that went down before this time
+	withheld       bool  // a branch's lastResort is nodata
+	overrideResort bool  // at LastResort: a safety rule overrides lastResort and serves all undrained members
+	trace          *[]Step
 }
 
 // hasAnswer reports whether the pass yields any endpoint for a kind of answer.
-func (e *evaluation) alive(k policy.AnswerKind) bool {
+func (e *evaluation) hasAnswer(k policy.AnswerKind) bool {
 	e.withheld = false
 	shed := e.class.Shed
 	e.class.Shed = nil // an overloaded pool is still available
@@ -222,13 +222,13 @@ func (e *evaluation) alive(k policy.AnswerKind) bool {
 // result evaluates the tree and returns the normalized distribution.
 func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	e.trace = trace
-	r := Result{Tier: e.tier, Fallback: e.admits, GaveWay: e.yields, Together: e.only != nil}
+	r := Result{Tier: e.tier, Fallback: e.admits, GaveWay: e.drainsGiveWay, Together: e.regions != nil}
 	r.Shares, r.Need = e.branch(e.tree.Root, k)
-	if r.Shares = scaled(r.Shares); e.class.Shed != nil {
-		r.Shares = scaled(pruned(r.Shares, 1))
+	if r.Shares = normalized(r.Shares); e.class.Shed != nil {
+		r.Shares = normalized(pruned(r.Shares, 1))
 	}
 	flatten(r.Shares, 1, &r.Picks)
-	if at := e.tree.Root.Resort; e.tier == LastResort && at != nil && !e.whole {
+	if at := e.tree.Root.Resort; e.tier == LastResort && at != nil && !e.overrideResort {
 		r.Resort = at.text()
 	}
 	return r
@@ -259,7 +259,7 @@ func pruned(shares []Share, by float64) []Share {
 			continue
 		}
 		if s.Of != nil {
-			s.Of = scaled(pruned(s.Of, by*s.Part))
+			s.Of = normalized(pruned(s.Of, by*s.Part))
 		}
 		kept = append(kept, s)
 	}
@@ -267,7 +267,7 @@ func pruned(shares []Share, by float64) []Share {
 }
 
 // sumParts returns the sum of the shares' parts.
-func sum(shares []Share) (total float64) {
+func sumParts(shares []Share) (total float64) {
 	for i := range shares {
 		total += shares[i].Part
 	}

@@ -19,10 +19,10 @@ const (
 
 // fallbackRank returns the Fallback of an endpoint that is down. need is the number of checks that must pass for it to
 // be up.
-func fallback(s *policy.State, h *policy.Health, need int, by Beside) Fallback {
+func fallbackRank(s *policy.State, h *policy.Health, need int, inputs Beside) Fallback {
 	var count [PassingElsewhere + 1]int
 	for _, id := range h.Down {
-		rank, local := by.Passing[id]
+		rank, local := inputs.Passing[id]
 		if v, _ := s.Verdicts.Get(id); !local && v.Waits == policy.WaitsForPenalty {
 			rank = Passing
 		}
@@ -40,23 +40,23 @@ func fallback(s *policy.State, h *policy.Health, need int, by Beside) Fallback {
 // AwaitsPenalty reports whether an endpoint that is down according to h waits only for flap penalties.
 func AwaitsPenalty(s *policy.State, pool *policy.Pool, e *policy.Endpoint, h *policy.Health) bool {
 	_, need := pool.SetOf(e).Names()
-	return fallback(s, h, need, Beside{}) == Passing
+	return fallbackRank(s, h, need, Beside{}) == Passing
 }
 
 // A pass is one attempt at a result: a tier and the exceptions allowed in it.
 type pass struct {
-	tier   Tier
-	admits Fallback // members of this rank or a better one do not count as down
-	yields bool     // drains that give way are ignored
+	tier          Tier
+	admits        Fallback // members of this rank or a better one do not count as down
+	drainsGiveWay bool     // drains that give way are ignored
 }
 
 var (
 	allPasses = []pass{
 		{tier: Available}, {tier: Unjudged}, {tier: BelowMin}, {tier: BelowMin, admits: Passing}, {tier: BelowMin, admits: PassingElsewhere},
-		{tier: BelowMin, yields: true}, {tier: BelowMin, admits: PassingElsewhere, yields: true},
+		{tier: BelowMin, drainsGiveWay: true}, {tier: BelowMin, admits: PassingElsewhere, drainsGiveWay: true},
 		{tier: LastResort}, {tier: Drained}, {tier: Drained, admits: PassingElsewhere}, {tier: DrainedDown},
 	}
-	plainPasses = slices.DeleteFunc(slices.Clone(allPasses), func(p pass) bool { return p.admits != NoFallback || p.yields })
+	plainPasses = slices.DeleteFunc(slices.Clone(allPasses), func(p pass) bool { return p.admits != NoFallback || p.drainsGiveWay })
 )
 
 // passes returns the passes that can succeed for the tree, in order.
@@ -69,7 +69,7 @@ func (t *Tree) passes() []pass {
 
 // drained reports whether a drain keeps a member out in the pass.
 func (p pass) drained(m *Member) bool {
-	return m.Drained != "" && !p.tier.drained() && !(p.yields && m.GivesWay)
+	return m.Drained != "" && !p.tier.servesDrained() && !(p.drainsGiveWay && m.GivesWay)
 }
 
 // down reports whether a member counts as down in the pass.

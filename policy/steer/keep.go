@@ -29,7 +29,7 @@ func (t *Tree) Keep(s *policy.State, svc *policy.Service) {
 		}
 		for k := range policy.AnswerKinds {
 			if t.Serves[k] {
-				kept := t.keep(s, o.Spec.AtLeast, k)
+				kept := t.ruleStatus(s, o.Spec.AtLeast, k)
 				kept.Rule = name
 				t.Kept[k] = append(t.Kept[k], kept)
 			}
@@ -38,9 +38,9 @@ func (t *Tree) Keep(s *policy.State, svc *policy.Service) {
 }
 
 // ruleStatus evaluates the minimum of one safety rule for a kind of answer.
-func (t *Tree) keep(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) Kept {
+func (t *Tree) ruleStatus(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) Kept {
 	resort, whole, alive := map[string]bool{}, map[string]bool{}, map[string]bool{}
-	t.Root.resorted(k, 0, resort)
+	t.Root.collectResort(k, 0, resort)
 	for _, p := range t.Pools {
 		for i := range p.Members {
 			if m := &p.Members[i]; m.Has[k] && m.Drained == "" {
@@ -57,21 +57,21 @@ func (t *Tree) keep(s *policy.State, want *policy.AtLeast, k policy.AnswerKind) 
 		return ReachOf(s, names, func(p *policy.Pool, e *policy.Endpoint) bool { return in[policy.EndpointID(p.Name, e.Name)] })
 	}
 	live := reach(alive)
-	text, enough := short(want, live)
+	text, enough := shortfall(want, live)
 	if enough {
 		return Kept{}
 	}
-	if _, ok := short(want, reach(whole)); !ok {
+	if _, ok := shortfall(want, reach(whole)); !ok {
 		return Kept{Text: text + "; the rest is drained, so the rule does not change the answers"}
 	}
-	if _, ok := short(want, reach(resort)); ok {
+	if _, ok := shortfall(want, reach(resort)); ok {
 		return Kept{Text: text + "; down endpoints stay out while any are up, and if none are, lastResort satisfies the rule"}
 	}
 	return Kept{Acts: true, Text: text + "; down endpoints stay out while any are up, and if none are, the rule overrides lastResort and serves everything undrained"}
 }
 
 // shortfall describes how r falls short of a rule's minimum. enough is true if it does not.
-func short(want *policy.AtLeast, r Reach) (text string, enough bool) {
+func shortfall(want *policy.AtLeast, r Reach) (text string, enough bool) {
 	var list []string
 	if n := len(r.Regions); n < want.Regions {
 		list = append(list, fmt.Sprintf("%d regions, and %d are available", want.Regions, n))
@@ -87,39 +87,39 @@ func short(want *policy.AtLeast, r Reach) (text string, enough bool) {
 
 // collectResort adds to in the IDs of the members that lastResort serves when nothing is available. Members that went
 // down before cutoff are left out.
-func (n *Node) resorted(k policy.AnswerKind, good int64, in map[string]bool) {
+func (n *Node) collectResort(k policy.AnswerKind, cutoff int64, in map[string]bool) {
 	if r := n.Resort; r != nil {
 		switch {
 		case r.Branch != nil:
 			before := len(in)
-			r.Branch.resorted(k, 0, in)
+			r.Branch.collectResort(k, 0, in)
 			if len(in) > before {
 				return
 			}
-			good = 0
+			cutoff = 0
 		case r.Mode == policy.ResortNoData:
 			return
 		case r.Mode == policy.ResortLastGood:
-			newest := n.newest(func(m *Member) bool { return m.Has[k] })
-			good = newest - min(newest, lastGoodSpan)
+			newest := n.latestFailure(func(m *Member) bool { return m.Has[k] })
+			cutoff = newest - min(newest, lastGoodSpan)
 		default:
-			good = 0
+			cutoff = 0
 		}
 	}
 	if n.Pool != nil {
 		for i := range n.Pool.Members {
-			if m := &n.Pool.Members[i]; m.Has[k] && m.Drained == "" && !m.stale(good) {
+			if m := &n.Pool.Members[i]; m.Has[k] && m.Drained == "" && !m.downBefore(cutoff) {
 				in[m.ID] = true
 			}
 		}
 	}
 	for _, c := range n.Children {
-		c.resorted(k, good, in)
+		c.collectResort(k, cutoff, in)
 	}
 }
 
 // overridesResort reports whether a safety rule serves all undrained members when nothing is available.
-func (t *Tree) whole(k policy.AnswerKind) bool {
+func (t *Tree) overridesResort(k policy.AnswerKind) bool {
 	for _, kept := range t.Kept[k] {
 		if kept.Acts {
 			return true

@@ -30,12 +30,12 @@ func (l *Left) Drained() bool {
 
 // Undrained counts the endpoints of a service that controls take out, and those that remain. It ignores health.
 func Undrained(s *policy.State, svc *policy.Service) Left {
-	c := counter{s: s, out: Out(s, svc.ID()), seen: map[string]bool{}}
+	c := endpointCounter{s: s, out: Out(s, svc.ID()), seen: map[string]bool{}}
 	var l Left
 	for name := range s.PoolsOf(svc) {
 		c.add(name, &l.Endpoints, &l.Out)
 	}
-	c.fenced(&svc.Steer, "", 1, &l.Fenced)
+	c.countFenced(&svc.Steer, "", 1, &l.Fenced)
 	return l
 }
 
@@ -46,14 +46,14 @@ func UndrainedReach(s *policy.State, svc *policy.Service) Reach {
 }
 
 // An endpointCounter counts endpoints for [Undrained], visiting each pool once.
-type counter struct {
+type endpointCounter struct {
 	s    *policy.State
 	out  func(*policy.Pool, *policy.Endpoint) bool
 	seen map[string]bool
 }
 
 // add counts the endpoints of the named pool into left or out.
-func (c counter) add(name string, left, out *[policy.AnswerKinds]int) {
+func (c endpointCounter) add(name string, left, out *[policy.AnswerKinds]int) {
 	o, ok := c.s.Pools.Get(name)
 	if !ok || c.seen[name] {
 		return
@@ -73,26 +73,26 @@ func (c counter) add(name string, left, out *[policy.AnswerKinds]int) {
 }
 
 // countFenced appends the counts for every child of a fenced branch under t to list.
-func (c counter) fenced(t *policy.Steering, path string, depth int, list *[]Fenced) {
+func (c endpointCounter) countFenced(t *policy.Steering, path string, depth int, list *[]Fenced) {
 	if depth > policy.MaxDepth {
 		return
 	}
 	if t.Template != "" {
 		if tree := c.s.Template(t.Template); tree != nil {
-			c.fenced(tree, join(path, "template "+t.Template), depth+1, list)
+			c.countFenced(tree, joinPath(path, "template "+t.Template), depth+1, list)
 		}
 		return
 	}
 	kind, children := t.Kind()
 	for i := range children {
-		at := childPath(join(path, kind), kind, i, t)
+		at := childPath(joinPath(path, kind), kind, i, t)
 		if t.Fence {
-			f, in := Fenced{Path: at}, counter{c.s, c.out, map[string]bool{}}
+			f, in := Fenced{Path: at}, endpointCounter{c.s, c.out, map[string]bool{}}
 			for name := range c.s.PoolsOf(&policy.Service{Steer: children[i].Steering}) {
 				in.add(name, &f.Endpoints, &f.Out)
 			}
 			*list = append(*list, f)
 		}
-		c.fenced(&children[i].Steering, at, depth+1, list)
+		c.countFenced(&children[i].Steering, at, depth+1, list)
 	}
 }

@@ -10,7 +10,7 @@ import (
 // members returns the indexes of the members of a pool branch that may serve at the evaluation's tier. If only is not
 // nil, members outside those regions are dropped last, so that dropping them never activates a reserve.
 func (e *evaluation) members(n *Node, k policy.AnswerKind, only map[string]bool) []int {
-	list := e.choose(n, func(m *Member) bool { return e.gives(m, k) })
+	list := e.eligibleMembers(n, func(m *Member) bool { return e.considers(m, k) })
 	if only != nil {
 		list = slices.DeleteFunc(list, func(i int) bool { return !only[n.Pool.Members[i].Region] })
 	}
@@ -19,18 +19,18 @@ func (e *evaluation) members(n *Node, k policy.AnswerKind, only map[string]bool)
 
 // eligibleMembers returns the indexes of the members that want accepts and the tier allows. It drops unknown members if
 // another is up, and reserves if another has a weight.
-func (e *evaluation) choose(n *Node, want func(*Member) bool) []int {
+func (e *evaluation) eligibleMembers(n *Node, want func(*Member) bool) []int {
 	if n.Role != "" {
-		return e.inRole(n, want)
+		return e.membersInRole(n, want)
 	}
 	p := n.Pool
 	var candidates []int
 	up := false
-	panics := p.panics(want)
+	panics := p.panicsFor(want)
 	for i := range p.Members {
 		m := &p.Members[i]
-		down := e.down(m) && !(panics && p.keeps(m))
-		if !want(m) || e.drained(m) || !e.tier.asIfHealthy() && down || e.tier == Available && m.Pending || m.stale(e.good) {
+		down := e.down(m) && !(panics && p.panicKeeps(m))
+		if !want(m) || e.drained(m) || !e.tier.asIfHealthy() && down || e.tier == Available && m.Pending || m.downBefore(e.lastGoodCutoff) {
 			continue
 		}
 		up = up || m.Status == policy.Up
@@ -39,45 +39,45 @@ func (e *evaluation) choose(n *Node, want func(*Member) bool) []int {
 	if up && !e.tier.asIfHealthy() {
 		candidates = slices.DeleteFunc(candidates, func(i int) bool { return p.Members[i].Status == policy.Unknown })
 	}
-	return withoutReserves(p, e.fit(p, candidates))
+	return withoutReserves(p, e.withoutUnfit(p, candidates))
 }
 
 // downBefore reports whether a member went down before cutoff, and so is not among the last good ones.
-func (m *Member) stale(good int64) bool { return m.fallen() && m.Fell < good }
+func (m *Member) downBefore(cutoff int64) bool { return m.failed() && m.Fell < cutoff }
 
 // pool returns the distribution of a pool branch, with the same results as branch.
 func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
 	p := n.Pool
-	members := e.members(n, k, e.only)
-	at := e.begin(n)
-	if e.tier <= Unjudged && !n.follows() {
-		if n := len(e.choose(n, func(*Member) bool { return true })); n < p.Min {
+	members := e.members(n, k, e.regions)
+	at := e.beginStep(n)
+	if e.tier <= Unjudged && !n.followsPrimary() {
+		if n := len(e.eligibleMembers(n, func(*Member) bool { return true })); n < p.Min {
 			if n > 0 {
-				e.drop(at, "pool %s: %d of its endpoints are available, %d needed", p.Name, n, p.Min)
+				e.traceDropped(at, "pool %s: %d of its endpoints are available, %d needed", p.Name, n, p.Min)
 			}
 			members = nil
 		}
 	}
-	if n.follows() {
+	if n.followsPrimary() {
 		return e.primary(n, k, members, at)
 	}
-	parts, kept := e.parts(p, k, members)
+	parts, kept := e.memberParts(p, k, members)
 	shed := min(e.class.Shed[p.Name], 1-1e-9) // a pool that sheds everything still serves clients that have nowhere else to go
 	for j, i := range members {
 		shares = append(shares, Share{Name: p.Members[i].ID, Part: parts[j] * (1 - shed) * kept, Pool: p, Member: i})
 	}
 	for i := range p.Members {
-		if m := &p.Members[i]; e.gives(m, k) && !e.drained(m) {
-			need = sooner(need, m.need())
+		if m := &p.Members[i]; e.considers(m, k) && !e.drained(m) {
+			need = sooner(need, m.minTimeToChange())
 		}
 	}
 	if shed > 0 && len(shares) > 0 {
-		e.drop(at, "pool %s: sheds %.1f %% of these clients because it is short of capacity", p.Name, shed*100)
+		e.traceDropped(at, "pool %s: sheds %.1f %% of these clients because it is short of capacity", p.Name, shed*100)
 	}
 	if len(members) > 0 && kept < 1 {
-		e.drop(at, "pool %s: keeps %.0f %% of these clients (control %s), as long as the rest can go elsewhere", p.Name, kept*100, p.Members[members[0]].Shared)
+		e.traceDropped(at, "pool %s: keeps %.0f %% of these clients (control %s), as long as the rest can go elsewhere", p.Name, kept*100, p.Members[members[0]].Shared)
 	}
-	e.toldPool(at, n, k, members)
+	e.traceMembers(at, n, k, members)
 	return shares, need
 }
 
@@ -88,20 +88,20 @@ func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *in
 		shares = append(shares, Share{Name: m.ID, Part: 1, Pool: n.Pool, Member: i})
 		switch {
 		case n.Pool.Unconfirmed:
-			e.note(at, "%s was the primary, but this node has no leader, and no cluster manager confirms it", m.ID)
+			e.traceNote(at, "%s was the primary, but this node has no leader, and no cluster manager confirms it", m.ID)
 		case m.Drained != "":
-			e.note(at, "%s is drained by control %s, but receives writes until another server is promoted", m.ID, m.Drained)
+			e.traceNote(at, "%s is drained by control %s, but receives writes until another server is promoted", m.ID, m.Drained)
 		case m.Role != policy.RolePrimary:
-			e.note(at, "%s was the primary, and no other server has been promoted yet", m.ID)
+			e.traceNote(at, "%s was the primary, and no other server has been promoted yet", m.ID)
 		}
 	}
-	e.toldPool(at, n, k, members)
-	return shares, n.Pool.soon()
+	e.traceMembers(at, n, k, members)
+	return shares, n.Pool.minTimeToFailover()
 }
 
 // memberParts divides a pool's clients among the serving members, by weight and by their share controls. kept is the
 // fraction of clients that stays in the pool, which is the largest share of any member.
-func (e *evaluation) parts(p *Pool, k policy.AnswerKind, members []int) (parts []float64, kept float64) {
+func (e *evaluation) memberParts(p *Pool, k policy.AnswerKind, members []int) (parts []float64, kept float64) {
 	weight := (*Member).weight
 	if e.tier.asIfHealthy() || p.Panics(k) {
 		weight = func(m *Member) int { return m.Weight } // ramps apply only to recovered members
@@ -135,11 +135,11 @@ const lastGoodSpan = int64(time.Minute)
 
 // resort returns a branch's distribution under its lastResort, when nothing in the tree is available.
 func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need policy.Duration) {
-	outer := e.good
-	defer func() { e.good = outer }()
-	e.good = 0
-	at := e.begin(n)
-	e.drop(at, "%s: nothing is available in the whole tree: lastResort is %s", n.Path, n.Resort.text())
+	outer := e.lastGoodCutoff
+	defer func() { e.lastGoodCutoff = outer }()
+	e.lastGoodCutoff = 0
+	at := e.beginStep(n)
+	e.traceDropped(at, "%s: nothing is available in the whole tree: lastResort is %s", n.Path, n.Resort.text())
 	switch {
 	case n.Resort.Branch != nil:
 		current := e.pass
@@ -153,32 +153,32 @@ func (e *evaluation) resort(n *Node, k policy.AnswerKind) (shares []Share, need 
 			}
 		}
 		e.pass = current // the last resort's endpoints are all drained
-		return e.inner(n, k)
+		return e.branchWithoutResort(n, k)
 	case n.Resort.Mode == policy.ResortNoData:
 		trace := e.trace
 		e.trace = nil
-		shares, need = e.inner(n, k)
+		shares, need = e.branchWithoutResort(n, k)
 		e.trace = trace
 		e.withheld = e.withheld || len(shares) > 0
 		return nil, need
 	case n.Resort.Mode == policy.ResortLastGood:
-		newest := n.newest(func(m *Member) bool { return e.gives(m, k) })
-		e.good = newest - min(newest, lastGoodSpan)
+		newest := n.latestFailure(func(m *Member) bool { return e.considers(m, k) })
+		e.lastGoodCutoff = newest - min(newest, lastGoodSpan)
 	}
-	return e.inner(n, k)
+	return e.branchWithoutResort(n, k)
 }
 
 // latestFailure returns the time at which the last of a branch's undrained endpoints went down.
-func (n *Node) newest(want func(*Member) bool) (since int64) {
+func (n *Node) latestFailure(want func(*Member) bool) (since int64) {
 	if n.Pool != nil {
 		for i := range n.Pool.Members {
-			if m := &n.Pool.Members[i]; want(m) && m.Drained == "" && m.fallen() {
+			if m := &n.Pool.Members[i]; want(m) && m.Drained == "" && m.failed() {
 				since = max(since, m.Fell)
 			}
 		}
 	}
 	for _, c := range n.Children {
-		since = max(since, c.newest(want))
+		since = max(since, c.latestFailure(want))
 	}
 	return since
 }

@@ -18,15 +18,15 @@ import (
 // An oracle evaluates a service by the rules of docs/steering.md, one rule at a time, directly on the state and without
 // regard to cost. It shares no code with the real evaluation.
 type oracle struct {
-	s        *policy.State
-	domains  map[string]string // failure domains that count as down
-	svc      *policy.Service
-	family   policy.AnswerKind
-	level    int                // 1 available; 2 with those without a verdict; 3 minAvailable waived; 4 undrained though down; 5 drained, not down; 6 drained and down
-	regions  map[string]bool    // regions allowed by families: together; nil for all
-	orders   map[string][]uint8 // orders of the client-dependent branches, by path
-	good     int64              // at level 4: exclude endpoints that went down before this time
-	withheld bool               // some branch's lastResort is nodata
+	s              *policy.State
+	domains        map[string]string // failure domains that count as down
+	svc            *policy.Service
+	family         policy.AnswerKind
+	level          int                // 1 available; 2 with those without a verdict; 3 minAvailable waived; 4 undrained though down; 5 drained, not down; 6 drained and down
+	regions        map[string]bool    // regions allowed by families: together; nil for all
+	orders         map[string][]uint8 // orders of the client-dependent branches, by path
+	lastGoodCutoff int64              // at level 4: exclude endpoints that went down before this time
+	withheld       bool               // some branch's lastResort is nodata
 }
 
 type endpoint struct{ pool, name string }
@@ -80,12 +80,12 @@ func (o *oracle) covering(p *policy.Pool, e *policy.Endpoint) (list []policy.Con
 }
 
 // isRamping reports whether a control is partway through a ramp.
-func moving(c policy.Control) bool {
+func isRamping(c policy.Control) bool {
 	return c.Phase == policy.Ramping || c.Phase == policy.Paused || c.Phase == policy.Returning
 }
 
 // keptPercent returns the percentage of clients that a control currently leaves its target.
-func kept(c policy.Control) int {
+func keptPercent(c policy.Control) int {
 	switch {
 	case c.Ramp != nil && c.Ramp.Done == 0:
 		return 100
@@ -98,7 +98,7 @@ func kept(c policy.Control) int {
 // forced returns the status that a control forces on an endpoint, or Unknown. A force-up counts only if no control of
 // higher precedence takes the endpoint out.
 func (o *oracle) forced(p *policy.Pool, e *policy.Endpoint) policy.Status {
-	out := o.outs(p, e)
+	out := o.excludingControls(p, e)
 	for _, c := range o.covering(p, e) {
 		switch c.Action {
 		case policy.ForceUp:
@@ -114,16 +114,16 @@ func (o *oracle) forced(p *policy.Pool, e *policy.Endpoint) policy.Status {
 }
 
 // excludingControls returns the controls that take an endpoint out and that no force-up outranks.
-func (o *oracle) outs(p *policy.Pool, e *policy.Endpoint) (list []policy.Control) {
+func (o *oracle) excludingControls(p *policy.Pool, e *policy.Endpoint) (list []policy.Control) {
 	shares := 0
 	for _, c := range o.covering(p, e) {
 		switch {
 		case c.Action == policy.ForceUp:
 			return list
-		case c.Action == policy.ForceDown, c.Action == policy.Drain && kept(c) == 0, c.Action == policy.Share && kept(c) == 0 && shares == 0:
+		case c.Action == policy.ForceDown, c.Action == policy.Drain && keptPercent(c) == 0, c.Action == policy.Share && keptPercent(c) == 0 && shares == 0:
 			list = append(list, c)
 		}
-		if c.Action == policy.Share && !moving(c) {
+		if c.Action == policy.Share && !isRamping(c) {
 			shares++
 		}
 	}
@@ -140,11 +140,11 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 	for _, c := range o.covering(p, e) {
 		up = up || c.Action == policy.ForceUp
 		switch {
-		case kept(c) == 0 || c.Action == policy.ForceUp || c.Action == policy.ForceDown:
+		case keptPercent(c) == 0 || c.Action == policy.ForceUp || c.Action == policy.ForceDown:
 		case c.Action == policy.Drain && !up, c.Action == policy.Share && !settled:
-			keeps = min(keeps, kept(c))
+			keeps = min(keeps, keptPercent(c))
 		}
-		settled = settled || c.Action == policy.Share && !moving(c) && (kept(c) > 0 || !up)
+		settled = settled || c.Action == policy.Share && !isRamping(c) && (keptPercent(c) > 0 || !up)
 	}
 	return float64(keeps) / 100
 }
@@ -154,7 +154,7 @@ func (o *oracle) shareOf(p *policy.Pool, e *policy.Endpoint) float64 {
 func (o *oracle) panics(p *policy.Pool, of func(*policy.Endpoint) bool) bool {
 	all, up, wanted := 0.0, 0.0, false
 	for i := range p.Endpoints {
-		if e := &p.Endpoints[i]; o.weighed(p, e) {
+		if e := &p.Endpoints[i]; o.countsForPanic(p, e) {
 			if all++; o.status(p, e) == policy.Up {
 				up++
 				wanted = wanted || of(e)
@@ -165,7 +165,7 @@ func (o *oracle) panics(p *policy.Pool, of func(*policy.Endpoint) bool) bool {
 }
 
 // countsForPanic reports whether an endpoint has a weight, has a verdict or is forced, and is not drained.
-func (o *oracle) weighed(p *policy.Pool, e *policy.Endpoint) bool {
+func (o *oracle) countsForPanic(p *policy.Pool, e *policy.Endpoint) bool {
 	return weightOf(e.Weight) > 0 && !o.drained(p, e) && (o.measured(p, e) != policy.Unknown || o.forced(p, e) != policy.Unknown)
 }
 
@@ -177,7 +177,7 @@ func (o *oracle) region(p *policy.Pool, e *policy.Endpoint) string {
 }
 
 func (o *oracle) drained(p *policy.Pool, e *policy.Endpoint) bool {
-	return slices.ContainsFunc(o.outs(p, e), func(c policy.Control) bool { return c.Action != policy.ForceDown })
+	return slices.ContainsFunc(o.excludingControls(p, e), func(c policy.Control) bool { return c.Action != policy.ForceDown })
 }
 
 func serves(e *policy.Endpoint, f policy.AnswerKind) bool {
@@ -197,8 +197,8 @@ func (o *oracle) usable(p *policy.Pool, of func(*policy.Endpoint) bool) []*polic
 	panics := o.panics(p, of)
 	for i := range p.Endpoints {
 		e := &p.Endpoints[i]
-		down := o.status(p, e) == policy.Down && !(panics && o.weighed(p, e))
-		if since, fell := o.fell(p, e); fell && since < o.good {
+		down := o.status(p, e) == policy.Down && !(panics && o.countsForPanic(p, e))
+		if since, fell := o.downSince(p, e); fell && since < o.lastGoodCutoff {
 			continue
 		}
 		pending := p.Monitor != "" && o.measured(p, e) == policy.Unknown && o.forced(p, e) == policy.Unknown
@@ -218,7 +218,7 @@ func (o *oracle) usable(p *policy.Pool, of func(*policy.Endpoint) bool) []*polic
 }
 
 // downSince returns when an endpoint went down, by its verdict or by a control.
-func (o *oracle) fell(p *policy.Pool, e *policy.Endpoint) (since int64, fell bool) {
+func (o *oracle) downSince(p *policy.Pool, e *policy.Endpoint) (since int64, fell bool) {
 	switch o.forced(p, e) {
 	case policy.Up:
 		return 0, false
@@ -254,7 +254,7 @@ func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 		if total > 0 {
 			shares[i] = weights[i] / total
 		}
-		if k := all(part); k < 1-1e-9 {
+		if k := totalShare(part); k < 1-1e-9 {
 			left += shares[i] * (1 - k)
 		} else {
 			whole += shares[i]
@@ -263,7 +263,7 @@ func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 	out := map[endpoint]float64{}
 	for i, part := range parts {
 		share := shares[i]
-		if all(part) > 1-1e-9 && whole > 0 {
+		if totalShare(part) > 1-1e-9 && whole > 0 {
 			share += left * share / whole
 		}
 		for e, p := range part {
@@ -276,7 +276,7 @@ func mix(parts []map[endpoint]float64, weights []float64) map[endpoint]float64 {
 }
 
 // totalShare returns the sum of a distribution's probabilities.
-func all(d map[endpoint]float64) (total float64) {
+func totalShare(d map[endpoint]float64) (total float64) {
 	for _, e := range slices.SortedFunc(maps.Keys(d), func(a, b endpoint) int {
 		return cmp.Or(strings.Compare(a.pool, b.pool), strings.Compare(a.name, b.name))
 	}) {
@@ -286,8 +286,8 @@ func all(d map[endpoint]float64) (total float64) {
 }
 
 // overflowTo returns d with its remaining clients distributed according to then.
-func next(d, then map[endpoint]float64) map[endpoint]float64 {
-	out, left := maps.Clone(d), 1-all(d)
+func overflowTo(d, then map[endpoint]float64) map[endpoint]float64 {
+	out, left := maps.Clone(d), 1-totalShare(d)
 	if len(d) == 0 {
 		return then
 	}
@@ -317,9 +317,9 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 		}
 		return d
 	}
-	outer := o.good
-	defer func() { o.good = outer }()
-	o.good = 0
+	outer := o.lastGoodCutoff
+	defer func() { o.lastGoodCutoff = outer }()
+	o.lastGoodCutoff = 0
 	switch last.Mode {
 	case policy.ResortNoData:
 		d := o.inner(s, path) // a child may set withheld too
@@ -331,12 +331,12 @@ func (o *oracle) eval(s *policy.Steering, path string) map[endpoint]float64 {
 			p, _ := o.s.Pools.Get(name)
 			for i := range p.Spec.Endpoints {
 				e := &p.Spec.Endpoints[i]
-				if since, fell := o.fell(&p.Spec, e); fell && serves(e, o.family) && !o.drained(&p.Spec, e) {
+				if since, fell := o.downSince(&p.Spec, e); fell && serves(e, o.family) && !o.drained(&p.Spec, e) {
 					newest = max(newest, since)
 				}
 			}
 		}
-		o.good = max(0, newest-int64(time.Minute))
+		o.lastGoodCutoff = max(0, newest-int64(time.Minute))
 	case "":
 		for o.level = 1; o.level <= 4; o.level++ {
 			if d := o.eval(&last.Steering, path+" resort"); len(d) > 0 {
@@ -399,7 +399,7 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 	case "failover", "geo":
 		var d map[endpoint]float64
 		for _, i := range order {
-			d = next(d, dist[i])
+			d = overflowTo(d, dist[i])
 		}
 		return d
 	case "nearest", "latency":
@@ -427,7 +427,7 @@ func (o *oracle) inner(s *policy.Steering, path string) map[endpoint]float64 {
 			for j := range children {
 				seen[j] = seen[j] || group[j] && (weighed == 0 || weightOf(children[j].Weight) > 0)
 			}
-			d = next(d, o.share(children, dist, func(j int) bool { return group[j] }))
+			d = overflowTo(d, o.share(children, dist, func(j int) bool { return group[j] }))
 		}
 		return d
 	case "weighted":
@@ -486,7 +486,7 @@ func (o *oracle) regionsOf(b *policy.Branch) string {
 }
 
 // minAvailable returns the number of available endpoints that a pool requires.
-func (o *oracle) needed(p *policy.Pool) int {
+func (o *oracle) minAvailable(p *policy.Pool) int {
 	if share := p.MinAvailable.Share; share > 0 {
 		return int(math.Ceil(float64(share) * float64(len(p.Endpoints)) / 100))
 	}
@@ -496,7 +496,7 @@ func (o *oracle) needed(p *policy.Pool) int {
 func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 	obj, _ := o.s.Pools.Get(s.Pool)
 	p := &obj.Spec
-	if o.level <= 2 && len(o.usable(p, func(*policy.Endpoint) bool { return true })) < o.needed(p) {
+	if o.level <= 2 && len(o.usable(p, func(*policy.Endpoint) bool { return true })) < o.minAvailable(p) {
 		return nil
 	}
 	panics := o.panics(p, func(e *policy.Endpoint) bool { return serves(e, o.family) })
@@ -535,7 +535,7 @@ func (o *oracle) pool(s *policy.Steering) map[endpoint]float64 {
 
 // scaledUp scales a distribution to sum to 1, since shed clients have nowhere else to go.
 func scaledUp(d map[endpoint]float64) map[endpoint]float64 {
-	total := all(d)
+	total := totalShare(d)
 	for e := range d {
 		d[e] /= total
 	}
@@ -543,7 +543,7 @@ func scaledUp(d map[endpoint]float64) map[endpoint]float64 {
 }
 
 // oracleAnswer returns the distribution of the best level that has one, and that level.
-func answer(w *world, svc *policy.Service, f policy.AnswerKind, orders map[string][]uint8) (map[endpoint]float64, int) {
+func oracleAnswer(w *world, svc *policy.Service, f policy.AnswerKind, orders map[string][]uint8) (map[endpoint]float64, int) {
 	s := w.s
 	of := map[policy.AnswerKind]bool{}
 	for name := range s.PoolsOf(svc) {
@@ -718,7 +718,7 @@ func drawBranches(t *rapid.T, kind string, pools, templates []string, depth int)
 	for range rapid.IntRange(1, 4).Draw(t, "children") {
 		b := policy.Branch{Steering: drawSteering(t, pools, templates, depth-1)}
 		if kind != "failover" && kind != "geo" {
-			b.Weight = rapid.SampledFrom([]*int{nil, nil, of(0), of(2), of(5)}).Draw(t, "weight")
+			b.Weight = rapid.SampledFrom([]*int{nil, nil, ptr(0), ptr(2), ptr(5)}).Draw(t, "weight")
 		}
 		if kind == "nearest" || kind == "latency" {
 			b.Bias = rapid.SampledFrom([]int{0, 0, 0, 50}).Draw(t, "bias")
@@ -790,11 +790,11 @@ func drawOrders(t *rapid.T, s *policy.State, svc *policy.Service) (orders [][]ui
 
 // alwaysAnswers reports whether every client can reach all of a tree: it has no geo branch and only the default last
 // resort.
-func plain(n *Node) bool {
+func alwaysAnswers(n *Node) bool {
 	if n.Kind == "geo" || n.Resort != nil && n.Resort.Mode != policy.ResortAll {
 		return false
 	}
-	return !slices.ContainsFunc(n.Children, func(c *Node) bool { return !plain(c) })
+	return !slices.ContainsFunc(n.Children, func(c *Node) bool { return !alwaysAnswers(c) })
 }
 
 // TestAgainstOracle compares the evaluation with the oracle, and checks the invariants of I-01: an answer is never
@@ -809,14 +809,14 @@ func TestAgainstOracle(t *testing.T) {
 			t.Fatalf("%d branches have an order, not %d", len(tree.Ordered), len(orders))
 		}
 		for f := range policy.AnswerKinds {
-			want, level := answer(w, svc, f, at)
+			want, level := oracleAnswer(w, svc, f, at)
 			r := tree.Evaluate(f, Class{Orders: orders}, svc.Families != "independent", nil)
 			ids := map[string]float64{}
 			for e, p := range want {
 				ids[e.pool+"/"+e.name] = p
 			}
-			if got := shares(r); int(r.Tier) != level || !close2(got, ids) {
-				t.Fatalf("%s: tier %d: %s\nthe oracle: tier %d: %s", f, r.Tier, text(got), level, text(ids))
+			if got := shares(r); int(r.Tier) != level || !approxEqual(got, ids) {
+				t.Fatalf("%s: tier %d: %s\nthe oracle: tier %d: %s", f, r.Tier, formatShares(got), level, formatShares(ids))
 			}
 			checkInvariants(t, tree, f, r)
 		}
@@ -831,7 +831,7 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 			undrained = undrained || p.Members[i].Has[f] && p.Members[i].Drained == ""
 		}
 	}
-	always := plain(tree.Root)
+	always := alwaysAnswers(tree.Root)
 	if exists != (len(r.Picks) > 0) && always {
 		t.Fatalf("%s: %d picks, though endpoints that have it exist: %v", f, len(r.Picks), exists)
 	}
@@ -857,7 +857,7 @@ func checkInvariants(t *rapid.T, tree *Tree, f policy.AnswerKind, r Result) {
 		t.Fatalf("%s: probabilities add up to %v", f, sum)
 	}
 	if live > 0 && down > 0 && always {
-		t.Fatalf("%s: %s: what is down stands beside what is not", f, text(shares(r)))
+		t.Fatalf("%s: %s: what is down stands beside what is not", f, formatShares(shares(r)))
 	}
 	if down > 0 && always { // then no better endpoint may be left
 		for _, p := range tree.Pools {

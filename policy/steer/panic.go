@@ -15,7 +15,7 @@ import (
 func (p *Pool) Settle() {
 	up, passing, counted := 0, 0, 0
 	for i := range p.Members {
-		if m := &p.Members[i]; m.counts() {
+		if m := &p.Members[i]; m.countsForPanic() {
 			if counted++; m.Status == policy.Up {
 				up++
 			} else if m.Fallback == Passing {
@@ -31,25 +31,27 @@ func (p *Pool) Settle() {
 }
 
 // countsForPanic reports whether the member counts towards the pool's panic threshold.
-func (m *Member) counts() bool {
+func (m *Member) countsForPanic() bool {
 	return m.Weight > 0 && m.Drained == "" && (m.Forced != "" || m.Measured != policy.Unknown && m.Status != policy.Unknown)
 }
 
 // Panics reports whether the pool is in panic mode for a kind of answer. It never is if all members with that kind are
 // down, since it would then keep clients that another pool can serve.
 func (p *Pool) Panics(k policy.AnswerKind) bool {
-	return p.panics(func(m *Member) bool { return m.Has[k] })
+	return p.panicsFor(func(m *Member) bool { return m.Has[k] })
 }
 
 // Spares reports whether a member is down but served anyway because the pool is in panic mode.
 func (p *Pool) Spares(m *Member, k policy.AnswerKind) bool {
-	return m.Status == policy.Down && p.keeps(m) && p.Panics(k)
+	return m.Status == policy.Down && p.panicKeeps(m) && p.Panics(k)
 }
 
 // panicKeeps reports whether panic mode would serve a member that is down.
-func (p *Pool) keeps(m *Member) bool { return m.counts() && (!p.recovers || m.Fallback == Passing) }
+func (p *Pool) panicKeeps(m *Member) bool {
+	return m.countsForPanic() && (!p.recovers || m.Fallback == Passing)
+}
 
 // panicsFor is like [Pool.Panics] for the members that want accepts.
-func (p *Pool) panics(want func(*Member) bool) bool {
-	return p.Panic != "" && slices.ContainsFunc(p.Members, func(m Member) bool { return want(&m) && m.counts() && m.Status == policy.Up })
+func (p *Pool) panicsFor(want func(*Member) bool) bool {
+	return p.Panic != "" && slices.ContainsFunc(p.Members, func(m Member) bool { return want(&m) && m.countsForPanic() && m.Status == policy.Up })
 }

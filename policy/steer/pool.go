@@ -55,7 +55,7 @@ var (
 )
 
 // intern returns a pointer to a copy of r that other members may share.
-func (r Remarks) share() *Remarks {
+func (r Remarks) intern() *Remarks {
 	slot := &recentRemarks[maphash.Comparable(remarksSeed, r)%uint64(len(recentRemarks))]
 	known := slot.Load()
 	if known == nil || *known != r {
@@ -90,7 +90,7 @@ func (m *Member) weight() int {
 }
 
 // failed reports whether the member is forced down or, if it is not forced, measured as down.
-func (m *Member) fallen() bool {
+func (m *Member) failed() bool {
 	if m.Forced != "" {
 		return m.Status == policy.Down
 	}
@@ -99,7 +99,7 @@ func (m *Member) fallen() bool {
 
 // minTimeToChange returns the minimum time until the member's status can change, or 0 if it cannot. It is 1 ns if a
 // control is about to change it.
-func (m *Member) need() policy.Duration {
+func (m *Member) minTimeToChange() policy.Duration {
 	switch {
 	case m.Near:
 		return 1
@@ -146,7 +146,7 @@ func (a *Answers) Find(k policy.AnswerKind) *policy.RRset {
 }
 
 // kinds returns the kinds of answer that the member has. An alias has both address families.
-func (a *Answers) has() (has [policy.AnswerKinds]bool) {
+func (a *Answers) kinds() (has [policy.AnswerKinds]bool) {
 	for k := range policy.AnswerKinds {
 		has[k] = a.CNAME != "" && k.Family() || a.Find(k) != nil
 	}
@@ -171,9 +171,9 @@ type Beside struct {
 
 // NewPool resolves a pool against the verdicts, controls and places in the state. answers holds the records of each
 // endpoint.
-func NewPool(s *policy.State, spec *policy.Pool, answers []Answers, by Beside) *Pool {
+func NewPool(s *policy.State, spec *policy.Pool, answers []Answers, inputs Beside) *Pool {
 	p := &Pool{Members: make([]Member, 0, len(spec.Endpoints))}
-	p.resolve(s, spec, answers, by)
+	p.resolve(s, spec, answers, inputs)
 	return p
 }
 
@@ -181,10 +181,10 @@ var scratchPools = sync.Pool{New: func() any { return new(Pool) }}
 
 // Renew is like [NewPool], but returns p itself if the new pool would be equal to it. p may be nil. A drain leaves most
 // pools unchanged, and copies of them would fragment the heap.
-func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, by Beside) *Pool {
+func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, inputs Beside) *Pool {
 	scratch := scratchPools.Get().(*Pool)
 	defer scratchPools.Put(scratch)
-	scratch.resolve(s, spec, answers, by)
+	scratch.resolve(s, spec, answers, inputs)
 	if p != nil && p.Equal(scratch) {
 		return p
 	}
@@ -199,34 +199,34 @@ func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, by B
 }
 
 // resolve overwrites p with the resolved pool, reusing the capacity of p.Members.
-func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by Beside) {
+func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, inputs Beside) {
 	*p = Pool{Name: spec.Name, Min: spec.MinAvailable.Of(len(spec.Endpoints)), Threshold: spec.PanicThreshold, Answers: answers, Members: p.Members[:0]}
-	var middle middle
-	forces := s.Forces(by.Service)
+	var center centroid
+	forces := s.Forces(inputs.Service)
 	primary, _ := s.Primaries.Get(spec.Name)
-	writers := by.Writers[spec.Name]
+	writers := inputs.Writers[spec.Name]
 	primary.Endpoint = cmp.Or(writers.Primary, primary.Endpoint)
 	p.Unconfirmed, p.Refuses = writers.Unconfirmed, writers.Unconfirmed && spec.Unconfirmed == policy.UnconfirmedRefuse
 	for i := range spec.Endpoints {
 		e := &spec.Endpoints[i]
 		region := e.RegionOr(spec)
-		h := s.Health(spec, e, by.Down)
+		h := s.Health(spec, e, inputs.Down)
 		var remarks Remarks
 		m := Member{
-			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].has(),
+			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].kinds(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
 			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "",
 		}
 		names, need := spec.SetOf(e).Names()
 		if h.Status == policy.Down {
-			m.Fallback = fallback(s, &h, need, by)
+			m.Fallback = fallbackRank(s, &h, need, inputs)
 		}
 		for _, name := range names {
 			if o, ok := s.Monitors.Get(name); ok {
-				m.Need = sooner(m.Need, needed(o.Spec.WithDefaults(), h.Status))
+				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
 				m.Unfit = m.Unfit || o.Spec.WantsPrimary()
 			}
-			m.Doubt = sooner(m.Doubt, by.Near[policy.CheckID(spec, e, name)])
+			m.Doubt = sooner(m.Doubt, inputs.Near[policy.CheckID(spec, e, name)])
 		}
 		m.Need = sooner(m.Need, m.Doubt)
 		if st := s.Standing(spec, e); st != nil {
@@ -247,27 +247,27 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, by
 		case len(h.Checks) == 0:
 			remarks.Why = "no monitor checks it"
 		}
-		m.outage(&remarks, s, spec, e, by.Domains)
+		m.applyDomainOutage(&remarks, s, spec, e, inputs.Domains)
 		if m.Measured == policy.Down {
 			m.Fell = m.Since
 		}
-		m.force(&remarks, forces.On(spec, e))
-		m.Remarks = remarks.share()
+		m.applyControls(&remarks, forces.On(spec, e))
+		m.Remarks = remarks.intern()
 		p.Members = append(p.Members, m)
 		if r := s.Region(region); r != nil {
-			middle.add(r.Place, float64(max(1, m.Weight)))
+			center.add(r.Place, float64(max(1, m.Weight)))
 		}
 	}
-	p.Place = middle.candidate()
-	p.Pressure = &atEase
-	if own := pressure(s, spec); own != atEase {
+	p.Place = center.candidate()
+	p.Pressure = &noPressure
+	if own := poolPressure(s, spec); own != noPressure {
 		p.Pressure = new(own)
 	}
 	p.Settle()
 }
 
 // applyDomainOutage marks a member as down if one of its failure domains counts as down.
-func (m *Member) outage(r *Remarks, s *policy.State, spec *policy.Pool, e *policy.Endpoint, domains map[string]string) {
+func (m *Member) applyDomainOutage(r *Remarks, s *policy.State, spec *policy.Pool, e *policy.Endpoint, domains map[string]string) {
 	if len(domains) == 0 || m.Status == policy.Down {
 		return
 	}
@@ -280,7 +280,7 @@ func (m *Member) outage(r *Remarks, s *policy.State, spec *policy.Pool, e *polic
 }
 
 // applyControls applies the combined effect of the controls on a member. It leaves Measured unchanged.
-func (m *Member) force(r *Remarks, f policy.Force) {
+func (m *Member) applyControls(r *Remarks, f policy.Force) {
 	r.Drained, m.Share, r.Shared, m.Near = f.Drained, f.Share, f.Shared, f.Near
 	r.GivesWay = f.GivesWay
 	if f.Up != "" {
@@ -314,7 +314,7 @@ func (p *Pool) SameShape(q *Pool) bool {
 
 // minVerdictTime returns the minimum time that a monitor needs to change a verdict: the required number of samples, an
 // interval apart (gdnsd's rule) or closer with confirm. A signal may change at any moment.
-func needed(m policy.Monitor, status policy.Status) policy.Duration {
+func minVerdictTime(m policy.Monitor, status policy.Status) policy.Duration {
 	if m.Signal != nil {
 		return 1
 	}

@@ -9,7 +9,7 @@ import (
 // followsPrimary reports whether a branch has role: primary and its pool's primary is known. The branch then serves
 // only that member, regardless of health and controls, because writes sent elsewhere are rejected or lost. Only a new
 // primary replaces it.
-func (n *Node) follows() bool { return n.Role == policy.RolePrimary && n.Pool.primary() >= 0 }
+func (n *Node) followsPrimary() bool { return n.Role == policy.RolePrimary && n.Pool.primary() >= 0 }
 
 // primary returns the index of the pool's primary in p.Members, or -1.
 func (p *Pool) primary() int {
@@ -18,56 +18,56 @@ func (p *Pool) primary() int {
 
 // Ranks of members in a branch with a role, best first. A rank serves only if no better one is left.
 const (
-	rightRole = iota // for readers, replicas that are not lagging
-	lagging          // lagging replicas
-	otherRole        // for readers, the primary, which all readers together might overload
-	hidden           // replicas that their manager excludes from reads
-	noRole           // down, or a superseded primary, whose data may be wrong
+	rankWanted    = iota // for readers, replicas that are not lagging
+	rankLagging          // lagging replicas
+	rankOtherRole        // for readers, the primary, which all readers together might overload
+	rankHidden           // replicas that their manager excludes from reads
+	rankUnusable         // down, or a superseded primary, whose data may be wrong
 )
 
 // roleRank returns a member's rank in a branch that has a role.
-func (e *evaluation) rank(n *Node, m *Member) int {
+func (e *evaluation) roleRank(n *Node, m *Member) int {
 	switch {
 	case e.down(m):
-		return noRole
+		return rankUnusable
 	case m.Role == "" && m.Pending:
-		return rightRole // its role is not known yet
+		return rankWanted // its role is not known yet
 	case n.Role == policy.RolePrimary && m.Role == policy.RoleReplica:
-		return otherRole
+		return rankOtherRole
 	case n.Role == policy.RolePrimary:
-		return rightRole
+		return rankWanted
 	case m.Role == policy.RolePrimary && !m.Primary && n.Pool.primary() >= 0:
-		return noRole
+		return rankUnusable
 	case m.Role != policy.RoleReplica:
-		return otherRole
+		return rankOtherRole
 	case m.Hidden:
-		return hidden
+		return rankHidden
 	case m.Lagging:
-		return lagging
+		return rankLagging
 	}
-	return rightRole
+	return rankWanted
 }
 
 // membersInRole returns the indexes of the members that a branch with a role serves at the evaluation's tier.
-func (e *evaluation) inRole(n *Node, want func(*Member) bool) []int {
+func (e *evaluation) membersInRole(n *Node, want func(*Member) bool) []int {
 	p := n.Pool
-	if n.follows() {
+	if n.followsPrimary() {
 		if at := p.primary(); want(&p.Members[at]) {
 			return []int{at}
 		}
 		return nil
 	}
-	worst := noRole
+	worst := rankUnusable
 	if e.tier <= Unjudged { // other branches are tried before worse ranks
-		worst = rightRole
+		worst = rankWanted
 	}
 	var list []int
 	for i := range p.Members {
 		m := &p.Members[i]
-		if !want(m) || e.drained(m) || !e.tier.asIfHealthy() && e.down(m) || e.tier == Available && m.Pending || m.stale(e.good) {
+		if !want(m) || e.drained(m) || !e.tier.asIfHealthy() && e.down(m) || e.tier == Available && m.Pending || m.downBefore(e.lastGoodCutoff) {
 			continue
 		}
-		if r := e.rank(n, m); r < worst {
+		if r := e.roleRank(n, m); r < worst {
 			worst, list = r, nil
 		} else if r > worst {
 			continue
@@ -91,7 +91,7 @@ func withoutReserves(p *Pool, list []int) []int {
 
 // withoutUnfit removes replicas whose monitor requires the primary, because they reject writes. It applies only at
 // tiers that serve down members as if healthy, and keeps them if nothing else is left at all.
-func (e *evaluation) fit(p *Pool, list []int) []int {
+func (e *evaluation) withoutUnfit(p *Pool, list []int) []int {
 	if !e.tier.asIfHealthy() {
 		return list
 	}
@@ -105,7 +105,7 @@ func (e *evaluation) fit(p *Pool, list []int) []int {
 // minTimeToFailover returns the minimum time until a branch with role: primary may get another primary. A failover
 // comes without warning, so answers normally keep their full TTL. They are short-lived while the primary is missing or
 // unconfirmed, or is about to change.
-func (p *Pool) soon() policy.Duration {
+func (p *Pool) minTimeToFailover() policy.Duration {
 	m := &p.Members[p.primary()]
 	if p.Unconfirmed || m.Near || m.Drained != "" || m.Role != policy.RolePrimary {
 		return 1
@@ -116,9 +116,9 @@ func (p *Pool) soon() policy.Duration {
 // whyNotInRole returns the reason that a branch with a role skips an otherwise usable member.
 func (n *Node) whyNotInRole(m *Member) string {
 	switch {
-	case n.follows() && m.Role == policy.RolePrimary:
+	case n.followsPrimary() && m.Role == policy.RolePrimary:
 		return "also claims to be the primary, but another server takes precedence"
-	case n.follows():
+	case n.followsPrimary():
 		return "is not the primary"
 	case n.Role == policy.RolePrimary:
 		return "is a replica"

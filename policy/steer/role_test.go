@@ -52,8 +52,8 @@ func TestRoles(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			var steps []Step
 			r := c.w.tree(t, c.steer).Evaluate(v4, Class{}, true, &steps)
-			if got := shares(r); !close2(got, expect(t, c.want)) || r.Tier != c.tier {
-				t.Errorf("tier %d: %s, want %d: %s\n%+v", r.Tier, text(got), c.tier, c.want, steps)
+			if got := shares(r); !approxEqual(got, parseShares(t, c.want)) || r.Tier != c.tier {
+				t.Errorf("tier %d: %s, want %d: %s\n%+v", r.Tier, formatShares(got), c.tier, c.want, steps)
 			}
 		})
 	}
@@ -68,8 +68,8 @@ func TestOnlyPromotionMovesWriters(t *testing.T) {
 		action.ID = "c1"
 		w.s.Controls.Set("c1", action)
 		r := w.tree(t, forRole(policy.RolePrimary, pool("p")).Steering).Evaluate(v4, Class{Shed: map[string]float64{"p": 1}}, true, nil)
-		if got := shares(r); !close2(got, expect(t, "p/a")) {
-			t.Errorf("%s: %s", action.Action, text(got))
+		if got := shares(r); !approxEqual(got, parseShares(t, "p/a")) {
+			t.Errorf("%s: %s", action.Action, formatShares(got))
 		}
 	}
 }
@@ -89,8 +89,8 @@ func TestRolesInAnyWorld(t *testing.T) {
 				if tree.Pools[0].Members[at].Has[k] {
 					want[name+"/"+o.Spec.Endpoints[at].Name] = 1
 				}
-				if got := shares(tree.Evaluate(k, Class{}, svc.Families != "independent", nil)); !close2(got, want) {
-					t.Fatalf("%s: writers get %s, and the primary is %s", k, text(got), text(want))
+				if got := shares(tree.Evaluate(k, Class{}, svc.Families != "independent", nil)); !approxEqual(got, want) {
+					t.Fatalf("%s: writers get %s, and the primary is %s", k, formatShares(got), formatShares(want))
 				}
 			}
 			svc.Steer = forRole(policy.RoleReplica, pool(name)).Steering
@@ -110,7 +110,7 @@ func TestRolesInAnyWorld(t *testing.T) {
 
 // Without roles in the tree, a monitor that requires the primary keeps writers from replicas while anything better
 // exists.
-func TestMonitorThatWantsThePrimary(t *testing.T) {
+func TestMonitorRequiringPrimary(t *testing.T) {
 	for _, c := range []struct {
 		endpoints []string
 		want      string
@@ -125,8 +125,8 @@ func TestMonitorThatWantsThePrimary(t *testing.T) {
 		w := newWorld()
 		w.s.Monitors.Set("m", policy.Object[policy.Monitor]{Rev: 1, Spec: policy.Monitor{Name: "m", Postgres: &policy.DatabaseCheck{User: "u", Role: policy.RolePrimary}}})
 		r := w.pool("p", "us", 0, c.endpoints...).tree(t, pool("p").Steering).Evaluate(v4, Class{}, true, nil)
-		if got := shares(r); !close2(got, expect(t, c.want)) || r.Tier != c.tier {
-			t.Errorf("%s: tier %d: %s, want %d: %s", strings.Join(c.endpoints, ", "), r.Tier, text(got), c.tier, c.want)
+		if got := shares(r); !approxEqual(got, parseShares(t, c.want)) || r.Tier != c.tier {
+			t.Errorf("%s: tier %d: %s, want %d: %s", strings.Join(c.endpoints, ", "), r.Tier, formatShares(got), c.tier, c.want)
 		}
 	}
 }

@@ -21,54 +21,54 @@ type Pressure struct {
 }
 
 // noPressure is the Pressure of every pool without a capacity or a load.
-var atEase = Pressure{Room: math.Inf(1), Low: math.Inf(1), High: math.Inf(1)}
+var noPressure = Pressure{Room: math.Inf(1), Low: math.Inf(1), High: math.Inf(1)}
 
 // poolPressure computes a pool's Pressure from the loads and capacities in the state. A pool without a reported load
 // sheds nothing.
-func pressure(s *policy.State, spec *policy.Pool) Pressure {
-	p := atEase
+func poolPressure(s *policy.State, spec *policy.Pool) Pressure {
+	p := noPressure
 	load, known := s.PoolLoad(spec)
 	p.Load, p.Known = load, known
 	if spec.Capacity != nil {
 		c := spec.Capacity.WithDefaults()
-		p.bound(c, 1)
+		p.addCapacity(c, 1)
 		if known {
-			p.press(c, load, 1)
+			p.addLoad(c, load, 1)
 		}
 	}
 	r := s.Region(spec.Region)
 	if r == nil || r.Capacity == nil {
 		return p
 	}
-	total, pools, untold := 0.0, 0, 0
-	fed := false
+	total, pools, unreported := 0.0, 0, 0
+	hasLoad := false
 	for _, o := range s.Pools.All {
 		if o.Spec.Region != r.Name {
 			continue
 		}
 		pools++
 		if l, ok := s.PoolLoad(&o.Spec); ok {
-			total, fed = total+l, true
+			total, hasLoad = total+l, true
 		} else {
-			untold++
+			unreported++
 		}
 	}
-	if told, ok := s.Loads.Get("region/" + r.Name); ok {
+	if reported, ok := s.Loads.Get("region/" + r.Name); ok {
 		if !known { // otherwise a region's load alone would leave the pool no load to move
-			p.Load = max(0, told.Value-total) / float64(untold)
+			p.Load = max(0, reported.Value-total) / float64(unreported)
 		}
-		total, fed = told.Value, true
+		total, hasLoad = reported.Value, true
 	}
 	c := r.Capacity.WithDefaults()
-	p.bound(c, pools)
-	if p.Known = p.Known || fed; fed {
-		p.press(c, total, pools)
+	p.addCapacity(c, pools)
+	if p.Known = p.Known || hasLoad; hasLoad {
+		p.addLoad(c, total, pools)
 	}
 	return p
 }
 
 // addCapacity lowers the watermarks to a capacity shared by the given number of pools, if it is tighter.
-func (p *Pressure) bound(c policy.Capacity, pools int) {
+func (p *Pressure) addCapacity(c policy.Capacity, pools int) {
 	p.Bounded = true
 	if high := c.High * c.Limit / float64(pools); high < p.High {
 		p.Low, p.High = c.Low*c.Limit/float64(pools), high
@@ -76,7 +76,7 @@ func (p *Pressure) bound(c policy.Capacity, pools int) {
 }
 
 // addLoad updates Shed and Room for a load against a capacity shared by the given number of pools.
-func (p *Pressure) press(c policy.Capacity, load float64, pools int) {
+func (p *Pressure) addLoad(c policy.Capacity, load float64, pools int) {
 	low, high := c.Low*c.Limit, c.High*c.Limit
 	p.Shed = max(p.Shed, min(1, max(0, (load-low)/(high-low))))
 	p.Room = min(p.Room, max(0, low-load)/float64(pools))
@@ -103,7 +103,7 @@ type Demand struct {
 
 // pressureOn returns the service's share of a pool's Pressure. If the pool has no reported load, it is estimated from
 // the service's load and the fraction of its clients that the pool serves.
-func (d Demand) of(p *Pool, clients float64) Pressure {
+func (d Demand) pressureOn(p *Pool, clients float64) Pressure {
 	own, n := *p.Pressure, float64(max(1, d.Sharers(p.Name)))
 	own.Load, own.Room = own.Load/n, own.Room/n
 	if !d.Known || own.Known || !own.Bounded {
@@ -118,40 +118,40 @@ func (d Demand) of(p *Pool, clients float64) Pressure {
 
 // Shed decides what share of each class the overloaded pools send elsewhere, and stores it in the classes. Classes with
 // the cheapest alternative move first, and only as far as the destination has spare capacity.
-func (t *Tree) Shed(crowds []Crowd, k policy.AnswerKind, together bool, d Demand) {
+func (t *Tree) Shed(classes []Crowd, k policy.AnswerKind, together bool, d Demand) {
 	if !d.Known && !slices.ContainsFunc(t.Pools, func(p *Pool) bool { return p.Pressure.Shed > 0 }) {
 		return
 	}
-	now, next := make([]map[string]float64, len(crowds)), make([]map[string]float64, len(crowds))
+	now, next := make([]map[string]float64, len(classes)), make([]map[string]float64, len(classes))
 	served, all := map[string]float64{}, 0.0
-	for i := range crowds {
-		now[i] = byPool(t.Evaluate(k, Class{Orders: crowds[i].Orders}, together, nil))
+	for i := range classes {
+		now[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders}, together, nil))
 		for name, part := range now[i] {
-			served[name] += crowds[i].Weight * part
+			served[name] += classes[i].Weight * part
 		}
-		all += crowds[i].Weight
+		all += classes[i].Weight
 	}
 	full := map[string]float64{}
-	room := map[string]float64{}
+	headroom := map[string]float64{}
 	own := map[string]Pressure{}
 	for _, p := range t.Pools {
-		o := d.of(p, served[p.Name]/all)
+		o := d.pressureOn(p, served[p.Name]/all)
 		if o.Shed > 0 {
 			full[p.Name] = 1
 		}
-		own[p.Name], room[p.Name] = o, o.Room
+		own[p.Name], headroom[p.Name] = o, o.Room
 	}
 	if len(full) == 0 {
 		return
 	}
-	for i := range crowds {
-		next[i] = byPool(t.Evaluate(k, Class{Orders: crowds[i].Orders, Shed: full}, together, nil))
+	for i := range classes {
+		next[i] = sharesByPool(t.Evaluate(k, Class{Orders: classes[i].Orders, Shed: full}, together, nil))
 	}
-	order := make([]int, len(crowds))
+	order := make([]int, len(classes))
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(crowds[a].Extra, crowds[b].Extra) })
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(classes[a].Extra, classes[b].Extra) })
 	for _, p := range t.Pools {
 		if full[p.Name] == 0 || served[p.Name] == 0 {
 			continue
@@ -159,14 +159,14 @@ func (t *Tree) Shed(crowds []Crowd, k policy.AnswerKind, together bool, d Demand
 		load := own[p.Name].Load
 		want := own[p.Name].Shed * load
 		for _, i := range order {
-			amount := load * crowds[i].Weight * now[i][p.Name] / served[p.Name]
+			amount := load * classes[i].Weight * now[i][p.Name] / served[p.Name]
 			if amount == 0 || next[i][p.Name] > 1e-6 {
 				continue
 			}
 			part := min(1, want/amount)
 			for name, to := range next[i] {
 				if gains := amount * to; gains > 0 {
-					part = min(part, room[name]/gains)
+					part = min(part, headroom[name]/gains)
 				}
 			}
 			if part <= 0 {
@@ -174,15 +174,15 @@ func (t *Tree) Shed(crowds []Crowd, k policy.AnswerKind, together bool, d Demand
 			}
 			want -= part * amount
 			for name, to := range next[i] {
-				room[name] -= part * amount * to
+				headroom[name] -= part * amount * to
 			}
-			if crowds[i].Shed == nil {
-				crowds[i].Shed = map[string]float64{}
+			if classes[i].Shed == nil {
+				classes[i].Shed = map[string]float64{}
 			}
-			crowds[i].Shed[p.Name] = part
+			classes[i].Shed[p.Name] = part
 			for other := range full { // shed clients also skip the other overloaded pools
 				if now[i][other] == 0 {
-					crowds[i].Shed[other] = 1
+					classes[i].Shed[other] = 1
 				}
 			}
 		}
@@ -190,7 +190,7 @@ func (t *Tree) Shed(crowds []Crowd, k policy.AnswerKind, together bool, d Demand
 }
 
 // sharesByPool sums a result's probabilities by pool name.
-func byPool(r Result) map[string]float64 {
+func sharesByPool(r Result) map[string]float64 {
 	m := map[string]float64{}
 	for _, p := range r.Picks {
 		m[p.Pool.Name] += p.Probability

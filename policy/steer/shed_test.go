@@ -10,7 +10,7 @@ import (
 )
 
 // equalClasses returns classes of equal weight with the order us, ap, eu and the given added costs in kilometres.
-func crowdsOf(extra ...float64) []Crowd {
+func equalClasses(extra ...float64) []Crowd {
 	var list []Crowd
 	for _, e := range extra {
 		list = append(list, Crowd{Class: Class{Orders: [][]uint8{{0, 1, 2}}}, Weight: 1 / float64(len(extra)), Extra: e})
@@ -18,10 +18,10 @@ func crowdsOf(extra ...float64) []Crowd {
 	return list
 }
 
-func one(string) int { return 1 }
+func oneSharer(string) int { return 1 }
 
 // loadedWorld returns the scenario of AK-5: us is loaded, and its clients' second choice is ap.
-func bounded(load, apLoad float64) *world {
+func loadedWorld(load, apLoad float64) *world {
 	w := newWorld().pool("us", "us", 0, "a up").pool("ap", "ap", 0, "a up").pool("eu", "eu", 0, "a up")
 	for name, l := range map[string]float64{"us": load, "ap": apLoad} {
 		o, _ := w.s.Pools.Get(name)
@@ -33,9 +33,9 @@ func bounded(load, apLoad float64) *world {
 }
 
 // shedShares returns the share of each class that us sheds.
-func shedOf(w *world, t *testing.T, crowds []Crowd) (list []float64) {
+func shedShares(w *world, t *testing.T, crowds []Crowd) (list []float64) {
 	tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
-	tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: one})
+	tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
 	for i := range crowds {
 		list = append(list, math.Round(crowds[i].Shed["us"]*1000)/1000)
 	}
@@ -58,19 +58,19 @@ func TestShed(t *testing.T) {
 		{"no room", 160, 80, []float64{0, 0, 0, 0}},
 		{"a little room", 160, 70, []float64{0, 0.25, 0, 0}},
 	} {
-		if got := shedOf(bounded(c.load, max(0, c.apLoad)), t, crowdsOf(9000, 100, 3000, 500)); !equalFloats(got, c.want) {
+		if got := shedShares(loadedWorld(c.load, max(0, c.apLoad)), t, equalClasses(9000, 100, 3000, 500)); !equalFloats(got, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 		if c.apLoad > 0 {
 			continue
 		}
 		// Report the same load for the service instead. All its clients use us, so the load on ap is 0.
-		w := bounded(0, 0)
+		w := loadedWorld(0, 0)
 		w.s.Loads.Delete("pool/us")
 		w.s.Loads.Delete("pool/ap")
-		crowds := crowdsOf(9000, 100, 3000, 500)
+		crowds := equalClasses(9000, 100, 3000, 500)
 		tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
-		tree.Shed(crowds, policy.IPv4, true, Demand{Load: c.load, Known: true, Sharers: one})
+		tree.Shed(crowds, policy.IPv4, true, Demand{Load: c.load, Known: true, Sharers: oneSharer})
 		got := []float64{}
 		for i := range crowds {
 			got = append(got, math.Round(crowds[i].Shed["us"]*1000)/1000)
@@ -84,10 +84,10 @@ func TestShed(t *testing.T) {
 // TestShedAmongSiblings checks that a pool that already serves the class also takes no more than its spare capacity.
 func TestShedAmongSiblings(t *testing.T) {
 	for apLoad, want := range map[float64]float64{0: 1, 80: 0, 200: 0} {
-		w := bounded(160, apLoad)
+		w := loadedWorld(160, apLoad)
 		tree := w.tree(t, weighted(pool("us"), pool("ap")))
 		crowds := []Crowd{{Weight: 1}}
-		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: one})
+		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
 		if got := crowds[0].Shed["us"]; want == 0 && got > 0 || want > 0 && math.Abs(got-0.5) > 1e-6 { // ap has room for half of 160
 			t.Errorf("with %v at ap, us sheds %v", apLoad, got)
 		}
@@ -105,17 +105,17 @@ func equalFloats(a, b []float64) bool {
 
 // TestShedRespectsCapacity checks that, for any loads, no pool receives more than its spare capacity, no more is shed
 // than required, and every client has an answer.
-func TestShedRespectsRoom(t *testing.T) {
+func TestShedRespectsCapacity(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		load := func(what string) float64 { return float64(rapid.IntRange(0, 200).Draw(t, what)) }
-		w := bounded(load("us"), load("ap"))
+		w := loadedWorld(load("us"), load("ap"))
 		var extra []float64
 		for range rapid.IntRange(1, 6).Draw(t, "classes") {
 			extra = append(extra, load("extra"))
 		}
-		crowds := crowdsOf(extra...)
+		crowds := equalClasses(extra...)
 		tree := w.tree(t, nearest(pool("us"), pool("ap"), pool("eu")))
-		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: one})
+		tree.Shed(crowds, policy.IPv4, true, Demand{Sharers: oneSharer})
 		us, ap := tree.Pools[0].Pressure, tree.Pools[1].Pressure
 		gone, came := 0.0, 0.0
 		for i := range crowds {

@@ -127,11 +127,11 @@ func TestEvaluate(t *testing.T) {
 			tree := c.w.tree(t, c.steer)
 			var trace []Step
 			r := tree.Evaluate(c.family, Class{Orders: c.orders}, false, &trace)
-			if got := shares(r); r.Tier != c.tier || !close2(got, expect(t, c.want)) {
-				t.Fatalf("tier %d (%v): %s\nwant tier %d: %s", r.Tier, r.Tier, text(got), c.tier, c.want)
+			if got := shares(r); r.Tier != c.tier || !approxEqual(got, parseShares(t, c.want)) {
+				t.Fatalf("tier %d (%v): %s\nwant tier %d: %s", r.Tier, r.Tier, formatShares(got), c.tier, c.want)
 			}
 			quiet := tree.Evaluate(c.family, Class{Orders: c.orders}, false, nil)
-			if !close2(shares(quiet), shares(r)) {
+			if !approxEqual(shares(quiet), shares(r)) {
 				t.Fatal("tracing changes the result")
 			}
 			if (len(trace) == 0) != (c.tier == Nothing) {
@@ -169,8 +169,8 @@ func TestFamilies(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			tree := c.w.tree(t, c.steer)
 			r4, r6 := tree.Evaluate(v4, Class{Orders: c.orders}, c.together, nil), tree.Evaluate(v6, Class{Orders: c.orders}, c.together, nil)
-			if !close2(shares(r4), expect(t, c.want4)) || !close2(shares(r6), expect(t, c.want6)) {
-				t.Fatalf("IPv4: %s\nIPv6: %s\nwant  %s\nand   %s", text(shares(r4)), text(shares(r6)), c.want4, c.want6)
+			if !approxEqual(shares(r4), parseShares(t, c.want4)) || !approxEqual(shares(r6), parseShares(t, c.want6)) {
+				t.Fatalf("IPv4: %s\nIPv6: %s\nwant  %s\nand   %s", formatShares(shares(r4)), formatShares(shares(r6)), c.want4, c.want6)
 			}
 			if r4.Together != c.isTogether || r6.Together != c.is6 {
 				t.Fatalf("Together is %v and %v", r4.Together, r6.Together)
@@ -212,8 +212,8 @@ func TestRecords(t *testing.T) {
 			tree := c.w.tree(t, c.steer)
 			for k, want := range c.want {
 				r := tree.Evaluate(k, Class{Orders: [][]uint8{{0, 1, 2}}}, c.together, nil)
-				if got := shares(r); !close2(got, expect(t, want)) || k == policy.MX && r.Tier != c.tier {
-					t.Errorf("%s: tier %d: %s, want %s", k, r.Tier, text(got), want)
+				if got := shares(r); !approxEqual(got, parseShares(t, want)) || k == policy.MX && r.Tier != c.tier {
+					t.Errorf("%s: tier %d: %s, want %s", k, r.Tier, formatShares(got), want)
 				}
 			}
 		})
@@ -248,7 +248,7 @@ func TestPlaces(t *testing.T) {
 		pool("half", "nowhere", 0, "a up", "b up in=eu")
 	tree := w.tree(t, nearest(
 		pool("us"), pool("mixed"), pool("heavy"), pool("nowhere"), pool("half"),
-		branch(failover(pool("us"), pool("us"))), branch(weighted(pool("us"), pool("eu"))), in("SIN", branch(failover(pool("us")))), in("FRA", pool("us")),
+		branch(failover(pool("us"), pool("us"))), branch(weighted(pool("us"), pool("eu"))), atAirport("SIN", branch(failover(pool("us")))), atAirport("FRA", pool("us")),
 	))
 	c := tree.Ordered[0].Children
 	iadCode := &policy.Place{IATA: "IAD"}
@@ -284,8 +284,8 @@ func TestPlaces(t *testing.T) {
 }
 
 // TestCentroidAcrossTheAntimeridian checks that the centroid of 179 E and 179 W is at 180, not at 0.
-func TestMiddleAcrossTheAntimeridian(t *testing.T) {
-	var m middle
+func TestCentroidAcrossTheAntimeridian(t *testing.T) {
+	var m centroid
 	m.addPoint(geo.Point{Lat: 10, Lon: 179}, 1)
 	m.addPoint(geo.Point{Lat: 10, Lon: -179}, 1)
 	if p := m.candidate().Point; math.Abs(math.Abs(p.Lon)-180) > 0.01 || math.Abs(p.Lat-10) > 0.1 {
@@ -362,7 +362,7 @@ func TestUndrained(t *testing.T) {
 	}
 }
 
-func TestBuildRefuses(t *testing.T) {
+func TestBuildErrors(t *testing.T) {
 	for want, s := range map[string]policy.Steering{`no pool "gone"`: failover(pool("gone")), "without a kind": failover(policy.Branch{})} {
 		if _, err := Build(&policy.Service{Steer: s}, func(string) *Pool { return nil }, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -411,7 +411,7 @@ func TestPoolEqual(t *testing.T) {
 			p.Endpoints[1].Address, p.Endpoints[1].Hostname = p.Endpoints[0].Address, policy.MustName("x.y")
 		}),
 		"records": edit(func(p *policy.Pool) { p.Endpoints[0].Records = map[string][]string{"TXT": {"other"}} }),
-		"weight":  edit(func(p *policy.Pool) { p.Endpoints[0].Weight = of(0) }),
+		"weight":  edit(func(p *policy.Pool) { p.Endpoints[0].Weight = ptr(0) }),
 		"min":     edit(func(p *policy.Pool) { p.MinAvailable.Count = 2 }),
 		"panic":   edit(func(p *policy.Pool) { p.PanicThreshold = 50 }),
 		"domain":  func(w *world) { w.domains = map[string]string{"region/us": "it is out"} },

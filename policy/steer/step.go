@@ -17,7 +17,7 @@ type Step struct {
 }
 
 // beginStep appends a step for a branch to the trace and returns its index, or nil if there is no trace.
-func (e *evaluation) begin(n *Node) *int {
+func (e *evaluation) beginStep(n *Node) *int {
 	if e.trace == nil {
 		return nil
 	}
@@ -27,75 +27,75 @@ func (e *evaluation) begin(n *Node) *int {
 }
 
 // traceKept records in step at that a child or member is used.
-func (e *evaluation) keep(at *int, what string) {
+func (e *evaluation) traceKept(at *int, what string) {
 	if at != nil {
 		(*e.trace)[*at].Kept = append((*e.trace)[*at].Kept, what)
 	}
 }
 
 // traceNote adds a remark on a used member to step at.
-func (e *evaluation) note(at *int, format string, args ...any) {
+func (e *evaluation) traceNote(at *int, format string, args ...any) {
 	if at != nil {
 		(*e.trace)[*at].Notes = append((*e.trace)[*at].Notes, fmt.Sprintf(format, args...))
 	}
 }
 
 // traceDropped records in step at why a child or member is skipped.
-func (e *evaluation) drop(at *int, format string, args ...any) {
+func (e *evaluation) traceDropped(at *int, format string, args ...any) {
 	if at != nil {
 		(*e.trace)[*at].Dropped = append((*e.trace)[*at].Dropped, fmt.Sprintf(format, args...))
 	}
 }
 
 // traceChildren records in step at whether each child of a branch was used, and why not.
-func (e *evaluation) told(at *int, n *Node, k policy.AnswerKind, order []int, children []child) {
+func (e *evaluation) traceChildren(at *int, n *Node, k policy.AnswerKind, order []int, children []childResult) {
 	if at == nil {
 		return
 	}
 	for _, i := range order {
 		switch {
 		case children[i].kept:
-			e.keep(at, n.Children[i].Path)
+			e.traceKept(at, n.Children[i].Path)
 		case len(children[i].shares) == 0:
-			e.drop(at, "%s: nothing %s", n.Children[i].Path, e.wanted(k))
+			e.traceDropped(at, "%s: nothing %s", n.Children[i].Path, e.wantedText(k))
 		case n.Kind == "weighted":
-			e.drop(at, "%s: weight 0, standby only", n.Children[i].Path)
+			e.traceDropped(at, "%s: weight 0, standby only", n.Children[i].Path)
 		default:
-			e.drop(at, "%s: %s is available", n.Children[i].Path, preferred(n.Kind))
+			e.traceDropped(at, "%s: %s is available", n.Children[i].Path, preferred(n.Kind))
 		}
 	}
 	if n.Kind != "geo" {
 		return
 	}
 	if len(order) == 0 {
-		e.drop(at, "%s: no branch matches this client, and there is a fence with no default", n.Path)
+		e.traceDropped(at, "%s: no branch matches this client, and there is a fence with no default", n.Path)
 	}
 	for i, c := range n.Children {
 		switch {
 		case slices.Contains(order, i):
 		case n.Fence:
-			e.drop(at, "%s: not the best match, and the fence prevents fallback to it", c.Path)
+			e.traceDropped(at, "%s: not the best match, and the fence prevents fallback to it", c.Path)
 		default:
-			e.drop(at, "%s: does not match the client", c.Path)
+			e.traceDropped(at, "%s: does not match the client", c.Path)
 		}
 	}
 }
 
 // traceMembers records in step at whether each member of a pool was used, and why not.
-func (e *evaluation) toldPool(at *int, n *Node, k policy.AnswerKind, members []int) {
+func (e *evaluation) traceMembers(at *int, n *Node, k policy.AnswerKind, members []int) {
 	if at == nil {
 		return
 	}
 	p := n.Pool
-	usable := e.members(n, k, e.only)
+	usable := e.members(n, k, e.regions)
 	for i := range p.Members {
 		switch m := &p.Members[i]; {
 		case slices.Contains(members, i):
-			e.keep(at, m.ID)
+			e.traceKept(at, m.ID)
 		case slices.Contains(usable, i):
-			e.drop(at, "%s: available, but its pool is below minAvailable", m.ID)
+			e.traceDropped(at, "%s: available, but its pool is below minAvailable", m.ID)
 		default:
-			e.drop(at, "%s: %s", m.ID, e.whyNot(n, m, k))
+			e.traceDropped(at, "%s: %s", m.ID, e.whyNot(n, m, k))
 		}
 	}
 }
@@ -114,7 +114,7 @@ func preferred(kind string) string {
 }
 
 // wantedText completes the trace message "nothing ..." for an unavailable child.
-func (e *evaluation) wanted(k policy.AnswerKind) string {
+func (e *evaluation) wantedText(k policy.AnswerKind) string {
 	what := "available"
 	if e.tier >= LastResort {
 		what = "to serve"
@@ -126,7 +126,7 @@ func (e *evaluation) wanted(k policy.AnswerKind) string {
 func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	p := n.Pool
 	up := func(o Member) bool {
-		return e.gives(&o, k) && o.Status == policy.Up && !e.drained(&o)
+		return e.considers(&o, k) && o.Status == policy.Up && !e.drained(&o)
 	}
 	down := e.down(m) && !p.Spares(m, k)
 	switch {
@@ -134,9 +134,9 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return "is a hostname, and this client gets addresses"
 	case !m.Alias && e.form == onlyAliases:
 		return "has addresses, and this client gets a hostname"
-	case !e.gives(m, k):
-		return lacks(k)
-	case n.follows():
+	case !e.considers(m, k):
+		return lacksText(k)
+	case n.followsPrimary():
 		return n.whyNotInRole(m)
 	case e.drained(m):
 		return "drained by control " + m.Drained
@@ -144,15 +144,15 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return "down: " + m.Why
 	case !e.tier.asIfHealthy() && down:
 		return "down"
-	case m.stale(e.good):
+	case m.downBefore(e.lastGoodCutoff):
 		return "went down before the last healthy endpoints did"
-	case e.only != nil && !e.only[m.Region]:
+	case e.regions != nil && !e.regions[m.Region]:
 		return "region " + m.Region + " does not have both IPv4 and IPv6 available (families: together)"
 	case !e.tier.asIfHealthy() && m.Status == policy.Unknown && slices.ContainsFunc(p.Members, up):
 		return "health unknown, and another endpoint is up"
 	case e.tier == Available && m.Pending:
 		return "awaits its first verdict"
-	case n.Role != "" && e.rank(n, m) > rightRole:
+	case n.Role != "" && e.roleRank(n, m) > rankWanted:
 		return n.whyNotInRole(m)
 	case e.tier.asIfHealthy() && m.Unfit:
 		return "is a replica, but its monitor requires the primary"
@@ -161,7 +161,7 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 }
 
 // lacksText returns the reason for skipping a member without a kind of answer.
-func lacks(k policy.AnswerKind) string {
+func lacksText(k policy.AnswerKind) string {
 	if k.Family() {
 		return "has no " + k.String() + " address"
 	}

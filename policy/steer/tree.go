@@ -107,14 +107,14 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 		return nil, fmt.Errorf("the tree is more than %d branches deep", policy.MaxDepth)
 	}
 	kind, children := s.Kind()
-	n := &Node{Kind: kind, Path: join(path, kind), Min: max(1, s.MinAvailable), Fence: s.Fence, Default: s.Default != nil, ordered: -1}
+	n := &Node{Kind: kind, Path: joinPath(path, kind), Min: max(1, s.MinAvailable), Fence: s.Fence, Default: s.Default != nil, ordered: -1}
 	switch kind {
 	case "":
 		return nil, fmt.Errorf("a branch without a kind")
 	case "template":
 		return t.template(s, path, depth)
 	case "pool":
-		n.Path = join(path, "pool "+s.Pool)
+		n.Path = joinPath(path, "pool "+s.Pool)
 		if err := t.pool(n, s.Pool); err != nil {
 			return nil, err
 		}
@@ -129,7 +129,7 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 		n.ordered = len(t.Ordered)
 		t.Ordered = append(t.Ordered, n)
 	}
-	var m middle
+	var m centroid
 	for i := range children {
 		c, err := t.child(n, &children[i], childPath(n.Path, kind, i, s), depth)
 		if err != nil {
@@ -141,8 +141,8 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 	}
 	if kind != "pool" {
 		n.Place = m.candidate()
-		n.group()
-		n.name()
+		n.groupChildren()
+		n.assignName()
 	}
 	slices.Sort(n.Regions)
 	n.Regions = slices.Compact(n.Regions)
@@ -157,7 +157,7 @@ func (t builder) template(s *policy.Steering, path string, depth int) (*Node, er
 	if tree == nil {
 		return nil, fmt.Errorf("there is no template %q", s.Template)
 	}
-	n, err := t.node(tree.Under(s), join(path, "template "+s.Template), depth+1)
+	n, err := t.node(tree.Under(s), joinPath(path, "template "+s.Template), depth+1)
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +192,7 @@ func (t builder) child(n *Node, b *policy.Branch, path string, depth int) (*Node
 	}
 	c.Weight, c.Match = b.WeightOr1(), b.Match
 	if b.Place != nil {
-		var own middle
+		var own centroid
 		own.add(b.Place, 1)
 		c.Place = own.candidate()
 	}
@@ -211,7 +211,7 @@ func (t builder) resort(r *policy.LastResort, path string, depth int) (*Resort, 
 	if r.Mode != "" {
 		return &Resort{Mode: r.Mode}, nil
 	}
-	n, err := t.node(&r.Steering, join(path, "lastResort"), depth+1)
+	n, err := t.node(&r.Steering, joinPath(path, "lastResort"), depth+1)
 	return &Resort{Branch: n}, err
 }
 
@@ -223,7 +223,7 @@ func childPath(path, kind string, i int, s *policy.Steering) string {
 	return path + "[" + strconv.Itoa(i) + "]"
 }
 
-func join(path, s string) string {
+func joinPath(path, s string) string {
 	if path == "" {
 		return s
 	}
@@ -232,7 +232,7 @@ func join(path, s string) string {
 
 // groupChildren gives the same Group to children that are equally near to every client: those with the same place and
 // bias and, for latency, the same regions.
-func (n *Node) group() {
+func (n *Node) groupChildren() {
 	for i, c := range n.Children {
 		c.Group = i
 		for j, other := range n.Children[:i] {
@@ -249,7 +249,7 @@ func (n *Node) group() {
 }
 
 // assignName names a branch after its kind and children, and numbers any children whose names collide.
-func (n *Node) name() {
+func (n *Node) assignName() {
 	names := make([]string, len(n.Children))
 	seen := map[string]int{}
 	for i, c := range n.Children {
@@ -263,7 +263,7 @@ func (n *Node) name() {
 
 // centroid accumulates the weighted mean of points on the globe, as unit vectors. Equal points give exactly that point,
 // so that places can be compared for equality.
-type middle struct {
+type centroid struct {
 	x, y, z float64
 	first   geo.Point
 	n       int
@@ -271,34 +271,34 @@ type middle struct {
 }
 
 // add adds a place, if it has coordinates.
-func (m *middle) add(p *policy.Place, weight float64) {
+func (c *centroid) add(p *policy.Place, weight float64) {
 	if lat, lon, ok := p.Coordinates(); ok {
-		m.addPoint(geo.Point{Lat: lat, Lon: lon}, weight)
+		c.addPoint(geo.Point{Lat: lat, Lon: lon}, weight)
 	}
 }
 
-func (m *middle) addPoint(p geo.Point, weight float64) {
-	if m.n == 0 {
-		m.first = p
+func (c *centroid) addPoint(p geo.Point, weight float64) {
+	if c.n == 0 {
+		c.first = p
 	}
-	m.mixed = m.mixed || p != m.first
-	m.n++
+	c.mixed = c.mixed || p != c.first
+	c.n++
 	lat, lon := p.Lat*math.Pi/180, p.Lon*math.Pi/180
-	m.x += weight * math.Cos(lat) * math.Cos(lon)
-	m.y += weight * math.Cos(lat) * math.Sin(lon)
-	m.z += weight * math.Sin(lat)
+	c.x += weight * math.Cos(lat) * math.Cos(lon)
+	c.y += weight * math.Cos(lat) * math.Sin(lon)
+	c.z += weight * math.Sin(lat)
 }
 
 // candidate returns the mean point. It is not located if no point was added.
-func (m *middle) candidate() geo.Candidate {
-	if m.n == 0 {
+func (c *centroid) candidate() geo.Candidate {
+	if c.n == 0 {
 		return geo.Candidate{}
 	}
-	p := m.first
-	if m.mixed {
+	p := c.first
+	if c.mixed {
 		p = geo.Point{
-			Lat: math.Atan2(m.z, math.Hypot(m.x, m.y)) * 180 / math.Pi,
-			Lon: math.Atan2(m.y, m.x) * 180 / math.Pi,
+			Lat: math.Atan2(c.z, math.Hypot(c.x, c.y)) * 180 / math.Pi,
+			Lon: math.Atan2(c.y, c.x) * 180 / math.Pi,
 		}
 	}
 	return geo.Candidate{Point: p, Located: true}

@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func of[T any](v T) *T { return &v }
+func ptr[T any](v T) *T { return &v }
 
 // world builds a test state from one line of text per endpoint.
 type world struct {
@@ -124,7 +124,7 @@ func nearest(b ...policy.Branch) policy.Steering  { return policy.Steering{Neare
 
 func weight(n int, b policy.Branch) policy.Branch { b.Weight = &n; return b }
 func bias(n int, b policy.Branch) policy.Branch   { b.Bias = n; return b }
-func in(iata string, b policy.Branch) policy.Branch {
+func atAirport(iata string, b policy.Branch) policy.Branch {
 	b.Place = &policy.Place{IATA: iata}
 	return b
 }
@@ -189,7 +189,7 @@ func shares(r Result) map[string]float64 {
 }
 
 // approxEqual reports whether two distributions are equal up to rounding.
-func close2(a, b map[string]float64) bool {
+func approxEqual(a, b map[string]float64) bool {
 	if len(a) != len(b) {
 		return false
 	}
@@ -201,7 +201,7 @@ func close2(a, b map[string]float64) bool {
 	return true
 }
 
-func text(m map[string]float64) string {
+func formatShares(m map[string]float64) string {
 	var parts []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {
 		parts = append(parts, fmt.Sprintf("%s %.4f", k, m[k]))
@@ -210,7 +210,7 @@ func text(m map[string]float64) string {
 }
 
 // parseShares parses a distribution such as "us/a 0.25, us/b 0.75". An endpoint without a number has probability 1.
-func expect(t *testing.T, want string) map[string]float64 {
+func parseShares(t *testing.T, want string) map[string]float64 {
 	t.Helper()
 	m := map[string]float64{}
 	if want == "" {

@@ -10,7 +10,7 @@ type Writers struct {
 
 // refusesWriters reports whether clients that the tree sends to a pool are refused. Only writers are: a tree that also
 // uses the pool's replicas is for readers, even if it falls back to the primary.
-func (t *Tree) declines(p *Pool) bool {
+func (t *Tree) refusesWriters(p *Pool) bool {
 	if !p.Refuses {
 		return false
 	}

@@ -92,7 +92,7 @@ func TestParseBad(t *testing.T) {
 	}
 }
 
-func TestParseBadWhole(t *testing.T) {
+func TestParseBadApex(t *testing.T) {
 	tests := []struct{ name, in, want string }{
 		{"empty", "", "z: the file has no SOA record; a zone starts with one"},
 		{"no SOA", "$TTL 5\n@ NS a.\n", "z: the file has no SOA record; a zone starts with one"},
@@ -123,7 +123,7 @@ func TestParseReadError(t *testing.T) {
 	}
 }
 
-func TestParseManyMistakes(t *testing.T) {
+func TestParseManyErrors(t *testing.T) {
 	_, _, err := Parse(strings.NewReader(headText+strings.Repeat("w A x\n", 5000)), example, "z", Limits{})
 	got := problemsOf(t, err)
 	if len(got) != maxProblems+1 || got[maxProblems] != fmt.Sprintf("z: there are more than %d mistakes; only these are listed", maxProblems) {
@@ -187,9 +187,9 @@ func TestLimits(t *testing.T) {
 }
 
 // endlessReader yields comment lines forever, and counts the bytes read.
-type endless struct{ read int64 }
+type endlessReader struct{ read int64 }
 
-func (e *endless) Read(p []byte) (int, error) {
+func (e *endlessReader) Read(p []byte) (int, error) {
 	for i := range p {
 		p[i] = ";\n"[(e.read+int64(i))%2]
 	}
@@ -198,7 +198,7 @@ func (e *endless) Read(p []byte) (int, error) {
 }
 
 func TestLimitStopsReading(t *testing.T) {
-	var e endless
+	var e endlessReader
 	_, _, err := Parse(&e, example, "z", Limits{Bytes: 1 << 20})
 	if policy.KindOf(err) != policy.Invalid || e.read > 2<<20 {
 		t.Errorf("%d bytes read: %v", e.read, err)

@@ -10,7 +10,7 @@ import (
 )
 
 // buildZone builds and checks the zone from the parsed records. It records any errors and warnings in p.
-func (p *parser) zone() *policy.Zone {
+func (p *parser) buildZone() *policy.Zone {
 	if !p.findApex() {
 		return nil
 	}
@@ -18,9 +18,9 @@ func (p *parser) zone() *policy.Zone {
 	sets := p.sets.list
 	for i := range sets {
 		if !sets[i].name.Under(p.apex) {
-			p.fail(faultf(int(sets[i].lines[0]), 0, "%s is outside zone %s; remove it, or drop the trailing dot if the name is relative", sets[i].name, p.apex))
+			p.fail(diagnosticAt(int(sets[i].lines[0]), 0, "%s is outside zone %s; remove it, or drop the trailing dot if the name is relative", sets[i].name, p.apex))
 		}
-		p.doubled(sets[i])
+		p.warnDoubledOrigin(sets[i])
 		sets[i].dedupe()
 		sets[i].key = sets[i].name.Key()
 	}
@@ -28,35 +28,35 @@ func (p *parser) zone() *policy.Zone {
 		return nil
 	}
 	z := p.assemble()
-	errs, warnings := inspect(z)
+	errs, warnings := checkZone(z)
 	for _, f := range errs {
-		p.fail(f.fault(&p.sets))
+		p.fail(f.locate(&p.sets))
 	}
 	for _, f := range warnings {
-		p.warn(f.fault(&p.sets))
+		p.warn(f.locate(&p.sets))
 	}
 	return z
 }
 
 // warnDoubledOrigin warns of names that repeat the zone name, which suggests a missing trailing dot.
-func (p *parser) doubled(s *recordSet) {
+func (p *parser) warnDoubledOrigin(s *recordSet) {
 	if p.apex == policy.Root {
 		return
 	}
 	twice := p.apex[:len(p.apex)-1] + p.apex
 	if s.name.Under(twice) {
-		p.warn(faultf(int(s.lines[0]), 0, "%s repeats the zone name; add a trailing dot if you mean %s", s.name, s.name[:len(s.name)-len(p.apex)]+"\x00"))
+		p.warn(diagnosticAt(int(s.lines[0]), 0, "%s repeats the zone name; add a trailing dot if you mean %s", s.name, s.name[:len(s.name)-len(p.apex)]+"\x00"))
 	}
 	for i, d := range s.data {
-		if t := target(s.typ, d); t != "" && t.Under(twice) {
-			p.warn(faultf(int(s.lines[i]), 0, "%s %s points to %s, which repeats the zone name; add a trailing dot if you mean %s", s.name, TypeString(s.typ), t, t[:len(t)-len(p.apex)]+"\x00"))
+		if t := targetName(s.typ, d); t != "" && t.Under(twice) {
+			p.warn(diagnosticAt(int(s.lines[i]), 0, "%s %s points to %s, which repeats the zone name; add a trailing dot if you mean %s", s.name, TypeString(s.typ), t, t[:len(t)-len(p.apex)]+"\x00"))
 		}
 	}
 }
 
 // rejectRootSOA records an error, and returns true, if the SOA record is at the root by mistake. Some exports begin
 // with "$ORIGIN ." and give the SOA record the owner @.
-func (p *parser) atRoot(soa *recordSet) bool {
+func (p *parser) rejectRootSOA(soa *recordSet) bool {
 	if soa.name != policy.Root || p.apex == policy.Root {
 		return false
 	}
@@ -77,7 +77,7 @@ func (p *parser) atRoot(soa *recordSet) bool {
 	if common == "" || common == policy.Root {
 		return false
 	}
-	p.fail(faultf(int(soa.lines[0]), 0, "the preceding $ORIGIN puts the SOA record at the root; use %s as its owner", common.FQDN()))
+	p.fail(diagnosticAt(int(soa.lines[0]), 0, "the preceding $ORIGIN puts the SOA record at the root; use %s as its owner", common.FQDN()))
 	return true
 }
 
@@ -92,13 +92,13 @@ func (p *parser) findApex() bool {
 	}
 	switch {
 	case len(soa) == 0:
-		p.fail(faultf(0, 0, "the file has no SOA record; a zone starts with one"))
+		p.fail(diagnosticAt(0, 0, "the file has no SOA record; a zone starts with one"))
 		return false
-	case len(soa) == 1 && p.atRoot(soa[0]):
+	case len(soa) == 1 && p.rejectRootSOA(soa[0]):
 		return false
 	case p.apex == "" || len(soa) == 1 && soa[0].name != p.apex && !soa[0].name.Under(p.apex):
 		if p.apex != "" {
-			p.fail(faultf(int(soa[0].lines[0]), 0, "the file's SOA record is for zone %s, not %s", soa[0].name, p.apex))
+			p.fail(diagnosticAt(int(soa[0].lines[0]), 0, "the file's SOA record is for zone %s, not %s", soa[0].name, p.apex))
 			return false
 		}
 		p.apex = soa[0].name
@@ -144,7 +144,7 @@ func (p *parser) assemble() *policy.Zone {
 		data := slices.Clone(s.data) // s keeps the order of the lines
 		slices.SortFunc(data, bytes.Compare)
 		if err := fill.Put(s.name, policy.RRset{Type: s.typ, TTL: s.ttl, Data: data}); err != nil {
-			p.fail(faultf(int(s.lines[0]), 0, "%v", err))
+			p.fail(diagnosticAt(int(s.lines[0]), 0, "%v", err))
 		}
 	}
 	fill.Finish()

@@ -23,8 +23,8 @@ import (
 // A Zone has no line numbers, so the problems have only messages. At most 100 errors and 100 warnings are listed.
 // [Parse] applies the same rules, with line numbers.
 func Check(z *policy.Zone) (errs, warnings []policy.Problem) {
-	e, w := inspect(z)
-	var fe, fw findings
+	e, w := checkZone(z)
+	var fe, fw problemList
 	for _, f := range e {
 		fe.add(policy.Problem{Message: f.msg.String()})
 	}
@@ -45,7 +45,7 @@ type finding struct {
 }
 
 // locate returns the finding with the line of the last record involved in it.
-func (f finding) fault(r *records) *fault {
+func (f finding) locate(r *recordStore) *diagnostic {
 	line := r.line(f.name, f.typ, f.nth)
 	if f.data != nil {
 		line = r.lineOf(f.name, f.typ, f.data)
@@ -53,37 +53,37 @@ func (f finding) fault(r *records) *fault {
 	if f.with != 0 {
 		line = max(line, r.line(f.name, f.with, 0))
 	}
-	return &fault{line: line, msg: f.msg.String()}
+	return &diagnostic{line: line, msg: f.msg.String()}
 }
 
 // Mistakes returns the errors that [Check] would report for one name of a zone. Every error belongs to a single name,
 // so an edit needs to check only the names that it touches. The cost does not depend on the zone's size.
 //
 // Every node applies changes by these rules, so altering one needs a new feature level.
-func Mistakes(z *policy.Zone, name policy.Name) []string { return messages(mistakes(z, name)) }
+func Mistakes(z *policy.Zone, name policy.Name) []string { return messages(checkName(z, name)) }
 
 // MistakeTexts is like [Mistakes], but returns structured messages for a caller that may store them.
 func MistakeTexts(z *policy.Zone, name policy.Name) (list []message.Text) {
-	for _, f := range mistakes(z, name) {
+	for _, f := range checkName(z, name) {
 		list = append(list, f.msg)
 	}
 	return list
 }
 
 // checkName returns the errors for one name of a zone.
-func mistakes(z *policy.Zone, name policy.Name) []finding {
+func checkName(z *policy.Zone, name policy.Name) []finding {
 	c := checker{z: z}
 	o := z.Owner(name)
 	if o == nil {
 		o = &policy.Owner{}
 	}
 	for _, set := range o.RRsets {
-		c.set(name, set)
+		c.checkRRset(name, set)
 	}
 	if name == z.Name {
-		c.apex(o)
+		c.checkApex(o)
 	}
-	c.alone(name, o)
+	c.checkCoexistence(name, o)
 	return c.errs
 }
 
@@ -98,13 +98,13 @@ func Warnings(z *policy.Zone, names ...policy.Name) []string {
 			continue
 		}
 		for _, set := range o.RRsets {
-			c.set(name, set)
+			c.checkRRset(name, set)
 		}
 		if name == z.Name {
-			c.apex(o)
+			c.checkApex(o)
 		}
-		c.cover, c.coverType = c.above(name)
-		c.owner(name, o)
+		c.currentCut, c.currentCutType = c.cutAbove(name)
+		c.checkOwner(name, o)
 	}
 	return messages(c.warnings)
 }
@@ -118,37 +118,37 @@ func messages(list []finding) []string {
 }
 
 // checkZone applies all rules, in canonical order of names. It stops once there are more problems than can be listed.
-func inspect(z *policy.Zone) (errs, warnings []finding) {
-	c := checker{z: z, nsTargets: map[policy.Name]bool{}, hides: map[policy.Name]uint16{}}
+func checkZone(z *policy.Zone) (errs, warnings []finding) {
+	c := checker{z: z, nsTargets: map[policy.Name]bool{}, cuts: map[policy.Name]uint16{}}
 	for key, o := range z.Owners.All {
 		name := policy.NameOfKey(key)
 		for _, set := range o.RRsets {
-			c.note(name, set)
-			c.set(name, set)
+			c.indexRRset(name, set)
+			c.checkRRset(name, set)
 		}
 	}
 	apex := z.Owner(z.Name)
 	if apex == nil {
 		apex = &policy.Owner{}
 	}
-	c.apex(apex)
+	c.checkApex(apex)
 	for key, o := range z.Owners.All {
 		if len(c.errs) > maxProblems || len(c.warnings) > maxProblems {
 			break
 		}
-		c.owner(policy.NameOfKey(key), o)
+		c.checkOwner(policy.NameOfKey(key), o)
 	}
-	c.cycles()
+	c.checkDelegationCycles()
 	return c.errs, c.warnings
 }
 
 // A checker collects the errors and warnings for a zone, or for some of its names.
 type checker struct {
-	z         *policy.Zone
-	nsTargets map[policy.Name]bool   // targets of all NS records; nil when only some names are checked
-	hides     map[policy.Name]uint16 // type of every delegation and DNAME; nil likewise
-	cover     policy.Name            // the delegation or DNAME at or above the current name
-	coverType uint16
+	z              *policy.Zone
+	nsTargets      map[policy.Name]bool   // targets of all NS records; nil when only some names are checked
+	cuts           map[policy.Name]uint16 // type of every delegation and DNAME; nil likewise
+	currentCut     policy.Name            // the delegation or DNAME at or above the current name
+	currentCutType uint16
 
 	errs, warnings []finding
 }
@@ -168,19 +168,19 @@ func (c *checker) warnf(f finding, format string, args ...any) {
 }
 
 // indexRRset records delegations, DNAMEs and name servers for the later checks.
-func (c *checker) note(name policy.Name, set policy.RRset) {
+func (c *checker) indexRRset(name policy.Name, set policy.RRset) {
 	if set.Type == policy.TypeDNAME || set.Type == policy.TypeNS && name != c.z.Name {
-		c.hides[name] = set.Type
+		c.cuts[name] = set.Type
 	}
 	if set.Type == policy.TypeNS {
 		for _, d := range set.Data {
-			c.nsTargets[target(set.Type, d)] = true
+			c.nsTargets[targetName(set.Type, d)] = true
 		}
 	}
 }
 
 // checkRRset applies the rules that concern a single RRset.
-func (c *checker) set(name policy.Name, set policy.RRset) {
+func (c *checker) checkRRset(name policy.Name, set policy.RRset) {
 	f := finding{name: name, typ: set.Type}
 	if err := ttlInRange(set.TTL); err != nil {
 		c.errorf(f, "%s %s: %v", name, TypeString(set.Type), err)
@@ -213,7 +213,7 @@ func AnswerSize(apex, name policy.Name, set policy.RRset) int {
 	n := 12 + len(name) + 4 + 11
 	for _, d := range set.Data {
 		n += 2 + 10 + len(d)
-		if t := target(set.Type, d); t != "" && set.Type != policy.TypeSRV && set.Type != policy.TypeDNAME && t.Under(apex) {
+		if t := targetName(set.Type, d); t != "" && set.Type != policy.TypeSRV && set.Type != policy.TypeDNAME && t.Under(apex) {
 			n -= len(apex) - 2
 		}
 	}
@@ -221,7 +221,7 @@ func AnswerSize(apex, name policy.Name, set policy.RRset) int {
 }
 
 // checkApex applies the rules for the zone's apex.
-func (c *checker) apex(o *policy.Owner) {
+func (c *checker) checkApex(o *policy.Owner) {
 	f := finding{name: c.z.Name, typ: policy.TypeSOA}
 	if o.Find(policy.TypeSOA) == nil {
 		c.errorf(f, "%s has no SOA record; a zone needs one at its apex", c.z.Name)
@@ -258,20 +258,20 @@ func SignatureWarning(zone policy.Name) string {
 func IsSignatureWarning(text string) bool { return message.LegacyCode(text) == message.SignedImport }
 
 // checkOwner applies the rules for one name. Names must be passed in canonical order.
-func (c *checker) owner(name policy.Name, o *policy.Owner) {
-	c.alone(name, o)
-	if c.cover != "" && name != c.cover && name.Under(c.cover) {
-		c.hidden(name, o)
+func (c *checker) checkOwner(name policy.Name, o *policy.Owner) {
+	c.checkCoexistence(name, o)
+	if c.currentCut != "" && name != c.currentCut && name.Under(c.currentCut) {
+		c.checkOccluded(name, o)
 		return
 	}
-	c.cover = ""
+	c.currentCut = ""
 	ns, dname := o.Find(policy.TypeNS), o.Find(policy.TypeDNAME)
 	switch {
 	case ns != nil && name != c.z.Name:
-		c.cover, c.coverType = name, policy.TypeNS
-		c.hidden(name, o)
+		c.currentCut, c.currentCutType = name, policy.TypeNS
+		c.checkOccluded(name, o)
 	case dname != nil:
-		c.cover, c.coverType = name, policy.TypeDNAME
+		c.currentCut, c.currentCutType = name, policy.TypeDNAME
 	}
 	if ns == nil && o.Find(policy.TypeDS) != nil && name != c.z.Name {
 		c.warnf(finding{name: name, typ: policy.TypeDS}, "%s has DS records and no NS; DS belongs to a delegation", name)
@@ -279,15 +279,15 @@ func (c *checker) owner(name policy.Name, o *policy.Owner) {
 	for _, set := range o.RRsets {
 		switch set.Type {
 		case policy.TypeNS, policy.TypeMX, policy.TypeSRV:
-			c.targets(name, set)
+			c.checkTargets(name, set)
 		case policy.TypeSVCB, policy.TypeHTTPS:
-			c.bindings(name, set)
+			c.checkAliasMode(name, set)
 		}
 	}
 }
 
 // checkCoexistence reports a CNAME or DNAME beside types that it conflicts with.
-func (c *checker) alone(name policy.Name, o *policy.Owner) {
+func (c *checker) checkCoexistence(name policy.Name, o *policy.Owner) {
 	if o.Find(policy.TypeCNAME) != nil {
 		var others []string
 		f := finding{name: name, typ: policy.TypeCNAME}
@@ -317,34 +317,34 @@ func (c *checker) alone(name policy.Name, o *policy.Owner) {
 
 // checkOccluded warns of data that is never served: everything at or below a delegation except the delegation itself
 // and glue, and everything below a DNAME.
-func (c *checker) hidden(name policy.Name, o *policy.Owner) {
+func (c *checker) checkOccluded(name policy.Name, o *policy.Owner) {
 	for _, set := range o.RRsets {
 		switch set.Type {
 		case policy.TypeNS, policy.TypeDS:
-			if name == c.cover {
+			if name == c.currentCut {
 				continue
 			}
 		case policy.TypeA, policy.TypeAAAA:
-			if c.coverType == policy.TypeNS && (c.nsTargets == nil || c.nsTargets[name]) {
+			if c.currentCutType == policy.TypeNS && (c.nsTargets == nil || c.nsTargets[name]) {
 				continue
 			}
 		case dns.TypeRRSIG, dns.TypeNSEC, dns.TypeNSEC3:
 			continue
 		}
 		kind := "delegation"
-		if c.coverType == policy.TypeDNAME {
+		if c.currentCutType == policy.TypeDNAME {
 			kind = "DNAME"
 		}
-		c.warnf(finding{name: name, typ: set.Type}, "%s %s is never served: the %s at %s hides it", name, TypeString(set.Type), kind, c.cover)
+		c.warnf(finding{name: name, typ: set.Type}, "%s %s is never served: the %s at %s hides it", name, TypeString(set.Type), kind, c.currentCut)
 		return
 	}
 }
 
 // checkTargets warns of NS, MX and SRV records whose in-zone target is an alias or lacks an address.
-func (c *checker) targets(name policy.Name, set policy.RRset) {
+func (c *checker) checkTargets(name policy.Name, set policy.RRset) {
 	seen := map[policy.Name]bool{}
 	for _, d := range set.Data {
-		t := target(set.Type, d)
+		t := targetName(set.Type, d)
 		if t == "" || t == policy.Root || seen[t] || !t.Under(c.z.Name) {
 			continue
 		}
@@ -353,8 +353,8 @@ func (c *checker) targets(name policy.Name, set policy.RRset) {
 			return
 		}
 		f := finding{name: name, typ: set.Type, data: d}
-		_, hidden := c.hider(t)
-		o := c.find(t, hidden != 0)
+		_, hidden := c.occludedBy(t)
+		o := c.findOwner(t, hidden != 0)
 		addresses := o != nil && (o.Find(policy.TypeA) != nil || o.Find(policy.TypeAAAA) != nil)
 		typ := TypeString(set.Type)
 		switch {
@@ -373,9 +373,9 @@ func (c *checker) targets(name policy.Name, set policy.RRset) {
 
 // cutType returns NS if a name is a delegation, DNAME if it has a DNAME, and otherwise 0. Both hide the names below,
 // and a delegation also hides the name itself.
-func (c *checker) cut(name policy.Name) uint16 {
-	if c.hides != nil {
-		return c.hides[name]
+func (c *checker) cutType(name policy.Name) uint16 {
+	if c.cuts != nil {
+		return c.cuts[name]
 	}
 	o := c.z.Owner(name)
 	switch {
@@ -389,13 +389,13 @@ func (c *checker) cut(name policy.Name) uint16 {
 }
 
 // cutAbove returns the topmost delegation or DNAME strictly above a name, and its type, or 0 if there is none.
-func (c *checker) above(name policy.Name) (top policy.Name, typ uint16) {
-	if c.hides != nil && len(c.hides) == 0 {
+func (c *checker) cutAbove(name policy.Name) (top policy.Name, typ uint16) {
+	if c.cuts != nil && len(c.cuts) == 0 {
 		return "", 0
 	}
 	for n := name; n != c.z.Name; {
 		n = n.Parent()
-		if t := c.cut(n); t != 0 {
+		if t := c.cutType(n); t != 0 {
 			top, typ = n, t
 		}
 	}
@@ -403,11 +403,11 @@ func (c *checker) above(name policy.Name) (top policy.Name, typ uint16) {
 }
 
 // occludedBy returns the topmost delegation or DNAME that hides a name, and its type, or 0 if there is none.
-func (c *checker) hider(name policy.Name) (policy.Name, uint16) {
-	if top, typ := c.above(name); typ != 0 {
+func (c *checker) occludedBy(name policy.Name) (policy.Name, uint16) {
+	if top, typ := c.cutAbove(name); typ != 0 {
 		return top, typ
 	}
-	if c.cut(name) == policy.TypeNS {
+	if c.cutType(name) == policy.TypeNS {
 		return name, policy.TypeNS
 	}
 	return "", 0
@@ -415,7 +415,7 @@ func (c *checker) hider(name policy.Name) (policy.Name, uint16) {
 
 // findOwner returns the owner that answers for a name, which may be a wildcard (RFC 4592 section 3.3), or nil.
 // Wildcards do not apply to hidden names.
-func (c *checker) find(name policy.Name, hidden bool) *policy.Owner {
+func (c *checker) findOwner(name policy.Name, hidden bool) *policy.Owner {
 	if o := c.z.Owner(name); o != nil || hidden {
 		return o
 	}

@@ -49,7 +49,7 @@ func TestWarnings(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			_, warnings := parse(t, headText+tt.in)
-			if got := strings.Join(lines(warnings), "|"); got != tt.want {
+			if got := strings.Join(problemStrings(warnings), "|"); got != tt.want {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
 		})
@@ -59,7 +59,7 @@ func TestWarnings(t *testing.T) {
 func TestWarningSingleNameServer(t *testing.T) {
 	_, warnings := parse(t, "$TTL 1\n@ SOA a. b. 1 2 3 4 5\n@ NS a.\n")
 	want := "z:3: example.com has a single name server; two or more keep it reachable (RFC 2182 section 5)"
-	if got := strings.Join(lines(warnings), "|"); got != want {
+	if got := strings.Join(problemStrings(warnings), "|"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -83,13 +83,13 @@ func TestCheck(t *testing.T) {
 	}
 	z := policy.NewZone(example)
 	errs, warnings := Check(z)
-	if got := strings.Join(lines(errs), "|"); got != "example.com has no SOA record; a zone needs one at its apex|example.com has no NS record; a zone needs its name servers at its apex" || len(warnings) > 0 {
-		t.Errorf("empty zone: %s, %q", got, lines(warnings))
+	if got := strings.Join(problemStrings(errs), "|"); got != "example.com has no SOA record; a zone needs one at its apex|example.com has no NS record; a zone needs its name servers at its apex" || len(warnings) > 0 {
+		t.Errorf("empty zone: %s, %q", got, problemStrings(warnings))
 	}
 	set(z, "example.com", 60, "SOA a. b. 1 2 3 4 5")
 	set(z, "example.com", 60, "NS a.")
 	if errs, warnings := Check(z); len(errs) > 0 || len(warnings) != 1 {
-		t.Errorf("%q, %q", lines(errs), lines(warnings))
+		t.Errorf("%q, %q", problemStrings(errs), problemStrings(warnings))
 	}
 	set(z, "w.example.com", 60, "CNAME x.")
 	set(z, "w.example.com", 60, "TXT x")
@@ -100,13 +100,13 @@ func TestCheck(t *testing.T) {
 	errs, _ = Check(z)
 	want := "w.example.com CNAME: TTL 2147483648 exceeds the maximum of 2147483647 (RFC 2181 section 8)|w.example.com: ANY is not a type that a zone can hold|" +
 		"w.example.com has a CNAME and also TXT, ANY; a CNAME cannot coexist with other records (RFC 2181 section 10.1)"
-	if got := strings.Join(lines(errs), "|"); got != want {
+	if got := strings.Join(problemStrings(errs), "|"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
 // The errors and warnings of all single names add up to those of the whole zone.
-func TestSingleNames(t *testing.T) {
+func TestSingleNamesMatchWholeZone(t *testing.T) {
 	z, _ := parse(t, headText+`c CNAME x.
 d DNAME x.
 w.d A 192.0.2.1
@@ -129,7 +129,7 @@ $GENERATE 1-80 many A 192.0.2.$
 		warnings = append(warnings, Warnings(z, policy.NameOfKey(key))...)
 	}
 	wantErrs, wantWarnings := Check(z)
-	for what, lists := range map[string][2][]string{"errors": {errs, lines(wantErrs)}, "warnings": {warnings, lines(wantWarnings)}} {
+	for what, lists := range map[string][2][]string{"errors": {errs, problemStrings(wantErrs)}, "warnings": {warnings, problemStrings(wantWarnings)}} {
 		slices.Sort(lists[0])
 		slices.Sort(lists[1])
 		if !slices.Equal(lists[0], lists[1]) || len(lists[0]) < 3 {
@@ -138,7 +138,7 @@ $GENERATE 1-80 many A 192.0.2.$
 	}
 }
 
-func TestRing(t *testing.T) {
+func TestZoneCycles(t *testing.T) {
 	served := map[policy.Name]*policy.Zone{}
 	for zone, servers := range map[string]string{
 		"example.com": "@ NS ns1.example.net.\n@ NS ns2.example.org.\n", "example.net": "@ NS NS.EXAMPLE.com.\n", "example.org": "@ NS ns.example.net.\n",

@@ -11,20 +11,20 @@ import (
 
 // checkDelegationCycles warns of delegations that depend on each other (I-22). All name servers of each lie in another,
 // without glue, so no resolver can reach any of them. checkTargets reports a delegation whose own servers lack glue.
-func (c *checker) cycles() {
+func (c *checker) checkDelegationCycles() {
 	needs := map[policy.Name][]policy.Name{} // delegations whose servers all lie in other delegations
-	for name, typ := range c.hides {
+	for name, typ := range c.cuts {
 		if typ != policy.TypeNS {
 			continue
 		}
-		if _, above := c.above(name); above != 0 {
+		if _, above := c.cutAbove(name); above != 0 {
 			continue // itself hidden
 		}
-		if into := c.needs(name); len(into) > 0 {
+		if into := c.dependencies(name); len(into) > 0 {
 			needs[name] = into
 		}
 	}
-	for _, ring := range rings(needs) {
+	for _, ring := range findCycles(needs) {
 		f := finding{name: ring[0], typ: policy.TypeNS}
 		c.warnf(f, "delegations %s depend on each other for their name servers and have no glue, so none can be resolved; add an A or AAAA record", joinNames(ring))
 	}
@@ -32,10 +32,10 @@ func (c *checker) cycles() {
 
 // dependencies returns the other delegations that contain a delegation's name servers. It returns nil if any of the
 // servers can be resolved another way.
-func (c *checker) needs(name policy.Name) []policy.Name {
+func (c *checker) dependencies(name policy.Name) []policy.Name {
 	var into []policy.Name
 	for _, d := range c.z.Owner(name).Find(policy.TypeNS).Data {
-		t := target(policy.TypeNS, d)
+		t := targetName(policy.TypeNS, d)
 		if t == "" || !t.Under(c.z.Name) {
 			return nil
 		}
@@ -43,7 +43,7 @@ func (c *checker) needs(name policy.Name) []policy.Name {
 		if o != nil && (o.Find(policy.TypeA) != nil || o.Find(policy.TypeAAAA) != nil) {
 			return nil
 		}
-		cut, typ := c.hider(t)
+		cut, typ := c.occludedBy(t)
 		if typ != policy.TypeNS {
 			return nil
 		}
@@ -64,7 +64,7 @@ func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
 		needs[z.Name] = nil
 		var into []policy.Name
 		next := map[policy.Name]*policy.Zone{}
-		for _, t := range servers(z) {
+		for _, t := range nameServers(z) {
 			h := holder(t)
 			if h == nil || t.Under(z.Name) { // hosted elsewhere, or found by glue in the parent
 				return
@@ -79,35 +79,35 @@ func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
 		needs[z.Name] = into
 	}
 	visit(zone)
-	if !stuck(needs)[zone.Name] {
+	if !unresolvable(needs)[zone.Name] {
 		return ""
 	}
-	r := joinNames(ring(zone.Name, needs, map[policy.Name]bool{}))
+	r := joinNames(followCycle(zone.Name, needs, map[policy.Name]bool{}))
 	return fmt.Sprintf("the name servers of %s cannot be resolved, because zones %s depend on each other; give one of them an in-zone name server with glue in its parent, or an external name server", zone.Name, r)
 }
 
 // nameServers returns the name servers at a zone's apex.
-func servers(z *policy.Zone) (list []policy.Name) {
+func nameServers(z *policy.Zone) (list []policy.Name) {
 	o := z.Owner(z.Name)
 	if o == nil {
 		return nil
 	}
 	if ns := o.Find(policy.TypeNS); ns != nil {
 		for _, d := range ns.Data {
-			list = append(list, target(policy.TypeNS, d))
+			list = append(list, targetName(policy.TypeNS, d))
 		}
 	}
 	return list
 }
 
 // findCycles returns the cycles among the unresolvable names of a dependency graph. Each name is in at most one.
-func rings(needs map[policy.Name][]policy.Name) [][]policy.Name {
-	stuck := stuck(needs)
+func findCycles(needs map[policy.Name][]policy.Name) [][]policy.Name {
+	stuck := unresolvable(needs)
 	var all [][]policy.Name
 	done := map[policy.Name]bool{}
 	for _, start := range slices.Sorted(maps.Keys(stuck)) {
 		if stuck[start] && !done[start] {
-			if r := ring(start, needs, done); r != nil {
+			if r := followCycle(start, needs, done); r != nil {
 				all = append(all, r)
 			}
 		}
@@ -117,7 +117,7 @@ func rings(needs map[policy.Name][]policy.Name) [][]policy.Name {
 
 // followCycle follows the dependencies of an unresolvable name until one repeats, and returns the sorted names in that
 // cycle. It returns nil if it reaches a name that an earlier call marked as done.
-func ring(at policy.Name, needs map[policy.Name][]policy.Name, done map[policy.Name]bool) []policy.Name {
+func followCycle(at policy.Name, needs map[policy.Name][]policy.Name, done map[policy.Name]bool) []policy.Name {
 	var path []policy.Name
 	for !done[at] {
 		done[at] = true
@@ -134,7 +134,7 @@ func ring(at policy.Name, needs map[policy.Name][]policy.Name, done map[policy.N
 
 // unresolvable returns the names whose dependencies are all unresolvable too. A name without dependencies is
 // resolvable, and so is any name that depends on a resolvable one.
-func stuck(needs map[policy.Name][]policy.Name) map[policy.Name]bool {
+func unresolvable(needs map[policy.Name][]policy.Name) map[policy.Name]bool {
 	users := map[policy.Name][]policy.Name{}
 	var free []policy.Name
 	for n, into := range needs {

@@ -14,15 +14,15 @@ import (
 // The range is checked against the limits before any record is generated.
 func (p *parser) generate(name token, args []token) {
 	if len(args) < 4 {
-		p.fail(name.faultf("$GENERATE needs a range, an owner, a type and data"))
+		p.fail(name.errorf("$GENERATE needs a range, an owner, a type and data"))
 		return
 	}
 	rng, f := parseRange(args[0])
 	tally := p.limits.Tally
 	if f == nil && rng.count() > int64(p.limits.Generate-tally.generated) {
-		f = args[0].faultf("$GENERATE %s creates %d records; the limit is %d per file, and earlier lines created %d",
+		f = args[0].errorf("$GENERATE %s creates %d records; the limit is %d per file, and earlier lines created %d",
 			shorten(args[0].text), rng.count(), p.limits.Generate, tally.generated)
-		if p.before > 0 {
+		if p.generatedBefore > 0 {
 			f.msg += ", counting earlier zones of this request; send the zones in separate requests"
 		}
 		tally.full = true
@@ -49,11 +49,11 @@ func (p *parser) generate(name token, args []token) {
 }
 
 // generateOne adds the record for iterator value i.
-func (p *parser) generateOne(name token, templates []template, i int64) *fault {
+func (p *parser) generateOne(name token, templates []template, i int64) *diagnostic {
 	tokens := make([]token, len(templates))
 	size := 0
 	for k, t := range templates {
-		var f *fault
+		var f *diagnostic
 		if tokens[k], f = t.expand(i, p.limits.LineBytes-size); f != nil {
 			return f
 		}
@@ -62,14 +62,14 @@ func (p *parser) generateOne(name token, templates []template, i int64) *fault {
 	tally := p.limits.Tally
 	if tally.text += int64(size); tally.text > p.limits.Bytes {
 		p.stop, tally.full = true, true
-		return name.faultf("$GENERATE makes more text than the limit of %d bytes", p.limits.Bytes)
+		return name.errorf("$GENERATE makes more text than the limit of %d bytes", p.limits.Bytes)
 	}
 	owner, f := p.parseOwner(tokens[0])
 	if f != nil {
 		return f
 	}
 	if last := len(tokens) - 1; tokens[last].quoted {
-		if h, f := parseHead(tokens[1:]); f == nil && len(h.rest) == 1 {
+		if h, f := parseHeader(tokens[1:]); f == nil && len(h.rest) == 1 {
 			if tokens, f = unquote(tokens); f != nil {
 				return f
 			}
@@ -79,15 +79,15 @@ func (p *parser) generateOne(name token, templates []template, i int64) *fault {
 }
 
 // unquote replaces the last token, a string, with the fields written in it.
-func unquote(tokens []token) ([]token, *fault) {
+func unquote(tokens []token) ([]token, *diagnostic) {
 	last := tokens[len(tokens)-1]
 	inner := lexer{line: last.line}
-	fields, f := inner.cut(nil, strings.ReplaceAll(last.text, `\"`, `"`))
+	fields, f := inner.tokenize(nil, strings.ReplaceAll(last.text, `\"`, `"`))
 	if f == nil && inner.depth > 0 {
 		f = inner.open
 	}
 	if f != nil {
-		return nil, last.faultf("%s", f.msg)
+		return nil, last.errorf("%s", f.msg)
 	}
 	tokens = tokens[: len(tokens)-1 : len(tokens)-1]
 	for _, t := range fields {
@@ -103,7 +103,7 @@ type intRange struct{ start, stop, step int64 }
 func (r intRange) count() int64 { return (r.stop-r.start)/r.step + 1 }
 
 // parseRange parses the start-stop[/step] argument of $GENERATE.
-func parseRange(t token) (intRange, *fault) {
+func parseRange(t token) (intRange, *diagnostic) {
 	number := func(s string) (int64, bool) {
 		v, err := strconv.ParseUint(s, 10, 31)
 		return int64(v), err == nil
@@ -119,7 +119,7 @@ func parseRange(t token) (intRange, *fault) {
 		r.step, ok3 = number(step)
 	}
 	if !ok || !ok1 || !ok2 || !ok3 || t.quoted || r.step < 1 || r.start > r.stop {
-		return r, t.faultf("bad $GENERATE range %q: start-stop or start-stop/step is needed, start no larger than stop, all up to 2147483647", shorten(t.text))
+		return r, t.errorf("bad $GENERATE range %q: start-stop or start-stop/step is needed, start no larger than stop, all up to 2147483647", shorten(t.text))
 	}
 	return r, nil
 }
@@ -127,11 +127,11 @@ func parseRange(t token) (intRange, *fault) {
 // A template is a $GENERATE token with placeholders for the iterator.
 type template struct {
 	token
-	parts []part
+	parts []templatePart
 }
 
 // A templatePart is fixed text or, if verb is set, a placeholder with its format.
-type part struct {
+type templatePart struct {
 	text   string
 	offset int64
 	width  int
@@ -139,7 +139,7 @@ type part struct {
 }
 
 // parseTemplate splits a $GENERATE token into fixed text and placeholders.
-func parseTemplate(t token) (template, *fault) {
+func parseTemplate(t token) (template, *diagnostic) {
 	out := template{token: t}
 	fixed := strings.Builder{}
 	for i := 0; i < len(t.text); i++ {
@@ -154,26 +154,26 @@ func parseTemplate(t token) (template, *fault) {
 			fixed.WriteByte('$')
 			i++
 		default:
-			v := part{verb: 'd'}
+			v := templatePart{verb: 'd'}
 			if strings.HasPrefix(t.text[i:], "${") {
 				body, _, closed := strings.Cut(t.text[i+2:], "}")
 				var ok bool
 				if v, ok = parseModifier(body); !ok || !closed {
-					return out, t.faultf("bad $GENERATE modifier %q: ${offset,width,base} is needed, width up to 255, base one of d o x X n N", shorten(t.text[i:]))
+					return out, t.errorf("bad $GENERATE modifier %q: ${offset,width,base} is needed, width up to 255, base one of d o x X n N", shorten(t.text[i:]))
 				}
 				i += len(body) + 2
 			}
-			out.parts = append(out.parts, part{text: fixed.String()}, v)
+			out.parts = append(out.parts, templatePart{text: fixed.String()}, v)
 			fixed.Reset()
 		}
 	}
-	out.parts = append(out.parts, part{text: fixed.String()})
+	out.parts = append(out.parts, templatePart{text: fixed.String()})
 	return out, nil
 }
 
 // parseModifier parses the offset,width,base between the braces of a placeholder.
-func parseModifier(body string) (part, bool) {
-	p := part{verb: 'd'}
+func parseModifier(body string) (templatePart, bool) {
+	p := templatePart{verb: 'd'}
 	fields := strings.Split(body, ",")
 	offset, err := strconv.ParseInt(fields[0], 10, 32)
 	p.offset = offset
@@ -197,7 +197,7 @@ func parseModifier(body string) (part, bool) {
 }
 
 // expand substitutes the iterator value i. The result may have at most maxLen bytes.
-func (t template) expand(i int64, room int) (token, *fault) {
+func (t template) expand(i int64, maxLen int) (token, *diagnostic) {
 	var b strings.Builder
 	for _, p := range t.parts {
 		b.WriteString(p.text)
@@ -205,14 +205,14 @@ func (t template) expand(i int64, room int) (token, *fault) {
 		switch {
 		case p.verb == 0:
 		case v < 0 && p.verb != 'd':
-			return token{}, t.faultf("the offset gives %d, which cannot be written in base %c", v, p.verb)
+			return token{}, t.errorf("the offset gives %d, which cannot be written in base %c", v, p.verb)
 		case p.verb == 'n' || p.verb == 'N':
 			b.WriteString(nibbles(v, p.width, p.verb))
 		default:
 			fmt.Fprintf(&b, "%0*"+string(p.verb), p.width, v)
 		}
-		if b.Len() > room {
-			return token{}, t.faultf("the record is longer than the limit of a line")
+		if b.Len() > maxLen {
+			return token{}, t.errorf("the record is longer than the limit of a line")
 		}
 	}
 	out := t.token

@@ -29,7 +29,7 @@ func TestGenerate(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			z, _ := parse(t, headText+tt.in+"\n")
-			if got := strings.Join(text(t, z), "|"); got != tt.want {
+			if got := strings.Join(recordLines(t, z), "|"); got != tt.want {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
 		})

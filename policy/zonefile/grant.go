@@ -16,7 +16,7 @@ func ParseGrant(text string) (g policy.UpdateGrant, err error) {
 	if len(fields) == 0 {
 		return g, errors.New(`the grant is empty; write a name and optional types, such as "www.example.com A,AAAA"`)
 	}
-	if g, err = grantedNames(fields[0]); err != nil {
+	if g, err = parseGrantName(fields[0]); err != nil {
 		return g, err
 	}
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(fields[1:], " "), ",", " ")) {
@@ -38,7 +38,7 @@ func ParseGrant(text string) (g policy.UpdateGrant, err error) {
 }
 
 // parseGrantName parses the first field of a grant, which selects the names.
-func grantedNames(text string) (g policy.UpdateGrant, err error) {
+func parseGrantName(text string) (g policy.UpdateGrant, err error) {
 	match, name, explicit := strings.Cut(text, ":")
 	if g.Match = policy.GrantMatch(match); !explicit {
 		g.Match, name = policy.GrantName, text

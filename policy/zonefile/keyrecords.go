@@ -59,7 +59,7 @@ func KeyRecords(zone policy.Name, text string) (list []policy.ForeignRecord, _ e
 		}
 		data, err := ParseRData(typ, strings.TrimPrefix(rr.String(), header.String()), zone)
 		if err != nil {
-			return nil, policy.Errorf(policy.Invalid, "invalid %s record: %s", TypeString(header.Rrtype), withoutPlace(err))
+			return nil, policy.Errorf(policy.Invalid, "invalid %s record: %s", TypeString(header.Rrtype), messageOnly(err))
 		}
 		list = append(list, policy.ForeignRecord{Type: typ, Data: data})
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // fixedLengths gives, by type, the number of RDATA bytes before a final key or digest that must not be empty.
-var fixedOctets = map[uint16]int{
+var fixedLengths = map[uint16]int{
 	dns.TypeSSHFP: 2, dns.TypeTLSA: 3, dns.TypeSMIMEA: 3, dns.TypeIPSECKEY: 3, dns.TypeDS: 4, dns.TypeCDS: 4, dns.TypeDLV: 4,
 	dns.TypeDNSKEY: 4, dns.TypeCDNSKEY: 4, dns.TypeHIP: 4, dns.TypeCERT: 5, dns.TypeZONEMD: 6,
 }
@@ -16,21 +16,21 @@ var fixedOctets = map[uint16]int{
 var dsDigests = map[byte]int{dns.SHA1: 20, dns.SHA256: 32, dns.SHA384: 48}
 
 // digestLengths gives the size of that digest, by RR type and by the digest type just before it.
-var digestOctets = map[uint16]map[byte]int{
+var digestLengths = map[uint16]map[byte]int{
 	dns.TypeDS: dsDigests, dns.TypeCDS: dsDigests, dns.TypeDLV: dsDigests, dns.TypeSSHFP: {1: 20, 2: 32}, dns.TypeZONEMD: {1: 48, 2: 64},
 }
 
 // CheckLength returns an error if RDATA lacks its key or digest, or has a digest of the wrong size. One such record
 // makes BIND reject every transfer of the zone.
 func CheckLength(typ uint16, data []byte) error {
-	fixed, known := fixedOctets[typ]
+	fixed, known := fixedLengths[typ]
 	if !known {
 		return nil
 	}
 	if len(data) <= fixed {
 		return errors.New("the data is incomplete")
 	}
-	if want, ok := digestOctets[typ][data[fixed-1]]; ok && len(data)-fixed != want {
+	if want, ok := digestLengths[typ][data[fixed-1]]; ok && len(data)-fixed != want {
 		return fmt.Errorf("the digest has %d bytes, but its type needs %d", len(data)-fixed, want)
 	}
 	return nil

@@ -9,28 +9,28 @@ import (
 )
 
 // A diagnostic is an error or warning with its position in the file. Line 0 means unknown.
-type fault struct {
+type diagnostic struct {
 	line, col int
 	msg       string
 	noOrigin  bool // caused by a relative name with no known origin
 }
 
-func faultf(line, col int, format string, args ...any) *fault {
-	return &fault{line: line, col: col, msg: fmt.Sprintf(format, args...)}
+func diagnosticAt(line, col int, format string, args ...any) *diagnostic {
+	return &diagnostic{line: line, col: col, msg: fmt.Sprintf(format, args...)}
 }
 
 // A token is a word or quoted string, with its escapes intact.
 type token struct {
-	text      string
-	quoted    bool
-	glued     bool // no white space precedes it: key="value" is a word and a glued string
-	cut       bool // a comment starts directly after it
-	line, col int
+	text          string
+	quoted        bool
+	glued         bool // no white space precedes it: key="value" is a word and a glued string
+	beforeComment bool // a comment starts directly after it
+	line, col     int
 }
 
 // errorf returns a diagnostic at the token's position.
-func (t token) faultf(format string, args ...any) *fault {
-	f := faultf(t.line, t.col, format, args...)
+func (t token) errorf(format string, args ...any) *diagnostic {
+	f := diagnosticAt(t.line, t.col, format, args...)
 	for _, a := range args {
 		err, ok := a.(error)
 		f.noOrigin = f.noOrigin || ok && errors.Is(err, errNoOrigin)
@@ -40,9 +40,9 @@ func (t token) faultf(format string, args ...any) *fault {
 
 // An entry is a record or directive: everything up to a line end outside parentheses.
 type entry struct {
-	tokens []token
-	blank  bool // starts with white space, so it inherits the previous owner
-	line   int
+	tokens        []token
+	inheritsOwner bool // starts with white space, so it inherits the previous owner
+	line          int
 }
 
 // A lexer splits a master file into entries.
@@ -50,12 +50,12 @@ type lexer struct {
 	r         *bufio.Reader
 	lineBytes int
 	bytesLeft int64
-	bytes     int64 // the limit on the file's size, for the error message
+	maxBytes  int64 // the limit on the file's size, for the error message
 	line      int
 	ended     bool
 
-	depth     int    // number of open parentheses
-	open      *fault // the error to report if the outermost parenthesis is never closed
+	depth     int         // number of open parentheses
+	open      *diagnostic // the error to report if the outermost parenthesis is never closed
 	entryText int
 	tokens    []token // the last entry's tokens, whose buffer is reused
 }
@@ -65,7 +65,7 @@ func newLexer(r io.Reader, limits Limits) *lexer {
 		r:         bufio.NewReaderSize(r, limits.LineBytes+3),
 		lineBytes: limits.LineBytes,
 		bytesLeft: limits.Bytes,
-		bytes:     limits.Bytes,
+		maxBytes:  limits.Bytes,
 	}
 }
 
@@ -78,7 +78,7 @@ func newTextLexer(text string) *lexer {
 // next returns the next non-empty entry. An error affects only that entry, unless l.ended is set and nothing more can
 // be read. At the end of the file next returns neither tokens nor an error. The tokens are valid until the following
 // call.
-func (l *lexer) next() (entry, *fault) {
+func (l *lexer) next() (entry, *diagnostic) {
 	e := entry{tokens: l.tokens[:0]}
 	for !l.ended {
 		text, f := l.readLine()
@@ -87,10 +87,10 @@ func (l *lexer) next() (entry, *fault) {
 			return entry{}, f
 		}
 		if l.depth == 0 {
-			e = entry{tokens: e.tokens[:0], line: l.line, blank: text != "" && isSpace(text[0])}
+			e = entry{tokens: e.tokens[:0], line: l.line, inheritsOwner: text != "" && isSpace(text[0])}
 			l.entryText = 0
 		}
-		if e.tokens, f = l.cut(e.tokens, text); f != nil {
+		if e.tokens, f = l.tokenize(e.tokens, text); f != nil {
 			// Inside parentheses, the start of the next record cannot be found.
 			l.ended = l.ended || l.depth > 0
 			l.depth = 0
@@ -105,7 +105,7 @@ func (l *lexer) next() (entry, *fault) {
 }
 
 // unclosed returns the error for a parenthesis that is still open at the end of the file. It does so only once.
-func (l *lexer) unclosed() *fault {
+func (l *lexer) unclosed() *diagnostic {
 	if l.depth == 0 {
 		return nil
 	}
@@ -114,11 +114,11 @@ func (l *lexer) unclosed() *fault {
 }
 
 // readLine returns the next line without its terminator. It sets l.ended at the end of the file.
-func (l *lexer) readLine() (string, *fault) {
+func (l *lexer) readLine() (string, *diagnostic) {
 	raw, err := l.r.ReadSlice('\n')
 	l.line++
 	if l.bytesLeft -= int64(len(raw)); l.bytesLeft < 0 {
-		return "", faultf(l.line, 0, "the file is larger than the limit of %d bytes; raise the limit or split the zone", l.bytes)
+		return "", diagnosticAt(l.line, 0, "the file is larger than the limit of %d bytes; raise the limit or split the zone", l.maxBytes)
 	}
 	switch {
 	case err == nil:
@@ -129,10 +129,10 @@ func (l *lexer) readLine() (string, *fault) {
 	case err == io.EOF:
 		l.ended = true
 	case !errors.Is(err, bufio.ErrBufferFull):
-		return "", faultf(l.line, 0, "the file cannot be read any further: %v", err)
+		return "", diagnosticAt(l.line, 0, "the file cannot be read any further: %v", err)
 	}
 	if len(raw) > l.lineBytes {
-		return "", faultf(l.line, 0, "the line is longer than the limit of %d bytes; break the record over several lines with parentheses", l.lineBytes)
+		return "", diagnosticAt(l.line, 0, "the line is longer than the limit of %d bytes; break the record over several lines with parentheses", l.lineBytes)
 	}
 	text := strings.TrimPrefix(string(raw), "\ufeff") // concatenated files have byte order marks in the middle too
 	if strings.Contains(text, noBreak) || strings.Contains(text, "\x00") {
@@ -164,7 +164,7 @@ func plainSpaces(text string) string {
 }
 
 // tokenize appends the tokens of one line, and tracks open parentheses.
-func (l *lexer) cut(tokens []token, text string) ([]token, *fault) {
+func (l *lexer) tokenize(tokens []token, text string) ([]token, *diagnostic) {
 	glued := false
 	for i := 0; i < len(text); {
 		switch c := text[i]; {
@@ -173,25 +173,25 @@ func (l *lexer) cut(tokens []token, text string) ([]token, *fault) {
 			i++
 		case c == ';':
 			if glued {
-				tokens[len(tokens)-1].cut = true
+				tokens[len(tokens)-1].beforeComment = true
 			}
 			return tokens, nil
 		case c == '(':
 			if l.depth == 0 {
-				l.open = faultf(l.line, i+1, "this parenthesis is never closed")
+				l.open = diagnosticAt(l.line, i+1, "this parenthesis is never closed")
 			}
 			l.depth++
 			glued = false
 			i++
 		case c == ')':
 			if l.depth == 0 {
-				return tokens, faultf(l.line, i+1, "this closing parenthesis has no opening one")
+				return tokens, diagnosticAt(l.line, i+1, "this closing parenthesis has no opening one")
 			}
 			l.depth--
 			glued = false
 			i++
 		default:
-			t, n, f := word(text, i)
+			t, n, f := scanToken(text, i)
 			if f != nil {
 				f.line = l.line
 				return tokens, f
@@ -200,7 +200,7 @@ func (l *lexer) cut(tokens []token, text string) ([]token, *fault) {
 			tokens = append(tokens, t)
 			if l.entryText += len(t.text) + 1; l.entryText > maxEntry {
 				l.ended = true
-				return tokens, t.faultf("the record has more than %d bytes of text; no RDATA needs that", maxEntry)
+				return tokens, t.errorf("the record has more than %d bytes of text; no RDATA needs that", maxEntry)
 			}
 			glued = true
 			i += n
@@ -210,7 +210,7 @@ func (l *lexer) cut(tokens []token, text string) ([]token, *fault) {
 }
 
 // scanToken returns the word or quoted string at text[at:], and its length in bytes.
-func word(text string, at int) (token, int, *fault) {
+func scanToken(text string, at int) (token, int, *diagnostic) {
 	t := token{col: at + 1, quoted: text[at] == '"'}
 	start, i := at, at
 	if t.quoted {
@@ -220,7 +220,7 @@ func word(text string, at int) (token, int, *fault) {
 		c := text[i]
 		if c == '\\' {
 			if i++; i == len(text) {
-				return t, 0, faultf(0, i, "a backslash ends the line; write \\\\ for a backslash itself")
+				return t, 0, diagnosticAt(0, i, "a backslash ends the line; write \\\\ for a backslash itself")
 			}
 			continue
 		}
@@ -233,7 +233,7 @@ func word(text string, at int) (token, int, *fault) {
 		}
 	}
 	if t.quoted {
-		return t, 0, faultf(0, at+1, "this quote is not closed on its line")
+		return t, 0, diagnosticAt(0, at+1, "this quote is not closed on its line")
 	}
 	t.text = text[start:i]
 	return t, i - at, nil

@@ -31,7 +31,7 @@ func ReadAnswers(msg []byte) ([]WireRecord, error) {
 		r.take(4)
 	}
 	count := int(binary.BigEndian.Uint16(header[6:]))
-	records := make([]WireRecord, 0, min(count, len(msg)/rrHead))
+	records := make([]WireRecord, 0, min(count, len(msg)/rrHeaderLen))
 	for range count {
 		owner, fixed := r.name(scratch[:0]), r.take(10)
 		end := r.at + int(binary.BigEndian.Uint16(fixed[8:]))
@@ -110,7 +110,7 @@ func (r *messageReader) name(out []byte) []byte {
 
 // rdata reads to the end, expanding the names that servers may compress (RFC 3597 section 4).
 func (r *messageReader) rdata(typ uint16) []byte {
-	l := layouts[typ]
+	l := nameLayouts[typ]
 	out := append(make([]byte, 0, len(r.msg)-r.at), r.take(l.skip)...)
 	if typ == dns.TypeNAPTR {
 		out, l.count = append(out, r.take(4)...), 1

@@ -58,7 +58,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	case !relative:
 		dst = append(dst, 0)
 	case len(origin) == 0:
-		return nil, fmt.Errorf("name %q is relative and no origin is known; %w", or(text, "@"), errNoOrigin)
+		return nil, fmt.Errorf("name %q is relative and no origin is known; %w", orDefault(text, "@"), errNoOrigin)
 	default:
 		dst = append(dst, origin...)
 	}
@@ -116,7 +116,7 @@ func nameText(wire []byte) string { return policy.Name(wire).FQDN() }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-func or(s, instead string) string {
+func orDefault(s, instead string) string {
 	if s == "" {
 		return instead
 	}

@@ -30,18 +30,18 @@ func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Z
 	}
 	limits = limits.withDefaults()
 	p := &parser{
-		file:   file,
-		limits: limits,
-		lex:    newLexer(policy.ReadText(r), limits),
-		apex:   apex,
-		before: limits.Tally.generated,
-		origin: []byte(apex),
-		sets:   records{index: map[setKey]int{}},
+		file:            file,
+		limits:          limits,
+		lex:             newLexer(policy.ReadText(r), limits),
+		apex:            apex,
+		generatedBefore: limits.Tally.generated,
+		origin:          []byte(apex),
+		sets:            recordStore{index: map[setKey]int{}},
 	}
 	p.read()
 	var zone *policy.Zone
 	if len(p.errs.list) == 0 {
-		zone = p.zone()
+		zone = p.buildZone()
 	}
 	warnings := p.warnings.sorted(file, "warnings")
 	if errs := p.errs.sorted(file, "mistakes"); len(errs) > 0 {
@@ -57,33 +57,33 @@ func Parse(r io.Reader, apex policy.Name, file string, limits Limits) (*policy.Z
 
 // parser holds the state for reading one file.
 type parser struct {
-	file     string
-	limits   Limits
-	lex      *lexer
-	apex     policy.Name
-	origin   []byte // wire form, case preserved; empty while unknown
-	owner    policy.Name
-	badOwner bool    // the last owner was invalid, so records that inherit it are skipped
-	ttl      *uint32 // set by $TTL
-	lastTTL  *uint32 // the last explicit TTL
-	stop     bool
-	before   int // records made by $GENERATE in earlier files of the same Tally
+	file            string
+	limits          Limits
+	lex             *lexer
+	apex            policy.Name
+	origin          []byte // wire form, case preserved; empty while unknown
+	owner           policy.Name
+	badOwner        bool    // the last owner was invalid, so records that inherit it are skipped
+	ttl             *uint32 // set by $TTL
+	lastTTL         *uint32 // the last explicit TTL
+	stop            bool
+	generatedBefore int // records made by $GENERATE in earlier files of the same Tally
 
-	sets           records
-	errs, warnings findings
+	sets           recordStore
+	errs, warnings problemList
 }
 
 // fail records an error.
-func (p *parser) fail(f *fault) {
+func (p *parser) fail(f *diagnostic) {
 	if f.noOrigin { // every line would have this error, so report it once
-		*f = *faultf(f.line, f.col, "cannot tell the zone's name: neither $ORIGIN nor the SOA owner is fully qualified; pass --name, or start the file with $ORIGIN and the name with a trailing dot")
-		p.errs, p.stop = findings{}, true
+		*f = *diagnosticAt(f.line, f.col, "cannot tell the zone's name: neither $ORIGIN nor the SOA owner is fully qualified; pass --name, or start the file with $ORIGIN and the name with a trailing dot")
+		p.errs, p.stop = problemList{}, true
 	}
 	p.errs.add(f.problem(p.file))
 }
 
 // warn records a warning.
-func (p *parser) warn(f *fault) { p.warnings.add(f.problem(p.file)) }
+func (p *parser) warn(f *diagnostic) { p.warnings.add(f.problem(p.file)) }
 
 // read parses entries until the file ends, a limit is exceeded or there are too many errors.
 func (p *parser) read() {
@@ -112,27 +112,27 @@ func (p *parser) directive(e entry) {
 	name, args := e.tokens[0], e.tokens[1:]
 	word := strings.ToUpper(name.text)
 	switch {
-	case e.blank:
-		p.fail(name.faultf("a directive must start in the first column"))
+	case e.inheritsOwner:
+		p.fail(name.errorf("a directive must start in the first column"))
 	case word == "$INCLUDE":
-		p.fail(name.faultf("$INCLUDE is not supported: put the text of the included file in its place"))
+		p.fail(name.errorf("$INCLUDE is not supported: put the text of the included file in its place"))
 	case word == "$GENERATE":
 		p.generate(name, args)
 	case word != "$ORIGIN" && word != "$TTL":
-		p.fail(name.faultf("unknown directive %s; use $ORIGIN, $TTL or $GENERATE", shorten(name.text)))
+		p.fail(name.errorf("unknown directive %s; use $ORIGIN, $TTL or $GENERATE", shorten(name.text)))
 	case len(args) != 1:
-		p.fail(name.faultf("%s needs one value, and has %d", word, len(args)))
+		p.fail(name.errorf("%s needs one value, and has %d", word, len(args)))
 	case word == "$ORIGIN":
 		origin, err := appendName(nil, args[0].text, p.origin)
 		if err != nil {
-			p.fail(args[0].faultf("bad $ORIGIN: %v", err))
+			p.fail(args[0].errorf("bad $ORIGIN: %v", err))
 			return
 		}
 		p.origin = origin
 	default:
 		ttl, err := parseTTL(args[0].text)
 		if err != nil {
-			p.fail(args[0].faultf("$TTL: %v", err))
+			p.fail(args[0].errorf("$TTL: %v", err))
 		}
 		p.ttl = &ttl
 	}
@@ -141,7 +141,7 @@ func (p *parser) directive(e entry) {
 // entry parses a record, starting with its explicit or inherited owner.
 func (p *parser) entry(e entry) {
 	tokens := e.tokens
-	if !e.blank {
+	if !e.inheritsOwner {
 		owner, f := p.parseOwner(tokens[0])
 		p.owner, p.badOwner = owner, f != nil
 		if f != nil {
@@ -150,14 +150,14 @@ func (p *parser) entry(e entry) {
 		}
 		tokens = tokens[1:]
 	} else if p.owner == "" && !p.badOwner {
-		p.fail(tokens[0].faultf("the record has no owner, and no earlier record to inherit one from"))
+		p.fail(tokens[0].errorf("the record has no owner, and no earlier record to inherit one from"))
 		p.badOwner = true
 	}
 	if p.badOwner {
 		return
 	}
 	if len(tokens) == 0 {
-		p.fail(e.tokens[0].faultf("the record has an owner and nothing else"))
+		p.fail(e.tokens[0].errorf("the record has an owner and nothing else"))
 		return
 	}
 	if f := p.record(p.owner, tokens); f != nil {
@@ -165,35 +165,35 @@ func (p *parser) entry(e entry) {
 	}
 }
 
-func (p *parser) parseOwner(t token) (policy.Name, *fault) {
+func (p *parser) parseOwner(t token) (policy.Name, *diagnostic) {
 	if t.quoted {
-		return "", t.faultf("an owner name must not be quoted")
+		return "", t.errorf("an owner name must not be quoted")
 	}
 	if before, ok := strings.CutSuffix(t.text, ".@"); ok && !strings.HasSuffix(before, `\`) {
-		p.warn(t.faultf("%s is read as %s: @ means the origin only when used on its own", shorten(t.text), shorten(before)))
+		p.warn(t.errorf("%s is read as %s: @ means the origin only when used on its own", shorten(t.text), shorten(before)))
 		t.text = before
 	}
 	wire, err := appendName(make([]byte, 0, len(t.text)+len(p.origin)+2), t.text, p.origin)
 	if err != nil {
-		return "", t.faultf("bad owner: %v", err)
+		return "", t.errorf("bad owner: %v", err)
 	}
 	return ownerName(wire), nil
 }
 
 // record parses "[TTL] [class] type data" and stores the record.
-func (p *parser) record(owner policy.Name, tokens []token) *fault {
-	if strings.HasPrefix(tokens[0].text, "[") && age.MatchString(tokens[0].text) && !tokens[0].quoted && len(tokens) > 1 {
+func (p *parser) record(owner policy.Name, tokens []token) *diagnostic {
+	if strings.HasPrefix(tokens[0].text, "[") && ageStamp.MatchString(tokens[0].text) && !tokens[0].quoted && len(tokens) > 1 {
 		tokens = tokens[1:] // skip the aging timestamp of a Windows server
 	}
-	h, f := parseHead(tokens)
+	h, f := parseHeader(tokens)
 	if f != nil {
 		return f
 	}
 	if h.typ == policy.TypeSOA && len(p.origin) == 0 && owner != policy.Root { // the owner is absolute, so it can serve as the origin
 		p.origin = []byte(owner)
 	}
-	p.doubt(h)
-	rdata, f := encode(h.typ, h.rest, p.origin, tokens[0].line)
+	p.warnUnquotedText(h)
+	rdata, f := encodeRData(h.typ, h.rest, p.origin, tokens[0].line)
 	if f != nil {
 		return f
 	}
@@ -204,11 +204,11 @@ func (p *parser) record(owner policy.Name, tokens []token) *fault {
 	tally := p.limits.Tally
 	if tally.records++; tally.records > p.limits.Records {
 		p.stop, tally.full = true, true
-		return faultf(tokens[0].line, 0, "the file has more than the limit of %d records; raise the limit or split the zone", p.limits.Records)
+		return diagnosticAt(tokens[0].line, 0, "the file has more than the limit of %d records; raise the limit or split the zone", p.limits.Records)
 	}
 	if err := tally.Add(owner, len(rdata)); err != nil {
 		p.stop = true
-		return faultf(tokens[0].line, 0, "%v", err)
+		return diagnosticAt(tokens[0].line, 0, "%v", err)
 	}
 	if f := p.sets.add(owner, h.typ, ttl, rdata, tokens[0].line); f != nil {
 		p.warn(f)
@@ -217,10 +217,10 @@ func (p *parser) record(owner policy.Name, tokens []token) *fault {
 }
 
 // ageStamp matches the aging timestamp in dnscmd exports.
-var age = regexp.MustCompile(`(?i)^\[AGE:[0-9]+\]$`)
+var ageStamp = regexp.MustCompile(`(?i)^\[AGE:[0-9]+\]$`)
 
 // warnUnquotedText warns of unquoted TXT and SPF data that is cut off by a comment or split into several strings.
-func (p *parser) doubt(h head) {
+func (p *parser) warnUnquotedText(h recordHeader) {
 	if h.typ != policy.TypeTXT && h.typ != dns.TypeSPF || len(h.rest) == 0 {
 		return
 	}
@@ -232,63 +232,63 @@ func (p *parser) doubt(h head) {
 		}
 	}
 	switch {
-	case last.cut && !last.quoted:
-		p.warn(last.faultf("the text ends at the semicolon, which begins a comment; put the whole text in quotes"))
+	case last.beforeComment && !last.quoted:
+		p.warn(last.errorf("the text ends at the semicolon, which begins a comment; put the whole text in quotes"))
 	case plain > 1:
-		p.warn(h.rest[0].faultf("each word becomes a separate string (%d in all), and most clients join them without spaces; put the text in quotes", len(h.rest)))
+		p.warn(h.rest[0].errorf("each word becomes a separate string (%d in all), and most clients join them without spaces; put the text in quotes", len(h.rest)))
 	}
 }
 
 // recordHeader holds a record's TTL and type, and the remaining tokens, which are its data.
-type head struct {
+type recordHeader struct {
 	ttl  *uint32
 	typ  uint16
 	rest []token
 }
 
 // parseHeader parses the optional TTL and class, in either order, and the type.
-func parseHead(tokens []token) (head, *fault) {
-	var h head
+func parseHeader(tokens []token) (recordHeader, *diagnostic) {
+	var h recordHeader
 	class := false
 	for i, t := range tokens {
 		if t.quoted || t.text == "" {
-			return h, t.faultf("a TTL, class or record type is needed here, not a string")
+			return h, t.errorf("a TTL, class or record type is needed here, not a string")
 		}
 		upper := strings.ToUpper(t.text)
 		switch {
 		case isDigit(t.text[0]):
 			if h.ttl != nil {
-				return h, t.faultf("the record has two TTLs, %d and %s", *h.ttl, shorten(t.text))
+				return h, t.errorf("the record has two TTLs, %d and %s", *h.ttl, shorten(t.text))
 			}
 			ttl, err := parseTTL(t.text)
 			if err != nil {
-				return h, t.faultf("%v", err)
+				return h, t.errorf("%v", err)
 			}
 			h.ttl = &ttl
 		case upper == "IN" || upper == "CLASS1":
 			if class {
-				return h, t.faultf("the record has its class twice")
+				return h, t.errorf("the record has its class twice")
 			}
 			class = true
 		case upper == "CH" || upper == "HS" || upper == "CS" || upper == "NONE" || strings.HasPrefix(upper, "CLASS"):
-			return h, t.faultf("class %s is not served; only IN is", shorten(t.text))
+			return h, t.errorf("class %s is not served; only IN is", shorten(t.text))
 		default:
 			typ, err := ParseType(t.text)
 			if err == nil {
 				err = Storable(typ)
 			}
 			if err != nil {
-				return h, t.faultf("%v", err)
+				return h, t.errorf("%v", err)
 			}
 			h.typ, h.rest = typ, tokens[i+1:]
 			return h, nil
 		}
 	}
-	return h, tokens[len(tokens)-1].faultf("the record has no type")
+	return h, tokens[len(tokens)-1].errorf("the record has no type")
 }
 
 // ttlOf returns a record's TTL, with the same defaults as BIND.
-func (p *parser) ttlOf(h head, rdata []byte, at token) (uint32, *fault) {
+func (p *parser) ttlOf(h recordHeader, rdata []byte, at token) (uint32, *diagnostic) {
 	switch {
 	case h.ttl != nil:
 		p.lastTTL = h.ttl
@@ -298,14 +298,14 @@ func (p *parser) ttlOf(h head, rdata []byte, at token) (uint32, *fault) {
 	case p.lastTTL != nil:
 		return *p.lastTTL, nil
 	case h.typ != policy.TypeSOA:
-		return 0, at.faultf("the record has no TTL, and neither $TTL nor a record before it gives one; put $TTL at the top")
+		return 0, at.errorf("the record has no TTL, and neither $TTL nor a record before it gives one; put $TTL at the top")
 	}
 	minimum := binary.BigEndian.Uint32(rdata[len(rdata)-4:])
 	if err := ttlInRange(minimum); err != nil {
-		return 0, at.faultf("the SOA minimum is used as its TTL: %v", err)
+		return 0, at.errorf("the SOA minimum is used as its TTL: %v", err)
 	}
 	p.ttl = &minimum
-	p.warn(faultf(at.line, 0, "no TTL is given; the SOA's minimum, %d, is used", minimum))
+	p.warn(diagnosticAt(at.line, 0, "no TTL is given; the SOA's minimum, %d, is used", minimum))
 	return minimum, nil
 }
 
@@ -327,23 +327,23 @@ type recordSet struct {
 }
 
 // recordStore holds the RRsets parsed so far.
-type records struct {
+type recordStore struct {
 	index map[setKey]int
 	list  []*recordSet
-	free  []firstRecord // preallocated for the next RRsets
+	free  []inlineSet // preallocated for the next RRsets
 }
 
 // inlineSet is a recordSet with inline storage for one record, which is all that most RRsets have.
-type firstRecord struct {
+type inlineSet struct {
 	recordSet
 	datum [1][]byte
 	at    [1]int32
 }
 
 // newSet returns an empty RRset from the preallocated block.
-func (r *records) new(name policy.Name, typ uint16, ttl uint32) *recordSet {
+func (r *recordStore) newSet(name policy.Name, typ uint16, ttl uint32) *recordSet {
 	if len(r.free) == 0 {
-		r.free = make([]firstRecord, 64)
+		r.free = make([]inlineSet, 64)
 	}
 	s := &r.free[0]
 	r.free = r.free[1:]
@@ -352,12 +352,12 @@ func (r *records) new(name policy.Name, typ uint16, ttl uint32) *recordSet {
 }
 
 // add stores a record, and may return a warning. As in BIND, the first TTL of an RRset applies to all its records.
-func (r *records) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, line int) *fault {
+func (r *recordStore) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, line int) *diagnostic {
 	k, ok := r.index[setKey{name, typ}]
 	if !ok {
 		k = len(r.list)
 		r.index[setKey{name, typ}] = k
-		r.list = append(r.list, r.new(name, typ, ttl))
+		r.list = append(r.list, r.newSet(name, typ, ttl))
 	}
 	s := r.list[k]
 	s.data = append(s.data, rdata)
@@ -367,12 +367,12 @@ func (r *records) add(name policy.Name, typ uint16, ttl uint32, rdata []byte, li
 		return nil
 	}
 	s.warned = true
-	return faultf(line, 0, "TTL %d differs from TTL %d of line %d in the same RRset, %s %s; %d is used for all of it (RFC 2181 section 5.2)",
+	return diagnosticAt(line, 0, "TTL %d differs from TTL %d of line %d in the same RRset, %s %s; %d is used for all of it (RFC 2181 section 5.2)",
 		ttl, s.ttl, s.lines[0], name, TypeString(typ), s.ttl)
 }
 
 // line returns the line of an RRset's nth distinct record, counting from 0, or 0 if there is none.
-func (r *records) line(name policy.Name, typ uint16, nth int) int {
+func (r *recordStore) line(name policy.Name, typ uint16, nth int) int {
 	if s := r.find(name, typ); s != nil && nth < len(s.lines) {
 		return int(s.lines[nth])
 	}
@@ -380,7 +380,7 @@ func (r *records) line(name policy.Name, typ uint16, nth int) int {
 }
 
 // find returns an RRset, or nil. A linear search is enough for the few that problems refer to.
-func (r *records) find(name policy.Name, typ uint16) *recordSet {
+func (r *recordStore) find(name policy.Name, typ uint16) *recordSet {
 	for i := range r.list {
 		if r.list[i].typ == typ && r.list[i].name == name {
 			return r.list[i]
@@ -390,7 +390,7 @@ func (r *records) find(name policy.Name, typ uint16) *recordSet {
 }
 
 // lineOf returns the line of the record with the given data, or 0.
-func (r *records) lineOf(name policy.Name, typ uint16, rdata []byte) int {
+func (r *recordStore) lineOf(name policy.Name, typ uint16, rdata []byte) int {
 	if s := r.find(name, typ); s != nil {
 		for i, d := range s.data {
 			if bytes.Equal(d, rdata) {
@@ -402,7 +402,7 @@ func (r *records) lineOf(name policy.Name, typ uint16, rdata []byte) int {
 }
 
 // asInvalid converts err to a *policy.Error of kind Invalid, unless it is nil or already a *policy.Error.
-func asPolicy(err error) error {
+func asInvalid(err error) error {
 	var e *policy.Error
 	if err == nil || errors.As(err, &e) {
 		return err

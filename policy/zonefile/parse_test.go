@@ -43,10 +43,10 @@ func problemsOf(t *testing.T, err error) []string {
 	if e.Kind != policy.Invalid {
 		t.Errorf("kind %q, want invalid", e.Kind)
 	}
-	return lines(e.Problems)
+	return problemStrings(e.Problems)
 }
 
-func lines(ps []policy.Problem) []string {
+func problemStrings(ps []policy.Problem) []string {
 	var out []string
 	for _, p := range ps {
 		out = append(out, p.String())
@@ -55,7 +55,7 @@ func lines(ps []policy.Problem) []string {
 }
 
 // recordLines returns the records of z as "owner ttl type data", except those of headText.
-func text(t *testing.T, z *policy.Zone) []string {
+func recordLines(t *testing.T, z *policy.Zone) []string {
 	t.Helper()
 	var out []string
 	for name, set := range z.Sets {
@@ -118,7 +118,7 @@ func TestParseGood(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			z, _ := parse(t, headText+tt.in)
-			if got := strings.Join(text(t, z), "|"); got != tt.want {
+			if got := strings.Join(recordLines(t, z), "|"); got != tt.want {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
 			roundTrip(t, z)
@@ -142,10 +142,10 @@ func TestParseTTLWithoutDirective(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			z, warnings := parse(t, tt.in)
-			if got := text(t, z); got[len(got)-1] != tt.want {
+			if got := recordLines(t, z); got[len(got)-1] != tt.want {
 				t.Errorf("got %s, want %s", got[len(got)-1], tt.want)
 			}
-			if got := strings.Join(lines(warnings), "|"); got != tt.warning {
+			if got := strings.Join(problemStrings(warnings), "|"); got != tt.warning {
 				t.Errorf("warnings %q, want %q", got, tt.warning)
 			}
 		})
@@ -190,7 +190,7 @@ func TestParseSample(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(warnings) > 0 {
-		t.Errorf("warnings: %q", lines(warnings))
+		t.Errorf("warnings: %q", problemStrings(warnings))
 	}
 	var out bytes.Buffer
 	if err := Write(&out, z); err != nil {

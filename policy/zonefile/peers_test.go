@@ -42,12 +42,12 @@ func TestAcceptsWhatOthersAccept(t *testing.T) {
 }
 
 // zoneChecker is another server's tool for checking a zone file of example.com.
-type peer struct {
+type zoneChecker struct {
 	tool, debian string
 	args         func(dir, file string) []string
 }
 
-var peers = []peer{
+var otherServers = []zoneChecker{
 	{"named-checkzone", "bind9-utils", func(_, file string) []string { return []string{"-i", "local", "example.com", file} }},
 	{"nsd-checkzone", "nsd", func(_, file string) []string { return []string{"example.com.", file} }},
 	{"knotc", "knot", func(dir, file string) []string {
@@ -60,7 +60,7 @@ var peers = []peer{
 }
 
 // findTool returns the path of a tool, or skips the test if it is not installed.
-func find(t *testing.T, tool, debian string) string {
+func findTool(t *testing.T, tool, debian string) string {
 	t.Helper()
 	for _, dir := range []string{"", "/usr/sbin/", "/usr/local/sbin/"} {
 		if path, err := exec.LookPath(dir + tool); err == nil {
@@ -81,7 +81,7 @@ func exportOf(t *testing.T, z *policy.Zone) []byte {
 }
 
 // The other servers load the lines of accept.txt and our exports.
-func TestPeersLoad(t *testing.T) {
+func TestOtherServersLoadExports(t *testing.T) {
 	all := headText + strings.Join(acceptLines(t), "")
 	z, _ := parse(t, all)
 	golden, err := os.ReadFile("testdata/sample.golden")
@@ -89,9 +89,9 @@ func TestPeersLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	files := map[string][]byte{"accept": []byte(all), "export": exportOf(t, z), "sample": golden}
-	for _, p := range peers {
+	for _, p := range otherServers {
 		t.Run(p.tool, func(t *testing.T) {
-			path := find(t, p.tool, p.debian)
+			path := findTool(t, p.tool, p.debian)
 			for name, data := range files {
 				dir := t.TempDir()
 				file := filepath.Join(dir, name)
@@ -107,7 +107,7 @@ func TestPeersLoad(t *testing.T) {
 }
 
 // Every zone that is rejected for its content, rather than its syntax, is also rejected by at least one other server.
-func TestRefusedByAPeerToo(t *testing.T) {
+func TestRejectedByAnotherServerToo(t *testing.T) {
 	files := map[string]string{
 		"no SOA":                "$TTL 60\n@ NS a.\n",
 		"two SOA":               headText + "@ SOA a. b. 9 2 3 4 5\n",
@@ -128,18 +128,18 @@ func TestRefusedByAPeerToo(t *testing.T) {
 			t.Errorf("%s is not refused here", what)
 		}
 		var loaded []string
-		for _, p := range peers {
+		for _, p := range otherServers {
 			dir := t.TempDir()
 			file := filepath.Join(dir, "zone")
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if exec.Command(find(t, p.tool, p.debian), p.args(dir, file)...).Run() == nil {
+			if exec.Command(findTool(t, p.tool, p.debian), p.args(dir, file)...).Run() == nil {
 				loaded = append(loaded, p.tool)
 			}
 		}
 		t.Logf("%s: loaded by %v", what, loaded)
-		if len(loaded) == len(peers) {
+		if len(loaded) == len(otherServers) {
 			t.Errorf("%s is refused here and loaded by all the others", what)
 		}
 	}
@@ -147,7 +147,7 @@ func TestRefusedByAPeerToo(t *testing.T) {
 
 // Parse and BIND read the same records from a file, including $GENERATE.
 func TestSameAsBIND(t *testing.T) {
-	path := find(t, "named-checkzone", "bind9-utils")
+	path := findTool(t, "named-checkzone", "bind9-utils")
 	sample, err := os.ReadFile("testdata/sample.zone")
 	if err != nil {
 		t.Fatal(err)
@@ -242,7 +242,7 @@ func TestManyRecords(t *testing.T) {
 	}
 	z, warnings := parse(t, b.String())
 	if z.Records != n+5 || len(warnings) > 0 {
-		t.Errorf("%d records, want %d; warnings %q", z.Records, n+5, lines(warnings))
+		t.Errorf("%d records, want %d; warnings %q", z.Records, n+5, problemStrings(warnings))
 	}
 }
 

@@ -45,9 +45,9 @@ func drawSet(t *rapid.T) policy.RRset {
 }
 
 func drawData(t *rapid.T, typ uint16) []byte {
-	octets := func(low, high int) []byte { return rapid.SliceOfN(rapid.Byte(), low, high).Draw(t, "octets") }
+	drawBytes := func(low, high int) []byte { return rapid.SliceOfN(rapid.Byte(), low, high).Draw(t, "octets") }
 	str := func() []byte {
-		s := octets(0, 40)
+		s := drawBytes(0, 40)
 		if rapid.IntRange(0, 9).Draw(t, "long") == 0 {
 			s = bytes.Repeat([]byte{rapid.Byte().Draw(t, "octet")}, 255)
 		}
@@ -60,9 +60,9 @@ func drawData(t *rapid.T, typ uint16) []byte {
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, nil) }
 	switch typ {
 	case policy.TypeA:
-		return octets(4, 4)
+		return drawBytes(4, 4)
 	case policy.TypeAAAA:
-		return octets(16, 16)
+		return drawBytes(16, 16)
 	case policy.TypeMX:
 		return join(u16(), name())
 	case policy.TypeSRV:
@@ -78,18 +78,18 @@ func drawData(t *rapid.T, typ uint16) []byte {
 	case dns.TypeHINFO:
 		return join(str(), str())
 	case dns.TypeCAA:
-		return join(octets(1, 1), []byte("\x05issue"), octets(0, 300))
+		return join(drawBytes(1, 1), []byte("\x05issue"), drawBytes(0, 300))
 	case dns.TypeNAPTR:
 		return join(u16(), u16(), str(), str(), str(), name())
 	case dns.TypeURI:
-		return join(u16(), u16(), octets(1, 300))
+		return join(u16(), u16(), drawBytes(1, 300))
 	case dns.TypeTLSA, dns.TypeDNSKEY:
-		return octets(5, 200)
+		return drawBytes(5, 200)
 	case dns.TypeHTTPS:
-		v := octets(1, 60)
+		v := drawBytes(1, 60)
 		return join(u16(), name(), []byte{0xff, 0x01, 0, byte(len(v))}, v)
 	}
-	return octets(0, 400) // \# forms
+	return drawBytes(0, 400) // \# forms
 }
 
 func drawZone(t *rapid.T) *policy.Zone {
@@ -165,7 +165,7 @@ func TestRoundTripLong(t *testing.T) {
 }
 
 // The tree that assemble builds in bulk equals the one built by calling Set for each RRset.
-func TestAssembleIsSet(t *testing.T) {
+func TestAssembleMatchesSet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := drawZone(t)
 		var file bytes.Buffer

@@ -24,11 +24,11 @@ func ParseRData(typ uint16, text string, origin policy.Name) ([]byte, error) {
 	e, f := l.next()
 	var wire []byte
 	if f == nil {
-		wire, f = encode(typ, e.tokens, []byte(origin), 1)
+		wire, f = encodeRData(typ, e.tokens, []byte(origin), 1)
 	}
 	if f == nil {
 		if e, f = l.next(); len(e.tokens) > 0 {
-			f = e.tokens[0].faultf("expected the data of only one record")
+			f = e.tokens[0].errorf("expected the data of only one record")
 		}
 	}
 	if f != nil {
@@ -38,14 +38,14 @@ func ParseRData(typ uint16, text string, origin policy.Name) ([]byte, error) {
 }
 
 // encodeRData converts the tokens of one record's data to wire form. line locates the error if there are no tokens.
-func encode(typ uint16, tokens []token, origin []byte, line int) ([]byte, *fault) {
+func encodeRData(typ uint16, tokens []token, origin []byte, line int) ([]byte, *diagnostic) {
 	if len(tokens) > 0 && tokens[0].text == `\#` && !tokens[0].quoted {
 		return encodeGeneric(typ, tokens)
 	}
 	if len(tokens) == 0 && typ != dns.TypeAPL { // RFC 3123 section 4 allows an empty list
-		return nil, faultf(line, 0, "the %s record has no data", TypeString(typ))
+		return nil, diagnosticAt(line, 0, "the %s record has no data", TypeString(typ))
 	}
-	c := cursor{typ: typ, tokens: tokens, origin: origin}
+	c := fieldEncoder{typ: typ, tokens: tokens, origin: origin}
 	switch typ {
 	case policy.TypeA, policy.TypeAAAA:
 		c.addr(typ == policy.TypeA)
@@ -70,48 +70,48 @@ func encode(typ uint16, tokens []token, origin []byte, line int) ([]byte, *fault
 		c.uint16("weight")
 		c.text("target")
 	default:
-		return encodeOther(typ, tokens, origin, line)
+		return encodeWithMiekg(typ, tokens, origin, line)
 	}
 	return c.done()
 }
 
 // A fieldEncoder encodes the RDATA of the common types, field by field. It stops at the first error.
-type cursor struct {
+type fieldEncoder struct {
 	typ    uint16
 	tokens []token
 	origin []byte
 	at     int
 	out    []byte
-	fault  *fault
+	err    *diagnostic
 }
 
 // word consumes the next field, which must not be quoted. what names the field in errors.
-func (c *cursor) word(what string) (token, bool) {
+func (e *fieldEncoder) word(what string) (token, bool) {
 	switch {
-	case c.fault != nil:
+	case e.err != nil:
 		return token{}, false
-	case c.at == len(c.tokens):
-		last := c.tokens[c.at-1]
-		c.fault = last.faultf("the %s record lacks its %s", TypeString(c.typ), what)
+	case e.at == len(e.tokens):
+		last := e.tokens[e.at-1]
+		e.err = last.errorf("the %s record lacks its %s", TypeString(e.typ), what)
 		return token{}, false
-	case c.tokens[c.at].quoted:
-		c.fault = c.tokens[c.at].faultf("the %s of type %s must not be quoted", what, TypeString(c.typ))
+	case e.tokens[e.at].quoted:
+		e.err = e.tokens[e.at].errorf("the %s of type %s must not be quoted", what, TypeString(e.typ))
 		return token{}, false
 	}
-	c.at++
-	return c.tokens[c.at-1], true
+	e.at++
+	return e.tokens[e.at-1], true
 }
 
 // check records err, if it is not nil, at the position of t.
-func (c *cursor) check(t token, err error) {
+func (e *fieldEncoder) check(t token, err error) {
 	if err != nil {
-		c.fault = t.faultf("%v", err)
+		e.err = t.errorf("%v", err)
 	}
 }
 
 // addr encodes an IPv4 or IPv6 address.
-func (c *cursor) addr(v4 bool) {
-	t, ok := c.word("address")
+func (e *fieldEncoder) addr(v4 bool) {
+	t, ok := e.word("address")
 	if !ok {
 		return
 	}
@@ -121,127 +121,127 @@ func (c *cursor) addr(v4 bool) {
 		if v4 {
 			want = "IPv4 address like 192.0.2.1"
 		}
-		c.fault = t.faultf("bad address %q: the %s record needs an %s", shorten(t.text), TypeString(c.typ), want)
+		e.err = t.errorf("bad address %q: the %s record needs an %s", shorten(t.text), TypeString(e.typ), want)
 		return
 	}
-	c.out = append(c.out, a.AsSlice()...)
+	e.out = append(e.out, a.AsSlice()...)
 }
 
 // name encodes a domain name.
-func (c *cursor) name() {
-	if t, ok := c.word("name"); ok {
-		out, err := appendName(c.out, t.text, c.origin)
-		c.check(t, err)
-		c.out = out
+func (e *fieldEncoder) name() {
+	if t, ok := e.word("name"); ok {
+		out, err := appendName(e.out, t.text, e.origin)
+		e.check(t, err)
+		e.out = out
 	}
 }
 
 // uint16 encodes a 16-bit number.
-func (c *cursor) uint16(what string) {
-	if t, ok := c.word(what); ok {
+func (e *fieldEncoder) uint16(what string) {
+	if t, ok := e.word(what); ok {
 		v, err := parseUint16(t.text, what)
-		c.check(t, err)
-		c.out = binary.BigEndian.AppendUint16(c.out, v)
+		e.check(t, err)
+		e.out = binary.BigEndian.AppendUint16(e.out, v)
 	}
 }
 
 // soa encodes all fields of an SOA record.
-func (c *cursor) soa() {
-	c.name()
-	c.name()
-	if t, ok := c.word("serial"); ok {
+func (e *fieldEncoder) soa() {
+	e.name()
+	e.name()
+	if t, ok := e.word("serial"); ok {
 		v, err := strconv.ParseUint(t.text, 10, 32)
 		if err != nil {
 			err = fmt.Errorf("bad serial %q: a number from 0 to 4294967295 is needed", shorten(t.text))
 		}
-		c.check(t, err)
-		c.out = binary.BigEndian.AppendUint32(c.out, uint32(v))
+		e.check(t, err)
+		e.out = binary.BigEndian.AppendUint32(e.out, uint32(v))
 	}
 	for _, what := range []string{"refresh", "retry", "expire", "minimum"} {
-		if t, ok := c.word(what); ok {
+		if t, ok := e.word(what); ok {
 			v, err := parseSeconds(t.text)
 			if err != nil {
 				err = fmt.Errorf("bad %s: %w", what, err)
 			}
-			c.check(t, err)
-			c.out = binary.BigEndian.AppendUint32(c.out, v)
+			e.check(t, err)
+			e.out = binary.BigEndian.AppendUint32(e.out, v)
 		}
 	}
 }
 
 // strings encodes all tokens as character-strings (RFC 1035 section 3.3).
-func (c *cursor) strings() {
-	for _, t := range c.tokens {
-		start := len(c.out)
-		c.out = append(c.out, 0)
-		c.octets(t)
-		n := len(c.out) - start - 1
-		if c.fault == nil && n > 255 {
-			c.fault = t.faultf("the string is %d bytes long; the limit is 255, so write several strings", n)
+func (e *fieldEncoder) strings() {
+	for _, t := range e.tokens {
+		start := len(e.out)
+		e.out = append(e.out, 0)
+		e.appendUnescaped(t)
+		n := len(e.out) - start - 1
+		if e.err == nil && n > 255 {
+			e.err = t.errorf("the string is %d bytes long; the limit is 255, so write several strings", n)
 		}
-		if c.fault != nil {
+		if e.err != nil {
 			return
 		}
-		c.out[start] = byte(n)
+		e.out[start] = byte(n)
 	}
-	c.at = len(c.tokens)
+	e.at = len(e.tokens)
 }
 
 // appendUnescaped appends the bytes of a token, with escapes decoded and without a length prefix.
-func (c *cursor) octets(t token) {
+func (e *fieldEncoder) appendUnescaped(t token) {
 	for i := 0; i < len(t.text); i++ {
 		b := t.text[i]
 		if b == '\\' {
 			v, n, err := unescape(t.text[i:])
 			if err != nil {
-				c.fault = t.faultf("the string has %v", err)
+				e.err = t.errorf("the string has %v", err)
 				return
 			}
 			b, i = v, i+n-1
 		}
-		c.out = append(c.out, b)
+		e.out = append(e.out, b)
 	}
 }
 
 // text encodes a quoted or unquoted string that fills the rest of the data.
-func (c *cursor) text(what string) {
-	if c.fault != nil {
+func (e *fieldEncoder) text(what string) {
+	if e.err != nil {
 		return
 	}
-	if c.at == len(c.tokens) {
-		c.fault = c.tokens[c.at-1].faultf("the %s record lacks its %s", TypeString(c.typ), what)
+	if e.at == len(e.tokens) {
+		e.err = e.tokens[e.at-1].errorf("the %s record lacks its %s", TypeString(e.typ), what)
 		return
 	}
-	c.octets(c.tokens[c.at])
-	c.at++
+	e.appendUnescaped(e.tokens[e.at])
+	e.at++
 }
 
 // caa encodes all fields of a CAA record (RFC 8659 section 4.1).
-func (c *cursor) caa() {
-	if t, ok := c.word("flags"); ok {
+func (e *fieldEncoder) caa() {
+	if t, ok := e.word("flags"); ok {
 		v, err := strconv.ParseUint(t.text, 10, 8)
 		if err != nil {
 			err = fmt.Errorf("bad flags %q: a number from 0 to 255 is needed", shorten(t.text))
 		}
-		c.check(t, err)
-		c.out = append(c.out, byte(v))
+		e.check(t, err)
+		e.out = append(e.out, byte(v))
 	}
-	if c.fault == nil && c.at < len(c.tokens) && c.tokens[c.at].quoted {
-		c.tokens = slices.Clone(c.tokens)
-		c.tokens[c.at].quoted = false // Knot DNS and NSD accept a quoted tag
+	if e.err == nil && e.at < len(e.tokens) && e.tokens[e.at].quoted {
+		e.tokens = slices.Clone(e.tokens)
+		e.tokens[e.at].quoted = false // Knot DNS and NSD accept a quoted tag
 	}
-	if t, ok := c.word("tag"); ok {
-		if !caaTag([]byte(t.text)) {
-			c.fault = t.faultf("bad tag %q: 1 to 255 letters and digits are needed", shorten(t.text))
+	if t, ok := e.word("tag"); ok {
+		if !validCAATag([]byte(t.text)) {
+			e.err = t.errorf("bad tag %q: 1 to 255 letters and digits are needed", shorten(t.text))
 			return
 		}
-		c.out = append(append(c.out, byte(len(t.text))), t.text...)
+		e.out = append(append(e.out, byte(len(t.text))), t.text...)
 	}
-	c.text("value")
+	e.text("value")
 }
 
 // validCAATag reports whether tag has 1 to 255 letters and digits.
-func caaTag(tag []byte) bool {
+func validCAATag(tag []byte) bool {
 	for _, c := range tag {
 		if l := c | 0x20; !isDigit(c) && (l < 'a' || l > 'z') {
 			return false
@@ -251,44 +251,44 @@ func caaTag(tag []byte) bool {
 }
 
 // done returns the encoded data, or an error if a field was invalid, tokens remain or the data is too long.
-func (c *cursor) done() ([]byte, *fault) {
+func (e *fieldEncoder) done() ([]byte, *diagnostic) {
 	switch {
-	case c.fault != nil:
-		return nil, c.fault
-	case c.at < len(c.tokens):
-		t := c.tokens[c.at]
-		return nil, t.faultf("unexpected %q after the data of the %s record", shorten(t.text), TypeString(c.typ))
-	case len(c.out) > policy.MaxData:
-		return nil, c.tokens[0].faultf("the data is %d bytes long; the limit is %d", len(c.out), policy.MaxData)
+	case e.err != nil:
+		return nil, e.err
+	case e.at < len(e.tokens):
+		t := e.tokens[e.at]
+		return nil, t.errorf("unexpected %q after the data of the %s record", shorten(t.text), TypeString(e.typ))
+	case len(e.out) > policy.MaxData:
+		return nil, e.tokens[0].errorf("the data is %d bytes long; the limit is %d", len(e.out), policy.MaxData)
 	}
-	return c.out, nil
+	return e.out, nil
 }
 
 // encodeGeneric encodes data in the form \# LENGTH HEX... (RFC 3597 section 5).
-func encodeGeneric(typ uint16, tokens []token) ([]byte, *fault) {
+func encodeGeneric(typ uint16, tokens []token) ([]byte, *diagnostic) {
 	if len(tokens) < 2 {
-		return nil, tokens[0].faultf(`\# needs the length of the data and the data in hex`)
+		return nil, tokens[0].errorf(`\# needs the length of the data and the data in hex`)
 	}
 	n, err := parseUint16(tokens[1].text, "length")
 	if err != nil {
-		return nil, tokens[1].faultf("%v", err)
+		return nil, tokens[1].errorf("%v", err)
 	}
 	var digits strings.Builder
 	for _, t := range tokens[2:] {
 		if i := strings.IndexFunc(t.text, func(r rune) bool { return !strings.ContainsRune("0123456789abcdefABCDEF", r) }); i >= 0 || t.quoted {
-			return nil, t.faultf("%q is not hex", shorten(t.text))
+			return nil, t.errorf("%q is not hex", shorten(t.text))
 		}
 		digits.WriteString(t.text)
 	}
 	if digits.Len() != 2*int(n) {
-		return nil, tokens[1].faultf("the data has %d hex digits, and a length of %d bytes needs %d", digits.Len(), n, 2*int(n))
+		return nil, tokens[1].errorf("the data has %d hex digits, and a length of %d bytes needs %d", digits.Len(), n, 2*int(n))
 	}
 	wire, err := hex.DecodeString(digits.String())
 	if err == nil {
 		err = validate(typ, wire)
 	}
 	if err != nil {
-		return nil, tokens[1].faultf("%v", err)
+		return nil, tokens[1].errorf("%v", err)
 	}
 	return wire, nil
 }
@@ -311,7 +311,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	case typ == dns.TypeCAA || typ == dns.TypeURI: // miekg/dns packs these only up to about 1,000 bytes
 		good := len(wire) >= 4
 		if typ == dns.TypeCAA {
-			good = len(wire) > 2 && len(wire) >= 2+int(wire[1]) && caaTag(wire[2:2+int(wire[1])])
+			good = len(wire) > 2 && len(wire) >= 2+int(wire[1]) && validCAATag(wire[2:2+int(wire[1])])
 		}
 		if !good {
 			return nil, fmt.Errorf("the data is not valid for type %s", TypeString(typ))
@@ -326,7 +326,7 @@ func unpack(typ uint16, wire []byte) (dns.RR, error) {
 	if err != nil || off != len(wire) || lacksName(reflect.ValueOf(rr).Elem()) {
 		return nil, fmt.Errorf("the data is not valid for type %s", TypeString(typ))
 	}
-	if err := consistent(rr); err != nil {
+	if err := validateSVCB(rr); err != nil {
 		return nil, err
 	}
 	if again, err := pack(rr, len(wire)); err != nil || !bytes.Equal(again, wire) {
@@ -353,18 +353,18 @@ func lacksName(rr reflect.Value) bool {
 }
 
 // rrHeaderLen is the number of bytes before the RDATA of a record owned by the root.
-const rrHead = 1 + 10
+const rrHeaderLen = 1 + 10
 
 // pack returns the uncompressed RDATA of a record owned by the root.
 func pack(rr dns.RR, sizeHint int) ([]byte, error) {
-	buf := make([]byte, rrHead+sizeHint+64)
+	buf := make([]byte, rrHeaderLen+sizeHint+64)
 	n, err := dns.PackRR(rr, buf, 0, nil, false)
-	if err != nil && len(buf) < rrHead+policy.MaxData {
-		buf = make([]byte, rrHead+policy.MaxData)
+	if err != nil && len(buf) < rrHeaderLen+policy.MaxData {
+		buf = make([]byte, rrHeaderLen+policy.MaxData)
 		n, err = dns.PackRR(rr, buf, 0, nil, false)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return bytes.Clone(buf[rrHead:n]), nil
+	return bytes.Clone(buf[rrHeaderLen:n]), nil
 }

@@ -11,19 +11,19 @@ import (
 // encodeWithMiekg uses miekg/dns to encode the RDATA of a type that fieldEncoder does not handle. The tokens are
 // rewritten as one clean line, so that the weaknesses of its lexer (see DESIGN.md) cannot matter. Its errors are mapped
 // back to the token's position in the file.
-func encodeOther(typ uint16, tokens []token, origin []byte, line int) ([]byte, *fault) {
+func encodeWithMiekg(typ uint16, tokens []token, origin []byte, line int) ([]byte, *diagnostic) {
 	newRR, known := dns.TypeToRR[typ]
 	if !known || typ == dns.TypeNULL {
-		return nil, tokens[0].faultf(`data of type %s is written as \# LENGTH HEX (RFC 3597)`, TypeString(typ))
+		return nil, tokens[0].errorf(`data of type %s is written as \# LENGTH HEX (RFC 3597)`, TypeString(typ))
 	}
 	if _, private := newRR().(*dns.PrivateRR); private {
-		return nil, tokens[0].faultf("type %s is private", TypeString(typ))
+		return nil, tokens[0].errorf("type %s is private", TypeString(typ))
 	}
-	tokens, f := tidy(typ, tokens)
+	tokens, f := normalizeFields(typ, tokens)
 	if f != nil {
 		return nil, f
 	}
-	tokens, params, f := ownParams(typ, tokens)
+	tokens, params, f := extractSVCBParams(typ, tokens)
 	if f != nil {
 		return nil, f
 	}
@@ -36,10 +36,10 @@ func encodeOther(typ uint16, tokens []token, origin []byte, line int) ([]byte, *
 	zp.SetDefaultTTL(0)
 	rr, _ := zp.Next()
 	if err := zp.Err(); err != nil {
-		return nil, otherFault(typ, err, tokens, starts, line)
+		return nil, miekgDiagnostic(typ, err, tokens, starts, line)
 	}
 	if rr == nil || rr.Header().Rrtype != typ {
-		return nil, faultf(line, 0, "the %s record cannot be read", TypeString(typ))
+		return nil, diagnosticAt(line, 0, "the %s record cannot be read", TypeString(typ))
 	}
 	rr.Header().Name = "."
 	addParams(rr, params)
@@ -48,7 +48,7 @@ func encodeOther(typ uint16, tokens []token, origin []byte, line int) ([]byte, *
 		err = validate(typ, wire)
 	}
 	if err != nil {
-		f := faultf(line, 0, "bad %s record: %s", TypeString(typ), strings.TrimPrefix(err.Error(), "dns: "))
+		f := diagnosticAt(line, 0, "bad %s record: %s", TypeString(typ), strings.TrimPrefix(err.Error(), "dns: "))
 		if len(tokens) > 0 {
 			f.line, f.col = tokens[0].line, tokens[0].col
 		}
@@ -80,9 +80,9 @@ func oneLine(typ uint16, tokens []token) (string, []int) {
 
 // miekgDiagnostic converts an error such as `dns: bad X: "token" at line: 1:23` to a diagnostic at the token's position
 // in the file.
-func otherFault(typ uint16, err error, tokens []token, starts []int, line int) *fault {
+func miekgDiagnostic(typ uint16, err error, tokens []token, starts []int, line int) *diagnostic {
 	msg := err.Error()
-	f := faultf(line, 0, "bad %s record: %s", TypeString(typ), strings.TrimPrefix(msg, "dns: "))
+	f := diagnosticAt(line, 0, "bad %s record: %s", TypeString(typ), strings.TrimPrefix(msg, "dns: "))
 	var parse *dns.ParseError
 	at := strings.LastIndex(msg, " at line: ")
 	if !errors.As(err, &parse) || at < 0 || len(tokens) == 0 {
@@ -98,5 +98,5 @@ func otherFault(typ uint16, err error, tokens []token, starts []int, line int) *
 	}
 	msg = strings.TrimPrefix(msg[:at], "dns: ")
 	msg = strings.TrimSuffix(msg, `: "\n"`)
-	return tokens[k].faultf("bad %s record: %s", TypeString(typ), shorten(msg))
+	return tokens[k].errorf("bad %s record: %s", TypeString(typ), shorten(msg))
 }

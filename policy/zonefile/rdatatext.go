@@ -20,14 +20,14 @@ import (
 func FormatRData(typ uint16, rdata []byte) (string, error) {
 	rr, err := unpack(typ, rdata)
 	if err != nil {
-		return "", asPolicy(err)
+		return "", asInvalid(err)
 	}
-	if text, ok := plainText(typ, rdata); ok {
+	if text, ok := formatCommon(typ, rdata); ok {
 		return text, nil
 	}
 	// miekg/dns takes quadratic time to format a HIP record.
 	if rr != nil && typ != dns.TypeNULL && (typ != dns.TypeHIP || len(rdata) <= 4096) {
-		text := plainKeys(typ, strings.TrimSpace(strings.TrimPrefix(rr.String(), rr.Header().String())))
+		text := trimEmptyParams(typ, strings.TrimSpace(strings.TrimPrefix(rr.String(), rr.Header().String())))
 		if again, err := ParseRData(typ, text, policy.Root); err == nil && bytes.Equal(again, rdata) {
 			return text, nil
 		}
@@ -37,11 +37,11 @@ func FormatRData(typ uint16, rdata []byte) (string, error) {
 
 // trimEmptyParams writes an SVCB parameter without a value as its key alone, because Knot DNS rejects
 // no-default-alpn="".
-func plainKeys(typ uint16, text string) string {
+func trimEmptyParams(typ uint16, text string) string {
 	if typ != dns.TypeSVCB && typ != dns.TypeHTTPS {
 		return text
 	}
-	fields, ok := fieldsOf(text)
+	fields, ok := splitFields(text)
 	if !ok {
 		return text
 	}
@@ -52,7 +52,7 @@ func plainKeys(typ uint16, text string) string {
 }
 
 // formatCommon formats valid RDATA of the types that fieldEncoder handles. It returns false for other types.
-func plainText(typ uint16, d []byte) (string, bool) {
+func formatCommon(typ uint16, d []byte) (string, bool) {
 	u16 := func(at int) string { return strconv.Itoa(int(binary.BigEndian.Uint16(d[at:]))) }
 	switch typ {
 	case policy.TypeA:

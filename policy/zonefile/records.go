@@ -27,7 +27,7 @@ func Records(e *policy.Endpoint) (sets []policy.RRset, problems policy.Problems)
 			at := fmt.Sprintf("/records/%s/%d", key, i)
 			data, err := ParseRData(typ, text, "")
 			if err != nil {
-				problems.Add(at, "%s", withoutPlace(err))
+				problems.Add(at, "%s", messageOnly(err))
 				continue
 			}
 			if typ == policy.TypeSVCB || typ == policy.TypeHTTPS {
@@ -45,7 +45,7 @@ func Records(e *policy.Endpoint) (sets []policy.RRset, problems policy.Problems)
 }
 
 // messageOnly returns the message of a parse error without its position, which is always line 1.
-func withoutPlace(err error) string {
+func messageOnly(err error) string {
 	var e *policy.Error
 	if errors.As(err, &e) && len(e.Problems) == 1 {
 		return e.Problems[0].Message

@@ -10,7 +10,7 @@ import (
 const twoServers = "@ NS ns1.example.org.\n@ NS ns2.example.org.\n"
 
 // Exports from other programs name their zone in different ways.
-func TestWhichZone(t *testing.T) {
+func TestZoneNameFromExports(t *testing.T) {
 	for _, c := range []struct{ name, in, want string }{
 		{"an absolute SOA and relative names, as of hosting panels", "$TTL 1h\nExample.COM. 1d IN SOA ns1.example.org. h.example.org. ( 1 2 3\n 4 5 )\nexample.com. NS ns1.example.org.\nexample.com. NS ns2.example.org.\nwww CNAME example.com.\n", ""},
 		{"relative names alone, as of Windows", "$TTL 1h\n@ SOA dc1.example.com. h 1 2 3 4 5\n" + twoServers + "www A 192.0.2.1\n", "z:2:1: cannot tell the zone's name"},
@@ -31,7 +31,7 @@ func TestWhichZone(t *testing.T) {
 }
 
 // Misleading input is either read as intended or gets a warning.
-func TestPeculiarities(t *testing.T) {
+func TestMisleadingInput(t *testing.T) {
 	for _, c := range []struct{ name, in, want, warning string }{
 		{"a mark of age", "w [AGE:3636591] 20 A 192.0.2.9\n  [age:1] A 192.0.2.8\n", "w.example.com 20 A 192.0.2.8|w.example.com 20 A 192.0.2.9", "z:8: TTL 3600 differs"},
 		{"an @ at the end of a name", "_sip._tls.@ SRV 1 2 443 sip.example.org.\n", "_sip._tls.example.com 3600 SRV 1 2 443 sip.example.org.", "z:7:1: _sip._tls.@ is read as _sip._tls"},
@@ -46,10 +46,10 @@ func TestPeculiarities(t *testing.T) {
 		{"signatures", "@ DNSKEY 257 3 13 AAAA\n", "example.com 3600 DNSKEY 257 3 13 AAAA", "z:7: example.com is signed (DNSSEC), but Meridian does not serve imported signatures"},
 	} {
 		z, warnings := parse(t, headText+c.in)
-		if got := strings.Join(text(t, z), "|"); got != c.want {
+		if got := strings.Join(recordLines(t, z), "|"); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
-		list := lines(warnings)
+		list := problemStrings(warnings)
 		if len(list) > 1 || len(list) == 0 != (c.warning == "") || len(list) == 1 && !strings.HasPrefix(list[0], c.warning) {
 			t.Errorf("%s: warnings %q, want %s", c.name, list, c.warning)
 		}

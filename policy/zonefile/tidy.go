@@ -12,34 +12,34 @@ import (
 )
 
 // minFields gives the minimum number of fields for the types where miekg/dns allows the last one to be missing.
-var fewest = map[uint16]int{
+var minFields = map[uint16]int{
 	dns.TypeHINFO: 2, dns.TypeSSHFP: 3, dns.TypeTLSA: 4, dns.TypeSMIMEA: 4, dns.TypeZONEMD: 4, dns.TypeCERT: 4,
 	dns.TypeDS: 4, dns.TypeCDS: 4, dns.TypeDLV: 4, dns.TypeTA: 4, dns.TypeDNSKEY: 4, dns.TypeCDNSKEY: 4, dns.TypeRRSIG: 9, dns.TypeNSEC3PARAM: 4,
 }
 
 // normalizeFields rewrites fields into the one spelling that miekg/dns accepts, where BIND, NSD and Knot DNS all accept
 // more. It also reports errors that miekg/dns misses.
-func tidy(typ uint16, tokens []token) ([]token, *fault) {
-	if n := fewest[typ]; len(tokens) < n {
-		return nil, tokens[len(tokens)-1].faultf("type %s needs %d fields; found %d", TypeString(typ), n, len(tokens))
+func normalizeFields(typ uint16, tokens []token) ([]token, *diagnostic) {
+	if n := minFields[typ]; len(tokens) < n {
+		return nil, tokens[len(tokens)-1].errorf("type %s needs %d fields; found %d", TypeString(typ), n, len(tokens))
 	}
 	tokens = slices.Clone(tokens)
 	switch typ {
 	case dns.TypeHINFO:
 		if len(tokens) > 2 {
-			return nil, tokens[2].faultf("type HINFO needs 2 fields; found %d", len(tokens))
+			return nil, tokens[2].errorf("type HINFO needs 2 fields; found %d", len(tokens))
 		}
 	case dns.TypeNAPTR:
-		quote(tokens, 2, 5)
+		markQuoted(tokens, 2, 5)
 	case dns.TypeIPSECKEY:
 		if len(tokens) > 1 && !slices.Contains([]string{"0", "1", "2", "3"}, tokens[1].text) {
-			return nil, tokens[1].faultf("bad gateway type %q: 0 to 3 exist (RFC 4025 section 2.3)", shorten(tokens[1].text))
+			return nil, tokens[1].errorf("bad gateway type %q: 0 to 3 exist (RFC 4025 section 2.3)", shorten(tokens[1].text))
 		}
 	case dns.TypeNID, dns.TypeL64:
 		if len(tokens) > 1 {
 			text, ok := padGroups(tokens[1].text)
 			if !ok {
-				return nil, tokens[1].faultf("bad locator %q: four groups of up to four hex digits are needed, like 2001:db8:1140:1000", shorten(tokens[1].text))
+				return nil, tokens[1].errorf("bad locator %q: four groups of up to four hex digits are needed, like 2001:db8:1140:1000", shorten(tokens[1].text))
 			}
 			tokens[1].text = text
 		}
@@ -57,7 +57,7 @@ func tidy(typ uint16, tokens []token) ([]token, *fault) {
 		}
 	case dns.TypeRRSIG, dns.TypeSIG:
 		if _, err := ParseType(tokens[0].text); err != nil {
-			return nil, tokens[0].faultf("%v", err)
+			return nil, tokens[0].errorf("%v", err)
 		}
 	case dns.TypeNSEC, dns.TypeNXT:
 		return sortTypes(tokens, 1)
@@ -70,7 +70,7 @@ func tidy(typ uint16, tokens []token) ([]token, *fault) {
 }
 
 // markQuoted marks tokens[from:to] as quoted strings.
-func quote(tokens []token, from, to int) {
+func markQuoted(tokens []token, from, to int) {
 	for i := from; i < min(to, len(tokens)); i++ {
 		tokens[i].quoted = true
 	}
@@ -123,7 +123,7 @@ func padAngles(tokens []token) []token {
 
 // sortTypes sorts and deduplicates the type bitmap in tokens[from:]. It also validates the types, because miekg/dns
 // accepts any word that ends in digits.
-func sortTypes(tokens []token, from int) ([]token, *fault) {
+func sortTypes(tokens []token, from int) ([]token, *diagnostic) {
 	if len(tokens) <= from {
 		return tokens, nil
 	}
@@ -131,7 +131,7 @@ func sortTypes(tokens []token, from int) ([]token, *fault) {
 	for _, t := range tokens[from:] {
 		v, err := ParseType(t.text)
 		if err != nil {
-			return nil, t.faultf("%v", err)
+			return nil, t.errorf("%v", err)
 		}
 		number[t.text] = v
 	}
@@ -144,7 +144,7 @@ func sortTypes(tokens []token, from int) ([]token, *fault) {
 // extractSVCBParams removes the service parameters that miekg/dns misreads from tokens, and returns them encoded. These
 // are named keys written as key1=..., whose value is raw bytes (RFC 9460 section 2.1), and alpn, whose value is escaped
 // twice (appendix A.1).
-func ownParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *fault) {
+func extractSVCBParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *diagnostic) {
 	if typ != dns.TypeSVCB && typ != dns.TypeHTTPS {
 		return tokens, nil, nil
 	}
@@ -153,26 +153,26 @@ func ownParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *fault) {
 	for i := 0; i < len(tokens); i++ {
 		t := tokens[i]
 		name, value, valued := strings.Cut(t.text, "=")
-		key, ok := ownKey(name)
+		key, ok := misreadKey(name)
 		if i < 2 || t.quoted || !ok {
 			rest = append(rest, t)
 			continue
 		}
 		if i+1 < len(tokens) && tokens[i+1].glued {
 			if i++; !valued || value != "" || !tokens[i].quoted {
-				return nil, nil, t.faultf("bad parameter %s: key=value or key=\"value\" is needed", shorten(t.text))
+				return nil, nil, t.errorf("bad parameter %s: key=value or key=\"value\" is needed", shorten(t.text))
 			}
 			value = tokens[i].text
 		}
-		c := cursor{}
-		c.octets(token{text: value, line: t.line, col: t.col})
-		if c.fault == nil && name == "alpn" {
-			if c.out, ok = alpnList(c.out); !ok {
-				c.fault = t.faultf("bad alpn: protocols of 1 to 255 bytes are needed, with commas between")
+		c := fieldEncoder{}
+		c.appendUnescaped(token{text: value, line: t.line, col: t.col})
+		if c.err == nil && name == "alpn" {
+			if c.out, ok = encodeALPN(c.out); !ok {
+				c.err = t.errorf("bad alpn: protocols of 1 to 255 bytes are needed, with commas between")
 			}
 		}
-		if c.fault != nil {
-			return nil, nil, c.fault
+		if c.err != nil {
+			return nil, nil, c.err
 		}
 		params = append(params, &dns.SVCBLocal{KeyCode: key, Data: c.out})
 	}
@@ -180,17 +180,17 @@ func ownParams(typ uint16, tokens []token) ([]token, []*dns.SVCBLocal, *fault) {
 }
 
 // misreadKey returns the number of an SVCB key, and reports whether extractSVCBParams must encode it.
-func ownKey(name string) (dns.SVCBKey, bool) {
+func misreadKey(name string) (dns.SVCBKey, bool) {
 	if name == "alpn" {
 		return dns.SVCB_ALPN, true
 	}
 	digits, ok := strings.CutPrefix(name, "key")
 	key, err := strconv.ParseUint(digits, 10, 16)
-	return dns.SVCBKey(key), ok && err == nil && digits == strconv.Itoa(int(key)) && namedKey(dns.SVCBKey(key))
+	return dns.SVCBKey(key), ok && err == nil && digits == strconv.Itoa(int(key)) && hasKeyName(dns.SVCBKey(key))
 }
 
 // encodeALPN converts a comma-separated list, in which a backslash escapes the next byte, to length-prefixed strings.
-func alpnList(value []byte) ([]byte, bool) {
+func encodeALPN(value []byte) ([]byte, bool) {
 	var out []byte
 	start := 0
 	end := func() bool {
@@ -221,7 +221,7 @@ func alpnList(value []byte) ([]byte, bool) {
 }
 
 // hasKeyName reports whether miekg/dns has a name for a service parameter key.
-func namedKey(k dns.SVCBKey) bool { return !strings.HasPrefix(k.String(), "key") && k.String() != "" }
+func hasKeyName(k dns.SVCBKey) bool { return !strings.HasPrefix(k.String(), "key") && k.String() != "" }
 
 // addParams appends service parameters to an SVCB or HTTPS record.
 func addParams(rr dns.RR, params []*dns.SVCBLocal) {
@@ -236,7 +236,7 @@ func addParams(rr dns.RR, params []*dns.SVCBLocal) {
 }
 
 // validateSVCB applies the rules for alpn and mandatory (RFC 9460 section 8) that miekg/dns does not check.
-func consistent(rr dns.RR) error {
+func validateSVCB(rr dns.RR) error {
 	var values []dns.SVCBKeyValue
 	switch rr := rr.(type) {
 	case *dns.SVCB:

@@ -44,9 +44,9 @@ func Storable(t uint16) error {
 }
 
 // nameLayout locates the case-insensitive names in a type's RDATA: count consecutive names follow the first skip bytes.
-type layout struct{ skip, count int }
+type nameLayout struct{ skip, count int }
 
-var layouts = map[uint16]layout{
+var nameLayouts = map[uint16]nameLayout{
 	policy.TypeNS: {0, 1}, dns.TypeMD: {0, 1}, dns.TypeMF: {0, 1}, policy.TypeCNAME: {0, 1},
 	policy.TypeSOA: {0, 2}, dns.TypeMB: {0, 1}, dns.TypeMG: {0, 1}, dns.TypeMR: {0, 1},
 	dns.TypePTR: {0, 1}, dns.TypeMINFO: {0, 2}, policy.TypeMX: {2, 1}, dns.TypeRP: {0, 2},
@@ -56,7 +56,7 @@ var layouts = map[uint16]layout{
 
 // Canonical returns RDATA with its embedded names in lower case, for comparison (RFC 4034 section 6.2).
 func Canonical(typ uint16, rdata []byte) []byte {
-	l, ok := layouts[typ]
+	l, ok := nameLayouts[typ]
 	if !ok || len(rdata) < l.skip {
 		return rdata
 	}
@@ -70,8 +70,8 @@ func Canonical(typ uint16, rdata []byte) []byte {
 }
 
 // targetName returns, in lower case, the name at the end of RDATA that has exactly one. It returns "" for other types.
-func target(typ uint16, rdata []byte) policy.Name {
-	l, ok := layouts[typ]
+func targetName(typ uint16, rdata []byte) policy.Name {
+	l, ok := nameLayouts[typ]
 	if !ok || l.count != 1 || len(rdata) <= l.skip || nameLen(rdata[l.skip:]) != len(rdata)-l.skip {
 		return ""
 	}

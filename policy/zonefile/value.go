@@ -15,11 +15,11 @@ import (
 // master file, and any other is the literal text. Strings over 255 bytes are split.
 func ParseValue(typ uint16, text string) ([]byte, error) {
 	text = strings.TrimRight(text, "\r\n") // added by files and here-documents
-	if !generic(text) {
+	if !isGeneric(text) {
 		switch typ {
 		case policy.TypeA, policy.TypeAAAA, policy.TypeNS, policy.TypeCNAME, policy.TypeDNAME, dns.TypePTR, policy.TypeMX, policy.TypeSRV, policy.TypeSOA:
 		case policy.TypeTXT, dns.TypeSPF:
-			return parseStrings(typ, text)
+			return parseTXTValue(typ, text)
 		case dns.TypeCAA, dns.TypeURI:
 			var err error
 			if text, err = quoteRest(typ, text); err != nil {
@@ -45,7 +45,7 @@ func ValueText(typ uint16, text string) (string, error) {
 	return FormatRData(typ, data)
 }
 
-const semicolon = `there is a semicolon outside the quotes; quote the whole text, and write \" for each quote inside`
+const semicolonMessage = `there is a semicolon outside the quotes; quote the whole text, and write \" for each quote inside`
 
 // PlainValues applies [ValueText] to each of texts in place. It leaves invalid values unchanged.
 func PlainValues(typ string, texts []string) {
@@ -58,24 +58,24 @@ func PlainValues(typ string, texts []string) {
 }
 
 // isGeneric reports whether text has the \# form of RFC 3597.
-func generic(text string) bool {
+func isGeneric(text string) bool {
 	rest, ok := strings.CutPrefix(strings.TrimLeft(text, " \t"), `\#`)
 	return ok && (rest == "" || isSpace(rest[0]))
 }
 
 // parseTXTValue encodes a TXT or SPF value for ParseValue.
-func parseStrings(typ uint16, text string) ([]byte, error) {
+func parseTXTValue(typ uint16, text string) ([]byte, error) {
 	what := TypeString(typ) + " data"
 	if strings.ContainsRune(text, '\n') {
-		return nil, faultf(1, 0, "the text contains a line break, but only one record is allowed here; remove it, or write \\010 to keep it").invalid(what, "")
+		return nil, diagnosticAt(1, 0, "the text contains a line break, but only one record is allowed here; remove it, or write \\010 to keep it").invalid(what, "")
 	}
-	tokens := []token{{text: literal(text), line: 1, col: 1}}
+	tokens := []token{{text: escapeLiteralBackslashes(text), line: 1, col: 1}}
 	switch blank := strings.TrimLeft(text, " \t"); {
 	case blank == "":
 		return ParseRData(typ, "", "") // returns the error for missing data
 	case blank[0] == '"':
 		if _, comments := escapeComments(text); comments {
-			return nil, faultf(1, 0, semicolon).invalid(what, "")
+			return nil, diagnosticAt(1, 0, semicolonMessage).invalid(what, "")
 		}
 		e, f := newTextLexer(text).next()
 		if f != nil {
@@ -84,17 +84,17 @@ func parseStrings(typ uint16, text string) ([]byte, error) {
 		tokens = e.tokens
 		for i, t := range tokens[1:] {
 			if t.glued && t.quoted != tokens[i].quoted {
-				return nil, t.faultf(`the text contains an unescaped quote; write \" for it, or remove the surrounding quotes`).invalid(what, "")
+				return nil, t.errorf(`the text contains an unescaped quote; write \" for it, or remove the surrounding quotes`).invalid(what, "")
 			}
 		}
 	}
-	c := cursor{typ: typ, tokens: tokens}
+	c := fieldEncoder{typ: typ, tokens: tokens}
 	var out []byte
 	for _, t := range tokens {
 		c.out = nil
-		c.octets(t)
-		if c.fault != nil {
-			return nil, c.fault.invalid(what, "")
+		c.appendUnescaped(t)
+		if c.err != nil {
+			return nil, c.err.invalid(what, "")
 		}
 		rest := c.out
 		for first := true; first || len(rest) > 0; first = false {
@@ -104,14 +104,14 @@ func parseStrings(typ uint16, text string) ([]byte, error) {
 		}
 	}
 	if len(out) > policy.MaxData {
-		return nil, faultf(1, 0, "the data is %d bytes long; the limit is %d", len(out), policy.MaxData).invalid(what, "")
+		return nil, diagnosticAt(1, 0, "the data is %d bytes long; the limit is %d", len(out), policy.MaxData).invalid(what, "")
 	}
 	return out, nil
 }
 
 // escapeLiteralBackslashes doubles the backslashes that do not look like master file escapes, such as the one in
 // C:\temp.
-func literal(text string) string {
+func escapeLiteralBackslashes(text string) string {
 	if !strings.Contains(text, `\`) {
 		return text
 	}
@@ -147,12 +147,12 @@ func quoteRest(typ uint16, text string) (string, error) {
 	rest := strings.TrimSpace(text[at:])
 	if rest == "" || rest[0] == '"' {
 		if _, comments := escapeComments(rest); comments {
-			return "", faultf(1, 0, semicolon).invalid(TypeString(typ)+" data", "")
+			return "", diagnosticAt(1, 0, semicolonMessage).invalid(TypeString(typ)+" data", "")
 		}
 		return text, nil
 	}
-	c := cursor{}
-	c.octets(token{text: literal(rest)})
+	c := fieldEncoder{}
+	c.appendUnescaped(token{text: escapeLiteralBackslashes(rest)})
 	return text[:at] + " " + quoted(c.out), nil
 }
 

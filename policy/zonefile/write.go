@@ -39,7 +39,7 @@ func Write(w io.Writer, z *policy.Zone) error {
 	}
 	fmt.Fprintf(x.w, "$ORIGIN %s\n$TTL %d\n", z.Name.FQDN(), x.ttl)
 	if soa := z.SOA(); soa != nil {
-		if err := x.set(z.Name, *soa); err != nil {
+		if err := x.writeSet(z.Name, *soa); err != nil {
 			return err
 		}
 	}
@@ -49,7 +49,7 @@ func Write(w io.Writer, z *policy.Zone) error {
 			if name == z.Name && set.Type == policy.TypeSOA {
 				continue
 			}
-			if err := x.set(name, set); err != nil {
+			if err := x.writeSet(name, set); err != nil {
 				return err
 			}
 		}
@@ -75,7 +75,7 @@ func (x *exporter) relative(name policy.Name) string {
 }
 
 // writeSet writes each record of an RRset, omitting a repeated owner and the default TTL.
-func (x *exporter) set(name policy.Name, set policy.RRset) error {
+func (x *exporter) writeSet(name policy.Name, set policy.RRset) error {
 	for _, d := range set.Data {
 		owner, ttl := "", ""
 		if name != x.owner {
@@ -85,7 +85,7 @@ func (x *exporter) set(name policy.Name, set policy.RRset) error {
 			ttl = strconv.FormatUint(uint64(set.TTL), 10)
 		}
 		x.owner = name
-		text, err := x.data(set.Type, d)
+		text, err := x.formatData(set.Type, d)
 		if err != nil {
 			return fmt.Errorf("%s %s: %w", name, TypeString(set.Type), err)
 		}
@@ -95,18 +95,18 @@ func (x *exporter) set(name policy.Name, set policy.RRset) error {
 }
 
 // formatData returns the text of RDATA, wrapped over several lines if it is long.
-func (x *exporter) data(typ uint16, d []byte) (string, error) {
+func (x *exporter) formatData(typ uint16, d []byte) (string, error) {
 	text, err := FormatRData(typ, d)
 	if err != nil {
 		return "", err
 	}
 	if typ == policy.TypeSOA {
-		return x.soa(d), nil
+		return x.formatSOA(d), nil
 	}
 	if len(text) <= wrapAt {
 		return text, nil
 	}
-	fields, ok := fieldsOf(text)
+	fields, ok := splitFields(text)
 	if !ok || strings.HasPrefix(text, `\# `) {
 		fields = hexFields(d)
 	}
@@ -126,7 +126,7 @@ func (x *exporter) data(typ uint16, d []byte) (string, error) {
 }
 
 // formatSOA returns the text of an SOA record's data, with one commented number per line.
-func (x *exporter) soa(d []byte) string {
+func (x *exporter) formatSOA(d []byte) string {
 	names, numbers := soaText(d)
 	var b strings.Builder
 	b.WriteString(strings.Join(names, " ") + " (")
@@ -138,7 +138,7 @@ func (x *exporter) soa(d []byte) string {
 
 // splitFields splits the text of RDATA at the spaces where a line may be broken. It returns false if a field is too
 // long for a line.
-func fieldsOf(text string) ([]string, bool) {
+func splitFields(text string) ([]string, bool) {
 	var fields []string
 	for i := 0; i < len(text); {
 		if isSpace(text[i]) {
@@ -147,7 +147,7 @@ func fieldsOf(text string) ([]string, bool) {
 		}
 		start := i
 		for i < len(text) && !isSpace(text[i]) {
-			_, n, f := word(text, i) // a word, or the string that follows a word such as key=
+			_, n, f := scanToken(text, i) // a word, or the string that follows a word such as key=
 			if f != nil || n == 0 {
 				return nil, false
 			}

@@ -96,28 +96,28 @@ func protoField(b []byte) (number int, value uint64, data, rest []byte, err erro
 
 // centroid accumulates the weighted mean of points on the sphere. It sums unit vectors, so that a country that spans
 // the antimeridian does not end up on the other side of the globe.
-type middle struct{ x, y, z, weight float64 }
+type centroid struct{ x, y, z, weight float64 }
 
-func (m *middle) add(lat, lon, weight float64) {
+func (c *centroid) add(lat, lon, weight float64) {
 	sinLat, cosLat := math.Sincos(lat * math.Pi / 180)
 	sinLon, cosLon := math.Sincos(lon * math.Pi / 180)
-	m.x += weight * cosLat * cosLon
-	m.y += weight * cosLat * sinLon
-	m.z += weight * sinLat
-	m.weight += weight
+	c.x += weight * cosLat * cosLon
+	c.y += weight * cosLat * sinLon
+	c.z += weight * sinLat
+	c.weight += weight
 }
 
-func (m *middle) point() (lat, lon float64) {
-	return math.Atan2(m.z, math.Hypot(m.x, m.y)) * 180 / math.Pi, math.Atan2(m.y, m.x) * 180 / math.Pi
+func (c *centroid) point() (lat, lon float64) {
+	return math.Atan2(c.z, math.Hypot(c.x, c.y)) * 180 / math.Pi, math.Atan2(c.y, c.x) * 180 / math.Pi
 }
 
 // countryCentroids returns each country's population-weighted centroid. A country without population figures gets the
 // unweighted mean of its places.
-func middles(cities []city) map[string][2]float64 {
-	weighted, plain := map[string]*middle{}, map[string]*middle{}
+func countryCentroids(cities []city) map[string][2]float64 {
+	weighted, plain := map[string]*centroid{}, map[string]*centroid{}
 	for _, c := range cities {
 		if weighted[c.country] == nil {
-			weighted[c.country], plain[c.country] = new(middle), new(middle)
+			weighted[c.country], plain[c.country] = new(centroid), new(centroid)
 		}
 		weighted[c.country].add(c.lat, c.lon, float64(c.population))
 		plain[c.country].add(c.lat, c.lon, 1)

@@ -26,7 +26,7 @@ var continentByHand = map[string]string{"AX": "EU", "BV": "AN", "SJ": "EU", "CY"
 
 // countryPoints returns the coordinates of every country: its centroid, or its entry in byHand.
 func countryPoints(cities []city) (map[string][2]float64, error) {
-	points := middles(cities)
+	points := countryCentroids(cities)
 	for code, point := range byHand {
 		if _, ok := points[code]; ok {
 			return nil, fmt.Errorf("country %s is placed by hand, but GeoNames has places in it now: take it out of byHand", code)
@@ -40,7 +40,7 @@ func countryPoints(cities []city) (map[string][2]float64, error) {
 // centroid.
 func writeCountries(file string, points map[string][2]float64, continents map[string]string) error {
 	var b bytes.Buffer
-	fmt.Fprint(&b, generated, "\npackage geo\n\n",
+	fmt.Fprint(&b, generatedHeader, "\npackage geo\n\n",
 		"// countries are in order of their codes: continent, and the population-weighted\n",
 		"// middle (degrees north, degrees east) of the places that GeoNames has in them.\n",
 		"var countries = []country{\n")
@@ -52,7 +52,7 @@ func writeCountries(file string, points map[string][2]float64, continents map[st
 		if continent == "" {
 			return fmt.Errorf("country %s is on no continent: put it into continentByHand", code)
 		}
-		fmt.Fprintf(&b, "{%q, %q, Point{%s, %s}},\n", code, continent, degrees(points[code][0], 2), degrees(points[code][1], 2))
+		fmt.Fprintf(&b, "{%q, %q, Point{%s, %s}},\n", code, continent, formatDegrees(points[code][0], 2), formatDegrees(points[code][1], 2))
 	}
 	fmt.Fprint(&b, "}\n")
 	return writeGo(file, b.Bytes())
@@ -60,7 +60,7 @@ func writeCountries(file string, points map[string][2]float64, continents map[st
 
 // writeCountryData writes the embedded prefix table and its checksum. It fails if a country in the table has no
 // coordinates.
-func writeRuns(dir, dbip string, points map[string][2]float64) error {
+func writeCountryData(dir, dbip string, points map[string][2]float64) error {
 	b, err := os.ReadFile(dbip)
 	if err != nil {
 		return err
@@ -73,19 +73,19 @@ func writeRuns(dir, dbip string, points map[string][2]float64) error {
 	if err != nil {
 		return err
 	}
-	var lost []string
+	var unlocated []string
 	for _, p := range table.Places()[1:] {
 		if _, ok := points[p.Country]; !ok {
-			lost = append(lost, p.Country)
+			unlocated = append(unlocated, p.Country)
 		}
 	}
-	if lost != nil {
-		return fmt.Errorf("no place for %s: put them into byHand", strings.Join(lost, " "))
+	if unlocated != nil {
+		return fmt.Errorf("no place for %s: put them into byHand", strings.Join(unlocated, " "))
 	}
 	if err := os.WriteFile(filepath.Join(dir, "country.bin.gz"), data, 0o644); err != nil {
 		return err
 	}
-	sum := fmt.Sprintf("%s\npackage geo\n\n// countryDataSum is the SHA-256 of country.bin.gz.\nconst countryDataSum = \"%x\"\n", generated, sha256.Sum256(data))
+	sum := fmt.Sprintf("%s\npackage geo\n\n// countryDataSum is the SHA-256 of country.bin.gz.\nconst countryDataSum = \"%x\"\n", generatedHeader, sha256.Sum256(data))
 	if err := writeGo(filepath.Join(dir, "country_sum.gen.go"), []byte(sum)); err != nil {
 		return err
 	}

@@ -54,5 +54,5 @@ func run(dbip, cityFile, airportDir, policy string) error {
 	if err := writeCountries(policy+"/geo/countries.gen.go", points, continents); err != nil {
 		return err
 	}
-	return writeRuns(policy+"/geo", dbip, points)
+	return writeCountryData(policy+"/geo", dbip, points)
 }
