@@ -4,7 +4,7 @@
 // There are two stages. A [Track] turns one vantage's samples of one check into an opinion, using the monitor's rise
 // and fall. [Judge] turns the opinions of all assigned vantages into the cluster's verdict by quorum. [Step] does so
 // for every check and returns only the edges: the verdicts that differ from those in the state. Start reading at
-// track.go, then step.go.
+// rise_fall.go, then judge_checks.go.
 //
 // Every node runs the same Step on the same inputs. The leader's edges go through Raft. A node without a leader applies
 // its edges only locally (island mode).

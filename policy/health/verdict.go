@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -189,89 +188,3 @@ func spansDomains(ballots []policy.Ballot, q policy.Quorum) bool {
 		different(func(b *policy.Ballot) string { return b.Provider }) >= q.Providers &&
 		different(func(b *policy.Ballot) string { return b.Continent }) >= q.Continents
 }
-
-// advanceVerdict moves a verdict one step towards the majority's status. It works like a circuit breaker: closed (up),
-// open (down until the hold-down and penalty are over) and half open (up with part of its weight during the ramp).
-//
-// majority is Unknown only for a stale signal. An unknown endpoint may be served, so going from down to unknown has the
-// same conditions as going up.
-func advanceVerdict(v policy.Verdict, m policy.Monitor, majority policy.Status, now int64) policy.Verdict {
-	if v.Waits == policy.WaitsForPenalty {
-		v.Waits = "" // set again below if it still applies
-	}
-	switch {
-	case v.Status == policy.Unknown && majority == policy.Unknown:
-	case v.Status == policy.Unknown:
-		if majority == policy.Down {
-			v.Penalty, v.PenaltyAt = flapPenalty(v, now), now
-			v.Ramp = 100
-		}
-		v.Status, v.Since, v.Ramp = majority, now, cmp.Or(v.Ramp, 100)
-	case v.Status == policy.Up && majority == policy.Unknown:
-		v.Penalty = Remembered(v, now)
-		v.Status, v.Since = policy.Unknown, now
-	case v.Status == policy.Up && majority == policy.Down:
-		v.Penalty = flapPenalty(v, now)
-		v.Status, v.Since, v.PenaltyAt = policy.Down, now, now
-		v.Ramp = 100 // unused while down, but fallback tiers must not see a weight of zero
-	case v.Status == policy.Down && majority != policy.Down:
-		switch {
-		case elapsed(v.Since, now) < max(m.HoldDown, v.Penalty):
-			if majority == policy.Up && !Held(v, m, now) {
-				v.Waits = policy.WaitsForPenalty
-			}
-		case m.Resume == policy.Manual && !v.Resumed:
-			v.Waits = policy.WaitsForOperator
-		default:
-			v.Status, v.Since, v.Waits, v.Resumed = majority, now, "", false
-			v.Ramp = rampPercent(m.Ramp, 0)
-		}
-	case v.Status == policy.Up:
-		v.Ramp = max(v.Ramp, rampPercent(m.Ramp, elapsed(v.Since, now)))
-	}
-	return v
-}
-
-// Held reports whether the monitor's holdDown or manual resume keeps a verdict down, regardless of probe results.
-func Held(v policy.Verdict, m policy.Monitor, now int64) bool {
-	return v.Status == policy.Down && (elapsed(v.Since, now) < m.HoldDown || m.Resume == policy.Manual && !v.Resumed)
-}
-
-// flapPenalty returns the penalty for an endpoint that goes from up to down now. The first failure of a stable endpoint
-// has none. A failure within a minute of recovery gets firstPenalty, and one while a penalty remains doubles it.
-func flapPenalty(v policy.Verdict, now int64) policy.Duration {
-	if p := Remembered(v, now); p > 0 {
-		return min(2*p, maxPenalty)
-	}
-	recovered := v.PenaltyAt != 0 // it has been down before, so Since is a recovery
-	if recovered && elapsed(v.Since, now) < penaltyHalfLife {
-		return firstPenalty
-	}
-	return 0
-}
-
-// Remembered returns what remains of a verdict's flap penalty. Each minute that the verdict is not down halves it, and
-// a remainder below the first penalty becomes 0. It does not decay while the verdict is down.
-func Remembered(v policy.Verdict, now int64) policy.Duration {
-	p := v.Penalty
-	if v.Status != policy.Down {
-		for e := elapsed(v.Since, now); e >= penaltyHalfLife && p > 0; e -= penaltyHalfLife {
-			if p /= 2; p < firstPenalty {
-				p = 0
-			}
-		}
-	}
-	return p
-}
-
-// rampPercent returns the percentage of its weight that an endpoint has at the time since after its recovery. It starts
-// at 10, rises in steps of 10, and reaches 100 after the duration over.
-func rampPercent(over, since policy.Duration) int {
-	if over <= 0 || since >= over {
-		return 100
-	}
-	return 10 + 10*int(9*since/over) // nine steps, so that the last one ends the ramp
-}
-
-// elapsed returns the time between two readings of the state clock. It is never negative.
-func elapsed(from, to int64) policy.Duration { return policy.Duration(max(0, to-from)) }

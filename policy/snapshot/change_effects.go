@@ -221,23 +221,6 @@ func (s *Snapshot) Differing(before *Snapshot) (list []string) {
 	return list
 }
 
-// Healthy returns how many endpoints of a service are up and not drained, and how many it has.
-func (s *Snapshot) Healthy(service string) (up, all int) {
-	svc := s.serviceByID(service)
-	if svc == nil {
-		return 0, 0
-	}
-	for _, p := range svc.tree.Pools {
-		all += len(p.Members)
-		for i := range p.Members {
-			if m := &p.Members[i]; m.Status == policy.Up && m.Drained == "" {
-				up++
-			}
-		}
-	}
-	return up, all
-}
-
 // serviceEffect compares two versions of a service, either of which may be nil, for the first kind of answer that one
 // of them has.
 func serviceEffect(id string, was, is *Service, w *addressSample) Effect {

@@ -159,13 +159,3 @@ func (s *Snapshot) Serving(endpoints map[string]bool, yield func(at int32, servi
 		}
 	}
 }
-
-// Islanded reports whether this node considers an endpoint down on its own, in island mode.
-func (s *Snapshot) Islanded(pool, endpoint string) bool {
-	for check := range s.local.Down {
-		if id, _, _ := strings.Cut(check, "@"); id == pool+"/"+endpoint {
-			return true
-		}
-	}
-	return false
-}

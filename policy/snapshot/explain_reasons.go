@@ -160,3 +160,26 @@ func (x *Explanation) addScopeReason(svc *Service) {
 		add("scope /%d is the widest network around the client that is steered the same way", x.Scope)
 	}
 }
+
+// explainSplit adds to x whether this client gets an alias or addresses. tmp holds the answer sets of o.
+func (x *Explanation) explainSplit(svc, tmp *Service, o *outcome, q ExplainQuery) {
+	x.Reasons = append(x.Reasons, "each client network gets either a hostname or addresses, the same for every type, because a CNAME holds for all types")
+	src := svc.clientSource(q.query())
+	if q.Somebody != (policy.Subject{}) || !src.addr.IsValid() {
+		return
+	}
+	tmp.sticky = svc.sticky
+	d := tmp.decideSplit(q.query(), &src, o, x.Scope)
+	x.Scope = d.Scope
+	gets := "addresses"
+	switch {
+	case d.Set < 0:
+		gets = "addresses, and there are none of this type"
+	case tmp.Sets[d.Set].CNAME != "":
+		gets = "a hostname"
+	}
+	x.Reasons = append(x.Reasons, fmt.Sprintf("this client (scope /%d) gets %s", x.Scope, gets))
+	if svc.sticky != nil && d.Set >= 0 {
+		x.Sticky = tmp.Sets[d.Set].Endpoints[0]
+	}
+}

@@ -51,3 +51,53 @@ func servedByPanic(p *steer.Pool, m *steer.Member) bool {
 	}
 	return false
 }
+
+// Islanded reports whether this node considers an endpoint down on its own, in island mode.
+func (s *Snapshot) Islanded(pool, endpoint string) bool {
+	for check := range s.local.Down {
+		if id, _, _ := strings.Cut(check, "@"); id == pool+"/"+endpoint {
+			return true
+		}
+	}
+	return false
+}
+
+// OwnDown returns the checks that only this node considers down, in island mode. The caller must not modify the map.
+func (s *Snapshot) OwnDown() map[string]bool { return s.local.Down }
+
+// Unhealthy counts the undrained endpoints of a service that are down, and those with no verdict yet.
+func (s *Snapshot) Unhealthy(service string) (down, unknown int) {
+	svc := s.serviceByID(service)
+	if svc == nil {
+		return 0, 0
+	}
+	for _, p := range svc.tree.Pools {
+		for i := range p.Members {
+			switch m := &p.Members[i]; {
+			case m.Drained != "" || m.Status == policy.Up:
+			case m.Status == policy.Down:
+				down++
+			default:
+				unknown++
+			}
+		}
+	}
+	return down, unknown
+}
+
+// Healthy returns how many endpoints of a service are up and not drained, and how many it has.
+func (s *Snapshot) Healthy(service string) (up, all int) {
+	svc := s.serviceByID(service)
+	if svc == nil {
+		return 0, 0
+	}
+	for _, p := range svc.tree.Pools {
+		all += len(p.Members)
+		for i := range p.Members {
+			if m := &p.Members[i]; m.Status == policy.Up && m.Drained == "" {
+				up++
+			}
+		}
+	}
+	return up, all
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -302,6 +303,63 @@ func HintWarnings(state *policy.State, z *policy.Zone) (list []string) {
 	}
 	if more > 0 {
 		list = append(list, fmt.Sprintf("zone %s: %d more such hints", z.Name, more))
+	}
+	return list
+}
+
+// aliasWarnings returns warnings for a service that has both hostname and address endpoints.
+func (svc *Service) aliasWarnings(tree *steer.Tree) (list []string) {
+	if path := tree.Divides(); path != "" {
+		list = append(list, fmt.Sprintf("service %s: %s divides clients between addresses and a hostname. A CNAME holds for every type, so each client network or resolver always gets the same one of the two, and the weights hold only over many of them; set resolve: flatten on the hostname to divide every query", svc.ID, path))
+	}
+	if tree.Mixed() && !tree.HasAddresses(policy.IPv4) {
+		list = append(list, fmt.Sprintf("service %s: its addresses are all IPv6, so IPv4 clients get no answer while one of them is served in place of a hostname; add IPv4 addresses, or set resolve: flatten on the hostname", svc.ID))
+	}
+	return list
+}
+
+// A health-checked service gets a warning if its TTL, in seconds, is outside this range.
+const (
+	shortTTL = 30
+	longTTL  = 300
+)
+
+// ttlWarnings warns of a health-checked service with an unusually short or long TTL.
+func (s *Snapshot) ttlWarnings(svc *Service) []string {
+	if svc.TTL >= shortTTL && svc.TTL <= longTTL {
+		return nil
+	}
+	checked := slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool {
+		o := s.State.Pools.Ref(p.Name)
+		return o != nil && o.Spec.Monitored()
+	})
+	switch {
+	case !checked:
+	case svc.TTL > longTTL:
+		return []string{fmt.Sprintf("service %s: resolvers can cache a failed endpoint for the full TTL of %d s; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, longTTL)}
+	case svc.TTL < shortTTL && svc.minTTL == svc.TTL:
+		return []string{fmt.Sprintf("service %s: a TTL of %d s causes frequent queries, and some resolvers cache for %d s anyway; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, shortTTL, longTTL)}
+	}
+	return nil
+}
+
+// fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
+func (svc *Service) fitsUDPUnderAnyName() bool {
+	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
+		return policy.MaxName+zonefile.AnswerSize("", "", policy.RRset{Type: set.Type, Data: set.Data}) > zonefile.SafeAnswer
+	})
+}
+
+// sizeWarnings warns of answers that are too large for one unfragmented UDP response.
+func (svc *Service) sizeWarnings() (list []string) {
+	for _, n := range svc.spec.Spec.Owners() {
+		for _, set := range svc.Sets {
+			rr := policy.RRset{Type: set.Type, Data: set.Data}
+			if size := zonefile.AnswerSize("", n, rr); size > zonefile.SafeAnswer {
+				list = append(list, fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)",
+					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), zonefile.TypeString(set.Type), size, n, zonefile.SafeAnswer))
+			}
+		}
 	}
 	return list
 }

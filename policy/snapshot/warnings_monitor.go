@@ -3,19 +3,10 @@ package snapshot
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
-	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
-)
-
-// A health-checked service gets a warning if its TTL, in seconds, is outside this range.
-const (
-	shortTTL = 30
-	longTTL  = 300
 )
 
 // quorumWarnings warns of monitors that require votes from more failure domains than the vantages span, and so can
@@ -97,46 +88,6 @@ func (s *Snapshot) credentialWarnings() (list []string) {
 			list = append(list, fmt.Sprintf("monitor %s: servers with an invalid certificate are not probed, even with insecure, because the probe would expose its authorization header", m.Name))
 		case m.Redis != nil && m.Redis.TLS == policy.TLSRequire && m.Redis.Password != nil:
 			list = append(list, fmt.Sprintf("monitor %s: servers with an invalid certificate are not probed, even with tls: require, because the probe would expose its password", m.Name))
-		}
-	}
-	return list
-}
-
-// ttlWarnings warns of a health-checked service with an unusually short or long TTL.
-func (s *Snapshot) ttlWarnings(svc *Service) []string {
-	if svc.TTL >= shortTTL && svc.TTL <= longTTL {
-		return nil
-	}
-	checked := slices.ContainsFunc(svc.tree.Pools, func(p *steer.Pool) bool {
-		o := s.State.Pools.Ref(p.Name)
-		return o != nil && o.Spec.Monitored()
-	})
-	switch {
-	case !checked:
-	case svc.TTL > longTTL:
-		return []string{fmt.Sprintf("service %s: resolvers can cache a failed endpoint for the full TTL of %d s; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, longTTL)}
-	case svc.TTL < shortTTL && svc.minTTL == svc.TTL:
-		return []string{fmt.Sprintf("service %s: a TTL of %d s causes frequent queries, and some resolvers cache for %d s anyway; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, shortTTL, longTTL)}
-	}
-	return nil
-}
-
-// fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
-func (svc *Service) fitsUDPUnderAnyName() bool {
-	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
-		return policy.MaxName+zonefile.AnswerSize("", "", policy.RRset{Type: set.Type, Data: set.Data}) > zonefile.SafeAnswer
-	})
-}
-
-// sizeWarnings warns of answers that are too large for one unfragmented UDP response.
-func (svc *Service) sizeWarnings() (list []string) {
-	for _, n := range svc.spec.Spec.Owners() {
-		for _, set := range svc.Sets {
-			rr := policy.RRset{Type: set.Type, Data: set.Data}
-			if size := zonefile.AnswerSize("", n, rr); size > zonefile.SafeAnswer {
-				list = append(list, fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)",
-					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), zonefile.TypeString(set.Type), size, n, zonefile.SafeAnswer))
-			}
 		}
 	}
 	return list

@@ -3,21 +3,9 @@ package zonefile
 import (
 	"bufio"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 )
-
-// A diagnostic is an error or warning with its position in the file. Line 0 means unknown.
-type diagnostic struct {
-	line, col int
-	msg       string
-	noOrigin  bool // caused by a relative name with no known origin
-}
-
-func diagnosticAt(line, col int, format string, args ...any) *diagnostic {
-	return &diagnostic{line: line, col: col, msg: fmt.Sprintf(format, args...)}
-}
 
 // A token is a word or quoted string, with its escapes intact.
 type token struct {

@@ -1,6 +1,7 @@
 package zonefile
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -41,4 +42,24 @@ func (l *problemList) sorted(file, what string) []policy.Problem {
 		l.more = false
 	}
 	return l.list
+}
+
+// asInvalid converts err to a *policy.Error of kind Invalid, unless it is nil or already a *policy.Error.
+func asInvalid(err error) error {
+	var e *policy.Error
+	if err == nil || errors.As(err, &e) {
+		return err
+	}
+	return policy.Errorf(policy.Invalid, "%v", err)
+}
+
+// A diagnostic is an error or warning with its position in the file. Line 0 means unknown.
+type diagnostic struct {
+	line, col int
+	msg       string
+	noOrigin  bool // caused by a relative name with no known origin
+}
+
+func diagnosticAt(line, col int, format string, args ...any) *diagnostic {
+	return &diagnostic{line: line, col: col, msg: fmt.Sprintf(format, args...)}
 }

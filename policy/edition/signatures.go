@@ -1,0 +1,52 @@
+package edition
+
+import (
+	"reflect"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// SignsAlike reports whether two DNSSEC states give a zone the same records. Either may be nil.
+func SignsAlike(a, b *policy.Signing) bool {
+	if a == b || a == nil || b == nil {
+		return a == b
+	}
+	return a.Denial == b.Denial && a.Validity == b.Validity && reflect.DeepEqual(a.Apex(), b.Apex()) &&
+		reflect.DeepEqual(signingKeys(a), signingKeys(b))
+}
+
+// signingKeys returns the keys that currently sign, with only the fields that affect signatures.
+func signingKeys(s *policy.Signing) (keys []policy.ZoneKey) {
+	for _, k := range s.Keys {
+		if k.SignsKeys || k.SignsZone {
+			keys = append(keys, policy.ZoneKey{DNSKEY: k.DNSKEY, SignsKeys: k.SignsKeys, SignsZone: k.SignsZone})
+		}
+	}
+	return keys
+}
+
+// renewalsPerValidity is how many times transferred signatures are renewed within their validity period: daily by
+// default.
+const renewalsPerValidity = 14
+
+// Renewable returns the keys of the zones whose signatures are due for renewal at the Unix time now. Zones with the
+// same validity are due together.
+func Renewable(s *policy.State, now int64) (keys []string) {
+	for key, signing := range s.Signings.Refs {
+		period := max(1, int64(time.Duration(signing.Validity)/time.Second)/renewalsPerValidity)
+		if e := s.Editions.Ref(key); e != nil && e.SignedAt != 0 && e.SignedAt/period != now/period {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// Renew sets the signing time of the zones that are due to the Unix time now. [Settle] then raises the serials.
+func Renew(s *policy.State, now int64) {
+	for _, key := range Renewable(s, now) {
+		e, _ := s.Editions.Get(key)
+		e.SignedAt = now
+		s.Editions.Set(key, e)
+	}
+}
