@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Geographies counts the distinct maps of places in use.
-func (s *Snapshot) Geographies() int { return len(s.classifiers) }
+// NumClassifiers returns the number of distinct classifiers in use.
+func (s *Snapshot) NumClassifiers() int { return len(s.classifiers) }
 
 // TestManyClassifiersAreFolded checks that beyond maxDivided classifiers, services give the same answers with far less
 // memory, however the state was reached.
@@ -38,8 +38,8 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 		pools = append(pools, policy.Pool{Name: name, Region: name, Endpoints: []policy.Endpoint{{Name: "a", Addresses: addrs(fmt.Sprintf("192.0.2.%d", i+1), fmt.Sprintf("2001:db8::%d", i+1))}}})
 	}
 	few, many := compile(t, nil, state(20)), compile(t, nil, state(200))
-	if few.folded || !many.folded || many.Geographies() <= maxDivided {
-		t.Fatalf("of %d geographies it folds: %v; of %d: %v", few.Geographies(), few.folded, many.Geographies(), many.folded)
+	if few.folded || !many.folded || many.NumClassifiers() <= maxDivided {
+		t.Fatalf("of %d geographies it folds: %v; of %d: %v", few.NumClassifiers(), few.folded, many.NumClassifiers(), many.folded)
 	}
 	size := func(s *Snapshot) (n int) {
 		for _, g := range s.classifiers {

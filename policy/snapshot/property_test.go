@@ -340,8 +340,8 @@ func mutate(t *rapid.T, s *policy.State) string {
 
 // checkSameAnswers fails the test if two snapshots differ in warnings, explanations or decisions.
 func checkSameAnswers(t *rapid.T, a, b *snapshot.Snapshot) {
-	if a.Position != b.Position || a.Services.Len() != b.Services.Len() || a.Geographies() != b.Geographies() {
-		t.Fatalf("%v with %d services and %d geographies, %v with %d and %d", a.Position, a.Services.Len(), a.Geographies(), b.Position, b.Services.Len(), b.Geographies())
+	if a.Position != b.Position || a.Services.Len() != b.Services.Len() || a.NumClassifiers() != b.NumClassifiers() {
+		t.Fatalf("%v with %d services and %d geographies, %v with %d and %d", a.Position, a.Services.Len(), a.NumClassifiers(), b.Position, b.Services.Len(), b.NumClassifiers())
 	}
 	if x, y := a.Warnings(), b.Warnings(); !slices.Equal(x, y) {
 		t.Fatalf("warnings %q and %q", x, y)

@@ -1,0 +1,18 @@
+package geo
+
+import "math"
+
+// Order ranks at most 256 candidates by their biased distance from a client at p, and returns their indexes. If
+// located is false, the candidates keep their order. See [Rank] for the meaning of k and for ties.
+//
+// Deprecated: Use [Rank] with costs from [Distance] and [Biased].
+func Order(p Point, located bool, candidates []Candidate, k int) []uint8 {
+	cost := make([]float64, len(candidates))
+	for i, c := range candidates {
+		cost[i] = math.Inf(1)
+		if located && c.Located {
+			cost[i] = Biased(Distance(p, c.Point), c.Bias)
+		}
+	}
+	return Rank(cost, k, SameDistance)
+}
