@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// clouds.tsv has one cloud region a line: provider/region, then where it is,
-// as "IATA:" and an airport, or as a country, a first-level division or "-",
-// and a city as GeoNames spells it. The cities are those the providers publish.
+// clouds has one cloud region per line: provider/region, then its location. That is either "IATA:" and an airport, or
+// a country, a first-level division (or "-") and the provider's published city, as GeoNames spells it.
 //
 //go:embed clouds.tsv
 var clouds string
