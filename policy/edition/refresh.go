@@ -19,33 +19,33 @@ type selection struct {
 }
 
 // each calls visit for each selected service.
-func (c selection) each(s *policy.State, visit func(*policy.Service)) {
-	for _, id := range c.services {
-		if o := s.Services.Ref(id); o != nil && !c.all {
+func (sel selection) each(s *policy.State, visit func(*policy.Service)) {
+	for _, id := range sel.services {
+		if o := s.Services.Ref(id); o != nil && !sel.all {
 			visit(&o.Spec)
 		}
 	}
-	if !c.all && len(c.pools)+len(c.zones) == 0 {
+	if !sel.all && len(sel.pools)+len(sel.zones) == 0 {
 		return
 	}
 	for id, o := range s.Services.Refs {
-		if _, listed := slices.BinarySearch(c.services, id); c.all || !listed && c.matches(s, &o.Spec) {
+		if _, listed := slices.BinarySearch(sel.services, id); sel.all || !listed && sel.matches(s, &o.Spec) {
 			visit(&o.Spec)
 		}
 	}
 }
 
-// matches reports whether c.zones or c.pools selects svc.
-func (c selection) matches(s *policy.State, svc *policy.Service) bool {
+// matches reports whether sel.zones or sel.pools selects svc.
+func (sel selection) matches(s *policy.State, svc *policy.Service) bool {
 	for _, name := range svc.Owners() {
-		for ; name != "" && len(c.zones) > 0; name = name.Parent() {
-			if c.zones[name] {
+		for ; name != "" && len(sel.zones) > 0; name = name.Parent() {
+			if sel.zones[name] {
 				return true
 			}
 		}
 	}
 	for pool := range s.PoolsOf(svc) {
-		if c.pools[pool] {
+		if sel.pools[pool] {
 			return true
 		}
 	}
@@ -53,20 +53,20 @@ func (c selection) matches(s *policy.State, svc *policy.Service) bool {
 }
 
 // affectedByConfig selects the services affected by a change to the configuration or to flattened addresses.
-func affectedByConfig(was, is *policy.State) selection {
+func affectedByConfig(oldState, newState *policy.State) selection {
 	c := selection{
-		all:      was.Templates.Sum() != is.Templates.Sum() || was.Regions.Sum() != is.Regions.Sum(),
-		services: is.Services.Touched(was.Services), pools: map[string]bool{},
+		all:      oldState.Templates.Sum() != newState.Templates.Sum() || oldState.Regions.Sum() != newState.Regions.Sum(),
+		services: newState.Services.Touched(oldState.Services), pools: map[string]bool{},
 	}
-	for _, pool := range is.Pools.Touched(was.Pools) {
+	for _, pool := range newState.Pools.Touched(oldState.Pools) {
 		c.pools[pool] = true
 	}
-	if was.Zones.Sum() == is.Zones.Sum() && was.Resolutions.Sum() == is.Resolutions.Sum() {
+	if oldState.Zones.Sum() == newState.Zones.Sum() && oldState.Resolutions.Sum() == newState.Resolutions.Sum() {
 		return c
 	}
-	for pool, o := range is.Flattening {
+	for pool, o := range newState.Flattening {
 		for i := range o.Spec.Endpoints {
-			if e := &o.Spec.Endpoints[i]; e.Flattens() && !reflect.DeepEqual(Answers(was, e), Answers(is, e)) {
+			if e := &o.Spec.Endpoints[i]; e.Flattens() && !reflect.DeepEqual(Answers(oldState, e), Answers(newState, e)) {
 				c.pools[pool] = true
 			}
 		}
@@ -75,24 +75,24 @@ func affectedByConfig(was, is *policy.State) selection {
 }
 
 // affectedByHealth selects the services affected by a change of health or controls.
-func affectedByHealth(was, is *policy.State) selection {
+func affectedByHealth(oldState, newState *policy.State) selection {
 	broad := func(s *policy.State) [7]uint64 {
 		return [7]uint64{s.Controls.Sum(), s.Monitors.Sum(), s.Providers.Sum(), s.SafetyRules.Sum(), s.Pools.Sum(), s.Regions.Sum(), s.Templates.Sum()}
 	}
-	if was == nil || broad(was) != broad(is) {
+	if oldState == nil || broad(oldState) != broad(newState) {
 		return selection{all: true}
 	}
 	// Names that were evaluated between the two states may reflect a drain that has since ended.
 	var names []policy.Name
-	for _, key := range is.Flats.Touched(was.Flats) {
+	for _, key := range newState.Flats.Touched(oldState.Flats) {
 		names = append(names, policy.NameOfKey(key))
 	}
-	c := selection{services: slices.Compact(slices.Sorted(maps.Values(is.SteeredBy(names...)))), pools: map[string]bool{}}
-	for _, check := range slices.Concat(is.Verdicts.Touched(was.Verdicts), is.Primaries.Touched(was.Primaries)) {
+	c := selection{services: slices.Compact(slices.Sorted(maps.Values(newState.SteeredBy(names...)))), pools: map[string]bool{}}
+	for _, check := range slices.Concat(newState.Verdicts.Touched(oldState.Verdicts), newState.Primaries.Touched(oldState.Primaries)) {
 		pool, _, _ := strings.Cut(check, "/")
 		c.pools[pool] = true
 	}
-	c.all = len(c.pools) > 0 && !maps.Equal(health.Domains(was, nil), health.Domains(is, nil))
+	c.all = len(c.pools) > 0 && !maps.Equal(health.Domains(oldState, nil), health.Domains(newState, nil))
 	return c
 }
 
@@ -113,9 +113,9 @@ func (e *evaluator) eachOutdated(svc *policy.Service, visit func(key string, wan
 }
 
 // refresh recomputes the entries of s.Flats for the selected services.
-func (c selection) refresh(s *policy.State) {
+func (sel selection) refresh(s *policy.State) {
 	e := newEvaluator(s)
-	c.each(s, func(svc *policy.Service) {
+	sel.each(s, func(svc *policy.Service) {
 		e.eachOutdated(svc, func(key string, want *policy.Flat) {
 			if want == nil {
 				s.Flats.Delete(key)

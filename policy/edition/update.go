@@ -8,30 +8,30 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// An updater derives the new zone versions and serials from the states before (was) and after (is) one change.
+// An updater derives the new zone versions and serials from the states before and after one change.
 type updater struct {
-	was, is    *policy.State
-	byPattern  map[policy.Name][]string // transfer settings by the zone or wildcard that they list; built lazily
-	changed    map[string]bool          // keys of zones and catalogs whose generated records differ
-	reevaluate map[policy.Name]bool     // zones whose steered names must all be reevaluated
+	oldState, newState *policy.State
+	byPattern          map[policy.Name][]string // transfer settings by the zone or wildcard that they list; built lazily
+	changed            map[string]bool          // keys of zones and catalogs whose generated records differ
+	reevaluate         map[policy.Name]bool     // zones whose steered names must all be reevaluated
 }
 
-// Settle raises the serial of every managed zone whose content differs between two states. It modifies is.
-func Settle(was, is *policy.State) {
-	if is.Editions.Len()+is.ZoneTransfers.Len() == 0 {
+// Settle raises the serial of every managed zone whose content differs between two states. It modifies newState.
+func Settle(oldState, newState *policy.State) {
+	if newState.Editions.Len()+newState.ZoneTransfers.Len() == 0 {
 		return
 	}
-	s := updater{was: was, is: is, changed: map[string]bool{}, reevaluate: map[policy.Name]bool{}}
-	zones := is.Zones.Touched(was.Zones)
+	s := updater{oldState: oldState, newState: newState, changed: map[string]bool{}, reevaluate: map[policy.Name]bool{}}
+	zones := newState.Zones.Touched(oldState.Zones)
 	s.assignSettings(zones)
 	s.updateFlats()
-	keys := slices.Concat(zones, is.Signings.Touched(was.Signings), is.Editions.Touched(was.Editions), is.Fetched.Touched(was.Fetched))
+	keys := slices.Concat(zones, newState.Signings.Touched(oldState.Signings), newState.Editions.Touched(oldState.Editions), newState.Fetched.Touched(oldState.Fetched))
 	for key := range s.changed {
 		keys = append(keys, key)
 	}
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
-		if e, ok := is.Editions.Get(key); ok {
+		if e, ok := newState.Editions.Get(key); ok {
 			s.put(s.withNextSerial(key, e))
 		}
 	}
@@ -39,22 +39,22 @@ func Settle(was, is *policy.State) {
 
 // put stores e in the new state unless it is unchanged.
 func (u *updater) put(e policy.Edition) {
-	if key := e.Zone.Key(); !reflect.DeepEqual(&e, u.is.Editions.Ref(key)) {
-		u.is.Editions.Set(key, e)
+	if key := e.Zone.Key(); !reflect.DeepEqual(&e, u.newState.Editions.Ref(key)) {
+		u.newState.Editions.Set(key, e)
 	}
 }
 
 // assignSettings records which transfer settings apply to each zone. touched holds the keys of the edited zones.
 func (u *updater) assignSettings(touched []string) {
 	for _, key := range touched {
-		if u.was.Zones.Has(key) != u.is.Zones.Has(key) {
+		if u.oldState.Zones.Has(key) != u.newState.Zones.Has(key) {
 			name := policy.NameOfKey(key)
 			u.reevaluate[name] = true
 			u.assignZoneSettings(name)
 		}
 	}
-	if u.was.ZoneTransfers.Sum() != u.is.ZoneTransfers.Sum() {
-		for _, z := range u.is.Zones.All {
+	if u.oldState.ZoneTransfers.Sum() != u.newState.ZoneTransfers.Sum() {
+		for _, z := range u.newState.Zones.All {
 			u.assignZoneSettings(z.Name)
 		}
 		u.updateCatalogs()
@@ -64,8 +64,8 @@ func (u *updater) assignSettings(touched []string) {
 // assignZoneSettings records which transfer settings apply to one zone, and marks the catalogs that it joins or leaves
 // as changed.
 func (u *updater) assignZoneSettings(name policy.Name) {
-	z, exists := u.is.Zones.Get(name.Key())
-	old, managed := u.is.Editions.Get(name.Key())
+	z, exists := u.newState.Zones.Get(name.Key())
+	old, managed := u.newState.Editions.Get(name.Key())
 	e := policy.Edition{Zone: name, Serial: old.Serial, SignedAt: old.SignedAt}
 	if exists {
 		e.Transfers = u.settingsFor(name)
@@ -74,17 +74,17 @@ func (u *updater) assignZoneSettings(name policy.Name) {
 		return
 	}
 	if !managed {
-		if before, ok := u.was.Zones.Get(name.Key()); ok {
+		if before, ok := u.oldState.Zones.Get(name.Key()); ok {
 			z = before
 		}
 		e.Serial = z.Serial()
 	}
-	e.Follows = slices.ContainsFunc(e.Transfers, func(t string) bool { return u.is.ZoneTransfers.Ref(t).Spec.FollowHealth })
+	e.Follows = slices.ContainsFunc(e.Transfers, func(t string) bool { return u.newState.ZoneTransfers.Ref(t).Spec.FollowHealth })
 	if e.Follows != old.Follows || e.Transferred() != old.Transferred() {
 		u.reevaluate[name] = true
 	}
 	u.put(e)
-	before, after := catalogsOf(u.was, name), catalogsOf(u.is, name)
+	before, after := catalogsOf(u.oldState, name), catalogsOf(u.newState, name)
 	for _, catalog := range slices.Concat(before, after) {
 		if slices.Contains(before, catalog) != slices.Contains(after, catalog) {
 			u.changed[catalog.Key()] = true
@@ -96,7 +96,7 @@ func (u *updater) assignZoneSettings(name policy.Name) {
 func (u *updater) settingsFor(zone policy.Name) []string {
 	if u.byPattern == nil {
 		u.byPattern = map[policy.Name][]string{}
-		for name, o := range u.is.ZoneTransfers.Refs {
+		for name, o := range u.newState.ZoneTransfers.Refs {
 			for _, pattern := range o.Spec.Zones {
 				u.byPattern[pattern] = append(u.byPattern[pattern], name)
 			}
@@ -112,16 +112,16 @@ func (u *updater) settingsFor(zone policy.Name) []string {
 
 // updateCatalogs gives each catalog zone a version. A new catalog's serial starts at the current Unix time.
 func (u *updater) updateCatalogs() {
-	catalogs := Catalogs(u.is)
-	for name := range Catalogs(u.was) {
-		if e, _ := u.is.Editions.Get(name.Key()); e.Catalog && catalogs[name] == nil {
+	catalogs := Catalogs(u.newState)
+	for name := range Catalogs(u.oldState) {
+		if e, _ := u.newState.Editions.Get(name.Key()); e.Catalog && catalogs[name] == nil {
 			u.put(policy.Edition{Zone: name, Serial: e.Serial})
 		}
 	}
 	for name, settings := range catalogs {
-		e, known := u.is.Editions.Get(name.Key())
+		e, known := u.newState.Editions.Get(name.Key())
 		if !known {
-			e.Serial = uint32(u.is.Clock / int64(time.Second))
+			e.Serial = uint32(u.newState.Clock / int64(time.Second))
 		}
 		if !e.Catalog {
 			u.changed[name.Key()] = true
@@ -133,21 +133,21 @@ func (u *updater) updateCatalogs() {
 // updateFlats brings State.Flats in line with the configuration, and marks the zones whose flat records differ as
 // changed.
 func (u *updater) updateFlats() {
-	if u.is.ZoneTransfers.Len()+u.is.Flats.Len() == 0 {
+	if u.newState.ZoneTransfers.Len()+u.newState.Flats.Len() == 0 {
 		return
 	}
-	c := affectedByConfig(u.was, u.is)
+	c := affectedByConfig(u.oldState, u.newState)
 	c.zones = u.reevaluate
 	for _, id := range c.services {
-		if o := u.was.Services.Ref(id); o != nil {
+		if o := u.oldState.Services.Ref(id); o != nil {
 			for _, name := range o.Spec.Owners() {
-				u.is.Flats.Delete(name.Key())
+				u.newState.Flats.Delete(name.Key())
 			}
 		}
 	}
-	c.refresh(u.is)
-	for _, key := range u.is.Flats.Touched(u.was.Flats) {
-		before, after := u.was.Flats.Ref(key), u.is.Flats.Ref(key)
+	c.refresh(u.newState)
+	for _, key := range u.newState.Flats.Touched(u.oldState.Flats) {
+		before, after := u.oldState.Flats.Ref(key), u.newState.Flats.Ref(key)
 		for _, flat := range []*policy.Flat{before, after} {
 			if flat != nil && !reflect.DeepEqual(before, after) {
 				u.changed[flat.Zone.Key()] = true
@@ -158,21 +158,21 @@ func (u *updater) updateFlats() {
 
 // withNextSerial returns e with the serial and signing time that it has after the change.
 func (u *updater) withNextSerial(key string, e policy.Edition) policy.Edition {
-	old, managed := u.was.Editions.Get(key)
-	before, existed := u.was.Zones.Get(key)
-	z, exists := u.is.Zones.Get(key)
-	signing := u.is.Signings.Ref(key)
-	rekeyed := !SignsAlike(u.was.Signings.Ref(key), signing)
+	old, managed := u.oldState.Editions.Get(key)
+	before, existed := u.oldState.Zones.Get(key)
+	z, exists := u.newState.Zones.Get(key)
+	signing := u.newState.Signings.Ref(key)
+	rekeyed := !SignsAlike(u.oldState.Signings.Ref(key), signing)
 	if signing == nil || !exists {
 		e.SignedAt = 0
 	} else if e.SignedAt == 0 {
-		e.SignedAt = u.is.Clock / int64(time.Second)
+		e.SignedAt = u.newState.Clock / int64(time.Second)
 	}
 	switch {
 	case e.Catalog && u.changed[key]:
 		e.Serial = Add(e.Serial, 1)
 	case !exists:
-	case u.is.Presigned(z): // its SOA record is signed
+	case u.newState.Presigned(z): // its SOA record is signed
 		e.Serial = z.Serial()
 	case (!existed || before.Serial() != z.Serial()) && policy.SerialAfter(z.Serial(), e.Serial):
 		e.Serial = z.Serial()

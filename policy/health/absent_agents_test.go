@@ -11,7 +11,7 @@ import (
 // (abstains), s (silent) or x (absent). The second is the region.
 func parseVantages(text string) ([]policy.Check, []Heard, Rule) {
 	rule := Rule{Reachable: true}
-	var heard []Heard
+	var reports []Heard
 	for i := 0; i < len(text); i += 2 {
 		id := text[i : i+2]
 		rule.Assigned = append(rule.Assigned, Assigned{ID: id + string(rune('a'+i)), Region: id[1:], Absent: id[0] == 'x'})
@@ -20,10 +20,10 @@ func parseVantages(text string) ([]policy.Check, []Heard, Rule) {
 			h.Opinions[0].Status = policy.Down
 		}
 		if id[0] != 's' && id[0] != 'x' {
-			heard = append(heard, h)
+			reports = append(reports, h)
 		}
 	}
-	return []policy.Check{{ID: "web/a@m", Revision: 1}}, heard, rule
+	return []policy.Check{{ID: "web/a@m", Revision: 1}}, reports, rule
 }
 
 // Absent agents do not count. While any are absent, a down verdict needs votes from two regions if the voters span
@@ -39,18 +39,18 @@ func TestVerdictsIgnoreAbsentAgents(t *testing.T) {
 		{"d1d2s3x4x5x6", "", true},
 		{"d1s2s3x4x5x6", "", false}, // a majority of the nodes has to vote
 		{"d1d1u2x4", "", false},
-		{"d1d1u2", "", true}, // nobody is absent
+		{"d1d1u2", "", true}, // no vantage is absent
 		{"d1d1d2x4", "", true},
 		{"d1d1u1x4", "", true}, // all voters are in one region
 		{"d1d1s2x4", "", true}, // so are the remaining voters
 		{"d1d1a2x4", "", true},
 		{"d1d1u2x4", "2", true}, // an explicit quorum of two ignores regions
 	} {
-		checks, heard, rule := parseVantages(c.votes)
+		checks, reports, rule := parseVantages(c.votes)
 		checks[0].Monitor.Quorum.Agree = c.quorum
 		s := policy.NewState()
 		s.Verdicts.Set(checks[0].ID, policy.Verdict{Check: checks[0].ID, Status: policy.Up, Revision: 1, Ramp: 100})
-		edges := Step(s, checks, heard, rule, int64(time.Hour))
+		edges := Step(s, checks, reports, rule, int64(time.Hour))
 		if got := len(edges) == 1 && edges[0].Status == policy.Down; got != c.down {
 			t.Errorf("%s by %q: down is %v, want %v (%+v)", c.votes, c.quorum, got, c.down, edges)
 		}
@@ -59,36 +59,36 @@ func TestVerdictsIgnoreAbsentAgents(t *testing.T) {
 
 // In island mode every reachable vantage counts, even an agent that the last leader marked absent.
 func TestIslandCountsAbsentAgents(t *testing.T) {
-	checks, heard, rule := parseVantages("u1d2x3")
-	heard = append(heard, Heard{Vantage: rule.Assigned[2].ID, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down}}})
+	checks, reports, rule := parseVantages("u1d2x3")
+	reports = append(reports, Heard{Vantage: rule.Assigned[2].ID, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down}}})
 	rule.Only = []bool{true, true, true}
-	if edges := Step(policy.NewState(), checks, heard, rule, int64(time.Hour)); len(edges) != 1 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 {
+	if edges := Step(policy.NewState(), checks, reports, rule, int64(time.Hour)); len(edges) != 1 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 {
 		t.Errorf("%+v", edges)
 	}
 }
 
 func TestFailureTolerance(t *testing.T) {
 	for votesOf, want := range map[string]int{"u1": 0, "u1u2": 0, "u1u2u3": 1, "u1d2s3": 0, "u1u2a3": 0, "u1s2s3": -1, "u1u2u3s4s5s6": -1, "u1u2u3x4x5x6": 1, "s1s2s3": -2, "u1u2u3u4u5": 2} {
-		checks, heard, rule := parseVantages(votesOf)
-		if got := Spare(checks, heard, rule); got != want {
+		checks, reports, rule := parseVantages(votesOf)
+		if got := Spare(checks, reports, rule); got != want {
 			t.Errorf("%s: %d, want %d", votesOf, got, want)
 		}
-		if got := Spare(nil, heard, rule); got != want {
+		if got := Spare(nil, reports, rule); got != want {
 			t.Errorf("%s without checks: %d, want %d", votesOf, got, want)
 		}
 	}
-	checks, heard, rule := parseVantages("u1u1u2s3s3")
+	checks, reports, rule := parseVantages("u1u1u2s3s3")
 	checks = append(checks, checks[0], policy.Check{Monitor: policy.Monitor{Signal: &policy.SignalCheck{}}})
 	for _, c := range []struct {
 		of   [][]int32
 		want int
 	}{{[][]int32{nil, nil, {}}, 0}, {[][]int32{{0, 1, 2}, {0, 1, 2}, {}}, 1}, {[][]int32{nil, {2, 3, 4}, {}}, -1}, {[][]int32{{0}, {1, 2}, {}}, 0}} {
 		rule.Of = c.of
-		if got := Spare(checks, heard, rule); got != c.want {
+		if got := Spare(checks, reports, rule); got != c.want {
 			t.Errorf("assigned %v: %d, want %d", c.of, got, c.want)
 		}
 	}
-	if got := Spare(checks[2:], heard, rule); got != 0 {
+	if got := Spare(checks[2:], reports, rule); got != 0 {
 		t.Errorf("of signals alone: %d, want 0", got)
 	}
 }

@@ -172,11 +172,11 @@ func (e *electorate) deferToAssigned(ballots []policy.Ballot) {
 }
 
 // StandIn returns the indexes of the checks that a node should probe in place of their missing vantages. It uses only the ages
-// and abstentions in heard, and replaces rule.FreshFor with StandInAfter.
-func StandIn(checks []policy.Check, heard []Heard, rule Rule, node string) (list []int) {
+// and abstentions in reports, and replaces rule.FreshFor with StandInAfter.
+func StandIn(checks []policy.Check, reports []Heard, rule Rule, node string) (list []int) {
 	me := int32(slices.IndexFunc(rule.Assigned, func(a Assigned) bool { return a.ID == node }))
 	rule.FreshFor = StandInAfter
-	box := newBallotBox(rule, checks, heard)
+	box := newBallotBox(rule, checks, reports)
 	for i := range checks {
 		if slices.Contains(box.electorate(i).standIns, me) {
 			list = append(list, i)
@@ -186,8 +186,8 @@ func StandIn(checks []policy.Check, heard []Heard, rule Rule, node string) (list
 }
 
 // Stalled returns the sorted names of the monitors that cannot mark some endpoint down because vantages are missing.
-func Stalled(checks []policy.Check, heard []Heard, rule Rule) (monitors []string) {
-	box := newBallotBox(rule, checks, heard)
+func Stalled(checks []policy.Check, reports []Heard, rule Rule) (monitors []string) {
+	box := newBallotBox(rule, checks, reports)
 	for i := range checks {
 		m := &checks[i].Monitor
 		if e := box.electorate(i); slices.ContainsFunc(e.voters, box.missing) && !slices.Contains(monitors, m.Name) && !box.canDecide(*e, m.Quorum) {

@@ -9,9 +9,9 @@ import (
 // Spare returns how many more vantages can be lost before some check has too few votes for a verdict. A negative result
 // is the number that must return first. Every vantage that reports and does not abstain counts as a voter, although it
 // may not have probed a new check yet.
-func Spare(checks []policy.Check, heard []Heard, rule Rule) int {
-	box := newBallotBox(rule, checks, heard)
-	left := func(voters []int32) int {
+func Spare(checks []policy.Check, reports []Heard, rule Rule) int {
+	box := newBallotBox(rule, checks, reports)
+	margin := func(voters []int32) int {
 		votes := 0
 		for _, i := range voters {
 			if !box.missing(i) {
@@ -27,10 +27,10 @@ func Spare(checks []policy.Check, heard []Heard, rule Rule) int {
 		if checks[i].Monitor.Signal != nil || probed && slices.Equal(e.voters, last) {
 			continue
 		}
-		least, probed, last = min(least, max(left(e.voters), left(box.withNodes(*e).voters))), true, e.voters
+		least, probed, last = min(least, max(margin(e.voters), margin(box.withNodes(*e).voters))), true, e.voters
 	}
 	if !probed {
-		return left(box.voters(len(checks)))
+		return margin(box.voters(len(checks)))
 	}
 	return least
 }

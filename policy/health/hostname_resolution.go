@@ -39,13 +39,12 @@ func holdTime(quick int) time.Duration {
 	return min(maxHoldTime, minHoldTime<<min(quick-1, 10))
 }
 
-// Resolve combines the vantages' lookups of a hostname into its next Resolution, and reports whether that differs from
-// was. Changing the addresses takes answers from more than half of the vantages. If more than half report but at most
+// Resolve combines the vantages' lookups of a hostname into its next Resolution, and reports whether that differs from prev. Changing the addresses takes answers from more than half of the vantages. If more than half report but at most
 // half get an answer, the name is marked as failing and keeps its last addresses. now is the state clock.
 //
 // A name whose answers keep changing is updated with exponential backoff, down to once in five minutes. Each change
 // goes through the log, and such addresses stay valid for longer than they are advertised.
-func Resolve(was policy.Resolution, lookups []Said, now int64) (next policy.Resolution, changed bool) {
+func Resolve(prev policy.Resolution, lookups []Said, now int64) (next policy.Resolution, changed bool) {
 	var answers []Lookup
 	failed, why := 0, ""
 	for _, v := range lookups {
@@ -58,35 +57,35 @@ func Resolve(was policy.Resolution, lookups []Said, now int64) (next policy.Reso
 			}
 		}
 	}
-	next = was
+	next = prev
 	if 2*len(answers) <= len(lookups) {
-		if 2*(len(answers)+failed) <= len(lookups) || was.Failing != 0 {
-			return was, false // too few reported, or it is already marked as failing
+		if 2*(len(answers)+failed) <= len(lookups) || prev.Failing != 0 {
+			return prev, false // too few reported, or it is already marked as failing
 		}
 		next.Failing, next.Error = now, Clip(fmt.Sprintf("%d of %d vantages get no answer; %s", len(lookups)-len(answers), len(lookups), why))
 		return next, true
 	}
 	next.Failing, next.Error = 0, ""
-	addresses, ttl := agreedAddresses(answers, was.Addresses), uint32(0)
+	addresses, ttl := agreedAddresses(answers, prev.Addresses), uint32(0)
 	for _, a := range answers {
 		ttl = max(ttl, a.TTL)
 	}
-	since := time.Duration(now - was.At)
+	since := time.Duration(now - prev.At)
 	switch {
-	case len(was.Addresses) == 0:
+	case len(prev.Addresses) == 0:
 		next.Addresses, next.TTL, next.At = addresses, ttl, now
-	case !slices.Equal(addresses, was.Addresses):
-		if since < holdTime(was.Quick) {
+	case !slices.Equal(addresses, prev.Addresses):
+		if since < holdTime(prev.Quick) {
 			break
 		}
 		next.Addresses, next.TTL, next.At, next.Quick = addresses, ttl, now, 0
 		if since < quickChangeWindow {
-			next.Quick = min(was.Quick+1, 10)
+			next.Quick = min(prev.Quick+1, 10)
 		}
-	case ttlDiffers(ttl, was.TTL) && since >= ttlHoldTime:
+	case ttlDiffers(ttl, prev.TTL) && since >= ttlHoldTime:
 		next.TTL, next.At = ttl, now
 	}
-	return next, next.At != was.At || next.Failing != was.Failing
+	return next, next.At != prev.At || next.Failing != prev.Failing
 }
 
 // ttlDiffers reports whether two TTLs differ by more than a tenth, which a resolver's countdown would not explain.

@@ -150,10 +150,10 @@ func TestResolveKeepsAddresses(t *testing.T) {
 			}
 			r, now = next, now+int64(rapid.Int64Range(0, int64(20*time.Minute)).Draw(t, "pause"))
 		}
-		heard := 0
+		reports := 0
 		for _, v := range lookups {
 			if len(v.Addresses) > 0 {
-				heard++
+				reports++
 			}
 		}
 		r, _ = Resolve(r, lookups, now+int64(time.Hour))
@@ -165,8 +165,8 @@ func TestResolveKeepsAddresses(t *testing.T) {
 						votes++
 					}
 				}
-				if 2*heard > n && 2*votes > heard && !slices.Contains(r.Addresses, a) {
-					t.Fatalf("%d of %d vantages have %v, and the name has %v", votes, heard, a, r.Addresses)
+				if 2*reports > n && 2*votes > reports && !slices.Contains(r.Addresses, a) {
+					t.Fatalf("%d of %d vantages have %v, and the name has %v", votes, reports, a, r.Addresses)
 				}
 			}
 		}

@@ -21,16 +21,16 @@ type Heard struct {
 // Step judges every check and returns the edges (changed verdicts), sorted by check ID. Signal checks are judged from
 // the state alone. They are skipped in island mode, where signals cannot be renewed and their age means nothing.
 //
-// checks must be sorted by ID, as State.Checks returns them, and the opinions in heard must be in the same order. now
+// checks must be sorted by ID, as State.Checks returns them, and the opinions in reports must be in the same order. now
 // is the state clock in nanoseconds. Step does not modify s. It always scans the whole table, so its cost does not
 // depend on the outcome.
 //
 // In island mode edges are not committed. A caller that wants them to persist stores them in a Clone of the state and
 // passes that to the next Step.
-func Step(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now int64) []policy.Edge {
+func Step(s *policy.State, checks []policy.Check, reports []Heard, rule Rule, now int64) []policy.Edge {
 	rule.Roles = s.Feature >= policy.FeatureRoles
 	rule.legacyRoles = s.Feature < policy.FeatureFailover
-	box := newBallotBox(rule, checks, heard)
+	box := newBallotBox(rule, checks, reports)
 	var edges []policy.Edge
 	var claims []claim
 	at := 0 // index of the next check to judge
@@ -119,10 +119,10 @@ func newBallotBox(rule Rule, checks []policy.Check, reports []Heard) *ballotBox 
 }
 
 // latestReport returns the most recent report from a vantage, or nil.
-func latestReport(heard []Heard, id string) *Heard {
+func latestReport(reports []Heard, id string) *Heard {
 	var found *Heard
-	for i := range heard {
-		if h := &heard[i]; h.Vantage == id && (found == nil || h.Age < found.Age) {
+	for i := range reports {
+		if h := &reports[i]; h.Vantage == id && (found == nil || h.Age < found.Age) {
 			found = h
 		}
 	}

@@ -13,13 +13,13 @@ import (
 )
 
 // judgeAll is a reference implementation of Step that looks up each check by key.
-func judgeAll(s *policy.State, checks []policy.Check, heard []Heard, rule Rule, now int64) []policy.Edge {
+func judgeAll(s *policy.State, checks []policy.Check, reports []Heard, rule Rule, now int64) []policy.Edge {
 	var edges []policy.Edge
 	for _, c := range checks {
 		var ballots []policy.Ballot
 		for _, a := range rule.Assigned {
 			b := policy.Ballot{Vantage: a.Label, Absent: Silent}
-			for _, h := range heard {
+			for _, h := range reports {
 				if h.Vantage != a.ID || h.Age > rule.FreshFor {
 					continue
 				}
@@ -71,7 +71,7 @@ func TestStepAgainstOracle(t *testing.T) {
 			}
 		}
 		rule := Rule{FreshFor: 10, Reachable: true, OnlyRemove: rapid.Bool().Draw(t, "onlyRemove")}
-		var heard []Heard
+		var reports []Heard
 		for i := range rapid.IntRange(0, 4).Draw(t, "vantages") {
 			id := fmt.Sprint("v", i)
 			if rapid.IntRange(0, 5).Draw(t, "assigned") > 0 {
@@ -87,11 +87,11 @@ func TestStepAgainstOracle(t *testing.T) {
 				h.Opinions = append(h.Opinions, o)
 			}
 			if rapid.IntRange(0, 5).Draw(t, "heard") > 0 {
-				heard = append(heard, h)
+				reports = append(reports, h)
 			}
 		}
 		before := s.Hash()
-		got, want := Step(s, checks, heard, rule, int64(time.Hour)), judgeAll(s, checks, heard, rule, int64(time.Hour))
+		got, want := Step(s, checks, reports, rule, int64(time.Hour)), judgeAll(s, checks, reports, rule, int64(time.Hour))
 		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("got  %+v\nwant %+v", got, want)
 		}
@@ -128,15 +128,15 @@ func TestNewLeaderWaitsForQuorum(t *testing.T) {
 
 // A mass failure produces one edge per check, and none in later steps.
 func TestMassFailure(t *testing.T) {
-	s, checks, heard, rule := uniformCluster(2000, policy.Down)
-	edges := Step(s, checks, heard, rule, int64(time.Hour))
+	s, checks, reports, rule := uniformCluster(2000, policy.Down)
+	edges := Step(s, checks, reports, rule, int64(time.Hour))
 	if len(edges) != len(checks) {
 		t.Fatalf("%d edges for %d checks", len(edges), len(checks))
 	}
 	for _, e := range edges {
 		s.Verdicts.Set(e.Check, e.Verdict)
 	}
-	if again := Step(s, checks, heard, rule, int64(time.Hour+time.Second)); len(again) != 0 {
+	if again := Step(s, checks, reports, rule, int64(time.Hour+time.Second)); len(again) != 0 {
 		t.Errorf("%d edges in the tick after", len(again))
 	}
 }
@@ -147,27 +147,27 @@ func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check,
 	s := policy.NewState()
 	var checks []policy.Check
 	rule := Rule{Reachable: true}
-	heard := make([]Heard, 3)
+	reports := make([]Heard, 3)
 	for i := range n {
 		id := fmt.Sprintf("pool-%03d/endpoint-%02d@web", i/20, i%20)
 		checks = append(checks, policy.Check{ID: id, Revision: 1})
 		s.Verdicts.Set(id, policy.Verdict{Check: id, Status: policy.Up, Revision: 1, Ramp: 100})
-		for v := range heard {
-			heard[v].Opinions = append(heard[v].Opinions, policy.Opinion{Key: uint64(i + 1), Status: status, Cause: policy.CauseStatus, Detail: 503})
+		for v := range reports {
+			reports[v].Opinions = append(reports[v].Opinions, policy.Opinion{Key: uint64(i + 1), Status: status, Cause: policy.CauseStatus, Detail: 503})
 		}
 	}
-	for v := range heard {
-		heard[v].Vantage = fmt.Sprint(v)
-		rule.Assigned = append(rule.Assigned, Assigned{ID: heard[v].Vantage, Label: fmt.Sprint("ns", v)})
+	for v := range reports {
+		reports[v].Vantage = fmt.Sprint(v)
+		rule.Assigned = append(rule.Assigned, Assigned{ID: reports[v].Vantage, Label: fmt.Sprint("ns", v)})
 	}
-	return s, checks, heard, rule
+	return s, checks, reports, rule
 }
 
 func BenchmarkStep(b *testing.B) {
-	s, checks, heard, rule := uniformCluster(10_000, policy.Up)
+	s, checks, reports, rule := uniformCluster(10_000, policy.Up)
 	b.ReportAllocs()
 	for b.Loop() {
-		if e := Step(s, checks, heard, rule, int64(time.Hour)); len(e) != 0 {
+		if e := Step(s, checks, reports, rule, int64(time.Hour)); len(e) != 0 {
 			b.Fatal(len(e))
 		}
 	}

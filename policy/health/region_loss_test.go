@@ -35,18 +35,18 @@ func cluster(members string, m policy.Monitor) *policy.State {
 func verdictAfter(s *policy.State, votes string) policy.Status {
 	checks, vantages := s.Checks(), Vantages(s)
 	rule := Rule{Assigned: vantages, Of: Assign(s, checks, vantages), Reachable: true}
-	var heard []Heard
+	var reports []Heard
 	for i, v := range vantages {
 		if votes[i] != 's' {
-			heard = append(heard, Heard{Vantage: v.ID, Opinions: make([]policy.Opinion, 1)})
+			reports = append(reports, Heard{Vantage: v.ID, Opinions: make([]policy.Opinion, 1)})
 		}
 	}
-	for _, h := range heard {
-		if len(Workload(checks, rule, h.Vantage, StandIn(checks, heard, rule, h.Vantage))) > 0 {
+	for _, h := range reports {
+		if len(Workload(checks, rule, h.Vantage, StandIn(checks, reports, rule, h.Vantage))) > 0 {
 			h.Opinions[0].Status = map[byte]policy.Status{'u': policy.Up, 'd': policy.Down}[votes[h.Vantage[0]-'0']]
 		}
 	}
-	for _, e := range Step(s, checks, heard, rule, int64(time.Hour)) {
+	for _, e := range Step(s, checks, reports, rule, int64(time.Hour)) {
 		return e.Status
 	}
 	return policy.Unknown

@@ -13,12 +13,12 @@ func TestRoleFlagsNeedFeatureFailover(t *testing.T) {
 	hidden.Hidden = true
 	for seen, legacy := range map[policy.Standing]policy.Standing{hidden: lagging, {Router: true}: {Role: policy.RolePrimary}} {
 		for level, want := range map[int]policy.Standing{policy.FeatureGuards: legacy, policy.FeatureFailover: seen} {
-			s, checks, heard, rule := uniformCluster(1, policy.Up)
+			s, checks, reports, rule := uniformCluster(1, policy.Up)
 			s.Feature, checks[0].Monitor.MongoDB = level, &policy.MongoDBCheck{}
-			for _, h := range heard {
+			for _, h := range reports {
 				h.Opinions[0].Roles, h.Opinions[0].Standing = true, seen
 			}
-			edges := Step(s, checks, heard, rule, 1)
+			edges := Step(s, checks, reports, rule, 1)
 			if len(edges) != 1 || *edges[0].Verdict.Standing != want {
 				t.Errorf("level %d: %+v, want %+v", level, edges, want)
 			}

@@ -183,7 +183,7 @@ func TestSignalRecovery(t *testing.T) {
 
 // A signal check has no vantages, and does not affect the probed checks next to it.
 func TestSignalBesideProbes(t *testing.T) {
-	s, checks, heard, rule := uniformCluster(1, policy.Down)
+	s, checks, reports, rule := uniformCluster(1, policy.Down)
 	c := signalCheck(policy.Monitor{}, policy.StaleKeep)
 	c.ID = checks[0].ID + "x" // sorts directly after the first check
 	checks = append(checks, c)
@@ -192,7 +192,7 @@ func TestSignalBesideProbes(t *testing.T) {
 		t.Errorf("assigned are %v", rule.Of)
 	}
 	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: int64(time.Hour), MaxAge: 1})
-	edges := Step(s, checks, heard, rule, int64(time.Hour))
+	edges := Step(s, checks, reports, rule, int64(time.Hour))
 	if len(edges) != 2 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 || edges[1].Status != policy.Up || edges[1].Check != c.ID {
 		t.Errorf("%+v", edges)
 	}

@@ -10,12 +10,12 @@ import (
 // Each missing sample takes one interval, or the confirm spacing (gdnsd's rule, applied to a quorum). Checks without
 // contradicting samples are omitted, since the monitor's fall and rise give their time. Only the checks whose index is
 // set in only are considered.
-func Near(s *policy.State, checks []policy.Check, only []bool, heard []Heard, rule Rule) map[string]policy.Duration {
+func Near(s *policy.State, checks []policy.Check, only []bool, reports []Heard, rule Rule) map[string]policy.Duration {
 	if !rule.Reachable {
 		return nil // verdicts are frozen
 	}
 	var near map[string]policy.Duration
-	box := newBallotBox(rule, checks, heard)
+	box := newBallotBox(rule, checks, reports)
 	for i := range checks {
 		if !only[i] {
 			continue

@@ -40,20 +40,20 @@ func TestTimeToChange(t *testing.T) {
 		s := policy.NewState()
 		s.Verdicts.Set("p/a@m", policy.Verdict{Check: "p/a@m", Status: c.verdict})
 		rule := Rule{Reachable: true}
-		var heard []Heard
+		var reports []Heard
 		for i, v := range c.heard {
 			id := fmt.Sprint("v", i)
 			rule.Assigned = append(rule.Assigned, Assigned{ID: id})
-			heard = append(heard, Heard{Vantage: id, Opinions: []policy.Opinion{{Status: v.says, Against: v.against}}})
+			reports = append(reports, Heard{Vantage: id, Opinions: []policy.Opinion{{Status: v.says, Against: v.against}}})
 		}
-		if got := Near(s, checks, []bool{true}, heard, rule)["p/a@m"]; got != policy.Duration(c.want)*m.Interval {
+		if got := Near(s, checks, []bool{true}, reports, rule)["p/a@m"]; got != policy.Duration(c.want)*m.Interval {
 			t.Errorf("%s: %v, want %d samples", c.name, got, c.want)
 		}
-		if got := Near(s, checks, []bool{false}, heard, rule); got != nil {
+		if got := Near(s, checks, []bool{false}, reports, rule); got != nil {
 			t.Errorf("%s: nobody asked, and there is %v", c.name, got)
 		}
 		rule.Reachable = false
-		if got := Near(s, checks, []bool{true}, heard, rule); got != nil {
+		if got := Near(s, checks, []bool{true}, reports, rule); got != nil {
 			t.Errorf("%s: a blind judge says %v", c.name, got)
 		}
 	}

@@ -77,11 +77,11 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	if !rule.Reachable {
 		return prev, false
 	}
-	agreed := countVotes(ballots, rule.quorum(check.Monitor.Quorum, ballots))
-	if agreed == policy.Unknown {
+	majority := countVotes(ballots, rule.quorum(check.Monitor.Quorum, ballots))
+	if majority == policy.Unknown {
 		return prev, false
 	}
-	v = advanceVerdict(prev, check.Monitor, agreed, now)
+	v = advanceVerdict(prev, check.Monitor, majority, now)
 	v.Check, v.Revision = check.ID, check.Revision
 	if !check.Monitor.Exclusive { // it may have been exclusive before
 		if v.Rivals = nil; v.Waits == policy.WaitsForRival {

@@ -77,11 +77,11 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 	return r, svc, nil
 }
 
-// ReachFrom returns how the answers of is for an RR type differ from those of the service with the same ID in before,
+// ReachFrom returns how the answers of svc for an RR type differ from those of the service with the same ID in before,
 // as a plan would report it.
-func (s *Snapshot) ReachFrom(before *Snapshot, is *Service, typ uint16) Effect {
-	k, _ := is.Kind(typ)
-	return effectForKind(is.ID, before.serviceByID(is.ID), is, k, s.newAddressSample())
+func (s *Snapshot) ReachFrom(before *Snapshot, svc *Service, typ uint16) Effect {
+	k, _ := svc.Kind(typ)
+	return effectForKind(svc.ID, before.serviceByID(svc.ID), svc, k, s.newAddressSample())
 }
 
 // World returns the distribution of answers by country and region, averaged over all services. It does not list

@@ -62,9 +62,9 @@ const maxCachedCohorts = 256
 
 // cohorts groups the sample by its classes in two versions of a service, either of which may be nil. The order is
 // fixed, because floating-point sums depend on it.
-func (w *addressSample) cohorts(was, is *Service) []cohort {
+func (w *addressSample) cohorts(before, after *Service) []cohort {
 	var key [2]*classifier
-	for i, svc := range []*Service{was, is} {
+	for i, svc := range []*Service{before, after} {
 		if svc != nil {
 			key[i] = svc.classifier
 		}
@@ -76,11 +76,11 @@ func (w *addressSample) cohorts(was, is *Service) []cohort {
 	count := map[cohort]float64{}
 	for i, a := range w.addresses {
 		c := cohort{country: w.countries[i]}
-		if was != nil {
-			c.was, _ = was.classifier.lookup(a, 32)
+		if before != nil {
+			c.was, _ = before.classifier.lookup(a, 32)
 		}
-		if is != nil {
-			c.now, _ = is.classifier.lookup(a, 32)
+		if after != nil {
+			c.now, _ = after.classifier.lookup(a, 32)
 		}
 		count[c]++
 	}
@@ -185,14 +185,14 @@ func (s *Snapshot) effectsFrom(before *Snapshot, limit int) (list []Effect, more
 		if w == nil {
 			w = s.newAddressSample()
 		}
-		was, is := before.serviceByID(id), s.serviceByID(id)
+		oldSvc, newSvc := before.serviceByID(id), s.serviceByID(id)
 		var e Effect
-		if was == nil || is == nil {
-			e = serviceEffect(id, was, is, w)
+		if oldSvc == nil || newSvc == nil {
+			e = serviceEffect(id, oldSvc, newSvc, w)
 		} else {
-			trees, ok := [2]*steer.Tree{was.tree, is.tree}, false
+			trees, ok := [2]*steer.Tree{oldSvc.tree, newSvc.tree}, false
 			if e, ok = known[trees]; !ok {
-				e = serviceEffect(id, was, is, w)
+				e = serviceEffect(id, oldSvc, newSvc, w)
 				known[trees] = e
 			}
 		}
@@ -223,27 +223,27 @@ func (s *Snapshot) Differing(before *Snapshot) (list []string) {
 
 // serviceEffect compares two versions of a service, either of which may be nil, for the first kind of answer that one
 // of them has.
-func serviceEffect(id string, was, is *Service, w *addressSample) Effect {
+func serviceEffect(id string, before, after *Service, w *addressSample) Effect {
 	k := policy.IPv4
-	for k < policy.AnswerKinds && (was == nil || !was.tree.Serves[k]) && (is == nil || !is.tree.Serves[k]) {
+	for k < policy.AnswerKinds && (before == nil || !before.tree.Serves[k]) && (after == nil || !after.tree.Serves[k]) {
 		k++
 	}
 	if k == policy.AnswerKinds {
 		return Effect{Service: id}
 	}
-	return effectForKind(id, was, is, k, w)
+	return effectForKind(id, before, after, k, w)
 }
 
 // effectForKind compares two versions of a service for one kind of answer.
-func effectForKind(id string, was, is *Service, k policy.AnswerKind, w *addressSample) Effect {
+func effectForKind(id string, before, after *Service, k policy.AnswerKind, w *addressSample) Effect {
 	e := Effect{Service: id, Type: k.TypeName(), Moves: []Move{}}
 	flows := map[Move]float64{}
 	type classes struct{ was, now uint16 }
 	known := map[classes]map[[2]string]float64{}
-	for _, p := range w.cohorts(was, is) {
+	for _, p := range w.cohorts(before, after) {
 		c := classes{p.was, p.now}
 		if known[c] == nil {
-			known[c] = minimalMoves(was.distribution(k, p.was), is.distribution(k, p.now))
+			known[c] = minimalMoves(before.distribution(k, p.was), after.distribution(k, p.now))
 		}
 		for move, part := range known[c] { // keys are distinct, so map order does not affect the sums
 			flows[Move{Country: p.country, From: move[0], To: move[1]}] += part * p.samples
@@ -284,22 +284,22 @@ func (svc *Service) distribution(k policy.AnswerKind, class uint16) map[answerKe
 
 // minimalMoves returns the share of clients that moves between each pair of regions or endpoints when one distribution
 // replaces another. It assumes that the share common to both stays where it is.
-func minimalMoves(was, is map[answerKey]float64) map[[2]string]float64 {
+func minimalMoves(before, after map[answerKey]float64) map[[2]string]float64 {
 	var from, to []answerKey
 	loses, gains, total := map[answerKey]float64{}, map[answerKey]float64{}, 0.0
 	order := func(a, b answerKey) int {
 		return cmp.Or(strings.Compare(a.regions, b.regions), strings.Compare(a.endpoints, b.endpoints))
 	}
-	for _, a := range slices.SortedFunc(maps.Keys(was), order) {
-		p := was[a]
-		if d := p - is[a]; d > 1e-9 {
+	for _, a := range slices.SortedFunc(maps.Keys(before), order) {
+		p := before[a]
+		if d := p - after[a]; d > 1e-9 {
 			from, loses[a] = append(from, a), d
 			total += d
 		}
 	}
-	for _, a := range slices.SortedFunc(maps.Keys(is), order) {
-		p := is[a]
-		if d := p - was[a]; d > 1e-9 {
+	for _, a := range slices.SortedFunc(maps.Keys(after), order) {
+		p := after[a]
+		if d := p - before[a]; d > 1e-9 {
 			to, gains[a] = append(to, a), d
 		}
 	}

@@ -144,19 +144,19 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 	return g
 }
 
-// nestPrefixes sorts g.prefixes and records in g.within which contain which.
-func (g *classifier) nestPrefixes() {
-	slices.SortFunc(g.prefixes, func(a, b netip.Prefix) int { return -longestFirst(a, b) })
-	g.prefixes = slices.Compact(g.prefixes)
-	at := make(map[netip.Prefix]int, len(g.prefixes))
-	g.within = make([][]int, len(g.prefixes))
+// nestPrefixes sorts cf.prefixes and records in cf.within which contain which.
+func (cf *classifier) nestPrefixes() {
+	slices.SortFunc(cf.prefixes, func(a, b netip.Prefix) int { return -longestFirst(a, b) })
+	cf.prefixes = slices.Compact(cf.prefixes)
+	at := make(map[netip.Prefix]int, len(cf.prefixes))
+	cf.within = make([][]int, len(cf.prefixes))
 	lengths := map[bool][]int{}
-	for i, p := range g.prefixes { // shortest first
+	for i, p := range cf.prefixes { // shortest first
 		at[p] = i
-		g.within[i] = []int{i}
+		cf.within[i] = []int{i}
 		for _, bits := range slices.Backward(lengths[p.Addr().Is4()]) {
 			if outer, ok := at[netip.PrefixFrom(p.Addr(), bits).Masked()]; ok && bits < p.Bits() {
-				g.within[i] = append(g.within[i], g.within[outer]...)
+				cf.within[i] = append(cf.within[i], cf.within[outer]...)
 				break
 			}
 		}
@@ -168,38 +168,38 @@ func (g *classifier) nestPrefixes() {
 
 // build assigns every address its class. parts holds the table's parts by place if the classifier is to be folded, and
 // is otherwise nil.
-func (g *classifier) build(parts []geo.Part) {
-	if len(g.rankers) == 0 || g.table == nil {
-		orders, _ := g.orderOf(&client{})
-		g.orders, g.weight, g.extraCost = [][][]uint8{orders}, []float64{1}, []float64{0}
+func (cf *classifier) build(parts []geo.Part) {
+	if len(cf.rankers) == 0 || cf.table == nil {
+		orders, _ := cf.orderOf(&client{})
+		cf.orders, cf.weight, cf.extraCost = [][][]uint8{orders}, []float64{1}, []float64{0}
 		return
 	}
-	indexes := g.table.Places()
+	indexes := cf.table.Places()
 	known := map[string]uint16{}
 	var extraSums [][2]float64 // by class: the sum of extra, and the number of terms
 	classOf := func(place, asn uint32, prefix int) uint16 {
 		c := client{place: indexes[place], asn: asn}
 		if prefix >= 0 {
-			for _, i := range g.within[prefix] {
-				c.prefixes = append(c.prefixes, g.prefixes[i])
+			for _, i := range cf.within[prefix] {
+				c.prefixes = append(c.prefixes, cf.prefixes[i])
 			}
 		}
-		orders, extra := g.orderOf(&c)
+		orders, extra := cf.orderOf(&c)
 		var name []byte
 		for j, o := range orders {
 			name = append(append(name, o...), 0xff)
 			if c.place.Located && len(o) > 0 {
-				g.firstChoice[j][o[0]] = true
+				cf.firstChoice[j][o[0]] = true
 			}
 		}
-		if g.bounded { // clients with a cheaper alternative are shed first, so they need their own class
+		if cf.bounded { // clients with a cheaper alternative are shed first, so they need their own class
 			name = strconv.AppendInt(name, int64(costBucket(extra)), 10)
 		}
 		class, ok := known[string(name)]
 		if !ok && len(known) < geo.MaxClasses-1 {
-			class = uint16(len(g.orders))
+			class = uint16(len(cf.orders))
 			known[string(name)] = class
-			g.orders = append(g.orders, orders)
+			cf.orders = append(cf.orders, orders)
 			extraSums = append(extraSums, [2]float64{})
 		}
 		extraSums[class][0] += extra
@@ -207,35 +207,35 @@ func (g *classifier) build(parts []geo.Part) {
 		return class // 0 once all classes are used up
 	}
 	var classes *geo.Classes
-	if parts != nil && len(g.prefixes)+len(g.asns) == 0 { // only places matter
-		classes, parts = g.table.Fold(parts, classOf)
+	if parts != nil && len(cf.prefixes)+len(cf.asns) == 0 { // only places matter
+		classes, parts = cf.table.Fold(parts, classOf)
 	} else {
-		classes, parts = g.table.Divide(g.prefixes, g.asns, classOf)
+		classes, parts = cf.table.Divide(cf.prefixes, cf.asns, classOf)
 	}
-	g.weight, g.extraCost = make([]float64, len(g.orders)), make([]float64, len(g.orders))
+	cf.weight, cf.extraCost = make([]float64, len(cf.orders)), make([]float64, len(cf.orders))
 	total := 0.0
 	for _, p := range parts {
-		g.weight[p.Class] += p.Addresses
+		cf.weight[p.Class] += p.Addresses
 		total += p.Addresses
 	}
-	g.countryBlocks = countryBlocksOf(indexes, parts)
-	for class := range g.weight {
+	cf.countryBlocks = countryBlocksOf(indexes, parts)
+	for class := range cf.weight {
 		if total > 0 {
-			g.weight[class] /= total
+			cf.weight[class] /= total
 		}
-		g.extraCost[class] = extraSums[class][0] / extraSums[class][1]
+		cf.extraCost[class] = extraSums[class][0] / extraSums[class][1]
 	}
-	if len(g.orders) > 1 {
-		g.classes = classes
+	if len(cf.orders) > 1 {
+		cf.classes = classes
 	}
 }
 
 // orderOf returns each branch's order for a client. extra is how much more the second choice costs than the first, in
 // the first branch that has costs.
-func (g *classifier) orderOf(c *client) (orders [][]uint8, extra float64) {
+func (cf *classifier) orderOf(c *client) (orders [][]uint8, extra float64) {
 	found := false
-	for i := range g.rankers {
-		order, costs := g.rankers[i].order(c, g.rtt)
+	for i := range cf.rankers {
+		order, costs := cf.rankers[i].order(c, cf.rtt)
 		orders = append(orders, order)
 		if !found && len(costs) > 1 {
 			found = true
@@ -251,24 +251,24 @@ func (g *classifier) orderOf(c *client) (orders [][]uint8, extra float64) {
 func costBucket(extra float64) int { return min(int(extra/500), 40) }
 
 // lookup returns a client's class, and the length of the widest prefix around it that has that class.
-func (g *classifier) lookup(client netip.Addr, bits int) (class uint16, scope uint8) {
-	if g.classes == nil || !client.IsValid() {
+func (cf *classifier) lookup(client netip.Addr, bits int) (class uint16, scope uint8) {
+	if cf.classes == nil || !client.IsValid() {
 		return 0, 0
 	}
 	addr, _, shift := geo.Normalize(client, bits)
-	class, length := g.classes.Lookup(addr)
+	class, length := cf.classes.Lookup(addr)
 	return class, uint8(length + shift)
 }
 
 // clientAt returns the place, AS number and matching prefixes of an address.
-func (g *classifier) clientAt(addr netip.Addr) client {
-	if g.table == nil {
+func (cf *classifier) clientAt(addr netip.Addr) client {
+	if cf.table == nil {
 		return client{}
 	}
-	f := g.table.Find(addr)
+	f := cf.table.Find(addr)
 	c := client{place: f.Place, asn: f.ASN}
 	addr, _, _ = geo.Normalize(addr, addr.BitLen()) // as Classes.Lookup does, however few bits are known
-	for _, p := range g.prefixes {
+	for _, p := range cf.prefixes {
 		if p.Contains(addr) {
 			c.prefixes = append(c.prefixes, p)
 		}

@@ -219,8 +219,8 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 			c, _ := svc.classifier.lookup(w.addr, w.bits)
 			at = int(c)
 		}
-		crowds := s.weightedClasses(&Service{compiled: compiled{ID: svc.ID, spec: svc.spec, classifier: svc.classifier, tree: tree}})
-		class = crowds[at].Class
+		classes := s.weightedClasses(&Service{compiled: compiled{ID: svc.ID, spec: svc.spec, classifier: svc.classifier, tree: tree}})
+		class = classes[at].Class
 	}
 	r := tree.Evaluate(k, class, svc.familiesTogether(), &x.Branches)
 	x.Result, x.Tier = "answer", r.Text()

@@ -31,31 +31,31 @@ const churnDivisor = 16
 
 // deltaSince returns the changes since prev. ok is false if they need a full compilation.
 func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
-	was, is := prev.State, s.State
-	if prev.index == nil || prev.local.Geo != s.local.Geo || prev.index.sharedCapacity || catalogsDiffer(was, is) {
+	oldState, newState := prev.State, s.State
+	if prev.index == nil || prev.local.Geo != s.local.Geo || prev.index.sharedCapacity || catalogsDiffer(oldState, newState) {
 		return d, false
 	}
 	for _, sums := range [][2]uint64{
-		{was.Regions.Sum(), is.Regions.Sum()}, {was.Monitors.Sum(), is.Monitors.Sum()},
-		{was.Templates.Sum(), is.Templates.Sum()}, {was.SafetyRules.Sum(), is.SafetyRules.Sum()},
-		{was.Providers.Sum(), is.Providers.Sum()}, {was.Places.Sum(), is.Places.Sum()}, {was.Latencies.Sum(), is.Latencies.Sum()}, {was.Loads.Sum(), is.Loads.Sum()},
+		{oldState.Regions.Sum(), newState.Regions.Sum()}, {oldState.Monitors.Sum(), newState.Monitors.Sum()},
+		{oldState.Templates.Sum(), newState.Templates.Sum()}, {oldState.SafetyRules.Sum(), newState.SafetyRules.Sum()},
+		{oldState.Providers.Sum(), newState.Providers.Sum()}, {oldState.Places.Sum(), newState.Places.Sum()}, {oldState.Latencies.Sum(), newState.Latencies.Sum()}, {oldState.Loads.Sum(), newState.Loads.Sum()},
 	} {
 		if sums[0] != sums[1] {
 			return d, false
 		}
 	}
-	services := is.Services.Touched(was.Services)
+	services := newState.Services.Touched(oldState.Services)
 	if len(services) > maxEditedServices {
 		return d, false
 	}
 	for _, id := range services {
-		switch before, after := was.Services.Ref(id), is.Services.Ref(id); {
+		switch before, after := oldState.Services.Ref(id), newState.Services.Ref(id); {
 		case before == nil && after == nil:
-		case after == nil && len(was.HiddenBy(&before.Spec)) > 0: // hidden records reappear
+		case after == nil && len(oldState.HiddenBy(&before.Spec)) > 0: // hidden records reappear
 			return d, false
 		case after != nil && before != nil && !slices.Equal(before.Spec.Owners(), after.Spec.Owners()): // names leave the zones
 			return d, false
-		case !slices.Equal(boundedPools(is, before), boundedPools(is, after)): // the pools' other services get a different share of the load
+		case !slices.Equal(boundedPools(newState, before), boundedPools(newState, after)): // the pools' other services get a different share of the load
 			return d, false
 		case after == nil:
 			d.deleted = append(d.deleted, id)
@@ -65,16 +65,16 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 			d.services = append(d.services, id)
 		}
 	}
-	pools, ok := is.Pools.Since(was.Pools)
-	if !ok && is.Pools.Sum() != was.Pools.Sum() {
+	pools, ok := newState.Pools.Since(oldState.Pools)
+	if !ok && newState.Pools.Sum() != oldState.Pools.Sum() {
 		return d, false
 	}
 	slices.Sort(pools)
 	for _, name := range slices.Compact(pools) {
 		switch {
-		case !is.Pools.Has(name):
+		case !newState.Pools.Has(name):
 			return d, false
-		case was.Pools.Has(name):
+		case oldState.Pools.Has(name):
 			d.pools = append(d.pools, name)
 		default:
 			d.newPools = append(d.newPools, name)
@@ -83,26 +83,26 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 	if len(prev.moved)+len(d.added)+len(d.deleted)+len(prev.newPools)+len(d.newPools) > len(prev.index.services)/churnDivisor {
 		return d, false
 	}
-	if d.zones, ok = editedKeys(is.Zones, was.Zones); !ok {
+	if d.zones, ok = editedKeys(newState.Zones, oldState.Zones); !ok {
 		return d, false
 	}
 	for _, key := range d.zones {
-		z, _ := is.Zones.Get(key)
+		z, _ := newState.Zones.Get(key)
 		if _, ok := z.Owners.Since(prev.zones[key].static.Owners); !ok { // the zone was replaced as a whole
 			return d, false
 		}
 	}
-	if len(d.zones) > 0 || was.Resolutions.Sum() != is.Resolutions.Sum() {
-		d.pools = append(d.pools, flatteningPools(is)...)
+	if len(d.zones) > 0 || oldState.Resolutions.Sum() != newState.Resolutions.Sum() {
+		d.pools = append(d.pools, flatteningPools(newState)...)
 		slices.Sort(d.pools)
 		d.pools = slices.Compact(d.pools)
 	}
-	d.zones = append(d.zones, zonesWithChangedApex(was, is)...)
-	d.all = was.Controls.Sum() != is.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains) ||
+	d.zones = append(d.zones, zonesWithChangedApex(oldState, newState)...)
+	d.all = oldState.Controls.Sum() != newState.Controls.Sum() || !maps.Equal(prev.local.Down, s.local.Down) || !maps.Equal(prev.domains, s.domains) ||
 		!maps.Equal(prev.local.Passing, s.local.Passing) || !maps.Equal(prev.local.Writers, s.local.Writers)
 	if !d.all {
-		checks, ok := is.Verdicts.Since(was.Verdicts)
-		for _, check := range slices.Concat(checks, changedKeys(prev.local.Near, s.local.Near), is.Primaries.Touched(was.Primaries)) {
+		checks, ok := newState.Verdicts.Since(oldState.Verdicts)
+		for _, check := range slices.Concat(checks, changedKeys(prev.local.Near, s.local.Near), newState.Primaries.Touched(oldState.Primaries)) {
 			pool, _, _ := strings.Cut(check, "/")
 			if _, declared := slices.BinarySearch(d.pools, pool); !declared {
 				d.verdictPools = append(d.verdictPools, pool)
@@ -117,13 +117,13 @@ func (s *Snapshot) deltaSince(prev *Snapshot) (d delta, ok bool) {
 
 // editedKeys returns the sorted keys whose values differ between two trees. ok is false if a key was added or removed,
 // or the differences are unknown.
-func editedKeys[T any](is, was *policy.Tree[T]) (names []string, ok bool) {
-	if is.Sum() == was.Sum() && is.Len() == was.Len() {
+func editedKeys[T any](newTree, oldTree *policy.Tree[T]) (names []string, ok bool) {
+	if newTree.Sum() == oldTree.Sum() && newTree.Len() == oldTree.Len() {
 		return nil, true
 	}
-	names, ok = is.Since(was)
+	names, ok = newTree.Since(oldTree)
 	for _, name := range names {
-		ok = ok && is.Has(name) && was.Has(name)
+		ok = ok && newTree.Has(name) && oldTree.Has(name)
 	}
 	slices.Sort(names)
 	return slices.Compact(names), ok

@@ -98,9 +98,9 @@ func (s *Snapshot) indexServices() {
 	s.dependents = NewList(len(all), func(i int32) *dependents { return &all[i] })
 }
 
-// updateDependents records that the service at an index now uses the pools of is instead of those of was.
-func (s *Snapshot) updateDependents(index int32, was, is *policy.Service) {
-	before, now := s.poolIndexes(was), s.poolIndexes(is)
+// updateDependents records that the service at an index now uses the pools of newSpec instead of oldSpec.
+func (s *Snapshot) updateDependents(index int32, oldSpec, newSpec *policy.Service) {
+	before, now := s.poolIndexes(oldSpec), s.poolIndexes(newSpec)
 	changed := slices.DeleteFunc(slices.Concat(before, now), func(i int32) bool { return slices.Contains(before, i) && slices.Contains(now, i) })
 	if len(changed) > 0 {
 		slices.Sort(changed)

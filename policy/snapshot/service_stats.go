@@ -64,12 +64,12 @@ func (svc *Service) RegionShares() map[string]float64 {
 }
 
 // locatedWeights returns each class's share of the addresses that have a place, or of all addresses if none has.
-func (g *classifier) locatedWeights() []float64 {
-	if len(g.countryBlocks) == 0 {
-		return g.weight
+func (cf *classifier) locatedWeights() []float64 {
+	if len(cf.countryBlocks) == 0 {
+		return cf.weight
 	}
-	weights, total := make([]float64, len(g.weight)), 0.0
-	for _, p := range g.countryBlocks {
+	weights, total := make([]float64, len(cf.weight)), 0.0
+	for _, p := range cf.countryBlocks {
 		weights[p.class] += p.addresses
 		total += p.addresses
 	}

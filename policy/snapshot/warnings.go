@@ -179,9 +179,9 @@ func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...an
 
 // isFirstChoice reports whether any client tries first a given child of a nearest or latency branch, or another child
 // at the same place.
-func (g *classifier) isFirstChoice(branch int, n *steer.Node, child int) bool {
+func (cf *classifier) isFirstChoice(branch int, n *steer.Node, child int) bool {
 	for i, c := range n.Children {
-		if c.Group == n.Children[child].Group && g.firstChoice[branch][i] {
+		if c.Group == n.Children[child].Group && cf.firstChoice[branch][i] {
 			return true
 		}
 	}

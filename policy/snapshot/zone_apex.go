@@ -7,10 +7,10 @@ import (
 )
 
 // zonesWithChangedApex returns the sorted keys of the zones whose signing, serial or expiry differs between two states.
-func zonesWithChangedApex(was, is *policy.State) []string {
-	keys := slices.Concat(is.Signings.Touched(was.Signings), is.Editions.Touched(was.Editions), zonesWithChangedExpiry(was, is))
+func zonesWithChangedApex(oldState, newState *policy.State) []string {
+	keys := slices.Concat(newState.Signings.Touched(oldState.Signings), newState.Editions.Touched(oldState.Editions), zonesWithChangedExpiry(oldState, newState))
 	slices.Sort(keys)
-	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return !is.Zones.Has(key) })
+	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return !newState.Zones.Has(key) })
 }
 
 // updateApex puts the served serial and keys at the apex, and sets the zone-wide fields that queries read.

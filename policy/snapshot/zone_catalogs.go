@@ -17,10 +17,10 @@ func (s *Snapshot) addCatalogs() {
 }
 
 // catalogsDiffer reports whether a catalog was added, removed or changed between two states.
-func catalogsDiffer(was, is *policy.State) bool {
-	return slices.ContainsFunc(is.Editions.Touched(was.Editions), func(key string) bool {
-		before, _ := was.Editions.Get(key)
-		after, _ := is.Editions.Get(key)
+func catalogsDiffer(oldState, newState *policy.State) bool {
+	return slices.ContainsFunc(newState.Editions.Touched(oldState.Editions), func(key string) bool {
+		before, _ := oldState.Editions.Get(key)
+		after, _ := newState.Editions.Get(key)
 		return before.Catalog || after.Catalog
 	})
 }

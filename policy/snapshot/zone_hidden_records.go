@@ -18,17 +18,17 @@ type hider struct {
 // hideConflicts hides the records of secondary zones that conflict with services. It runs after zones and services are
 // compiled, and costs nothing when only health has changed.
 func (s *Snapshot) hideConflicts(prev *Snapshot) {
-	was, is := prev.State, s.State
-	if is.Fetched.Len()+was.Fetched.Len() == 0 {
+	oldState, newState := prev.State, s.State
+	if newState.Fetched.Len()+oldState.Fetched.Len() == 0 {
 		return
 	}
-	endpoints := was.Pools.Sum() != is.Pools.Sum() || was.Templates.Sum() != is.Templates.Sum()
-	services := is.Services.Touched(was.Services)
+	endpoints := oldState.Pools.Sum() != newState.Pools.Sum() || oldState.Templates.Sum() != newState.Templates.Sum()
+	services := newState.Services.Touched(oldState.Services)
 	h := hider{s, map[string]bool{}}
 	if endpoints || !s.SameZones(prev) {
 		services = slices.AppendSeq(services, maps.Keys(s.moved))
 		for key, z := range s.zones {
-			if (endpoints || z != prev.zones[key]) && (is.Fetched.Has(key) || was.Fetched.Has(key)) {
+			if (endpoints || z != prev.zones[key]) && (newState.Fetched.Has(key) || oldState.Fetched.Has(key)) {
 				for _, over := range z.overlaid {
 					h.updateOwner(key, over.name)
 				}
@@ -36,9 +36,9 @@ func (s *Snapshot) hideConflicts(prev *Snapshot) {
 		}
 	}
 	for _, id := range services {
-		o, _ := is.Services.Get(id)
+		o, _ := newState.Services.Get(id)
 		for _, name := range o.Spec.Owners() {
-			if z := is.ZoneFor(name); z != nil {
+			if z := newState.ZoneFor(name); z != nil {
 				h.updateOwner(z.Name.Key(), name)
 			}
 		}
@@ -87,9 +87,9 @@ func (h hider) writableZone(key string) *Zone {
 }
 
 // zonesWithChangedExpiry returns the keys of the zones that became or stopped being secondary or expired.
-func zonesWithChangedExpiry(was, is *policy.State) []string {
-	return slices.DeleteFunc(is.Fetched.Touched(was.Fetched), func(key string) bool {
-		before, after := was.Fetched.Ref(key), is.Fetched.Ref(key)
+func zonesWithChangedExpiry(oldState, newState *policy.State) []string {
+	return slices.DeleteFunc(newState.Fetched.Touched(oldState.Fetched), func(key string) bool {
+		before, after := oldState.Fetched.Ref(key), newState.Fetched.Ref(key)
 		return before != nil && after != nil && before.Expired == after.Expired
 	})
 }

@@ -53,15 +53,15 @@ func (s *Snapshot) overlayZones(prev *Snapshot) {
 
 // sameRecordsAndNames reports whether prev has the same records, and the same names in the same services.
 func (s *Snapshot) sameRecordsAndNames(prev *Snapshot) bool {
-	was, is := prev.State, s.State
-	edited, related := is.Zones.Since(was.Zones)
-	changed, ok := is.Services.Since(was.Services)
+	oldState, newState := prev.State, s.State
+	edited, related := newState.Zones.Since(oldState.Zones)
+	changed, ok := newState.Services.Since(oldState.Services)
 	if !ok || !related || len(edited) > 0 || prev.zones == nil {
 		return false
 	}
 	return !slices.ContainsFunc(changed, func(id string) bool {
-		old, had := was.Services.Get(id)
-		svc, has := is.Services.Get(id)
+		old, had := oldState.Services.Get(id)
+		svc, has := newState.Services.Get(id)
 		return !had || !has || !slices.Equal(old.Spec.Owners(), svc.Spec.Owners())
 	})
 }

@@ -55,9 +55,9 @@ func (c *checker) dependencies(name policy.Name) []policy.Name {
 }
 
 // Ring returns a warning if a zone is in, or depends on, a cycle of zones whose name servers all lie in one another. A
-// resolver that knows none of their addresses cannot find any. Otherwise Ring returns "". holder returns the hosted
+// resolver that knows none of their addresses cannot find any. Otherwise Ring returns "". zoneFor returns the hosted
 // zone that contains a name, or nil.
-func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
+func Ring(zone *policy.Zone, zoneFor func(policy.Name) *policy.Zone) string {
 	needs := map[policy.Name][]policy.Name{}
 	var visit func(*policy.Zone)
 	visit = func(z *policy.Zone) {
@@ -65,7 +65,7 @@ func Ring(zone *policy.Zone, holder func(policy.Name) *policy.Zone) string {
 		var into []policy.Name
 		next := map[policy.Name]*policy.Zone{}
 		for _, t := range nameServers(z) {
-			h := holder(t)
+			h := zoneFor(t)
 			if h == nil || t.Under(z.Name) { // hosted elsewhere, or found by glue in the parent
 				return
 			}
