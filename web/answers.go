@@ -16,25 +16,26 @@ import (
 )
 
 const (
-	maxReaches = 64 // answers that are kept for those who ask the same
+	maxReaches = 64 // entries in the answerMapCache
 	maxAssumed = 32
 )
 
-// reachShown is an api.Answers in our nouns.
+// answerMap is the response of GetAnswers. It encodes as an api.Answers.
 type reachShown struct {
 	*snapshot.Reach
 	Draft      string           `json:"draft,omitempty"`
 	Difference *snapshot.Effect `json:"difference,omitempty"`
 }
 
-// reaches keeps what was worked out of the snapshot in use, one at a time: it is the same for all who look at a map.
+// answerMapCache caches the responses of GetAnswers for the current snapshot, because everyone who views the UI's map
+// asks for the same ones. It computes one response at a time.
 type reaches struct {
 	mu   sync.Mutex
 	of   *snapshot.Snapshot
 	made map[string]*reachShown
 }
 
-// get gives what is known, or makes it.
+// get returns the cached response for key, or calls compute and caches its result.
 func (r *reaches) get(snap *snapshot.Snapshot, key string, work func() (*reachShown, error)) (*reachShown, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,7 +52,7 @@ func (r *reaches) get(snap *snapshot.Snapshot, key string, work func() (*reachSh
 	return v, err
 }
 
-// GetAnswers says who answers each country: of one service, or of all.
+// GetAnswers responds with the regions that answer each country, for one service or for all.
 func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 	typ := policy.TypeA
 	var err error
@@ -101,9 +102,9 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		}
 		next, err := change.Drafted(state, draft)
 		if next == nil {
-			return nil, err // whether it may be published yet is another question
+			return nil, err // other errors only mean that the draft cannot be published yet
 		}
-		now, err := s.cfg.Node.Draft(state) // this node may have the draft in use
+		now, err := s.cfg.Node.Draft(state) // not Snapshot: this node may be the draft's canary
 		if err != nil {
 			return nil, err
 		}
@@ -121,6 +122,8 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 	s.render(c, http.StatusOK, shown)
 }
 
+// buildAnswerMap computes the answers of the snapshot from. For one service, it also compares them with those of the
+// snapshot now, if a draft or an assumption can make them differ.
 func reachOf(now, from *snapshot.Snapshot, service string, typ uint16, params api.GetAnswersParams) (*reachShown, error) {
 	shown := &reachShown{Draft: params.Draft}
 	if service == "" {

@@ -103,7 +103,7 @@ func TestQueries(t *testing.T) {
 		t.Errorf("turned on: %+v", q)
 	}
 	q := into[api.QuerySample](r.call("GET", "/queries?limit=2&wait=20s", "").is(200))
-	if len(q.Items) != 2 || q.Items[0].Client != "91.10.3.0/24" || q.Sampled != 3 { // one of the PUT, and one that was not new
+	if len(q.Items) != 2 || q.Items[0].Client != "91.10.3.0/24" || q.Sampled != 3 { // sampled by the PUT, the first read and the read after the wait
 		t.Errorf("%+v", q)
 	}
 	for body, at := range map[string]string{`{"sample":"1/0"}`: "/sample", `{"sample":"1/2000000"}`: "/sample", `{"sample":"10"}`: "/sample", `{"sample":"1/10","for":"2h"}`: "/for", `{}`: "/sample"} {

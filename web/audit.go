@@ -15,13 +15,13 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// mediaNDJSON is JSON values with a line feed after each.
+// mediaNDJSON is the media type of newline-delimited JSON.
 const mediaNDJSON = "application/x-ndjson"
 
-// maxAuditEdits is how many edits of an entry are listed.
+// maxAuditEdits limits the edits listed for one audit entry.
 const maxAuditEdits = 100
 
-// ListAudit gives the entries of the audit.
+// ListAudit responds with a page of audit entries, newest first, or exports all matching entries as NDJSON.
 func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 	media, ok := s.accept(c, mediaJSON, mediaNDJSON)
 	if !ok {
@@ -61,7 +61,7 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 	s.render(c, http.StatusOK, page)
 }
 
-// wantedEntries is the filter that a query is.
+// auditFilter returns a function that reports whether an entry matches the query parameters.
 func (s *server) wantedEntries(p api.ListAuditParams) func(policy.AuditEntry) bool {
 	return func(e policy.AuditEntry) bool {
 		at := time.Unix(0, e.Clock)
@@ -72,7 +72,8 @@ func (s *server) wantedEntries(p api.ListAuditParams) func(policy.AuditEntry) bo
 	}
 }
 
-// touches says whether an entry is about an object, one of a kind ("pool/"), or a record of a zone.
+// entryAffects reports whether e concerns object, which is an object ID or a kind prefix such as "pool/". An edit to a
+// record concerns its zone.
 func touches(e policy.AuditEntry, object string) bool {
 	is := func(id string) bool {
 		return id == object || strings.HasSuffix(object, "/") && strings.HasPrefix(id, object)
@@ -82,7 +83,7 @@ func touches(e policy.AuditEntry, object string) bool {
 	})
 }
 
-// exportAudit writes the entries as they are kept, the oldest first.
+// exportAudit writes the matching entries as NDJSON in their stored form, oldest first.
 func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(policy.AuditEntry) bool) {
 	var lines []policy.AuditLine
 	err := change.Audit(state, func(r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
@@ -105,11 +106,12 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(po
 	enc := newEncoder(c.Writer)
 	for _, l := range slices.Backward(lines) {
 		if enc.Encode(l) != nil {
-			return // the reader has gone
+			return // the client has disconnected
 		}
 	}
 }
 
+// renderAuditEntry converts an audit entry to its API form. after holds the new values of the edited objects.
 func (s *server) auditEntry(state *policy.State, r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) api.AuditEntry {
 	request, _, _ := strings.Cut(e.Request, "#")
 	summary := s.summarize(state, e, after)
@@ -129,7 +131,7 @@ func (s *server) auditEntry(state *policy.State, r policy.AuditRecord, e policy.
 	return shown
 }
 
-// auditEdits is what an entry says of one object, field by field.
+// renderAuditEdit converts the audited change of one object to field-level edits.
 func auditEdits(edit policy.AuditEdit, after json.RawMessage) []api.Edit {
 	if name, typ, ok := change.ParseRRsetID(edit.Object); ok {
 		set := func(value json.RawMessage) *policy.RRset {

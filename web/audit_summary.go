@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// entrySummary is what a client needs to describe an audit entry in one line.
+// entrySummary holds the details that a client needs to describe an audit entry in one line.
 type entrySummary struct {
 	objectName, reason string
 	action, target     string // of the control, if there is exactly one
@@ -15,6 +15,7 @@ type entrySummary struct {
 	practice           bool
 }
 
+// summarizeEntry extracts the one-line details from an audit entry and its edits.
 func (s *server) summarize(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) entrySummary {
 	summary := entrySummary{reason: e.Reason}
 	if at := strings.LastIndex(e.Reason, " (by "); at >= 0 && e.Kind == "draft.publish" { // publishing appends the author

@@ -11,26 +11,27 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// actorKey is where a request's authenticated actor is, in gin's context.
+// actorKey is the gin context key of the authenticated actor.
 const actorKey = "actor"
 
-// open are the routes that need no token. Every other one does, and so does
-// every unknown path under the API's.
+// publicPaths lists the paths that need no token. Apart from publicRoutes, everything else under the API's prefix needs
+// one, even unknown paths.
 var open = map[string]bool{
 	"/healthz": true, "/readyz": true,
-	"/": true, "/assets/*file": true, // the UI, which asks for a token itself
-	base + "/openapi.json": true, base + "/docs": true, base + "/docs/style.css": true, // the contract is no secret
+	"/": true, "/assets/*file": true, // the UI, which prompts for credentials itself
+	base + "/openapi.json": true, base + "/docs": true, base + "/docs/style.css": true, // the OpenAPI document is public
 }
 
-// openCalls are those of the API by which people get in.
+// publicRoutes lists the API routes for logging in, which need no token.
 var openCalls = map[string]bool{
 	"GET /auth/methods": true, "POST /session": true, "POST /session/token": true, "GET /auth/oidc/login": true, "GET /auth/oidc/callback": true,
 }
 
-// tokenHint is said to whoever comes without a valid token.
+// tokenHint is the advice in the response to a request without a valid token.
 const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; the first admin token is in dataDir/admin.token on the node that bootstrapped the cluster"
 
-// authenticate lets in who has a token, and denies all others.
+// authenticate is middleware that identifies the caller by session cookie or bearer token and checks its role. It
+// rejects requests without valid credentials, unless the route is public.
 func (s *server) authenticate(c *gin.Context) {
 	path := c.FullPath()
 	if open[path] || openCalls[routeOf(c)] || path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/") || path == "/metrics" && !s.cfg.MetricsNeedToken && local(c.Request) {
@@ -70,7 +71,7 @@ func (s *server) authenticate(c *gin.Context) {
 	}
 }
 
-// breakGlass lets in whoever has the node's own token, from this machine only.
+// authenticateBreakGlass accepts the node's break-glass token, but only in a request from this machine.
 func (s *server) breakGlass(c *gin.Context) {
 	if !local(c.Request) {
 		s.deny(c, policy.Errorf(unauthenticated, "the break-glass token works only on the node itself, without a proxy; connect to the socket %s in its data directory (curl --unix-socket)", policy.SocketName))
@@ -82,7 +83,7 @@ func (s *server) breakGlass(c *gin.Context) {
 	}
 }
 
-// admit lets a caller do what it may.
+// authorize stores the caller in the context, and rejects the request if the caller may not use the route.
 func (s *server) admit(c *gin.Context, who caller) {
 	who.set(c)
 	if refusal := permit(c, who); refusal != nil {
@@ -91,7 +92,7 @@ func (s *server) admit(c *gin.Context, who caller) {
 	}
 }
 
-// still says whether a caller's credential is good yet.
+// credentialValid reports whether the caller's token or session is still valid.
 func (s *server) still(who caller) bool {
 	if who.glass {
 		return true
@@ -104,6 +105,7 @@ func (s *server) still(who caller) bool {
 	return ok && !t.Expired(s.clock())
 }
 
+// bearerToken returns the token of the request's only Authorization header.
 func bearer(r *http.Request) (string, bool) {
 	values := r.Header.Values("Authorization")
 	if len(values) != 1 {
@@ -114,7 +116,8 @@ func bearer(r *http.Request) (string, bool) {
 	return token, strings.EqualFold(scheme, "Bearer") && token != ""
 }
 
-// find is the token that was presented, in a time that depends on the number of tokens only.
+// findToken returns the stored token whose hash matches presented. Its running time depends only on the number of
+// tokens, to prevent timing attacks.
 func find(state *policy.State, presented string) (found policy.Token, ok bool) {
 	sum := sha256.Sum256([]byte(presented))
 	for _, t := range state.Tokens.All {
@@ -125,7 +128,8 @@ func find(state *policy.State, presented string) (found policy.Token, ok bool) {
 	return found, ok
 }
 
-// deny refuses a caller, notes it, and slows down who keeps trying.
+// denyAccess logs a failed authentication and responds with refusal, or with 429 if the client's address has failed too
+// often.
 func (s *server) deny(c *gin.Context, refusal *policy.Error) {
 	s.refusals.note(c.Request, c.GetString(actorKey), refusal)
 	if !s.failures.allow(peer(c.Request)) {
@@ -134,7 +138,7 @@ func (s *server) deny(c *gin.Context, refusal *policy.Error) {
 	s.refuse(c, refusal)
 }
 
-// limitWrites bounds the writes of each token (S-22).
+// limitWrites is middleware that limits each token's rate of writes (S-22).
 func (s *server) limitWrites(c *gin.Context) {
 	switch c.Request.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:

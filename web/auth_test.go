@@ -25,11 +25,11 @@ func testServer() *server {
 
 var pathParameter = regexp.MustCompile(`:\w+`)
 
-// TestEveryRouteRefusesWithoutToken goes by the router, so that a new route cannot be forgotten (S-12).
+// TestEveryRouteRefusesWithoutToken takes the routes from the router, so that a new route cannot be forgotten (S-12).
 func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 	e := testServer().engine()
-	without := map[string]bool{}  // routes as the router has them
-	for call := range openCalls { // whose own refusals are looked at in login_test.go and oidc_test.go
+	without := map[string]bool{}  // public routes, as the router names them
+	for call := range openCalls { // login_test.go and oidc_test.go cover their errors
 		_, path, _ := strings.Cut(call, " ")
 		without[call[:len(call)-len(path)]+base+path] = true
 	}
@@ -57,7 +57,7 @@ func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 				r.Header.Set("Authorization", header)
 			}
 			w := httptest.NewRecorder()
-			s := testServer() // or the failures would be limited
+			s := testServer() // a new server, to avoid the limit on failures
 			s.engine().ServeHTTP(w, r)
 			switch {
 			case w.Code != http.StatusUnauthorized:
@@ -69,7 +69,7 @@ func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 	}
 }
 
-// TestTheRouterIsTheContract holds the routes and their query parameters against openapi.yaml.
+// TestRouterMatchesOpenAPI compares the routes and their query parameters with openapi.yaml.
 func TestTheRouterIsTheContract(t *testing.T) {
 	data, err := os.ReadFile("openapi.yaml")
 	if err != nil {
@@ -112,6 +112,7 @@ func TestTheRouterIsTheContract(t *testing.T) {
 	}
 }
 
+// serve passes a request to a new router for s and returns the response.
 func serve(s *server, r *http.Request) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
 	s.engine().ServeHTTP(w, r)
@@ -168,7 +169,7 @@ func TestWhoGuessesTokensIsSlowedDown(t *testing.T) {
 			t.Fatalf("guess %d: %d", i, code)
 		}
 	}
-	if code := try("203.0.113.9:10", "192.0.2.77", "wrong"); code != 429 { // another port, and an X-Forwarded-For, change nothing (S-13)
+	if code := try("203.0.113.9:10", "192.0.2.77", "wrong"); code != 429 { // another port and X-Forwarded-For do not evade the limit (S-13)
 		t.Errorf("one guess too many: %d", code)
 	}
 	if code := try("203.0.113.9:9", "", webtest.Token); code != 200 {
@@ -255,7 +256,7 @@ func TestEveryAnswerHasTheSecurityHeaders(t *testing.T) {
 	}
 }
 
-// TestAPanicIsOneRequestsTrouble looks at what a mistake of ours does.
+// TestPanicReturns500 checks that a handler's panic becomes a problem response that hides the cause.
 func TestAPanicIsOneRequestsTrouble(t *testing.T) {
 	s := testServer()
 	s.cfg.Node = nil // State panics

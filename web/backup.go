@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// mediaBinary is octets that only a program reads.
+// mediaBinary is the media type of backups.
 const mediaBinary = "application/octet-stream"
 
 // auditBackup records a download before it starts. A backup must also work without a leader, so the node's own log is
@@ -34,7 +34,7 @@ func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
 	return nil
 }
 
-// CreateBackup writes what this node has, while it is packed.
+// CreateBackup streams a backup of this node's state, compressing it on the way.
 func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 	b := change.Backup{Node: s.cfg.Local.Node(), Version: s.cfg.Version, TakenAt: s.cfg.Now(), History: params.History, Passphrase: params.XPassphrase, Open: s.cfg.Node.Open}
 	if b.Passphrase != "" {
@@ -63,7 +63,7 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 		s.refuse(c, policy.Errorf(policy.Conflict, "cannot create the backup: %v", err))
 	case err != nil:
 		s.cfg.Log.Warn("backup download was interrupted", "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr, "error", err)
-		panic(http.ErrAbortHandler) // half a backup must not look like a whole one
+		panic(http.ErrAbortHandler) // a truncated backup must not look complete
 	default:
 		s.cfg.Log.Info("a backup was taken", "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr, "revision", h.Revision, "history", h.History, "passphrase", h.Lock != nil)
 	}

@@ -11,12 +11,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// pager collects one page of a zone's RRsets. Whatever the zone's size, a page
-// costs no more than its limits.
+// rrsetPager collects one page of a zone's RRsets. The page limits bound its work, however large the zone is.
 type pager struct {
-	name  policy.Name // "": all
-	typ   uint16      // 0: all
-	after policy.Name // with afterType: the RRset that the page comes after; "": from the start
+	name  policy.Name // owner filter; empty for all
+	typ   uint16      // type filter; 0 for all
+	after policy.Name // with afterType, the last RRset visited; empty at the start
 	last  uint16
 	limit int
 
@@ -89,13 +88,13 @@ func newPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams) (*p
 	return p, nil
 }
 
-// take puts an RRset on the page, and says whether to go on.
+// visit adds an RRset to the page if it matches the filters, and reports whether the walk should continue.
 func (p *pager) take(name policy.Name, set policy.RRset) bool {
 	switch {
 	case name == p.after && set.Type <= p.last:
 		return true
 	case p.name != "" && name != p.name:
-		return false // they are in order
+		return false // names are sorted, so no later one matches
 	}
 	wanted := p.typ == 0 || set.Type == p.typ
 	if p.walked == maxPageWalk || wanted && (len(p.page.Items) == p.limit || p.text >= maxPageText) {

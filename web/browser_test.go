@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// browser is somebody at a browser, in front of one node.
+// browser simulates a web browser that talks to one node and keeps its cookies.
 type browser struct {
 	t       *testing.T
 	handler http.Handler
@@ -25,6 +25,7 @@ func newBrowser(t *testing.T, s *server) *browser {
 	return &browser{t: t, handler: s.engine(), peer: "127.0.0.1:4711", host: "127.0.0.1:8080", cookies: map[string]*http.Cookie{}}
 }
 
+// do sends a same-origin request with the browser's cookies, and stores those of the response.
 func (b *browser) do(method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	b.t.Helper()
 	r := httptest.NewRequest(method, base+path, strings.NewReader(body))
@@ -52,6 +53,7 @@ func (b *browser) do(method, path, body string, headers ...string) *httptest.Res
 	return w
 }
 
+// expect is like do, but fails the test unless the response has the given status.
 func (b *browser) wants(status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	b.t.Helper()
 	w := b.do(method, path, body, headers...)

@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	budgetKey  = "budget" // in gin's context
+	budgetKey  = "budget" // gin context key of the requestBudget
 	budgetWait = 20 * time.Second
 
-	bodyCopies = 6       // of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
-	objectCost = 1 << 10 // to list or compare one object of the configuration
-	draftCost  = 32      // to try one byte of a draft
+	bodyCopies = 6       // copies of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
+	objectCost = 1 << 10 // bytes needed to list or compare one configuration object
+	draftCost  = 32      // bytes needed to dry-run one byte of a draft
 
 	maxAnonymousBody = 16 << 10
 	// Requests that are too small for the memory budget are limited by their number.
@@ -28,22 +28,22 @@ const (
 	maxAnonymousPerPeer = 128
 )
 
-// copiesConfig lists the routes that take memory in proportion to the configuration, and are not limited as plans.
+// configCopyingRoutes lists the routes that use memory in proportion to the configuration and do not take a plan slot.
 var copiesConfig = map[string]bool{
 	"GET /config": true, "GET /revisions/:revision": true, "GET /revisions/:revision/config": true,
 	"POST /revisions/:revision/rollback": true, "GET /drafts/:id": true, "POST /backup": true,
 }
 
-// requestBudget is one request's part of the node's memory budget.
+// requestBudget is one request's share of the node's memory budget.
 type requestBudget struct {
 	ctx   context.Context
 	lease *budget.Lease
-	err   error // the first refusal; it replaces whatever a parser makes of it
+	err   error // the first refusal; reported instead of any parse error it causes
 }
 
 func budgetOf(c *gin.Context) *requestBudget { return c.MustGet(budgetKey).(*requestBudget) }
 
-// overBudget returns why a request ran out of budget, or nil.
+// budgetError returns the reason that a request ran out of budget, or nil.
 func overBudget(c *gin.Context) error {
 	if b, ok := c.Get(budgetKey); ok {
 		return b.(*requestBudget).err
@@ -54,6 +54,8 @@ func overBudget(c *gin.Context) error {
 // charge adds to the memory that the request uses. It waits if other requests hold the budget.
 func (b *requestBudget) charge(n int64) error { return b.grow(b.lease.Grow, n) }
 
+// grow calls one of the lease's methods to reserve n bytes. If the pool is busy, it waits up to budgetWait and tries
+// once more.
 func (b *requestBudget) grow(grow func(int64) error, n int64) error {
 	if b.err != nil {
 		return b.err
@@ -88,7 +90,7 @@ func (b chargedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// limitMemory gives a request its budget, and holds that until the response has been written.
+// limitMemory is middleware that gives a request its budget, and holds it until the response has been written.
 func (s *server) limitMemory(c *gin.Context) {
 	b := &requestBudget{ctx: c.Request.Context(), lease: s.memory.Lease()}
 	defer b.lease.Release()
@@ -139,12 +141,13 @@ func (s *server) limitConcurrency(c *gin.Context) {
 	c.Next()
 }
 
-// inProgress counts requests by key.
+// requestCounter counts the requests in progress by key.
 type inProgress struct {
 	mu    sync.Mutex
 	count map[string]int
 }
 
+// acquire counts one more request for key, unless there are limit already. It reports whether it did.
 func (p *inProgress) enter(key string, limit int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

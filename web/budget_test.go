@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// limited is a loaded rig on a node with so much memory and so many connections.
+// newLimitedRig returns a rig with sample data whose server has the given memory and connection limits.
 func limited(t *testing.T, memory int64, conns int) *rig {
 	r := loaded(t)
 	h := web.New(web.Config{Node: r.node, Log: slog.New(slog.DiscardHandler), Memory: memory, Now: func() time.Time { return webtest.Start }})
@@ -33,6 +33,7 @@ func limited(t *testing.T, memory int64, conns int) *rig {
 	return r
 }
 
+// repeatItems joins n copies of format with commas, replacing each # with the copy's number.
 func repeated(n int, format string) string {
 	items := make([]string, n)
 	for i := range items {
@@ -43,6 +44,7 @@ func repeated(n int, format string) string {
 
 const zoneHead = "@ 60 SOA ns admin 1 3600 600 86400 60\n@ 60 NS ns\n"
 
+// putZonesBody returns a batch that puts n zones, each with the records in text.
 func putZones(n int, text string) string {
 	quoted, _ := json.Marshal(zoneHead + text)
 	return `{"changes":[` + repeated(n, `{"putZone":{"zone":"z#.example","text":`+string(quoted)+`}}`) + `]}`
@@ -132,7 +134,7 @@ func TestTemplatesCountPerRequest(t *testing.T) {
 	r.send("PUT", "/config?merge=true", doc(`{"template":"b"}`)).is(200) // these are compiled once
 }
 
-// keptConn is an HTTP/1.1 connection that stays open between requests.
+// keepAliveConn is an HTTP/1.1 connection that stays open between requests.
 type keptConn struct {
 	net.Conn
 	in *bufio.Reader

@@ -8,25 +8,26 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// callerKey is where a request's caller is, in gin's context.
+// callerKey is the gin context key of the request's caller.
 const callerKey = "caller"
 
-// caller is who makes a call, and what they may.
+// A caller is the authenticated identity behind a request, with its permissions.
 type caller struct {
-	actor   string // in State and in the audit
-	who     string // in messages: "token ci"
+	actor   string // the ID used in the state and the audit log
+	who     string // the name used in messages, such as "token ci"
 	role    string
-	session string        // id of the session that the call came with, or "" with a token
-	glass   bool          // with the break-glass token: it reads everything, and drains on this node alone
-	scopes  policy.Scopes // what may be changed; none: whatever the role may
+	session string        // session ID, or empty for a bearer token
+	glass   bool          // uses the break-glass token: may read everything, and drain on this node only
+	scopes  policy.Scopes // objects that may be changed; empty for no limit
 }
 
+// store saves the caller in the request's context.
 func (who caller) set(c *gin.Context) {
 	c.Set(callerKey, who)
 	c.Set(actorKey, who.actor)
 }
 
-// toBecome says how a caller comes by a role.
+// roleAdvice returns advice on how this kind of caller can obtain role.
 func (who caller) toBecome(role string) string {
 	if name, ok := strings.CutPrefix(who.actor, "user/"); ok {
 		return "ask an admin to run: meridian user set " + name + " --role " + role
@@ -40,15 +41,15 @@ func (who caller) toBecome(role string) string {
 	return "ask an admin to run: meridian token create NAME --role " + role
 }
 
+// callerOf returns the request's caller, or the zero caller if the request is anonymous.
 func callerOf(c *gin.Context) caller {
 	who, _ := c.Get(callerKey)
 	known, _ := who.(caller)
 	return known
 }
 
-// scopedCalls are the calls that callers with scopes may make beside those that only read. Each is a
-// change, whose scopes are held against what it changes where it is applied (policy/change/scope.go),
-// or asks within.
+// scopedRoutes lists the writes that a caller with scopes may attempt. Each one either proposes a change, whose scopes
+// package change checks when it applies it, or calls requireScope.
 var scopedCalls = map[string]bool{
 	"POST /revisions/:revision/undo": true, "PUT /config": true, "POST /changes": true, "PUT /zones/:zone": true, "DELETE /zones/:zone": true,
 	"PUT /zones/:zone/rrsets/:name/:type": true, "DELETE /zones/:zone/rrsets/:name/:type": true,
@@ -59,7 +60,8 @@ var scopedCalls = map[string]bool{
 	"PUT /latency": true, "PUT /load": true, "PUT /signals/:name": true, "DELETE /signals/:name": true, "POST /beacons": true,
 }
 
-// within refuses a call about objects beyond the caller's scopes, when the call makes no change that would be refused itself.
+// requireScope reports whether all objects are within the caller's scopes, and responds with 403 if not. It is for
+// requests that propose no change, since applying a change checks the scopes anyway.
 func (s *server) within(c *gin.Context, objects ...string) bool {
 	who, state := callerOf(c), s.cfg.Node.State()
 	for _, o := range objects {

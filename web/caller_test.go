@@ -24,7 +24,7 @@ func TestPasswordsAreNotBlanks(t *testing.T) {
 	}
 }
 
-// Who may not is told how they, and not somebody with a token, come to may.
+// The advice in a 403 response depends on whether the caller is a token, a user or an OIDC login.
 func TestAdviceFitsTheCaller(t *testing.T) {
 	for actor, want := range map[string]string{
 		"0a1b2c3d":              "meridian token create NAME --role editor",

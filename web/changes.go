@@ -19,13 +19,13 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// changesRequest is an api.Changes in our nouns.
+// changesRequest is the body of POST /changes: an api.Changes decoded into policy types.
 type changesRequest struct {
 	Reason  string       `json:"reason"`
 	Changes []changeItem `json:"changes"`
 }
 
-// changeItem is one of its keys beside ifMatch.
+// changeItem is one change of a batch. Exactly one field besides IfMatch must be set.
 type changeItem struct {
 	IfMatch       *uint64         `json:"ifMatch"`
 	EditZone      *api.ZoneEdit   `json:"editZone"`
@@ -38,20 +38,22 @@ type changeItem struct {
 	DeleteControl *api.ControlRef `json:"deleteControl"`
 }
 
+// configPut is a batch item that replaces or merges into the configuration.
 type configPut struct {
 	Document policy.Config `json:"document"`
 	Merge    bool          `json:"merge"`
 	Force    bool          `json:"force"`
 }
 
-// oneObject is an api.ObjectPut in our nouns: an object under the name of its kind.
+// objectPut is a batch item that puts one object, keyed by the name of its kind. It decodes an api.ObjectPut into
+// policy types.
 type oneObject struct {
 	force   bool
 	kinds   []policy.ObjectKind
 	objects []any
 }
 
-// Keys are the names of all kinds, and force.
+// Keys returns the keys that the decoder accepts: the names of all object kinds, and "force".
 func (o *oneObject) Keys() (keys []string) {
 	for _, k := range policy.ObjectKinds {
 		keys = append(keys, k.Name)
@@ -59,7 +61,7 @@ func (o *oneObject) Keys() (keys []string) {
 	return append(keys, "force")
 }
 
-// Under is an object of the kind.
+// Under returns the value into which the decoder stores the given key.
 func (o *oneObject) Under(key string) any {
 	if key == "force" {
 		return &o.force
@@ -69,7 +71,7 @@ func (o *oneObject) Under(key string) any {
 	return o.objects[len(o.objects)-1]
 }
 
-// config is a document of what there is.
+// config returns a configuration that holds only the decoded objects.
 func (o *oneObject) config() (c policy.Config) {
 	for i, k := range o.kinds {
 		k.Add(&c, o.objects[i])
@@ -85,6 +87,7 @@ type parsedChanges struct {
 	warnings []string
 }
 
+// readChanges parses and validates a batch request, and returns it with the change to propose.
 func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges, change.Change, error) {
 	var in changesRequest
 	data, err := readJSON(c, document.MaxSize, &in)
@@ -109,6 +112,7 @@ func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges
 	return parsedChanges{in, data, batch, r.warnings}, ch, err
 }
 
+// PostChanges applies a batch of changes atomically.
 func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 	in, ch, err := s.readChanges(c, params.IfMatch, params.IdempotencyKey)
 	if err != nil {
@@ -147,13 +151,14 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 	s.render(c, http.StatusOK, result)
 }
 
-// changesReader makes changes of what was sent, and notes every mistake that needs no state to be found.
+// changesReader converts a request's items to a change.Batch, and collects the validation errors that can be found
+// without applying it.
 type changesReader struct {
 	problems  *policy.Problems
-	objects   int           // in the configuration that there is, endpoints among them
-	state     *policy.State // for warnings and for screen
+	objects   int           // number of objects in the current configuration, including endpoints
+	state     *policy.State // for warnings and for precheckMerge
 	warnings  []string
-	tally     *zonefile.Tally // of all zones and edits
+	tally     *zonefile.Tally // counts the records of all zones and edits
 	documents []*policy.Config
 	earlier   []changeItem
 }
@@ -162,6 +167,7 @@ func newChangesReader(c *gin.Context, state *policy.State) *changesReader {
 	return &changesReader{objects: state.IDs.Len(), state: state, tally: newTally(c)}
 }
 
+// read returns the batch that in describes, and its validation errors.
 func (r *changesReader) read(in changesRequest) (b change.Batch, problems policy.Problems) {
 	problems = policy.Collect(func(p *policy.Problems) {
 		r.problems = p
@@ -170,6 +176,7 @@ func (r *changesReader) read(in changesRequest) (b change.Batch, problems policy
 	return b, problems
 }
 
+// batch converts every item of in, adding errors to r.problems.
 func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 	p := r.problems
 	if len(in.Reason) > maxReason {
@@ -188,7 +195,7 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 	}
 	for i, item := range in.Changes {
 		if r.tally.Full() {
-			break // the change that filled it has a problem
+			break // the change that exceeded the limit has been reported
 		}
 		r.earlier = in.Changes[:i]
 		at := fmt.Sprintf("/changes/%d", i)
@@ -232,10 +239,11 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 	return b
 }
 
-// maxJudged is how many objects one request may have judged, one change after the other: about five seconds, in which nothing else is applied.
+// maxValidatedObjects limits the configuration changes in a batch times the objects in the configuration. Validating
+// that many takes about five seconds, during which no other change is applied.
 const maxJudged = 1_000_000
 
-// judgements is how often the whole configuration is judged.
+// configChanges returns the number of items that cause the whole configuration to be validated.
 func (in changesRequest) judgements() (n int) {
 	for _, i := range in.Changes {
 		if i.Config != nil || i.PutObject != nil || i.DeleteObject != nil {
@@ -245,7 +253,7 @@ func (in changesRequest) judgements() (n int) {
 	return n
 }
 
-// keys are the kinds that an item has.
+// keys returns the JSON keys of the fields that are set, other than ifMatch.
 func (i changeItem) keys() (list []string) {
 	for _, k := range []struct {
 		key string
@@ -262,6 +270,7 @@ func (i changeItem) keys() (list []string) {
 	return list
 }
 
+// parseApex parses a zone name, and reports an error at at + "/zone".
 func (r *changesReader) apex(at, text string) policy.Name {
 	n, err := policy.ParseName(text)
 	if err != nil {
@@ -270,6 +279,7 @@ func (r *changesReader) apex(at, text string) policy.Name {
 	return n
 }
 
+// editZone converts a zone edit, whose JSON pointer is at.
 func (r *changesReader) edit(at string, in *api.ZoneEdit) change.Body {
 	p := r.problems
 	e := change.EditZone{Zone: r.apex(at, in.Zone)}
@@ -311,6 +321,7 @@ func (r *changesReader) edit(at string, in *api.ZoneEdit) change.Body {
 	return e
 }
 
+// parseOwner parses an owner name in the zone apex, and reports an error at at + "/name".
 func (r *changesReader) owner(at string, apex policy.Name, text string) policy.Name {
 	n, err := ownerIn(apex, text)
 	if err != nil {
@@ -319,7 +330,8 @@ func (r *changesReader) owner(at string, apex policy.Name, text string) policy.N
 	return n
 }
 
-// records reads a type and RDATA, either of which may have no place; EditZone.Check says so.
+// parseRecords parses a record type and RDATA. Both are optional here: EditZone.Check decides which operations need
+// them.
 func (r *changesReader) records(at, typ string, texts []string) (uint16, [][]byte) {
 	if typ == "" {
 		if len(texts) > 0 {
@@ -338,6 +350,7 @@ func (r *changesReader) records(at, typ string, texts []string) (uint16, [][]byt
 	return t, readRecords(at, t, texts, r.problems)
 }
 
+// putZone converts a whole zone, given as a zone file or as RRsets.
 func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
 	p := r.problems
 	apex := r.apex(at, in.Zone)
@@ -353,7 +366,7 @@ func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
 		z, warnings, err = zonefile.Parse(strings.NewReader(in.Text), apex, "", zonefile.Limits{Tally: r.tally})
 		var refusal *policy.Error
 		if errors.As(err, &refusal) {
-			for _, m := range refusal.Problems { // their lines are those of the text
+			for _, m := range refusal.Problems { // line numbers refer to the zone file
 				m.Pointer = at + "/text"
 				p.Append(m)
 			}
@@ -367,6 +380,7 @@ func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
 	return change.PutZone{Zone: z}
 }
 
+// putObject converts and validates an item that puts one object.
 func (r *changesReader) object(at string, in *oneObject) change.Body {
 	c := in.config()
 	r.documents = append(r.documents, &c)
@@ -376,7 +390,7 @@ func (r *changesReader) object(at string, in *oneObject) change.Body {
 	var refusal *policy.Error
 	if errors.As(cmp.Or(document.CheckObjects(&c), r.screen(&c)), &refusal) {
 		for _, m := range refusal.Problems {
-			if len(in.kinds) == 1 { // "/pools/0/x" of the document of it alone
+			if len(in.kinds) == 1 { // rewrite "/pools/0/x", which points into the one-object document
 				m.Pointer = at + "/" + in.kinds[0].Name + strings.TrimPrefix(m.Pointer, "/"+in.kinds[0].List+"/0")
 			}
 			r.problems.Append(m)
@@ -385,6 +399,7 @@ func (r *changesReader) object(at string, in *oneObject) change.Body {
 	return change.PutObject{Config: c, Force: in.force}
 }
 
+// putConfig converts and validates an item that replaces or merges into the configuration.
 func (r *changesReader) config(at string, in *configPut) change.Body {
 	r.documents = append(r.documents, &in.Document)
 	alone := checkAlone(&in.Document, in.Merge)
@@ -403,8 +418,8 @@ func (r *changesReader) config(at string, in *configPut) change.Body {
 	return change.PutConfig{Config: in.Document, Merge: in.Merge, Force: in.Force}
 }
 
-// place turns the pointers of a refusal, "/changes/2/updates/0", into pointers
-// into what was sent, "/changes/2/editZone/updates/0".
+// relocateProblems rewrites the JSON pointers in err, such as "/changes/2/updates/0", to point into the request body:
+// "/changes/2/editZone/updates/0". before is the state to which the batch was applied.
 func (in changesRequest) place(err error, before *policy.State) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {
@@ -412,7 +427,7 @@ func (in changesRequest) place(err error, before *policy.State) error {
 	}
 	moved := *refusal
 	moved.Problems = slices.Clone(refusal.Problems)
-	moves := map[int]func(string) (string, string){} // by change
+	moves := map[int]func(string) (string, string){} // by index of the change
 	for i := range moved.Problems {
 		p := &moved.Problems[i]
 		parts := strings.SplitN(p.Pointer, "/", 4) // "", "changes", "2", the rest

@@ -39,6 +39,7 @@ func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {
 	s.render(c, http.StatusOK, list)
 }
 
+// parsePoint parses "latitude,longitude" in degrees.
 func parsePoint(text string) (geo.Point, bool) {
 	first, second, _ := strings.Cut(text, ",")
 	lat, errLat := strconv.ParseFloat(strings.TrimSpace(first), 64)

@@ -7,15 +7,15 @@ import (
 	"github.com/klauspost/compress/gzhttp"
 )
 
-// compressed packs the API's longer answers for whoever takes gzip. The event stream stays as it is, since each event
-// goes out at once, and so do the UI's files, which a build has packed. Entity tags are revisions, which writes name in If-Match, so
-// they are the same for both forms.
+// withCompression gzips the API's longer responses for clients that accept it. It skips the event stream, whose events
+// must be sent at once, and the UI's files, which are precompressed. ETags are the same with and without compression,
+// because they are revisions that writes send in If-Match.
 func compressed(next http.Handler) http.Handler {
 	wrap, err := gzhttp.NewWrapper(gzhttp.MinSize(1400), gzhttp.CompressionLevel(1), gzhttp.ContentTypes([]string{
 		mediaJSON, "application/problem+json", "application/x-ndjson", mediaYAML, mediaZone, mediaText, mediaMark, mediaHTML, "text/css",
 	}))
 	if err != nil {
-		panic("web: " + err.Error()) // by what is written here
+		panic("web: " + err.Error()) // the options are constant, so this is a programming error
 	}
 	packed := wrap(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

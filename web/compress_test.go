@@ -55,7 +55,7 @@ func TestLongAnswersArePacked(t *testing.T) {
 		t.Errorf("an answer of %d bytes is packed", len(a.body))
 	}
 	tag := r.call("GET", "/config", "", "Accept-Encoding", "gzip").header.Get("ETag")
-	r.call("PUT", "/regions/new", `{"name":"new"}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").is(412) // a revision of the whole is none of the object
+	r.call("PUT", "/regions/new", `{"name":"new"}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").is(412) // the configuration's ETag does not match one object
 	r.call("PUT", "/config?merge=true", `{"regions":[{"name":"new"}]}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").is(200)
 	r.call("PUT", "/config?merge=true", `{"regions":[{"name":"new"}]}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").is(412)
 	index := r.call("GET", "/config", "").header.Get("X-Index")

@@ -20,7 +20,7 @@ import (
 
 func (s *server) GetConfig(c *gin.Context) { s.config(c, s.cfg.Node.State()) }
 
-// config answers with the document of a state.
+// writeConfig responds with the configuration document of state, as JSON or YAML.
 func (s *server) config(c *gin.Context, state *policy.State) {
 	media, ok := s.accept(c, mediaJSON, mediaYAML)
 	if !ok {
@@ -39,6 +39,7 @@ func (s *server) config(c *gin.Context, state *policy.State) {
 	c.Data(http.StatusOK, media, text)
 }
 
+// PutConfig replaces the configuration, merges a document into it, or previews either.
 func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	if params.DryRun {
 		if !s.planning(c) {
@@ -80,10 +81,11 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	s.render(c, http.StatusOK, r)
 }
 
-// maxPlans is how many plans are worked out at once.
+// maxPlans limits the plans (dry runs) that are computed at once.
 const maxPlans = 2
 
-// planning waits for a place to plan in, as long as a caller may be expected to.
+// acquirePlanSlot waits up to 20 seconds for a slot in s.planSlots and reports whether it got one. If it did, the
+// caller must release the slot; if not, it has responded with 429.
 func (s *server) planning(c *gin.Context) bool {
 	wait, cancel := context.WithTimeout(c.Request.Context(), 20*time.Second)
 	defer cancel()
@@ -96,14 +98,15 @@ func (s *server) planning(c *gin.Context) bool {
 	}
 }
 
-// plan is an api.ConfigResult that says so when there are no changes.
+// planResponse is the result of a dry run: an api.ConfigResult that encodes empty changes and effects instead of
+// omitting them.
 type plan struct {
 	api.ConfigResult
 	Changes []api.Edit        `json:"changes"`
 	Effects []snapshot.Effect `json:"effects"`
 }
 
-// readDocument reads the body as a configuration document; data is its text.
+// readDocument parses the body as a configuration document. It also returns the body's text.
 func readDocument(c *gin.Context) (doc *policy.Config, data []byte, err error) {
 	data, media, err := readBody(c, document.MaxSize, mediaYAML, mediaJSON)
 	if err == nil && media == mediaJSON {
@@ -115,12 +118,12 @@ func readDocument(c *gin.Context) (doc *policy.Config, data []byte, err error) {
 	return doc, data, err
 }
 
-// would is what a change makes of the state at hand, which stays as it is.
+// dryRun applies ch to a copy of the current state and returns the result.
 func (s *server) would(ch change.Change) (*policy.State, policy.Outcome, error) {
 	return dryRun(s.cfg.Node.State(), ch)
 }
 
-// dryRun is what a change makes of a state.
+// dryRunOn applies ch to a copy of state and returns the result. A rejected change is an error.
 func dryRun(state *policy.State, ch change.Change) (*policy.State, policy.Outcome, error) {
 	ch.Request = ""
 	next, out, err := change.Apply(state, state.Index+1, ch)
@@ -130,7 +133,7 @@ func dryRun(state *policy.State, ch change.Change) (*policy.State, policy.Outcom
 	return next, out, err
 }
 
-// warnings are those of what this node answers from now.
+// snapshotWarnings returns the warnings of the snapshot that this node is serving.
 func (s *server) warnings() []string {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
@@ -139,8 +142,7 @@ func (s *server) warnings() []string {
 	return snap.Warnings()
 }
 
-// plan says what a change of the configuration would do, by applying it to the
-// state at hand and letting the result go.
+// planConfig responds with a preview of a configuration change, without proposing it.
 func (s *server) plan(c *gin.Context, ch change.Change, doc *policy.Config, merge bool, data []byte) {
 	state := s.cfg.Node.State()
 	next, out, err := dryRun(state, ch)
@@ -151,8 +153,8 @@ func (s *server) plan(c *gin.Context, ch change.Change, doc *policy.Config, merg
 	s.foreseen(c, state, next, out, state.ConfigRevision)
 }
 
-// checkAlone finds the mistakes that a document has whatever the state is: all
-// of them when it stands for itself, and names that are there twice when it is merged.
+// validateDocument finds the errors that do not depend on the state. It fully validates a complete document, but only
+// looks for duplicate names in one that is to be merged.
 func checkAlone(doc *policy.Config, merge bool) error {
 	if !merge {
 		return doc.Validate()
@@ -160,6 +162,7 @@ func checkAlone(doc *policy.Config, merge bool) error {
 	return policy.Collect(func(p *policy.Problems) { checkUnique(doc, p) }).Err("the configuration is not valid")
 }
 
+// checkUniqueNames reports objects of the same kind that have the same name.
 func checkUnique(doc *policy.Config, p *policy.Problems) {
 	for _, k := range policy.ObjectKinds {
 		seen := map[string]int{}
@@ -173,8 +176,8 @@ func checkUnique(doc *policy.Config, p *policy.Problems) {
 	}
 }
 
-// locate turns the pointers of a refusal, which are into the whole
-// configuration in order of names, into pointers and lines of the document that was sent.
+// locateProblems rewrites the JSON pointers in err, which refer to the whole configuration sorted by name, as pointers
+// and line numbers in the document that the client sent.
 func locate(err error, data []byte, doc *policy.Config, before *policy.State, merge bool) error {
 	refusal, ok := err.(*policy.Error)
 	if !ok || len(refusal.Problems) == 0 {
@@ -183,7 +186,7 @@ func locate(err error, data []byte, doc *policy.Config, before *policy.State, me
 	return document.Locate(data, "", moveProblems(refusal, whole(before, doc, merge), doc))
 }
 
-// moveProblems returns a copy of a refusal of one configuration, with pointers into another.
+// remapProblems returns a copy of refusal with its pointers into the configuration from rewritten to point into to.
 func moveProblems(refusal *policy.Error, from, to *policy.Config) *policy.Error {
 	move := movePointers(from, to)
 	moved := *refusal
@@ -198,7 +201,8 @@ func moveProblems(refusal *policy.Error, from, to *policy.Config) *policy.Error 
 	return &moved
 }
 
-// whole is the configuration that a document would make, by itself or merged into that of a state. It is a copy, and large.
+// resultingConfig returns the configuration that doc produces, alone or merged into the state before. The result is a
+// copy, and can be large.
 func whole(before *policy.State, doc *policy.Config, merge bool) *policy.Config {
 	if !merge {
 		return document.Merge(nil, doc)
@@ -206,9 +210,9 @@ func whole(before *policy.State, doc *policy.Config, merge bool) *policy.Config 
 	return document.Merge(before.Config(), doc)
 }
 
-// movePointers gives what turns "/pools/3/region" of one configuration into the pointer to
-// the same object in another. An object that is not there is named instead. The names of a kind
-// are listed once, as there may be a mistake in each of very many objects.
+// pointerMapper returns a function that converts a pointer into from, such as "/pools/3/region", to the pointer to the
+// same object in to. If to lacks the object, the function returns a description of it instead. Each kind's names are
+// indexed once, because each of very many objects may have an error.
 func movePointers(from, to *policy.Config) func(pointer string) (moved, elsewhere string) {
 	type naming struct {
 		what string

@@ -12,13 +12,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// maxConns leaves room for every event stream and long poll, and bounds the memory of connections.
+// maxConns bounds the memory used by connections, and still allows for every event stream and long poll.
 const maxConns = 10_000
 
-// ConnLimit is how many connections the API may hold: a quarter of the descriptor limit, so that DNS, probes, Raft and
-// files keep the rest.
+// ConnLimit returns the number of connections that the API may hold: at most a quarter of the file descriptor limit, so
+// that DNS, probes, Raft and files keep the rest.
 func ConnLimit() int { return int(min(maxConns, descriptorLimit()/4)) }
 
+// connKey is the context key of a connection's trackedConn.
 type connKey struct{}
 
 // connLimiter closes connections that are over the limit.
@@ -28,14 +29,15 @@ type connLimiter struct {
 
 	mu      sync.Mutex
 	conns   map[net.Conn]*trackedConn
-	clients map[string]*int // connections by peer
+	clients map[string]*int // connection count by client address
 	clock   uint64
 }
 
+// trackedConn holds the facts by which connLimiter chooses a connection to close.
 type trackedConn struct {
 	authenticated atomic.Bool
 	client        string
-	siblings      *int // connections of the same client
+	siblings      *int // number of connections from the same client
 	idle          bool
 	since         uint64
 }
@@ -100,7 +102,7 @@ func (l *connLimiter) add(c net.Conn) (_ *trackedConn, surplus net.Conn) {
 	return t, surplus
 }
 
-// victim picks the connection that is missed least, or nil if all are serving authenticated requests.
+// victim returns the best connection to close, or nil if all are serving authenticated requests.
 func (l *connLimiter) victim() (conn net.Conn) {
 	var worst *trackedConn
 	for c, t := range l.conns {
@@ -111,7 +113,8 @@ func (l *connLimiter) victim() (conn net.Conn) {
 	return conn
 }
 
-// closesBefore prefers the client with the most connections, so that a flood displaces only itself.
+// closesBefore reports whether t should be closed before other. Unauthenticated connections go first, then those of the
+// client with the most connections, so that a flood displaces only itself.
 func (t *trackedConn) closesBefore(other *trackedConn) bool {
 	switch {
 	case t.authenticated.Load() != other.authenticated.Load():
@@ -124,6 +127,7 @@ func (t *trackedConn) closesBefore(other *trackedConn) bool {
 	return t.since < other.since
 }
 
+// onStateChange is the server's ConnState hook. It tracks which connections are idle or closed.
 func (l *connLimiter) changed(c net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"github.com/getkin/kin-openapi/routers/legacy"
 )
 
-// contract is openapi.yaml, by which every request and answer of these tests is checked.
+// loadContract loads openapi.yaml, against which these tests validate every request and response.
 var contract = sync.OnceValues(func() (*openapi3.T, error) {
 	plain := func(r io.Reader, _ http.Header, _ *openapi3.SchemaRef, _ openapi3filter.EncodingFn) (any, error) {
 		b, err := io.ReadAll(r)
@@ -37,6 +37,7 @@ var contract = sync.OnceValues(func() (*openapi3.T, error) {
 	return doc, doc.Validate(context.Background())
 })
 
+// contractRouter finds the operation in openapi.yaml for a request.
 var router = sync.OnceValues(func() (routers.Router, error) {
 	doc, err := contract()
 	if err != nil {
@@ -55,7 +56,7 @@ func TestTheContractIsOpenAPI31(t *testing.T) {
 	}
 }
 
-// conforms checks an answer, and the request unless it is meant to be wrong, against the contract.
+// checkConformance validates a response against openapi.yaml, and also the request if it succeeded.
 func conforms(t *testing.T, req *http.Request, sent []byte, res *http.Response, body []byte) {
 	t.Helper()
 	r, err := router()
@@ -66,10 +67,10 @@ func conforms(t *testing.T, req *http.Request, sent []byte, res *http.Response, 
 	find.URL = &url.URL{Path: req.URL.Path, RawQuery: req.URL.RawQuery}
 	find.Host = ""
 	if !strings.HasPrefix(req.URL.Path, "/api/") {
-		return // /healthz and the like
+		return // not an API route, such as /healthz
 	}
 	if strings.HasPrefix(req.URL.Path, "/api/v1/health/") {
-		find.URL.Path = "/api/v1/health/x" // this router does not know %2F
+		find.URL.Path = "/api/v1/health/x" // this router cannot handle %2F
 		if req.Method == http.MethodPost || strings.HasSuffix(req.URL.Path, "/a/history") {
 			find.URL.Path += req.URL.Path[strings.LastIndexByte(req.URL.Path, '/'):]
 		}

@@ -17,10 +17,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxReason bounds the reason of a control or a resume, in octets.
+// maxReason limits the length of a change's reason, in bytes.
 const maxReason = 1000
 
-// controlRequest is an api.ControlRequest in our nouns.
+// controlRequest is the body of POST /controls: an api.ControlRequest decoded into policy types.
 type controlRequest struct {
 	Target    string           `json:"target"`
 	Action    policy.Action    `json:"action"`
@@ -33,10 +33,12 @@ type controlRequest struct {
 	GiveWay   bool             `json:"giveWay"`
 }
 
+// body returns the change that creates the control.
 func (r *controlRequest) body() change.PutControl {
 	return change.PutControl{Target: policy.PlainTarget(r.Target), Action: r.Action, ExpiresIn: r.ExpiresIn, StartsIn: r.StartsIn, Share: r.Share, Ramp: r.Ramp, GiveWay: r.GiveWay}
 }
 
+// CreateControl creates a drain or another control, or previews it, and responds with its TTL window and warnings.
 func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	var in controlRequest
 	data, err := readJSON(c, maxSmall, &in)
@@ -108,6 +110,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	})
 }
 
+// ListControls responds with the cluster's controls and this node's break-glass drains, oldest first.
 func (s *server) ListControls(c *gin.Context) {
 	state := s.cfg.Node.State()
 	controls := make([]policy.Control, 0, state.Controls.Len())
@@ -133,7 +136,7 @@ func (s *server) ListControls(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// GetControl shows a control, and asks the nodes about it.
+// GetControl responds with a control and its TTL window, for which it asks every node.
 func (s *server) GetControl(c *gin.Context, _ string) {
 	id := c.Param("id")
 	state := s.cfg.Node.State()
@@ -160,11 +163,13 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	s.render(c, http.StatusOK, a)
 }
 
-// rivals is what controls cover and override, with those of this node alone.
+// controlOverlaps returns, by control ID, the endpoints that each control covers and the controls that it overlaps. It
+// includes this node's break-glass drains.
 func (s *server) rivals(state *policy.State) map[string]policy.Rivals {
 	return state.WithControls(s.cfg.Local.Controls()).Rivals()
 }
 
+// DeleteControl lifts a control, at once or gradually.
 func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteControlParams) {
 	if v, ok := s.localControl(id); ok {
 		s.liftLocally(c, v)
@@ -190,7 +195,7 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 	s.put(c, http.StatusOK, ch, 0)
 }
 
-// ResumeEndpoint lets an endpoint come up again that waits for an operator.
+// ResumeEndpoint lets an endpoint that is waiting for an operator come up again.
 func (s *server) ResumeEndpoint(c *gin.Context, _ string, params api.ResumeEndpointParams) {
 	var in api.ResumeRequest
 	s.reasoned(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
@@ -198,7 +203,8 @@ func (s *server) ResumeEndpoint(c *gin.Context, _ string, params api.ResumeEndpo
 	})
 }
 
-// reasoned reads a small body that has a reason in it, and proposes what made makes of it, with that reason.
+// proposeWithReason decodes a small JSON body into in, proposes the change that build returns, and responds. A reason
+// from build takes precedence over the X-Reason header.
 func (s *server) reasoned(c *gin.Context, ifMatch, key string, in any, made func() (reason string, body change.Body)) {
 	data, err := readJSON(c, maxSmall, in)
 	if err != nil {
@@ -219,7 +225,7 @@ func (s *server) reasoned(c *gin.Context, ifMatch, key string, in any, made func
 	s.put(c, http.StatusOK, ch, 0)
 }
 
-// UpgradeCluster puts this version's feature level in force.
+// UpgradeCluster raises the cluster's feature level to that of this version.
 func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams) {
 	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
 	if f := s.cfg.Node.Cluster(c.Request.Context()).Feature; err == nil && f == nil {
@@ -234,7 +240,7 @@ func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams)
 	s.put(c, http.StatusOK, ch, 0)
 }
 
-// RemoveMember takes a member out of the cluster for good.
+// RemoveMember permanently removes a member from the cluster.
 func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMemberParams) {
 	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
 	if err != nil {
@@ -242,10 +248,10 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 		return
 	}
 	out, done := s.cfg.Node.State().Requests.Get(ch.Request)
-	if done && ch.Request != "" { // there is no such member any more to take out again
+	if done && ch.Request != "" { // a retry: the member has already been removed
 		out.Replayed = true
 	} else {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), 9*time.Second) // Raft first, then its record
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), 9*time.Second) // two commits: Raft's membership, then the member's record
 		defer cancel()
 		out, err = s.cfg.Node.Expel(ctx, label, ch)
 	}
@@ -259,6 +265,7 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 	s.render(c, http.StatusOK, s.settle(c, out))
 }
 
+// validateReason returns an error if reason is too long.
 func checkReason(reason string) error {
 	if len(reason) > maxReason {
 		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
@@ -266,12 +273,12 @@ func checkReason(reason string) error {
 	return nil
 }
 
-// madeAt is the index of the change that made a control; its id is made of it.
+// creationIndex returns the log index of the change that created a control, which is part of the control's ID.
 func madeAt(v policy.Control) uint64 {
-	id, _, _ := strings.Cut(strings.TrimPrefix(v.ID, "c"), "-") // c17-2 is the second that the change at 17 made
+	id, _, _ := strings.Cut(strings.TrimPrefix(v.ID, "c"), "-") // c17-2 is the second control created at index 17
 	index, err := strconv.ParseUint(id, 10, 64)
 	if err != nil {
-		return 0 // published everywhere long since
+		return 0 // treat it as published everywhere long ago
 	}
 	return index
 }

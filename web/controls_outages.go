@@ -9,10 +9,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxOutages is how many services a control's outages name.
+// maxOutages limits the services listed in a control's outages.
 const maxOutages = 10
 
-// ownDown returns the checks that this node alone holds to be down, as it does without a leader.
+// locallyDownChecks returns the checks that this node considers down by its own verdicts, in island mode.
 func (s *server) ownDown() map[string]bool {
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
 		return snap.OwnDown()
@@ -20,16 +20,18 @@ func (s *server) ownDown() map[string]bool {
 	return nil
 }
 
-// addOutages adds to a control the services that it leaves with no working endpoint now.
+// addOutages adds to a the services that the control currently leaves with no working endpoint.
 func (s *server) addOutages(a *api.Control, state *policy.State) {
 	a.Outages, a.GaveWay = outagesOf(safety.Outages(state.WithControls(s.cfg.Local.Controls()), s.ownDown()), a.Id)
 }
 
-// outageWarnings names the services that a control leaves with no working endpoint once it has taken full effect.
+// outageWarnings describes the services that a control leaves with no working endpoint once it has taken full effect.
 func (s *server) outageWarnings(state *policy.State, id string) (warnings []string, gaveWay bool) {
 	return outagesOf(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.ownDown(), id), id)
 }
 
+// describeOutages describes the outages that involve the control id, and reports whether the control gave way to avoid
+// one.
 func outagesOf(all []safety.Outage, id string) (texts []string, gaveWay bool) {
 	more := 0
 	for i := range all {

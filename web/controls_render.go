@@ -7,12 +7,13 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// renderControl converts a control and its TTL window to their API form.
 func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	a := api.Control{
 		Id: v.ID, Target: v.Target, Action: string(v.Action), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
 		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Code: v.Why.GetCode(), Override: v.Override, GiveWay: v.GiveWay, Window: renderWindow(w),
 	}
-	if v.Local() { // it is answered by when the call that made it returns
+	if v.Local() { // a break-glass drain is served before its creation returns
 		a.Local, a.Window = true, api.Window{State: api.WindowStateDraining, PublishedAt: a.CreatedAt, Nodes: []api.NodeWindow{}}
 	}
 	if v.Phase == policy.InForce {
@@ -42,7 +43,7 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	return a
 }
 
-// render adds what a control covers, and which others stand against it.
+// addOverlap adds to a the endpoints that it covers, and the controls that it overrides or is overridden by.
 func render(a *api.Control, r policy.Rivals) {
 	a.Overrides, a.OverriddenBy = r.Overrides, r.OverriddenBy
 	a.Covers = &api.Coverage{Count: r.Count, Endpoints: []api.CoveredEndpoint{}}

@@ -10,10 +10,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
-// copiedZones lists the transferred zones that use what a control takes out of answers: those whose secondaries ignore
-// controls, and those with secondaries that Meridian cannot check.
+// affectedTransferZones returns the transferred zones that use an endpoint that c removes from answers: those whose
+// secondaries ignore controls, and those with secondaries that Meridian cannot check.
 func copiedZones(s *policy.State, c policy.Control) (ignoring, unlisted []string) {
-	if s.Flats.Len() == 0 { // spares WindowOf its look at every pool
+	if s.Flats.Len() == 0 { // avoids WindowOf, which scans every pool
 		return nil, nil
 	}
 	zones := map[string]*policy.Edition{}
@@ -32,7 +32,8 @@ func copiedZones(s *policy.State, c policy.Control) (ignoring, unlisted []string
 	return ignoring, unlisted
 }
 
-// secondaryWarnings says which secondaries may go on serving what a control takes out of answers.
+// secondaryWarnings returns warnings about secondaries that may keep serving the endpoints that a control removes from
+// answers.
 func secondaryWarnings(s *policy.State, id string) (warnings []string) {
 	c, _ := s.Controls.Get(id)
 	ignoring, unlisted := copiedZones(s, c)
@@ -46,6 +47,7 @@ func secondaryWarnings(s *policy.State, id string) (warnings []string) {
 	return warnings
 }
 
+// abbreviateZones joins the first three zone names and counts the rest.
 func zonesInBrief(zones []string) string {
 	const named = 3
 	if len(zones) > named {

@@ -7,11 +7,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// sharedAddresses finds, by control, the undrained endpoints and static address records that have an address of what
-// the control drains. Clients keep arriving through them after the TTL window has closed, as they may through secondaries
-// that Meridian cannot check.
+// sharedAddresses returns, by control ID, the undrained endpoints and static records that share an address with an
+// endpoint that the control drains. Clients keep arriving through them after the TTL window has closed. It also lists
+// secondaries that Meridian cannot check, which can have the same effect.
 func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]string {
-	drained := map[netip.Addr][]string{} // by which controls
+	drained := map[netip.Addr][]string{} // IDs of the controls that drain each address
 	shared := map[string][]string{}
 	for _, c := range controls {
 		t, err := policy.ParseTarget(c.Target)

@@ -11,10 +11,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxEdits is how many differences one response lists.
+// maxEdits limits the differences listed in one response.
 const maxEdits = 1000
 
-// A stateDiff is what differs between the documents and zones of two states. Its counts include unlisted differences.
+// A stateDiff holds the differences between the configurations and zones of two states. Its counts include unlisted
+// differences.
 type stateDiff struct {
 	edits   []api.Edit // at most maxEdits
 	more    int        // differences that edits leaves out
@@ -22,7 +23,7 @@ type stateDiff struct {
 	deletes api.Deletions
 }
 
-// differences compares two states. If it cannot list every difference, it lists the deletions first.
+// diffStates compares two states. If it cannot list every difference, it lists the deletions first.
 func differences(from, to *policy.State) stateDiff {
 	var d stateDiff
 	var all, objectsGone, setsGone, others []api.Edit // each at most maxEdits long
@@ -77,7 +78,7 @@ func differences(from, to *policy.State) stateDiff {
 	return d
 }
 
-// omissions returns warnings about the differences and the services that a preview leaves out.
+// truncationWarnings returns warnings about the numbers of differences and services that a preview leaves out.
 func omissions(edits, services int) (warnings []string) {
 	if services > 0 {
 		warnings = append(warnings, fmt.Sprintf("%d more services change; their effect on answers was not computed", services))
@@ -88,7 +89,8 @@ func omissions(edits, services int) (warnings []string) {
 	return warnings
 }
 
-// changed is how many records of a set change. The serial of a SOA follows from other changes.
+// countChangedRecords returns the number of records that differ between two versions of an RRset. It ignores the SOA
+// serial, which follows from other changes.
 func changed(old, now *policy.RRset) int {
 	switch {
 	case old == nil:
@@ -109,7 +111,7 @@ func changed(old, now *policy.RRset) int {
 	return max(len(old.Data), len(now.Data)) - same
 }
 
-// butSerial is a SOA without its serial, which is the first of the five numbers at its end.
+// withoutSerial returns SOA RDATA without its serial, which is the first of the five numbers at its end.
 func butSerial(soa []byte) []byte {
 	serial := max(len(soa)-20, 0)
 	return slices.Delete(slices.Clone(soa), serial, min(serial+4, len(soa)))

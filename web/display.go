@@ -10,12 +10,13 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// display prepares a stored message for people: it puts names in place of token IDs.
-// Never use it on text that users wrote, or on the audit export, which is hashed.
+// display prepares a stored message for display by replacing token IDs with their names. Never use it on text that
+// users wrote, or on the audit export, which is hashed.
 func (s *server) display(text string) string {
 	return s.withNames(text)
 }
 
+// displayAll returns a copy of texts with display applied to each.
 func (s *server) displayAll(texts []string) []string {
 	shown := make([]string, len(texts))
 	for i, text := range texts {
@@ -24,7 +25,8 @@ func (s *server) displayAll(texts []string) []string {
 	return shown
 }
 
-// displayProblem prepares a refusal. Token IDs stay if the caller is not logged in, or is managing tokens.
+// displayProblem applies display to an error response. Token IDs stay if the caller is not logged in, or is managing
+// tokens.
 func (s *server) displayProblem(c *gin.Context, p *api.Problem) {
 	if callerOf(c).actor == "" || strings.HasPrefix(c.FullPath(), base+"/tokens") {
 		return
@@ -35,7 +37,8 @@ func (s *server) displayProblem(c *gin.Context, p *api.Problem) {
 	}
 }
 
-// displayWarnings prepares the warnings of a response in place. Handlers collect them from many sources.
+// displayWarnings applies display to the warnings of a response, in place. It is done here because handlers collect
+// warnings from many sources.
 func (s *server) displayWarnings(response any) {
 	var warnings []string
 	var codes []api.WarningCode

@@ -1,12 +1,16 @@
-// Package web is the API of a node: HTTP in front, one small interface behind.
+// Package web serves a node's REST API and web UI.
 //
-// Every route does the same three things: bind the request, make one call on
-// [Node], render what came of it. The contract is openapi.yaml beside this
-// file; web/api and web/routes are generated from it, and [New] serves exactly its routes, plus
-// /healthz, /readyz and /metrics. Objects of the configuration are served alike, whatever their kind (objects.go). What a refusal looks like is decided in one
-// table (problem.go), and a route is closed to callers without a token unless
-// it stands in another (auth.go).
+// Every handler parses the request, calls [Node] and renders the result.
+// openapi.yaml defines the routes, and packages api and routes are generated
+// from it. [New] serves exactly those routes, plus the UI, /healthz, /readyz
+// and /metrics. [NewServer] adds the limits that an http.Server needs on an
+// open network.
 //
-// The package opens no sockets and knows neither Raft nor DNS. [NewServer] puts
-// the limits on an http.Server that a server on an open network needs.
+// The package opens no listeners, and must not know about Raft or the DNS
+// server.
+//
+// Start at server.go, which lists the middleware in order. auth.go and roles.go
+// decide who may use a route, propose.go turns a request into a change, and
+// problem.go maps errors to statuses. Most other files hold the handlers of one
+// resource; objects.go serves every kind of configuration object.
 package web

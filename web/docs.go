@@ -21,13 +21,13 @@ var docsPage string
 //go:embed docs.css
 var docsStyle []byte
 
-// GetContract gives the contract to whoever asks: it is no secret.
+// GetContract serves the OpenAPI document as JSON. It needs no token.
 func (s *server) GetContract(c *gin.Context) {
 	c.Header("Cache-Control", "no-cache")
 	c.Data(http.StatusOK, mediaJSON, api.Document())
 }
 
-// GetDocs gives the contract to read.
+// GetDocs serves the API reference as an HTML page.
 func (s *server) GetDocs(c *gin.Context) {
 	page, err := docs()
 	if err != nil {
@@ -39,19 +39,19 @@ func (s *server) GetDocs(c *gin.Context) {
 	c.Data(http.StatusOK, "text/html; charset=utf-8", page)
 }
 
-// GetDocsStyle gives the page's style.
+// GetDocsStyle serves the API reference's style sheet.
 func (s *server) GetDocsStyle(c *gin.Context) {
 	c.Header("Cache-Control", "no-cache")
 	c.Data(http.StatusOK, "text/css; charset=utf-8", docsStyle)
 }
 
-// docs is the page, made once.
+// renderedDocs returns the HTML of the API reference, which it renders on first use.
 var docs = sync.OnceValues(func() ([]byte, error) {
 	t, err := template.New("docs").Funcs(template.FuncMap{"prose": prose}).Parse(docsPage)
 	if err != nil {
 		return nil, err
 	}
-	var root yaml.Node // JSON is YAML, and this reader keeps the order of keys
+	var root yaml.Node // JSON is valid YAML, and the YAML parser keeps the order of keys
 	if err := yaml.Unmarshal(api.Document(), &root); err != nil {
 		return nil, err
 	}
@@ -60,13 +60,13 @@ var docs = sync.OnceValues(func() ([]byte, error) {
 	return b.Bytes(), err
 })
 
-// entry is a value of the document with the key that it stands under.
+// specNode is a value in the OpenAPI document, with its key in the parent object.
 type entry struct {
 	Key string
 	*yaml.Node
 }
 
-// at is what is under keys, or an entry of nothing.
+// at returns the value at a path of keys, or an empty node if there is none.
 func (e entry) at(keys ...string) entry {
 	for _, key := range keys {
 		i := slices.IndexFunc(e.members(), func(m entry) bool { return m.Key == key })
@@ -78,6 +78,7 @@ func (e entry) at(keys ...string) entry {
 	return e
 }
 
+// members returns the key-value pairs of an object, in order.
 func (e entry) members() (list []entry) {
 	if e.Kind == yaml.MappingNode {
 		for i := 0; i+1 < len(e.Content); i += 2 {
@@ -87,6 +88,7 @@ func (e entry) members() (list []entry) {
 	return list
 }
 
+// items returns the elements of an array.
 func (e entry) items() (list []entry) {
 	if e.Kind == yaml.SequenceNode {
 		for _, n := range e.Content {
@@ -96,7 +98,7 @@ func (e entry) items() (list []entry) {
 	return list
 }
 
-// text is a value on one line, as JSON writes it but for quotes around a string.
+// text formats the value on one line, like JSON but without quotes around strings.
 func (e entry) text() string {
 	switch e.Kind {
 	case yaml.MappingNode:
@@ -115,7 +117,7 @@ func (e entry) text() string {
 	return e.Value
 }
 
-// The page's own view of the document.
+// The data of the docs.html template.
 type (
 	docsContract struct {
 		Title, Summary, Description string
@@ -142,6 +144,7 @@ type (
 	}
 )
 
+// readContract converts the OpenAPI document to the template's data.
 func readContract(doc entry) docsContract {
 	info := doc.at("info")
 	page := docsContract{Title: info.at("title").Value, Summary: info.at("summary").Value, Description: info.at("description").Value}
@@ -162,6 +165,7 @@ func readContract(doc entry) docsContract {
 	return page
 }
 
+// readOperation converts one method of one path to the template's data.
 func readCall(doc, path, method entry) docsCall {
 	call := docsCall{
 		ID: method.at("operationId").Value, Method: strings.ToUpper(method.Key), Path: base + path.Key,
@@ -188,6 +192,7 @@ func readCall(doc, path, method entry) docsCall {
 	return call
 }
 
+// readSchema converts a named schema and its fields to the template's data.
 func readSchema(s entry) docsSchema {
 	out := docsSchema{Name: s.Key, Description: s.at("description").Value, Type: readField("", s).Type}
 	if list := s.at("examples").items(); len(list) > 0 {
@@ -210,6 +215,7 @@ func readSchema(s entry) docsSchema {
 	return out
 }
 
+// readField describes the schema s as a table row with its type, limits and example.
 func readField(name string, s entry) docsField {
 	f := docsField{Name: name, Ref: refOf(s), Type: s.at("type").text(), Description: s.at("description").Value}
 	switch {
@@ -242,13 +248,13 @@ func readField(name string, s entry) docsField {
 	return f
 }
 
-// refOf is the name of the schema that one stands for.
+// refName returns the name of the schema that s refers to with $ref, or "".
 func refOf(s entry) string {
 	ref := s.at("$ref").Value
 	return ref[strings.LastIndexByte(ref, '/')+1:]
 }
 
-// follow is what a reference to a part of the document stands for.
+// resolveRef returns the part of doc that e refers to with $ref, or else e.
 func follow(doc, e entry) entry {
 	if ref := e.at("$ref").Value; ref != "" {
 		return doc.at(strings.Split(strings.TrimPrefix(ref, "#/"), "/")...)
@@ -256,7 +262,7 @@ func follow(doc, e entry) entry {
 	return e
 }
 
-// prose is a description, whose `code` and **words** are marked.
+// markdownToHTML escapes a description and converts its `code` and **bold** spans to HTML.
 func prose(text string) template.HTML {
 	var b strings.Builder
 	for i, part := range strings.Split(text, "`") {

@@ -34,7 +34,7 @@ func TestTheContractIsServedToEverybody(t *testing.T) {
 	r.call("POST", "/docs", "").refused(405, "method-not-allowed")
 }
 
-// The page names every call and every schema, links to what is there, and needs nothing that its policy forbids.
+// The reference page lists every operation and schema, has no broken links, and uses nothing that its CSP forbids.
 func TestTheContractCanBeRead(t *testing.T) {
 	r := newRig(t)
 	page := r.raw("GET", "/api/v1/docs", "").is(200)
@@ -86,7 +86,8 @@ func TestTheContractCanBeRead(t *testing.T) {
 	}
 }
 
-// pathsOnly is the document with nothing but operations under its paths.
+// operationsOnly returns the OpenAPI document without the parameters that paths share, so that paths hold only
+// operations.
 func pathsOnly(t *testing.T) []byte {
 	var doc map[string]any
 	if err := json.Unmarshal(api.Document(), &doc); err != nil {
@@ -98,8 +99,8 @@ func pathsOnly(t *testing.T) []byte {
 	return []byte(mustJSON(t, doc))
 }
 
-// TestTheContractIsDescribed: every schema, field, parameter and answer says what it is, and every object shows one that
-// its own schema allows.
+// TestOpenAPIIsFullyDocumented checks that every schema, field and parameter has a description, and that every object
+// schema has a valid example.
 func TestTheContractIsDescribed(t *testing.T) {
 	var doc map[string]any
 	if err := json.Unmarshal(api.Document(), &doc); err != nil {
@@ -142,6 +143,7 @@ func TestTheContractIsDescribed(t *testing.T) {
 	}
 }
 
+// checkDescriptions checks that the fields of schema s have descriptions, and s itself if required is set.
 func described(t *testing.T, at string, s map[string]any, wanted bool) {
 	text, _ := s["description"].(string)
 	if wanted && s["$ref"] == nil && strings.TrimSpace(text) == "" {

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// draftRequest is an api.DraftWrite in our nouns.
+// draftRequest is the body that creates or replaces a draft: an api.DraftWrite decoded into policy types.
 type draftRequest struct {
 	Title    string             `json:"title"`
 	Changes  []changeItem       `json:"changes"`
@@ -26,22 +26,23 @@ type draftRequest struct {
 	Unsign   *change.UnsignZone `json:"unsign"`
 }
 
-// draftRoll is an api.DraftRoll in our nouns.
+// draftRoll is a draft's request for a DNSSEC key rollover: an api.DraftRoll decoded into policy types.
 type draftRoll struct {
 	Zone    policy.Name      `json:"zone"`
 	Request rollover.Request `json:"request"`
 }
 
-// CreateDraft puts a change where others can look at it.
+// CreateDraft stores a proposed change for review.
 func (s *server) CreateDraft(c *gin.Context, params api.CreateDraftParams) {
 	s.putDraft(c, "", http.StatusCreated, "", params.IdempotencyKey)
 }
 
-// PutDraft puts another change into a draft.
+// PutDraft replaces the change that a draft holds.
 func (s *server) PutDraft(c *gin.Context, id api.DraftPath, params api.PutDraftParams) {
 	s.putDraft(c, id, http.StatusOK, params.IfMatch, params.IdempotencyKey)
 }
 
+// putDraft replaces the draft id, or creates one if id is empty.
 func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key string) {
 	var in draftRequest
 	data, err := readJSON(c, policy.MaxDraftSize, &in)
@@ -80,7 +81,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	s.render(c, status, api.DraftWritten{Id: out.Made, Index: w.Index, Replayed: w.Replayed})
 }
 
-// signingDraft is the rollover or the unsigning that was sent, encoded.
+// encodeSigningDraft returns the encoded change of a draft that rolls a zone's keys or unsigns it.
 func (s *server) signingDraft(in draftRequest) ([]byte, error) {
 	switch {
 	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
@@ -97,7 +98,7 @@ func (s *server) signingDraft(in draftRequest) ([]byte, error) {
 	return change.EncodeBody(roll)
 }
 
-// body is the change that was sent, encoded.
+// encodeBody returns the encoded change of a draft that holds a batch, a rollback or an undo.
 func (in *draftRequest) body(c *gin.Context, data []byte, state *policy.State) ([]byte, error) {
 	if in.Undo != nil && in.Rollback == nil && in.Changes == nil {
 		batch, err := change.Inverse(state, *in.Undo, in.Force)
@@ -124,7 +125,7 @@ func (in *draftRequest) body(c *gin.Context, data []byte, state *policy.State) (
 	return change.EncodeBody(batch)
 }
 
-// ListDrafts lists the drafts, the newest first.
+// ListDrafts responds with all drafts, newest first.
 func (s *server) ListDrafts(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.DraftList{Items: []api.Draft{}}
@@ -136,13 +137,13 @@ func (s *server) ListDrafts(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// draftShown is an api.DraftShown with effects in our nouns.
+// draftResponse is the response of GetDraft. It encodes as an api.DraftShown.
 type draftShown struct {
 	api.DraftShown
 	Effects []snapshot.Effect `json:"effects"`
 }
 
-// GetDraft shows a draft and what it would change now.
+// GetDraft responds with a draft and a preview of publishing it now.
 func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 	state := s.cfg.Node.State()
 	v, ok := state.Drafts.Get(id)
@@ -158,7 +159,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 			shown.Fits = true
 		} else if p, known := problemOf(err); known {
 			shown.Problem, shown.Code = s.display(p.Detail), p.Code
-			next, _ = change.Drafted(state, v) // what it would change if everybody agreed
+			next, _ = change.Drafted(state, v) // preview it as if it had been approved
 		}
 		if next != nil {
 			err = s.look(&shown, state, next)
@@ -172,7 +173,8 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 	s.render(c, http.StatusOK, shown)
 }
 
-// look works out what differs between the state and what a draft makes of it.
+// addDraftPreview adds to resp the differences between state and next, the state after the draft, and their effects on
+// answers and health.
 func (s *server) look(shown *draftShown, state, next *policy.State) error {
 	d := differences(state, next)
 	shown.Changes, shown.More, shown.Records = append(d.edits, signingEdits(state, next)...), d.more, d.records
@@ -180,7 +182,7 @@ func (s *server) look(shown *draftShown, state, next *policy.State) error {
 	if err != nil {
 		return err
 	}
-	now, err := s.cfg.Node.Draft(state) // this node may have the draft in use
+	now, err := s.cfg.Node.Draft(state) // not Snapshot: this node may be the draft's canary
 	if err != nil {
 		return err
 	}
@@ -192,10 +194,10 @@ func (s *server) look(shown *draftShown, state, next *policy.State) error {
 	return nil
 }
 
-// maxBesides is for how many services a draft's health is held against the state's.
+// maxDraftHealth limits the services whose health is compared with and without a draft.
 const maxBesides = 100
 
-// besides says how healthy what is behind each service is that a draft changes.
+// compareHealth returns the endpoint health of each service that a draft changes, with and without the draft.
 func besides(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
 	for _, id := range draft.Differing(now) {
 		if len(list) == maxBesides {
@@ -210,7 +212,7 @@ func besides(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
 	return list
 }
 
-// conditions says how what would abort a draft's canary stands.
+// canaryConditions evaluates the abort conditions of a draft's running canary.
 func (s *server) conditions(state *policy.State, v policy.Draft) (list []api.ConditionState) {
 	if v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return nil
@@ -225,22 +227,22 @@ func (s *server) conditions(state *policy.State, v policy.Draft) (list []api.Con
 	return list
 }
 
-// WithdrawDraft closes a draft.
+// WithdrawDraft closes a draft without publishing it.
 func (s *server) WithdrawDraft(c *gin.Context, id api.DraftPath, params api.WithdrawDraftParams) {
 	s.onDraft(c, "", params.IdempotencyKey, nil, change.CloseDraft{ID: id})
 }
 
-// PublishDraft makes the change that a draft holds.
+// PublishDraft applies the change that a draft holds.
 func (s *server) PublishDraft(c *gin.Context, id api.DraftPath, params api.PublishDraftParams) {
 	s.onDraft(c, params.IfMatch, params.IdempotencyKey, nil, change.PublishDraft{ID: id})
 }
 
-// EndCanary takes a draft back.
+// EndCanary stops serving a draft on its canary nodes.
 func (s *server) EndCanary(c *gin.Context, id api.DraftPath, params api.EndCanaryParams) {
 	s.onDraft(c, "", params.IdempotencyKey, nil, change.EndCanary{ID: id})
 }
 
-// ReviewDraft approves a draft, or rejects it.
+// ReviewDraft approves or rejects a draft.
 func (s *server) ReviewDraft(c *gin.Context, id api.DraftPath, params api.ReviewDraftParams) {
 	var in struct {
 		Verdict string `json:"verdict"`
@@ -257,7 +259,7 @@ func (s *server) ReviewDraft(c *gin.Context, id api.DraftPath, params api.Review
 	s.onDraft(c, params.IfMatch, params.IdempotencyKey, data, change.ReviewDraft{ID: id, Approve: in.Verdict == "approve", Comment: in.Comment})
 }
 
-// StartCanary puts a draft in use at some nodes.
+// StartCanary starts serving a draft on some nodes.
 func (s *server) StartCanary(c *gin.Context, id api.DraftPath, params api.StartCanaryParams) {
 	var in struct {
 		Nodes     []string        `json:"nodes"`
@@ -273,6 +275,7 @@ func (s *server) StartCanary(c *gin.Context, id api.DraftPath, params api.StartC
 	s.onDraft(c, params.IfMatch, params.IdempotencyKey, data, change.StartCanary{ID: id, Nodes: in.Nodes, For: in.For, Hold: in.Hold, AbortWhen: in.AbortWhen})
 }
 
+// proposeDraftChange proposes an action on a draft and responds. data is the request body, if any.
 func (s *server) onDraft(c *gin.Context, ifMatch, key string, data []byte, body change.Body) {
 	ch, err := s.envelope(c, ifMatch, key, sum(data))
 	if err != nil {
@@ -304,7 +307,7 @@ func (s *server) renderDraft(v policy.Draft) api.Draft {
 	return shown
 }
 
-// clockTime is a time of State's clock; 0 is none.
+// clockTime converts a reading of the state's clock to a time. It returns the zero time for 0.
 func clockTime(clock int64) time.Time {
 	if clock == 0 {
 		return time.Time{}

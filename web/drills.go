@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// StartDrill makes a run of a plan.
+// StartDrill starts a run of a drill plan.
 func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 	var in api.DrillStart
 	data, err := readJSON(c, maxSmall, &in)
@@ -38,16 +38,17 @@ func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 	s.render(c, http.StatusCreated, api.DraftWritten{Id: out.Made, Index: out.Index, Replayed: out.Replayed})
 }
 
-// AbortDrill ends a run.
+// AbortDrill ends a running drill early.
 func (s *server) AbortDrill(c *gin.Context, id api.DrillPath, params api.AbortDrillParams) {
 	s.onDrill(c, params.IdempotencyKey, change.AbortDrill{ID: id})
 }
 
-// ApproveDrill lets a run go on.
+// ApproveDrill approves the step at which a drill is waiting.
 func (s *server) ApproveDrill(c *gin.Context, id api.DrillPath, params api.ApproveDrillParams) {
 	s.onDrill(c, params.IdempotencyKey, change.ApproveDrill{ID: id})
 }
 
+// proposeDrillChange proposes an action on a running drill and responds.
 func (s *server) onDrill(c *gin.Context, key string, body change.Body) {
 	ch, err := s.envelope(c, "", key, nil)
 	if err == nil {
@@ -61,7 +62,7 @@ func (s *server) onDrill(c *gin.Context, key string, body change.Body) {
 	s.put(c, http.StatusOK, ch, 0)
 }
 
-// checkLength bounds a reason that may be left out.
+// validateDrillReason returns an error if the optional reason is too long.
 func checkLength(reason string) error {
 	if len(reason) > maxReason {
 		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
@@ -69,13 +70,13 @@ func checkLength(reason string) error {
 	return nil
 }
 
-// drillShown is an api.Drill with its plan in our nouns.
+// drillResponse is one run of a drill. It encodes as an api.Drill.
 type drillShown struct {
 	api.Drill
 	Plan policy.DrillPlan `json:"plan"`
 }
 
-// ListDrills lists the runs, the newest first.
+// ListDrills responds with all drill runs, newest first.
 func (s *server) ListDrills(c *gin.Context) {
 	state := s.cfg.Node.State()
 	var all []policy.Drill
@@ -95,7 +96,7 @@ func (s *server) ListDrills(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// GetDrill shows a run.
+// GetDrill responds with one drill run.
 func (s *server) GetDrill(c *gin.Context, id api.DrillPath) {
 	state := s.cfg.Node.State()
 	r, ok := state.Drills.Get(id)
@@ -107,7 +108,7 @@ func (s *server) GetDrill(c *gin.Context, id api.DrillPath) {
 	s.render(c, http.StatusOK, s.renderDrill(&r))
 }
 
-// PreflightDrill checks a plan without a run.
+// PreflightDrill runs a drill plan's preflight checks without starting it.
 func (s *server) PreflightDrill(c *gin.Context, name string) {
 	state := s.cfg.Node.State()
 	o, ok := state.DrillPlans.Get(name)
@@ -151,6 +152,7 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 	return list
 }
 
+// withDuration appends " over d" to text, unless d is zero.
 func over(text string, d policy.Duration) string {
 	if d == 0 {
 		return text
@@ -158,7 +160,7 @@ func over(text string, d policy.Duration) string {
 	return text + " over " + d.String()
 }
 
-// stepText is what a step does it with.
+// stepText returns a short description of a drill step's argument, such as its targets or duration.
 func stepText(st *policy.DrillStepRun) string {
 	switch st.Kind {
 	case policy.StepApproval:

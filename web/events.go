@@ -17,11 +17,11 @@ import (
 
 const (
 	maxStreams  = 4096             // event streams open at once
-	heartbeat   = 15 * time.Second // of a stream on which nothing happens, so that proxies keep it and dead peers are found
-	streamWrite = 10 * time.Second // for which a listener may stop reading
+	heartbeat   = 15 * time.Second // on an idle stream, to keep proxies from closing it and to detect dead clients
+	streamWrite = 10 * time.Second // how long a client may stop reading
 )
 
-// StreamEvents sends events as they happen, by the server-sent events of the HTML standard.
+// StreamEvents streams events as they happen, as server-sent events (HTML standard).
 func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 	if s.streams.Add(1) > maxStreams {
 		s.streams.Add(-1)
@@ -35,7 +35,7 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 	seen := readEventID(params.LastEventID)
 	w := stream{c.Writer, http.NewResponseController(c.Writer)}
 	c.Header("Content-Type", "text/event-stream")
-	c.Header("X-Accel-Buffering", "no") // or nginx collects what should come at once
+	c.Header("X-Accel-Buffering", "no") // otherwise nginx buffers the events
 	c.Status(http.StatusOK)
 	if w.write("retry: 1000\n\n") != nil {
 		return
@@ -49,7 +49,7 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 			return
 		case ev, ok := <-events:
 			if !ok {
-				return // the client comes back with the last id it has seen
+				return // the client reconnects with the last ID that it received
 			}
 			if seen.covers(ev) {
 				continue
@@ -66,7 +66,7 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 			text = ": nothing new\n\n"
 		}
 		if !s.still(callerOf(c)) {
-			return // revoked meanwhile
+			return // the credential was revoked or has expired
 		}
 		if w.write(text) != nil {
 			return
@@ -74,13 +74,14 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 	}
 }
 
-// eventID is the id of an event: sequence numbers mean something on one node only.
+// eventID identifies an event. It includes the node because sequence numbers are local to each node.
 type eventID struct {
 	node string
 	seq  uint64
 }
 
-// readEventID reads a Last-Event-ID. What is none is before every event.
+// parseEventID parses a Last-Event-ID header. A missing or malformed one yields the zero ID, which precedes every
+// event.
 func readEventID(text string) eventID {
 	i := strings.LastIndexByte(text, ':')
 	if i < 0 {
@@ -93,11 +94,12 @@ func readEventID(text string) eventID {
 	return eventID{text[:i], seq}
 }
 
-// covers says whether whoever saw id has seen the event too. An id of another
-// node says nothing, so that its holder gets all that this one remembers rather than too little.
+// covers reports whether a client that received id has also received ev. An ID from another node covers nothing, so
+// that the client gets all retained events instead of missing some.
 func (id eventID) covers(ev policy.Event) bool { return ev.Node == id.node && ev.Seq <= id.seq }
 
-// gap tells whoever has seen id that events between it and the next one are forgotten; it is empty when none are.
+// gapEvent returns the encoded "gap" event for a client that would miss events between id and next, or "" if none are
+// missing.
 func (id eventID) gap(next policy.Event) string {
 	if id.node == "" || id.node == next.Node && next.Seq <= id.seq+1 {
 		return ""
@@ -107,14 +109,14 @@ func (id eventID) gap(next policy.Event) string {
 	return fmt.Sprintf("id: %s:%d\nevent: gap\ndata: %s\n\n", told.Node, told.Seq, line(told))
 }
 
-// stream writes pieces of an answer as they come.
+// flushWriter writes parts of a response and flushes each at once.
 type stream struct {
 	w  io.Writer
 	rc *http.ResponseController
 }
 
 func (s stream) write(text string) error {
-	_ = s.rc.SetWriteDeadline(time.Now().Add(streamWrite)) // a recorder in a test has none
+	_ = s.rc.SetWriteDeadline(time.Now().Add(streamWrite)) // fails only for a test's ResponseRecorder
 	if _, err := io.WriteString(s.w, text); err != nil {
 		return err
 	}

@@ -6,11 +6,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxExpansion is how many branches one request may add by way of templates. Every node compiles each of them, and a
-// service of a hundred bytes can stand for thousands.
+// maxExpansion limits the branches that one request may add through templates. Every node compiles each of them, and a
+// service of a hundred bytes can expand to thousands.
 const maxExpansion = 1_000_000
 
-// checkExpansion refuses documents whose templates would keep the compiler busy for long.
+// checkExpansion rejects documents whose templates expand to so many new branches that compiling them would take too
+// long.
 func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 	templates, services := map[string]*policy.Steering{}, map[string]*policy.Service{}
 	for _, doc := range docs {
@@ -48,7 +49,7 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 	return nil
 }
 
-// expansion counts the branches that services take from templates. Services that are steered alike count once.
+// expansionCounter counts the branches that services get from templates. Identically steered services count once.
 type expansion struct {
 	find      func(name string) *policy.Steering
 	templates map[string]int64
@@ -60,6 +61,7 @@ func newExpansion(find func(string) *policy.Steering) *expansion {
 	return &expansion{find: find, templates: map[string]int64{}, seen: map[string]bool{}}
 }
 
+// add adds the template branches of s to the total, unless an identical service has been counted.
 func (e *expansion) add(s *policy.Service) {
 	n := e.branches(&s.Steer, 0)
 	if s.LastResort != nil {
@@ -76,7 +78,7 @@ func (e *expansion) add(s *policy.Service) {
 	}
 }
 
-// branches counts the branches of a tree: own for each of its own, and 1 for each in a template.
+// countBranches returns the weight of a steering tree: own for each of its own branches, and 1 for each in a template.
 func (e *expansion) branches(s *policy.Steering, own int64) int64 {
 	n := own
 	if s.Template != "" {
@@ -92,6 +94,7 @@ func (e *expansion) branches(s *policy.Steering, own int64) int64 {
 	return n
 }
 
+// countTemplate returns the number of branches that a template expands to, at most maxExpansion. It caches the result.
 func (e *expansion) template(name string) int64 {
 	n, known := e.templates[name]
 	if t := e.find(name); !known && t != nil {

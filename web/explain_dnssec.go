@@ -14,13 +14,15 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// explanation adds DNSSEC to what the snapshot explains. Signatures depend on the time, which a snapshot does not know.
+// explanation adds DNSSEC details to a snapshot's explanation. Signatures depend on the time, which a snapshot does not
+// know.
 type explanation struct {
 	*snapshot.Explanation
 	DNSSEC *api.ExplainedDnssec `json:"dnssec,omitempty"`
 }
 
-// explainDNSSEC returns nil for a name in an unsigned zone.
+// explainDNSSEC describes the keys and signatures of an explained answer. It returns nil for a name in an unsigned
+// zone.
 func explainDNSSEC(state *policy.State, x *snapshot.Explanation, typ uint16, now time.Time) *api.ExplainedDnssec {
 	z := state.ZoneFor(x.Name)
 	if z == nil {
@@ -51,7 +53,8 @@ func explainDNSSEC(state *policy.State, x *snapshot.Explanation, typ uint16, now
 	return out
 }
 
-// chainOfTrust lists the links from the parent down to what is signed. keySet says that this is a set of keys.
+// chainOfTrust describes the links from the parent's DS record down to the signed data, which subject names. keySet
+// tells whether that data is signed by the KSKs.
 func chainOfTrust(keys []api.ZoneKey, status rollover.Status, what string, keySet bool) []string {
 	var trusted, signKeys, signAnswer []string
 	for _, k := range keys {
@@ -74,7 +77,7 @@ func chainOfTrust(keys []api.ZoneKey, status rollover.Status, what string, keySe
 	return slices.Concat(trusted, signKeys, signAnswer)
 }
 
-// dnssecText is the DNSSEC section of the explanation's text.
+// dnssecText returns the DNSSEC section of the plain-text explanation.
 func (x explanation) dnssecText() string {
 	d := x.DNSSEC
 	if d == nil {

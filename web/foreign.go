@@ -9,8 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// foreignServers says of a zone that its name servers are neither in it nor those of any other zone here: most
-// likely they came with the file, from where the zone was before.
+// foreignNameserverWarnings warns if none of a zone's nameservers is inside the zone or used by another zone here. Such
+// NS records probably came with the zone file from the previous provider.
 func foreignServers(state *policy.State, z *policy.Zone) []string {
 	own := serversOf(z)
 	if len(own) == 0 {
@@ -35,14 +35,14 @@ func foreignServers(state *policy.State, z *policy.Zone) []string {
 			}
 		}
 	}
-	if !others { // there is nothing to compare it with
+	if !others { // no other zone to compare with
 		return nil
 	}
 	slices.Sort(names)
 	return []string{fmt.Sprintf("the NS records of %s list %s, which no other zone here uses; if these are your previous name servers, replace them with your nodes before you change the delegation", z.Name, strings.Join(names, ", "))}
 }
 
-// serversOf are the names of a zone's NS records.
+// nameserversOf returns the targets of the NS records at a zone's apex.
 func serversOf(z *policy.Zone) map[policy.Name]bool {
 	list := map[policy.Name]bool{}
 	if o := z.Owner(z.Name); o != nil {

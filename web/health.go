@@ -13,10 +13,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// healthStates are those of an endpoint, as the contract has them.
+// healthStates lists the endpoint states that openapi.yaml defines.
 var healthStates = []string{"up", "degraded", "down", "drained", "unknown"}
 
-// healthFilter says which endpoints are wanted. What is empty is every.
+// healthFilter selects the endpoints for ListHealth. An empty field matches every endpoint.
 type healthFilter struct {
 	states, pools, words []string
 	region, monitor      string
@@ -38,7 +38,7 @@ func newHealthFilter(p api.ListHealthParams) (f healthFilter, err error) {
 	return f, nil
 }
 
-// takes says whether an endpoint is wanted, but for its state.
+// matches reports whether h passes every filter except f.states, which does not apply to the counts.
 func (f healthFilter) takes(h *policy.EndpointHealth) bool {
 	switch {
 	case f.pools != nil && !slices.Contains(f.pools, h.Pool),
@@ -57,14 +57,15 @@ func (f healthFilter) takes(h *policy.EndpointHealth) bool {
 	return true
 }
 
-// healthShown is an api.HealthList in our nouns.
+// healthPage is the response of ListHealth. It encodes as an api.HealthList.
 type healthShown struct {
 	Items  []policy.EndpointHealth `json:"items"`
 	Counts api.HealthCounts        `json:"counts"`
 	Next   string                  `json:"next,omitempty"`
 }
 
-// ListHealth shows endpoints, all or a page of them. All are counted, but what vantages report is looked up for the page alone.
+// ListHealth responds with the health of all matching endpoints, or a page of them. The counts cover all pages, but
+// vantage reports are looked up only for this one.
 func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	f, err := newHealthFilter(params)
 	paged := params.Limit != 0
@@ -110,6 +111,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	s.render(c, http.StatusOK, shown)
 }
 
+// counterFor returns the field of n that counts endpoints in the given state.
 func countOf(n *api.HealthCounts, state string) *int {
 	switch state {
 	case "up":
@@ -124,10 +126,10 @@ func countOf(n *api.HealthCounts, state string) *int {
 	return &n.Unknown
 }
 
-// ListPoolHealth counts the endpoints of each pool by state.
+// ListPoolHealth responds with the number of endpoints in each state, by pool and region.
 func (s *server) ListPoolHealth(c *gin.Context) {
 	list := []api.PoolHealth{}
-	first := 0 // of the pool that is counted
+	first := 0 // index in list of the current pool's first item
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		if len(list) > 0 && list[first].Pool != h.Pool {
 			first = len(list)
@@ -151,7 +153,8 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 	s.render(c, http.StatusOK, api.PoolHealthList{Items: list})
 }
 
-// ListCertificates shows what endpoints show to this node's own probes, what ends soonest first.
+// ListCertificates responds with the certificates that endpoints presented to this node's probes, earliest expiry
+// first.
 func (s *server) ListCertificates(c *gin.Context, params api.ListCertificatesParams) {
 	limit, err := pageOf(params.Limit, maxPage)
 	if err != nil {
@@ -167,12 +170,13 @@ func (s *server) ListCertificates(c *gin.Context, params api.ListCertificatesPar
 	s.render(c, http.StatusOK, certificatesShown{Items: list, More: more})
 }
 
-// certificatesShown is an api.CertificateList in our nouns.
+// certificateList is the response of ListCertificates. It encodes as an api.CertificateList.
 type certificatesShown struct {
 	Items []policy.SeenCertificate `json:"items"`
 	More  int                      `json:"more,omitempty"`
 }
 
+// GetHealth responds with one endpoint's health and the evidence for it from every vantage.
 func (s *server) GetHealth(c *gin.Context, _ string) {
 	h, err := s.cfg.Node.Evidence(c.Request.Context(), c.Param("endpoint"))
 	if err != nil {
@@ -186,7 +190,8 @@ func (s *server) GetHealth(c *gin.Context, _ string) {
 	s.render(c, http.StatusOK, h)
 }
 
-// ProbeEndpoint makes a probe at once. It changes nothing, so it waits for nothing but the probe.
+// ProbeEndpoint probes an endpoint now and responds with the result. It changes no state, so it waits only for the
+// probe.
 func (s *server) ProbeEndpoint(c *gin.Context, _ string) {
 	var in api.ProbeRequest
 	if _, err := readJSON(c, maxSmall, &in); err != nil {
@@ -204,7 +209,7 @@ func (s *server) ProbeEndpoint(c *gin.Context, _ string) {
 	s.render(c, http.StatusOK, r)
 }
 
-// GetHealthHistory shows an endpoint's health over a time.
+// GetHealthHistory responds with an endpoint's health over a time range, by default the last 24 hours.
 func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealthHistoryParams) {
 	now := s.cfg.Now()
 	q := policy.HistoryQuery{Endpoint: c.Param("endpoint"), From: params.From, To: params.To}

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// crowded is a rig with a pool of five endpoints of two regions more, of which one is down and one drained.
+// newHealthRig returns a rig with an extra pool of five endpoints in two regions. One is down and one is drained.
 func crowded(t *testing.T) *rig {
 	r := loaded(t)
 	var endpoints []string
@@ -25,6 +25,7 @@ func crowded(t *testing.T) *rig {
 	return r
 }
 
+// listHealth requests /health with a query, and returns the listed endpoints, separated by spaces, and the response.
 func healthAt(r *rig, query string) (ids string, list api.HealthList) {
 	r.t.Helper()
 	list = into[api.HealthList](r.call("GET", "/health"+query, "").is(200))
@@ -83,7 +84,7 @@ func TestHealthComesPageByPage(t *testing.T) {
 	}
 }
 
-// Programs that were made from the description send a limit of 0 where they set none.
+// Clients generated from openapi.yaml send a limit of 0 when they set none.
 func TestAListWithoutALimit(t *testing.T) {
 	r := crowded(t)
 	for path, want := range map[string]int{"/health?pool=many&limit=0": 5, "/zones/example.com/rrsets?limit=0": 1, "/latency?limit=0": 0, "/audit?limit=0": 1} {

@@ -10,7 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// Each change of the configuration is judged with all of it, in the log too: a thousand of them would stop everybody else's writes for minutes.
+// Each configuration change in a batch validates the whole configuration when it is applied, so a thousand of them
+// would block all other writes for minutes.
 func TestManyChangesOfALargeConfiguration(t *testing.T) {
 	read := func(n, objects int, item changeItem) policy.Problems {
 		r := &changesReader{objects: objects, tally: new(zonefile.Tally)}
@@ -31,9 +32,9 @@ func TestManyChangesOfALargeConfiguration(t *testing.T) {
 	}
 }
 
-// A configuration may be large: it is copied for a mistake that has a place in it, and for nothing else.
+// A configuration can be large, so it is copied only to locate an error that points into it.
 func TestConfigurationIsCopiedToPlaceMistakes(t *testing.T) {
-	var none *policy.State // it cannot be copied
+	var none *policy.State // copying it would panic
 	stale := policy.Errorf(policy.Stale, "it is at revision 7 now")
 	if err := locate(stale, nil, &policy.Config{}, none, true); err != error(stale) {
 		t.Errorf("a refusal without a place became %v", err)

@@ -9,16 +9,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The limits, for each token and each peer address. They are on the API only, never on DNS.
+// Rate limits for writes per token and for failed authentications per client address. They apply only to the API, never
+// to DNS.
 const (
 	writesPerSecond   = 1000
 	writesBurst       = 5000
 	failuresPerSecond = 5
 	failuresBurst     = 50
-	maxBuckets        = 4096 // addresses that are told apart at once
+	maxBuckets        = 4096 // keys that one limiter tracks at once
 )
 
-// limiter is a token bucket for each of a bounded number of keys.
+// rateLimiter keeps a token bucket for each of a bounded number of keys.
 type limiter struct {
 	rate, burst float64
 	now         func() time.Time
@@ -28,7 +29,7 @@ type limiter struct {
 }
 
 type bucket struct {
-	level float64 // tokens at at
+	level float64 // tokens available at the time at
 	at    time.Time
 }
 
@@ -36,7 +37,7 @@ func newLimiter(rate, burst float64, now func() time.Time) *limiter {
 	return &limiter{rate: rate, burst: burst, now: now, buckets: map[string]bucket{}}
 }
 
-// allow takes a token of the key, if there is one.
+// allow takes a token from key's bucket and reports whether there was one.
 func (l *limiter) allow(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -56,7 +57,7 @@ func (l *limiter) allow(key string) bool {
 	return allowed
 }
 
-// giveBack returns a token that was taken for what turned out not to count.
+// refund returns a token to key's bucket, for an attempt that should not count.
 func (l *limiter) giveBack(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,7 +67,7 @@ func (l *limiter) giveBack(key string) {
 	}
 }
 
-// makeRoom forgets full buckets, which say nothing, and if all are in use an arbitrary one.
+// evict frees space if the bucket table is full. It drops full buckets, which equal new ones, and then arbitrary ones.
 func (l *limiter) makeRoom(now time.Time) {
 	if len(l.buckets) < maxBuckets {
 		return
@@ -84,8 +85,8 @@ func (l *limiter) makeRoom(now time.Time) {
 	}
 }
 
-// refusalLog notes refused and anonymous calls on this node, never through
-// Raft, and no more of them than a disk can take.
+// refusalLog records rejected and unauthenticated requests in this node's log and local audit log, never through Raft.
+// It is rate-limited to protect the disk.
 type refusalLog struct {
 	log     *slog.Logger
 	local   Local
@@ -99,6 +100,7 @@ func newRefusalLog(log *slog.Logger, now func() time.Time, local Local) *refusal
 	return &refusalLog{log: log, local: local, now: now, lines: newLimiter(1, 20, now)}
 }
 
+// record logs a rejected request, or only counts it if the rate limit is exceeded.
 func (l *refusalLog) note(r *http.Request, actor string, refusal *policy.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

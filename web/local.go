@@ -11,25 +11,25 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// Local is what the node does alone, whatever the cluster is up to.
+// Local provides the operations that a node performs without its cluster: break-glass access and the local audit log.
 type Local interface {
-	// Node is the node's label.
+	// Node returns the node's label.
 	Node() string
-	// Is says whether a token is the node's own break-glass token.
+	// Is reports whether token is the node's break-glass token.
 	Is(token string) bool
-	// Controls are the drains in force on this node alone.
+	// Controls returns the break-glass drains, which apply only on this node.
 	Controls() []policy.Control
-	// Drain puts one in force while the node has no leader. It obeys what every drain obeys.
+	// Drain creates a break-glass drain while the node has no leader. The usual safety rules apply to it.
 	Drain(ctx context.Context, c policy.Control, lasts policy.Duration) (policy.Control, error)
-	// Lift ends one.
+	// Lift ends a break-glass drain.
 	Lift(ctx context.Context, id string) error
-	// Note keeps an act in the node's own record, on its disk.
+	// Note appends an entry to the local audit log, on the node's disk.
 	Note(policy.Act) error
-	// Acts are the newest on record, the newest first.
+	// Acts returns the latest entries of the local audit log, newest first.
 	Acts() ([]policy.Act, error)
 }
 
-// nobodyLocal is the part of a node that has none.
+// noLocal implements Local for a node without break-glass access or a local audit log.
 type nobodyLocal struct{}
 
 func (nobodyLocal) Node() string               { return "" }
@@ -44,10 +44,11 @@ func (nobodyLocal) Lift(_ context.Context, id string) error {
 func (nobodyLocal) Note(policy.Act) error       { return nil }
 func (nobodyLocal) Acts() ([]policy.Act, error) { return nil, nil }
 
-// glassCalls are what the break-glass token may do beside reading.
+// breakGlassRoutes lists the writes that the break-glass token may make.
 var glassCalls = map[string]bool{"POST /controls": true, "DELETE /controls/:id": true}
 
-// note records what is done by break-glass. A disk that is full is no reason not to do it.
+// auditBreakGlass records a use of the break-glass token. A failure is only logged, because a full disk must not block
+// the action.
 func (s *server) note(c *gin.Context, text string) {
 	err := s.cfg.Local.Note(policy.Act{At: s.cfg.Now().UTC(), Kind: policy.ActBreakGlass, Actor: c.GetString(actorKey),
 		Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: text})
@@ -57,7 +58,7 @@ func (s *server) note(c *gin.Context, text string) {
 	}
 }
 
-// drainLocally is CreateControl with the break-glass token.
+// drainLocally handles CreateControl for the break-glass token, by creating a drain on this node only.
 func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 	if in.Action != policy.Drain || in.StartsIn != 0 || in.Share != nil || in.Ramp != nil {
 		s.refuse(c, policy.Errorf(policy.Invalid, "the break-glass token can only create immediate drains"))
@@ -82,7 +83,7 @@ func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 	})
 }
 
-// localControl is one of this node alone.
+// localControl returns the break-glass drain with the given ID.
 func (s *server) localControl(id string) (policy.Control, bool) {
 	for _, v := range s.cfg.Local.Controls() {
 		if v.ID == id {
@@ -92,7 +93,8 @@ func (s *server) localControl(id string) (policy.Control, bool) {
 	return policy.Control{}, false
 }
 
-// liftLocally is DeleteControl of one of this node alone, by whoever may lift any.
+// liftLocally handles DeleteControl for a break-glass drain. Any caller that may lift controls within its scopes can
+// use it.
 func (s *server) liftLocally(c *gin.Context, v policy.Control) {
 	for _, object := range s.cfg.Node.State().Touched(v.Target) {
 		if !s.within(c, object) {
@@ -108,7 +110,7 @@ func (s *server) liftLocally(c *gin.Context, v policy.Control) {
 	s.render(c, http.StatusOK, api.WriteResult{Revision: state.Revision, Index: state.Index, Warnings: []string{}, Nodes: []api.Publication{}, Unpublished: []string{}})
 }
 
-// ListNodeAudit shows what this node alone has on record.
+// ListNodeAudit responds with this node's local audit log.
 func (s *server) ListNodeAudit(c *gin.Context) {
 	acts, err := s.cfg.Local.Acts()
 	if err != nil {

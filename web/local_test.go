@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// oneNode is a node with break-glass, in memory.
+// fakeLocal is an in-memory Local whose break-glass token is "glass".
 type oneNode struct {
 	controls []policy.Control
 	acts     []policy.Act
@@ -32,6 +32,7 @@ func (n *oneNode) Lift(context.Context, string) error { n.controls = nil; return
 func (n *oneNode) Note(a policy.Act) error            { n.acts = append(n.acts, a); return nil }
 func (n *oneNode) Acts() ([]policy.Act, error)        { return n.acts, nil }
 
+// breakGlassCall sends a request with the break-glass token from the address peer.
 func glassCall(s *server, peer, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, base+path, strings.NewReader(body))
 	r.RemoteAddr = peer
@@ -43,7 +44,7 @@ func glassCall(s *server, peer, method, path, body string, headers ...string) *h
 	return serve(s, r)
 }
 
-// TestBreakGlassOnEveryRoute: it reads everything, and changes nothing but the drains of its node.
+// TestBreakGlassOnEveryRoute checks that the break-glass token can read everything, and change only its node's drains.
 func TestBreakGlassOnEveryRoute(t *testing.T) {
 	for _, route := range testServer().engine().Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, base)
@@ -62,12 +63,12 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 		r.Header.Set("Authorization", "Bearer glass")
 		w := serve(s, r.WithContext(ctx))
 		cancel()
-		reads := route.Method == http.MethodGet || call == "POST /explain" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // which it has none of
+		reads := route.Method == http.MethodGet || call == "POST /explain" || call == "POST /changes/plan" || call == "DELETE /session" || call == "PUT /session/password" // it has no session
 		allowed := reads || call == "POST /controls"
 		if (w.Code == http.StatusForbidden) == allowed {
 			t.Errorf("%s: %d %s", call, w.Code, w.Body)
 		}
-		if s.cfg.Node.(*webtest.Node).Applied() != 3 { // what made the cluster
+		if s.cfg.Node.(*webtest.Node).Applied() != 3 { // the three changes that created the cluster
 			t.Errorf("%s went into Raft", call)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// Log-ins that fail, of one account from one address, and of one account from anywhere: the first stops
-// who guesses, the second who guesses from many places, and neither keeps out a user whose name somebody
-// else tries from one place. They are counted on each node.
+// Rate limits for failed logins, counted on each node. The limit per account and address stops guessing from one place,
+// and the higher limit per account stops distributed guessing. An attacker at one address therefore cannot lock a user
+// out.
 const (
 	guessesPerSecond = 1. / 60
 	guessesBurst     = 5
@@ -22,13 +22,13 @@ const (
 	accountBurst     = 100
 )
 
-// logins is what people get in by, and what keeps others out.
+// loginState holds the password hasher, rate limits, metrics and OIDC caches that the login routes share.
 type logins struct {
 	hasher  *hasher
-	guesses *limiter // by account and peer
+	guesses *limiter // by account and client address
 	account *limiter // by account
 	count   *prometheus.CounterVec
-	replay  *replays // states of OIDC that were used
+	replay  *replays // OIDC state values that have been used
 	oidc    oidcProviders
 }
 
@@ -39,7 +39,7 @@ func newLogins(registry *prometheus.Registry, now func() time.Time) *logins {
 			Name: "meridian_api_logins_total", Help: "Log-in attempts, by method (password, token, oidc) and outcome (ok, refused, limited, failed).",
 		}, []string{"method", "outcome"}),
 	}
-	for _, method := range []string{"password", "token", "oidc"} { // shown from the start
+	for _, method := range []string{"password", "token", "oidc"} { // export every series from the start
 		for _, outcome := range []string{"ok", "refused", "limited", "failed"} {
 			l.count.WithLabelValues(method, outcome)
 		}
@@ -50,7 +50,7 @@ func newLogins(registry *prometheus.Registry, now func() time.Time) *logins {
 	return l
 }
 
-// outcome counts a log-in by what its answer was.
+// countOutcome counts a login attempt by its method and response status.
 func (l *logins) outcome(c *gin.Context, method string) {
 	outcome := "failed"
 	switch code := c.Writer.Status(); {
@@ -64,12 +64,13 @@ func (l *logins) outcome(c *gin.Context, method string) {
 	l.count.WithLabelValues(method, outcome).Inc()
 }
 
-// wrong is all that is said of a log-in that fails: not whether there is such a user.
+// errBadCredentials returns the error for every failed password login. It does not reveal whether the user exists.
 func wrong() *policy.Error {
 	return policy.Errorf(unauthenticated, "incorrect user name or password, or the user is disabled")
 }
 
-// holds says whether a password is a user's. It takes as long for users there are not, and refuses the call when it is not theirs.
+// verifyPassword reports whether password is correct for the named user, and responds with an error if not. It takes
+// equally long for an unknown user.
 func (s *server) holds(c *gin.Context, name, password string) bool {
 	l := s.logins
 	pair := name + "\x00" + peer(c.Request)
@@ -119,7 +120,7 @@ func (s *server) GetLoginMethods(c *gin.Context) {
 	s.render(c, http.StatusOK, methods)
 }
 
-// BeginSession logs in with a password.
+// BeginSession logs a user in with a password.
 func (s *server) BeginSession(c *gin.Context) {
 	defer s.logins.outcome(c, "password")
 	var in api.LogIn
@@ -128,14 +129,14 @@ func (s *server) BeginSession(c *gin.Context) {
 		return
 	}
 	if policy.CheckLabel(in.User) != nil {
-		in.User = "" // nobody's, and nothing that a limit would remember
+		in.User = "" // no such user; keeps arbitrary text out of the limiters' keys
 	}
 	if s.holds(c, in.User, in.Password) {
 		s.enter(c, policy.Session{User: in.User})
 	}
 }
 
-// BeginTokenSession logs in with a token, for the time that it is good.
+// BeginTokenSession logs in with a token. The session ends when the token does, at the latest.
 func (s *server) BeginTokenSession(c *gin.Context) {
 	defer s.logins.outcome(c, "token")
 	var in api.LogInToken
@@ -154,14 +155,14 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 	}
 }
 
-// enter begins a session and shows it.
+// completeLogin creates a session and responds with it.
 func (s *server) enter(c *gin.Context, session policy.Session) {
 	if id, ok := s.begin(c, session); ok {
 		s.show(c, http.StatusCreated, id)
 	}
 }
 
-// SetOwnPassword changes the caller's own password, and ends the other sessions.
+// SetOwnPassword changes the caller's password and ends the caller's other sessions.
 func (s *server) SetOwnPassword(c *gin.Context) {
 	var in api.PasswordChange
 	_, err := readJSON(c, maxSmall, &in)
@@ -188,7 +189,8 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 	s.put(c, http.StatusOK, change.Change{Actor: who.actor, Body: change.UpdateUser{Name: session.User, Password: sealed, Keep: who.session}}, 0)
 }
 
-// sealPassword hashes a password and seals the hash, so that no log and no snapshot has what could be guessed at.
+// sealPassword hashes a password and encrypts the hash, so that Raft's log and snapshots hold nothing that could be
+// attacked offline.
 func (s *server) sealPassword(c *gin.Context, name, password string) ([]byte, error) {
 	phc, err := s.logins.hasher.hash(c.Request.Context(), password)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 
 const annas = "correct horse battery"
 
-// withAnna is a server with a user, an editor of one zone.
+// newServerWithUser returns a server with the user anna, an editor of one zone.
 func withAnna(t *testing.T) *server {
 	t.Helper()
 	s := testServer()
@@ -52,11 +52,11 @@ func TestASession(t *testing.T) {
 	b.wants(200, "GET", "/regions", "")
 	b.wants(200, "GET", "/session", "")
 	b.wants(403, "GET", "/tokens", "")
-	b.wants(403, "DELETE", "/zones/example.org", "") // there is none, but first of all it is not hers
+	b.wants(403, "DELETE", "/zones/example.org", "") // the zone does not exist, but the scopes are checked first
 	if got := node.Applied(); got != applied {
 		t.Errorf("%d writes for requests that read", got-applied)
 	}
-	// Another node knows the session as well; its role is that of this moment.
+	// Another node accepts the session too, and uses the user's current role.
 	other := newBrowser(t, newServer(Config{Node: node, Log: s.cfg.Log, Now: s.cfg.Now}))
 	other.cookies = b.cookies
 	other.wants(200, "GET", "/session", "")
@@ -66,7 +66,7 @@ func TestASession(t *testing.T) {
 	if w := other.wants(200, "GET", "/session", ""); strings.Contains(w.Body.String(), "scopes") || !strings.Contains(w.Body.String(), "viewer") {
 		t.Errorf("%s", w.Body)
 	}
-	// A cookie is nothing that may be sent as a token, nor a token as a cookie.
+	// A cookie does not work as a token, nor a token as a cookie.
 	if w := as(s, k.Value, "GET", "/session", ""); w.Code != 401 {
 		t.Errorf("the cookie as a token: %d", w.Code)
 	}
@@ -80,7 +80,7 @@ func TestASession(t *testing.T) {
 	other.wants(401, "GET", "/session", "")
 }
 
-// TestWhatEndsASession: everything that should, does so on every node and at once.
+// TestSessionEnds checks each event that must end a session at once.
 func TestWhatEndsASession(t *testing.T) {
 	for name, end := range map[string]func(t *testing.T, s *server, b *browser){
 		"idle": func(t *testing.T, s *server, b *browser) {
@@ -117,7 +117,7 @@ func TestWhatEndsASession(t *testing.T) {
 		start := time.Unix(0, s.cfg.Node.State().Clock)
 		now := start
 		s.cfg.Now = func() time.Time { return now }
-		for now.Sub(start) < 12*time.Hour-time.Minute { // it is used all the time
+		for now.Sub(start) < 12*time.Hour-time.Minute { // in constant use
 			b.wants(200, "GET", "/session", "")
 			now = now.Add(30 * time.Minute)
 		}
@@ -125,7 +125,7 @@ func TestWhatEndsASession(t *testing.T) {
 	})
 }
 
-// A token lets the first admin in by the UI, and takes the session with it.
+// The first admin logs in to the UI with a token. Revoking the token ends the session.
 func TestATokensSession(t *testing.T) {
 	s := withAnna(t)
 	grant(t, s, "second", policy.RoleAdmin, 0)
@@ -146,7 +146,7 @@ func TestATokensSession(t *testing.T) {
 	}
 }
 
-// TestOfPagesElsewhere: what another site's page makes a browser send counts for nothing (S-14).
+// TestCrossSiteRequestsAndCookieSecurity checks that requests caused by another site's page are rejected (S-14).
 func TestOfPagesElsewhere(t *testing.T) {
 	s := withAnna(t)
 	b := newBrowser(t, s)
@@ -157,7 +157,7 @@ func TestOfPagesElsewhere(t *testing.T) {
 		newBrowser(t, s).wants(403, "POST", "/session", `{"user":"anna","password":"`+annas+`"}`, c...)
 	}
 	b.wants(200, "GET", "/session", "")
-	// Over TLS, or from elsewhere, only the cookie with the prefix counts, and it is Secure.
+	// Over TLS or from another machine, only the Secure cookie with the __Host- prefix is accepted.
 	for _, c := range []struct {
 		peer, host string
 		tls        bool
@@ -183,8 +183,8 @@ func TestOfPagesElsewhere(t *testing.T) {
 	}
 }
 
-// TestWhoGuessesPasswords: the answer is one and the same whatever is wrong, and soon there is none; a user whose
-// name is tried from elsewhere gets in (S-11).
+// TestPasswordGuessingIsLimited checks that all failed logins get the same response and are soon rate-limited, and that
+// guesses from another address do not lock the user out (S-11).
 func TestWhoGuessesPasswords(t *testing.T) {
 	s := withAnna(t)
 	now := webtest.Start
@@ -212,7 +212,7 @@ func TestWhoGuessesPasswords(t *testing.T) {
 	if w := anna.logIn("anna", annas); w.Code != 201 {
 		t.Errorf("she is kept out by who guesses elsewhere: %d %s", w.Code, w.Body)
 	}
-	for range 2 * guessesBurst { // what succeeds counts for nothing
+	for range 2 * guessesBurst { // successful logins do not count
 		if w := newBrowser(t, s).logIn("anna", annas); w.Code != 201 {
 			t.Fatal(w.Code)
 		}
@@ -228,7 +228,7 @@ func TestWhoGuessesPasswords(t *testing.T) {
 	}
 }
 
-// TestOneHashForWhomeverThereIsNot: a log-in of nobody costs what that of somebody does.
+// TestPasswordHasher checks, among other things, that a login costs the same for unknown and known users.
 func TestOneHashForWhomeverThereIsNot(t *testing.T) {
 	h := newHasher()
 	if ok, err := h.matches(t.Context(), "", "nobody's"); ok || err != nil {
@@ -316,7 +316,8 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-// TestNothingOfACredentialIsKept plants passwords, cookies and tokens and looks for them in the state and the log (S-19).
+// TestCredentialsAreNotStoredOrLogged uses known passwords, cookies and tokens, and searches the state and the log for
+// them (S-19).
 func TestNothingOfACredentialIsKept(t *testing.T) {
 	var log bytes.Buffer
 	s := withAnna(t)
@@ -353,7 +354,7 @@ func TestNothingOfACredentialIsKept(t *testing.T) {
 	}
 }
 
-// State hears of a session's use once in ten minutes, however often it is used.
+// A session's last use is written to the state once in ten minutes, however often it is used.
 func TestUseIsWrittenNowAndThen(t *testing.T) {
 	s := withAnna(t)
 	b := newBrowser(t, s)

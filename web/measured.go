@@ -19,17 +19,18 @@ import (
 )
 
 const (
-	maxMeasured = 4 << 20 // octets of a body of measurements or loads
-	maxPageRTTs = 10_000  // round trips, after which a page of latencies ends
+	maxMeasured = 4 << 20 // bytes in a body of latencies or loads
+	maxPageRTTs = 10_000  // round-trip times after which a page of latencies ends
 	maxBeacon   = policy.MaxLatencyRegions
 )
 
-// latencyPut is an api.LatencyPut that tells what is missing from what is 0.
+// latencyPut is the body of PUT /latency. Unlike api.LatencyPut, it distinguishes missing fields from zero.
 type latencyPut struct {
 	Measurements []measurement   `json:"measurements"`
 	MaxAge       policy.Duration `json:"maxAge"`
 }
 
+// measurement is one round-trip time from a network, country or AS to a region.
 type measurement struct {
 	Client  *string  `json:"client"`
 	Country *string  `json:"country"`
@@ -38,13 +39,13 @@ type measurement struct {
 	Ms      *float64 `json:"ms"`
 }
 
-// subject is whose measurement it is, as text, or "" when it does not say so in just one way.
+// subject returns the measured network, country or AS as text, or "" unless exactly one of them is given.
 func (m measurement) subject() string {
 	var list []string
 	if m.Client != nil {
 		kind, _, _ := strings.Cut(*m.Client, "/")
 		if kind == "country" || kind == "asn" {
-			return "" // a client is a network
+			return "" // client must be a network prefix
 		}
 		list = append(list, *m.Client)
 	}
@@ -60,6 +61,7 @@ func (m measurement) subject() string {
 	return list[0]
 }
 
+// PutLatency stores or deletes measured round-trip times.
 func (s *server) PutLatency(c *gin.Context, params api.PutLatencyParams) {
 	var in latencyPut
 	data, err := readJSON(c, maxMeasured, &in)
@@ -81,6 +83,7 @@ func (s *server) PutLatency(c *gin.Context, params api.PutLatencyParams) {
 	s.putMeasured(c, params.IdempotencyKey, data, b)
 }
 
+// PutLoad stores the reported loads of pools, services or regions.
 func (s *server) PutLoad(c *gin.Context, params api.PutLoadParams) {
 	var b change.PutLoad
 	data, err := readJSON(c, maxMeasured, &b)
@@ -100,7 +103,7 @@ func checkMeasuredCount(data []byte, at string, n int) error {
 	return document.Locate(data, "", p.Err("the request is not valid; nothing was changed"))
 }
 
-// putMeasured brings a change in. The pointers of its mistakes are those of what was sent.
+// proposeFeed proposes latencies or loads and responds. Validation errors are located in data, the request body.
 func (s *server) putMeasured(c *gin.Context, key string, data []byte, b change.Body) {
 	ch, err := s.envelope(c, "", key, sum(data))
 	if err != nil {
@@ -116,8 +119,8 @@ func (s *server) putMeasured(c *gin.Context, key string, data []byte, b change.B
 	s.render(c, http.StatusOK, s.settle(c, out))
 }
 
-// pageOf is how much of a list is wanted: what the parameter limit says, or what is usual where it says nothing, or 0, as
-// programs do that set none.
+// pageLimit validates a limit parameter and returns the page size. It returns fallback for 0, which generated clients
+// send when they set no limit.
 func pageOf(asked, usual int) (int, error) {
 	switch {
 	case asked == 0:
@@ -128,6 +131,7 @@ func pageOf(asked, usual int) (int, error) {
 	return asked, nil
 }
 
+// ListLatency responds with a page of stored round-trip times.
 func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 	limit, err := pageOf(params.Limit, defaultPage)
 	if err != nil {
@@ -176,7 +180,8 @@ func renderLatency(l policy.Latency, now time.Time) api.Latency {
 	return out
 }
 
-// age is how long ago the State's clock was at, to the second. That clock may be ahead of this node's.
+// formatAge returns the time since at, a reading of the state's clock, in whole seconds. It is never negative, although
+// that clock may be ahead of this node's.
 func age(at int64, now time.Time) string {
 	return max(0, now.Sub(time.Unix(0, at))).Truncate(time.Second).String()
 }
@@ -193,7 +198,8 @@ func (s *server) ListLoad(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// PostBeacon takes in what one client has measured. It waits for nothing: the node gathers beacons and brings in what has moved.
+// PostBeacon accepts the round-trip times that one client has measured. It returns at once: the node aggregates beacons
+// and later proposes the values that have changed.
 func (s *server) PostBeacon(c *gin.Context) {
 	var in api.Beacon
 	data, err := readJSON(c, maxSmall, &in)
@@ -234,9 +240,9 @@ func (s *server) PostBeacon(c *gin.Context) {
 	s.render(c, http.StatusAccepted, api.BeaconTaken{Client: from.String(), Measurements: len(rtts)})
 }
 
-// beaconClient is the address that a beacon counts for. One that no route leads
-// to, loopback too, is that of a proxy or of a network that no resolver is asked
-// from, and would count for clients that are elsewhere.
+// beaconClient returns the client address that a beacon applies to: text, or else the request's source. It rejects
+// unroutable addresses, including loopback. Those belong to a proxy or to a network that no resolver queries from, so
+// the beacon would be attributed to the wrong clients.
 func beaconClient(text string, r *http.Request, p *policy.Problems) netip.Addr {
 	whose := "the client"
 	if text == "" {

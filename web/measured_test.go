@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// pointersOf are the places of a problem's mistakes.
+// pointersOf returns the JSON pointers of a problem's errors.
 func pointersOf(p api.Problem) (list []string) {
 	for _, m := range p.Problems {
 		list = append(list, m.Pointer)
@@ -162,7 +162,7 @@ func TestBeaconsAreTakenIn(t *testing.T) {
 	if r.node.State().Index != index {
 		t.Error("a beacon went through Raft by itself")
 	}
-	// The call comes from loopback here, which is nobody's address on the Internet.
+	// This request comes from loopback, which is not a public address.
 	p := r.send("POST", "/beacons", `{"measurements":[{"region":"us-east","ms":1}]}`).refused(422, "invalid")
 	if !slices.Equal(pointersOf(p), []string{"/client"}) || !strings.Contains(p.Problems[0].Message, "source address, 127.0.0.1, is not publicly routable") {
 		t.Errorf("%+v", p)

@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The media types of bodies.
+// Media types of request and response bodies.
 const (
 	mediaJSON = "application/json"
 	mediaYAML = "application/yaml"
@@ -22,7 +22,7 @@ const (
 	mediaHTML = "text/html"
 )
 
-// aliases are other names under which a type is asked for or sent.
+// mediaAliases maps other names of a media type to its canonical name.
 var aliases = map[string]string{"application/x-yaml": mediaYAML, "text/yaml": mediaYAML, "text/x-yaml": mediaYAML}
 
 func canonicalMedia(t string) string {
@@ -32,8 +32,8 @@ func canonicalMedia(t string) string {
 	return t
 }
 
-// accept picks the media type to answer with; of those that the client likes
-// the same, the first one offered (RFC 9110 section 12.5.1).
+// negotiate returns the offered media type that the Accept header prefers, or the first of equally good ones (RFC 9110
+// section 12.5.1). If none is acceptable, it responds with 406 and returns false.
 func (s *server) accept(c *gin.Context, offers ...string) (string, bool) {
 	c.Writer.Header().Add("Vary", "Accept")
 	header := strings.Join(c.Request.Header.Values("Accept"), ",")
@@ -53,7 +53,8 @@ func (s *server) accept(c *gin.Context, offers ...string) (string, bool) {
 	return best, true
 }
 
-// quality is how much an Accept header likes a media type, 0 to 1: the most specific range decides.
+// acceptQuality returns the quality, from 0 to 1, that an Accept header gives a media type. The most specific range
+// decides.
 func quality(header, offer string) float64 {
 	q, specific := 0.0, -1
 	major, _, _ := strings.Cut(offer, "/")
@@ -77,7 +78,8 @@ func quality(header, offer string) float64 {
 	return q
 }
 
-// contentType is the media type of a request's body, if it is one of those taken.
+// contentType returns the media type of a request's body. It fails unless the type is one of allowed and the body is
+// uncompressed UTF-8.
 func contentType(r *http.Request, taken ...string) (string, error) {
 	header := r.Header.Get("Content-Type")
 	t, params, err := mime.ParseMediaType(header)

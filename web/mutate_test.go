@@ -16,13 +16,13 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// mutation is a body that is wrong in one way.
+// A mutation is a request body with one defect.
 type mutation struct {
 	what string
 	body string
 }
 
-// wrong are the values that are put in the place of each value of a body.
+// badValues lists the values that are substituted for each value of a body.
 var wrong = []struct {
 	what string
 	json string
@@ -32,7 +32,7 @@ var wrong = []struct {
 	{"a long string", `"` + strings.Repeat("x", 70<<10) + `"`}, {"a long list", `[` + strings.Repeat(`0,`, 20_000) + `0]`},
 }
 
-// mutations are made of a body that is right: at every value, in every object, and of the text as a whole.
+// mutations derives defective bodies from a valid one, by changing each value, each object and the text as a whole.
 func mutations(body string) (list []mutation) {
 	var v any
 	if err := json.Unmarshal([]byte(body), &v); err != nil {
@@ -89,7 +89,7 @@ func mutations(body string) (list []mutation) {
 	return list
 }
 
-// twice is an object as JSON with one of its keys there two times.
+// withDuplicateKey encodes v as JSON in which key appears twice.
 func twice(v map[string]any, key string) string {
 	text, _ := json.Marshal(v)
 	value, _ := json.Marshal(v[key])
@@ -97,9 +97,9 @@ func twice(v map[string]any, key string) string {
 	return strings.TrimSuffix(string(text), "}") + "," + string(name) + ":" + string(value) + "}"
 }
 
-// TestWrongBodiesAreRefused goes by the contract: each operation that takes JSON is sent every mutation of its example.
-// What the contract's schema does not allow is refused with 4xx and says where it is wrong, nothing is ever answered with
-// 5xx, and what is refused leaves the state as it was.
+// TestMutatedBodiesAreRefused sends every mutation of its example to each operation that takes JSON. A body that
+// violates the schema must get a 4xx response that locates the error. No response may be a 5xx, and a rejected request
+// must not change the state.
 func TestWrongBodiesAreRefused(t *testing.T) {
 	operations(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
 		if op.RequestBody == nil || op.RequestBody.Value.Content.Get(asJSON) == nil {
@@ -144,7 +144,7 @@ func TestWrongBodiesAreRefused(t *testing.T) {
 	})
 }
 
-// plain is a call that is not held against the contract, for bodies that are meant to be wrong.
+// sendUnchecked sends a JSON request without validating it against openapi.yaml, for deliberately invalid bodies.
 func (r *rig) plain(method, path, body string) answer {
 	r.t.Helper()
 	r.quiet = true
@@ -152,7 +152,7 @@ func (r *rig) plain(method, path, body string) answer {
 	return r.call(method, path, body, "Content-Type", asJSON)
 }
 
-// allowed says what the schema has against a body.
+// validateBody validates a JSON body against a schema.
 func allowed(schema *openapi3.Schema, body string) error {
 	var v any
 	dec := json.NewDecoder(bytes.NewReader([]byte(body)))
@@ -162,7 +162,7 @@ func allowed(schema *openapi3.Schema, body string) error {
 	return schema.VisitJSON(said(v), openapi3.EnableJSONSchema2020())
 }
 
-// said is a value without the keys whose value is as none: null and the empty text.
+// dropEmptyFields deletes the keys whose values count as absent, null and "", and returns v.
 func said(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -178,7 +178,7 @@ func said(v any) any {
 	return v
 }
 
-// FuzzAPIJSON sends anything to every operation that takes JSON.
+// FuzzAPIJSON sends arbitrary bodies to every operation that takes one.
 func FuzzAPIJSON(f *testing.F) {
 	doc, err := contract()
 	if err != nil {
@@ -202,7 +202,7 @@ func FuzzAPIJSON(f *testing.F) {
 		}
 		f.Add(uint8(i), `{"changes":[{"putObject":{}}]}`)
 	}
-	var node *webtest.Node // that has changed nothing yet: making one takes longer than a call
+	var node *webtest.Node // reused until its revision changes, because creating one is slow
 	f.Fuzz(func(t *testing.T, n uint8, body string) {
 		c := calls[int(n)%len(calls)]
 		r := &rig{t: t, node: node}

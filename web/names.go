@@ -26,6 +26,7 @@ type revokedToken struct {
 	seq  uint64 // of the entry that revoked it
 }
 
+// name returns the name of a revoked token, or "" if the audit log does not have it.
 func (r *revokedTokens) name(state *policy.State, id string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,6 +52,7 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 	r.index, r.seq, r.hash = state.Index, head.Seq, head.Hash
 }
 
+// addRecord indexes the tokens that an audit record deletes.
 func (r *revokedTokens) read(record policy.AuditRecord) {
 	entry, err := record.Decode()
 	if err != nil {
@@ -82,7 +84,7 @@ func (s *server) displayName(actor string) string { return cmp.Or(s.actorName(ac
 // tokenID matches a token ID that stands as a word. IDs in paths and in quotes do not match.
 var tokenID = regexp.MustCompile(`(?:^|[ (])[0-9a-f]{8}\b`)
 
-// withNames replaces the token IDs in a message with the tokens' names.
+// replaceTokenIDs replaces the token IDs in a message with the tokens' names.
 func (s *server) withNames(text string) string {
 	return tokenID.ReplaceAllStringFunc(text, func(match string) string {
 		id := strings.TrimLeft(match, " (")

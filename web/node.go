@@ -10,119 +10,124 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Node is what the API needs of the node it stands in front of. All of it may be called at once from many goroutines.
+// Node is the API's only access to the node that serves it. Its methods must be safe for concurrent use.
 type Node interface {
-	// State is the state this node has applied. It is frozen.
+	// State returns the state that this node has applied. The caller must not modify it.
 	State() *policy.State
 
-	// Changed gives a channel that is closed when State becomes another.
+	// Changed returns a channel that is closed when the state next changes.
 	Changed() <-chan struct{}
 
-	// Propose brings a change into the replicated log, through the leader
-	// wherever that is, and says what became of it. One that some member could not
-	// apply is refused (change.Proposable). A refusal by the state is in the outcome,
-	// and is the error; any other error means that it could not be brought in, or
-	// that nobody knows (policy.Unavailable). When it returns, this node's State
-	// is at the outcome's index or later, unless ctx ended first.
+	// Propose appends a change to the replicated log, through the leader, and returns its outcome. It refuses a change
+	// that some member could not apply (change.Proposable). If the state rejects the change, the refusal is both in the
+	// outcome and the error. Any other error means that the change was not committed, or that its fate is unknown
+	// (policy.Unavailable). When Propose returns, this node's state has reached the outcome's index, unless ctx ended
+	// first.
 	Propose(ctx context.Context, c change.Change) (policy.Outcome, error)
 
-	// Settle waits until every reachable node has published and journalled an
-	// index, for 2 seconds at most, and says how far each member is.
+	// Settle waits up to 2 seconds until every reachable node has published and journalled an index, and returns each
+	// member's progress.
 	Settle(ctx context.Context, index uint64) []policy.Publication
 
-	// Window asks every node how far a change is that takes endpoints out of
-	// answers, waiting for those that have yet to publish it as Settle does, and until when resolvers may hold them.
+	// Window returns the TTL window of a change that removes endpoints from answers: each node's progress, and how long
+	// resolvers may cache the endpoints. Like Settle, it waits for nodes that have yet to publish the change.
 	Window(ctx context.Context, q policy.WindowQuery) policy.Window
 
-	// Windows is Window of several changes, without the wait.
+	// Windows is like Window for several changes, but does not wait for publication.
 	Windows(ctx context.Context, list []policy.WindowQuery) []policy.Window
 
-	// Departures asks every node what left its answers of late, for a second at most.
+	// Departures asks every node which endpoints recently left its answers. It waits at most a second.
 	Departures(ctx context.Context) policy.Departures
 
-	// Observe takes in who was seen to come where, on this node alone.
+	// Observe stores observations of clients connecting to endpoints, on this node only.
 	Observe(batch []policy.Observation)
 
-	// Residual asks every node who was seen to come to some endpoints after a time, for a second at most.
+	// Residual asks every node which clients still connected to some endpoints after a given time. It waits at most a
+	// second.
 	Residual(ctx context.Context, q policy.ResidualQuery) policy.Residuals
 
-	// Snapshot is what this node answers queries from now.
+	// Snapshot returns the snapshot from which this node is answering queries.
 	Snapshot() (*snapshot.Snapshot, error)
 
-	// Draft is what this node would answer queries from if a state were
-	// published, by the geographic data that it has.
+	// Draft compiles s, with this node's geolocation data, into the snapshot that the node would serve if s were
+	// published.
 	Draft(s *policy.State) (*snapshot.Snapshot, error)
 
-	// Cluster is what this node knows of the cluster now.
+	// Cluster returns this node's current view of the cluster.
 	Cluster(ctx context.Context) policy.ClusterStatus
 
-	// Expel takes a member that is stopped out of the cluster for good, by the label of its node.
+	// Expel permanently removes the stopped member whose node has the given label.
 	Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error)
 
-	// Stats asks every node how busy it is, for a second at most.
+	// Stats asks every node for its traffic statistics. It waits at most a second.
 	Stats(ctx context.Context) policy.Stats
 
-	// Health is the health of the endpoints that take wants, in order of pools. take sees all but the reports of vantages. It asks no other node.
+	// Health returns the health of the endpoints that take selects, ordered by pool. The values passed to take lack the
+	// vantages' reports. Health asks no other node.
 	Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth
 
-	// Certificates are those that endpoints showed to this node's own probes.
+	// Certificates returns the certificates that endpoints presented to this node's probes.
 	Certificates() []policy.SeenCertificate
 
-	// Evidence is all there is to know of one endpoint's health. It asks the other vantages, for a second at most.
+	// Evidence returns one endpoint's health in full detail. It asks the other vantages, and waits at most a second.
 	Evidence(ctx context.Context, endpoint string) (policy.EndpointHealth, error)
 
-	// Sample turns sampling of queries on every node on or off, for a second at most, and says what is sampled then.
+	// Sample turns query sampling on or off on every node and returns the resulting settings. It waits at most a
+	// second.
 	Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample
 
-	// Queries is the sample of every node, the newest queries first. It asks for a second at most.
+	// Queries returns the sampled queries of every node, newest first. It waits at most a second.
 	Queries(ctx context.Context, limit int) policy.QuerySample
 
-	// Delegation asks a zone's parent how it delegates the zone, for 5 seconds at most. The zero resolver is the system's.
+	// Delegation asks a zone's parent how it delegates the zone, and waits at most 5 seconds. A zero resolver means the
+	// system's resolver.
 	Delegation(ctx context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error)
 
-	// History asks every node what it kept of an endpoint's health, for two seconds at most.
+	// History asks every node for its stored history of an endpoint's health. It waits at most two seconds.
 	History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error)
 
-	// Probe makes one probe of an endpoint at a vantage ("" is this node) by a monitor ("" is its only one).
+	// Probe probes an endpoint once. An empty vantage means this node, and an empty monitor means the endpoint's only
+	// monitor.
 	Probe(ctx context.Context, endpoint, vantage, monitor string) (policy.ProbeResult, error)
 
-	// Events gives what happened after a sequence number, as far as it is
-	// remembered, then what happens, until ctx ends. The channel is closed when
-	// ctx ends, and when its reader is too slow.
+	// Events returns a channel of the retained events after a sequence number, followed by new events as they happen.
+	// The channel is closed when ctx ends or the reader falls too far behind.
 	Events(ctx context.Context, after uint64) <-chan policy.Event
 
 	// Seal encrypts a secret under the cluster's key.
 	Seal(name string, value []byte) ([]byte, error)
 
-	// Open decrypts what Seal made under the same name.
+	// Open decrypts a value that Seal encrypted under the same name.
 	Open(name string, sealed []byte) ([]byte, error)
 
-	// GenerateKey makes a DNSSEC key pair.
+	// GenerateKey generates a DNSSEC key pair.
 	GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error)
 
-	// ServersNeeding lists the delegated servers of a zone that are seen to sign with none but the keys of some tags.
+	// ServersNeeding returns the delegated servers of a zone that are seen to sign only with the keys that have the
+	// given tags.
 	ServersNeeding(ctx context.Context, s *policy.Signing, tags []uint16) []string
 
 	// SignedZone yields the records of a zone with their signatures at a given time.
 	SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Time, yield func(policy.Name, policy.RRset) bool) error
 
-	// SealJoinKey is the sealed verifier of a token with which nodes may join.
+	// SealJoinKey returns the encrypted verifier for a token with which nodes may join.
 	SealJoinKey(id, token string) ([]byte, error)
 
-	// Beacon gathers what a client has measured, to be brought into the state with what others have.
+	// Beacon adds a client's measurements to those that the node aggregates and later proposes.
 	Beacon(client netip.Addr, rtts []policy.RTT)
 
-	// Notifications is how receivers fare, as the node that leads knows it.
+	// Notifications returns the leader's status of each receiver, and its delivery log.
 	Notifications(ctx context.Context) (policy.Notifications, error)
 
-	// TestNotification sends a receiver a test from the node that leads.
+	// TestNotification makes the leader send a test notification to the named receiver.
 	TestNotification(ctx context.Context, name string) (policy.Delivery, error)
 
-	// Preflight checks a drill plan as its run would do before it begins.
+	// Preflight runs the checks that precede a run of the drill plan.
 	Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck
-	// Transfers asks all nodes what they know of the secondaries of some zones.
+	// Transfers asks every node for the status of the given zones' secondaries.
 	Transfers(ctx context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus
 
-	// Ready is nil when the node has its state and answers DNS, else it says what is missing.
+	// Ready returns nil if the node has its state and is answering DNS queries, or else an error that names the missing
+	// part.
 	Ready() error
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// ListNotifications says how receivers fare.
+// ListNotifications responds with the delivery status of each notification receiver.
 func (s *server) ListNotifications(c *gin.Context) {
 	n, err := s.cfg.Node.Notifications(c.Request.Context())
 	if err != nil {
@@ -16,7 +16,7 @@ func (s *server) ListNotifications(c *gin.Context) {
 	s.render(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Receivers})
 }
 
-// ListDeliveries gives the log of deliveries.
+// ListDeliveries responds with the log of notification deliveries.
 func (s *server) ListDeliveries(c *gin.Context) {
 	n, err := s.cfg.Node.Notifications(c.Request.Context())
 	if err != nil {
@@ -26,7 +26,8 @@ func (s *server) ListDeliveries(c *gin.Context) {
 	s.render(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Deliveries})
 }
 
-// TestNotification sends a test, which fails as any delivery may: that is its answer.
+// TestNotification sends a test notification and responds with the delivery's result. A failed delivery is not an HTTP
+// error.
 func (s *server) TestNotification(c *gin.Context, _ string) {
 	d, err := s.cfg.Node.TestNotification(c.Request.Context(), c.Param("name"))
 	if err != nil {

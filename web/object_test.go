@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// One object is read, changed and put back by its own revision (I-03).
+// An object is read, changed and put back with its own revision as the precondition (I-03).
 func TestOneObjectIsPut(t *testing.T) {
 	r := loaded(t)
 	pool := r.call("GET", "/pools/web-eu", "").is(200)
@@ -16,7 +16,7 @@ func TestOneObjectIsPut(t *testing.T) {
 		t.Errorf("the region has no name: %s", got.body)
 	}
 	changed := strings.Replace(string(pool.body), `198.51.100.1`, `198.51.100.7`, 1)
-	w := r.send("PUT", "/pools/web-eu", changed, "If-Match", tag).is(200) // though the configuration has another revision by now
+	w := r.send("PUT", "/pools/web-eu", changed, "If-Match", tag).is(200) // succeeds although the configuration has a later revision
 	r.send("PUT", "/pools/web-eu", string(pool.body), "If-Match", tag).refused(412, "stale")
 	if got := r.call("GET", "/pools/web-eu", "").is(200); got.header.Get("ETag") != w.header.Get("ETag") || string(got.body) != changed {
 		t.Errorf("what was put is not what is read: %s", got.body)
@@ -59,7 +59,7 @@ func TestObjectsAreRefused(t *testing.T) {
 		{"/pools/web-eu", `{"name":"web-us","endpoints":[]}`, "/name", "to rename an object"},
 		{"/pools/web-eu", `{"name":"web-eu","endpoints":[{"name":"a","address":"192.0.2.9","records":{"TXT":["\"open"]}}]}`, "/endpoints/0/records/TXT/0", ""},
 		{"/pools/web-eu", `{"name":"web-eu","endpoints":[{"name":"a","adress":"192.0.2.9"}]}`, "/endpoints/0/adress", "address"},
-		{"/regions/us-east", `{"name":"us-east","place":{"iata":"IAD"},"azs":["b"]}`, "", "pool/web-us-east: "}, // another object is wrong by it
+		{"/regions/us-east", `{"name":"us-east","place":{"iata":"IAD"},"azs":["b"]}`, "", "pool/web-us-east: "}, // makes another object invalid
 		{"/services/www.example.com", `{"name":"www.example.com","ttl":30,"steer":{"pool":"gone"}}`, "/steer/pool", "gone"},
 		{"/places/192.0.2.0%2F24", `{"country":"DE"}`, "/name", "the body"},
 	} {
@@ -116,7 +116,7 @@ func TestObjectsAreParts(t *testing.T) {
 	post(`{"changes":[{"deleteObject":{"object":"region/sa"}}]}`).refused(409, "conflict")
 }
 
-// A credential that was written into a URL is refused before it gets into the log, where it would stay.
+// A credential in a URL is rejected before it reaches the Raft log, where it would stay.
 func TestACredentialInAURLIsNotLogged(t *testing.T) {
 	r := loaded(t)
 	before := r.node.Applied()

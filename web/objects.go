@@ -15,18 +15,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-// objects are the routes of a kind of object of the configuration, whose members can be had, put and deleted one by one.
+// objectRoutes handles the list, GET, PUT and DELETE routes of one kind of configuration object.
 type objects struct {
 	s    *server
 	kind policy.ObjectKind
 }
 
-// routeObjects adds the routes of every kind. They are the same for each, so no generated interface has them.
+// registerObjectRoutes adds the routes of every kind of object. All kinds share the same handlers, so the generated
+// interface omits them.
 func (s *server) routeObjects(e *gin.Engine) {
 	for _, kind := range policy.ObjectKinds {
 		o := objects{s, kind}
 		list := base + "/" + kind.Path
-		if kind.Name != "notification" { // ListNotifications tells how they fare, too
+		if kind.Name != "notification" { // ListNotifications serves this list, with delivery status
 			e.GET(list, o.list)
 		}
 		e.GET(list+"/:name", o.get)
@@ -37,10 +38,11 @@ func (s *server) routeObjects(e *gin.Engine) {
 	}
 }
 
-// deletable says whether objects of a kind have a DELETE. Review rules have none: taking one out needs a draft that others approve.
+// deletable reports whether objects of a kind have a DELETE route. Review rules do not, because removing one needs an
+// approved draft.
 func deletable(k policy.ObjectKind) bool { return k.Name != "reviewRule" }
 
-// isObject says whether a route, "/pools/:name", is that of one object.
+// isObjectPath reports whether a route pattern, such as "/pools/:name", addresses a single configuration object.
 func isObject(path string) bool {
 	for _, k := range policy.ObjectKinds {
 		if path == "/"+k.Path+"/:name" {
@@ -70,6 +72,7 @@ func (o objects) get(c *gin.Context) {
 	o.show(c, state, rev, v)
 }
 
+// respond writes v as JSON in the configuration document's format, with rev as its ETag.
 func (o objects) show(c *gin.Context, state *policy.State, rev uint64, v any) {
 	text, err := document.EncodeValue(v, document.JSON)
 	if err != nil {
@@ -135,7 +138,7 @@ func (o objects) put(c *gin.Context) {
 		return
 	}
 	r := o.s.settle(c, out)
-	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // nothing else is another one by it
+	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // no other object's warnings can have changed
 		r.Warnings = append(r.Warnings, snap.ServiceWarnings(name)...)
 	} else if err == nil && o.kind.ID == "pool" {
 		r.Warnings = append(r.Warnings, snap.PoolWarnings(name)...)
@@ -145,7 +148,7 @@ func (o objects) put(c *gin.Context) {
 	o.s.render(c, status, r)
 }
 
-// alone turns pointers into a document of one object into pointers into that object.
+// trimPointers rewrites pointers into a one-object document as pointers into that object.
 func (o objects) alone(err error) error {
 	var refusal *policy.Error
 	if errors.As(err, &refusal) {
@@ -194,7 +197,8 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 	return on, nil
 }
 
-// header is a header that may be there once. It refuses more in the words of the generated routes.
+// singleHeader returns the value of a header that may appear only once. Its error has the same wording as that of the
+// generated routes.
 func header(c *gin.Context, name string) (string, error) {
 	if n := len(c.Request.Header.Values(name)); n > 1 {
 		return "", policy.Errorf(badRequest, "Expected one value for %s, got %d", name, n)

@@ -27,26 +27,28 @@ import (
 )
 
 const (
-	flowLife     = 10 * time.Minute // from the redirect to the provider until its answer
-	flowName     = "oidc-flow"      // that flows are sealed for
-	providerLife = time.Hour        // for which what a provider says of itself is kept
-	maxAnswer    = 1 << 20          // octets of an answer of a provider
+	flowLife     = 10 * time.Minute // from the redirect to the provider until the callback
+	flowName     = "oidc-flow"      // the name under which flows are sealed
+	providerLife = time.Hour        // how long the provider's discovery document is cached
+	maxAnswer    = 1 << 20          // bytes in a response from the provider
 	maxReplays   = 10_000
 )
 
-// flow is a log-in under way. The browser keeps it, sealed under the cluster's key, so that any node may end it.
+// oidcFlow is an OIDC login in progress. The browser keeps it in a cookie, encrypted with the cluster's key, so that
+// any node can complete it.
 type flow struct {
 	State, Nonce, Verifier string
 	Expires                int64
 }
 
-// replays remembers the states that have come back, for as long as they would be good.
+// replayGuard remembers used OIDC state values until they expire.
 type replays struct {
 	mu   sync.Mutex
 	used map[string]int64
 }
 
-// use says whether a state is used for the first time on this node.
+// use marks state as used and reports whether this is its first use on this node. It also fails if too many states are
+// stored.
 func (r *replays) use(state string, expires, now int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -65,16 +67,16 @@ func (r *replays) use(state string, expires, now int64) bool {
 	return true
 }
 
-// oidcProviders keeps what the provider says of itself.
+// oidcCache caches the provider's discovery document and the OAuth 2 client.
 type oidcProviders struct {
 	mu       sync.Mutex
 	of       *policy.OIDC
 	at       time.Time
 	provider *oidc.Provider
-	client   *oauth2.Config // remembers how the provider wants the client's secret
+	client   *oauth2.Config // remembers how the provider expects the client secret
 }
 
-// bounded fails responses that are longer than any honest one, after decompression.
+// limitedTransport fails responses that exceed maxProviderResponse after decompression.
 type bounded struct{ http.RoundTripper }
 
 func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -95,20 +97,22 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 
 var errLongAnswer = errors.New("its response is over the limit of " + size(maxAnswer))
 
-// providerClient asks providers: for 10 s at most, past no proxy, and where no redirect leads.
+// providerClient makes requests to the OIDC provider. It times out after 10 seconds, uses no proxy and follows no
+// redirects.
 var providerClient = &http.Client{
 	Timeout:       10 * time.Second,
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	Transport:     bounded{&http.Transport{TLSHandshakeTimeout: 5 * time.Second, ResponseHeaderTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute}},
 }
 
+// getProvider returns the cached provider for cfg, or fetches its discovery document.
 func (p *oidcProviders) get(cfg *policy.OIDC, now time.Time) (*oidc.Provider, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.provider != nil && p.of == cfg && now.Sub(p.at) < providerLife {
 		return p.provider, nil
 	}
-	// The provider's keys are asked for by this context later on, too.
+	// The library keeps this context to fetch the provider's keys later.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), providerClient), cfg.Issuer)
 	if err != nil {
 		return nil, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
@@ -117,8 +121,8 @@ func (p *oidcProviders) get(cfg *policy.OIDC, now time.Time) (*oidc.Provider, er
 	return provider, nil
 }
 
-// clientOf is the client as the provider knows it. It is the same one for as long as nothing about it changes: where the provider does
-// not say how it wants the secret, the library tries both ways, and the first try may use up a code.
+// getClient returns the OAuth 2 client, reusing it while its settings are unchanged. If the provider does not advertise
+// how to send the secret, a new client tries both ways, and the first try may use up an authorization code.
 func (p *oidcProviders) clientOf(cfg *policy.OIDC, provider *oidc.Provider, secret string) *oauth2.Config {
 	scopes := cfg.Scopes
 	if len(scopes) == 0 {
@@ -141,7 +145,7 @@ func (p *oidcProviders) clientOf(cfg *policy.OIDC, provider *oidc.Provider, secr
 	return p.client
 }
 
-// oidcClient is what is needed to speak with the provider, unless there is none.
+// oidcClient returns the OIDC settings, provider and client. It fails if OIDC is not configured.
 func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, error) {
 	state := s.cfg.Node.State()
 	cfg := state.Cluster.OIDC
@@ -164,7 +168,8 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 	return cfg, provider, s.logins.oidc.clientOf(cfg, provider, secret), nil
 }
 
-// flowCookie holds the log-in under way. It comes back with a redirect from the provider's site, so it is Lax where the session's is Strict.
+// setFlowCookie stores a login in progress in the browser, or deletes it if value is empty. The cookie must accompany a
+// redirect from the provider's site, so it is SameSite=Lax, unlike the session cookie.
 func flowCookie(c *gin.Context, value string, age time.Duration) {
 	name, secure := cookieName(c.Request)
 	k := &http.Cookie{Name: name + "-login", Value: value, Path: "/", Secure: secure, HttpOnly: true, SameSite: http.SameSiteLaxMode, MaxAge: int(age / time.Second)}
@@ -174,7 +179,7 @@ func flowCookie(c *gin.Context, value string, age time.Duration) {
 	http.SetCookie(c.Writer, k)
 }
 
-// BeginOIDC sends the browser to the provider.
+// BeginOIDC starts an OIDC login by redirecting the browser to the provider.
 func (s *server) BeginOIDC(c *gin.Context) {
 	if !s.logins.account.allow("oidc\x00" + peer(c.Request)) {
 		s.refuse(c, policy.Errorf(policy.TooMany, "too many log-ins from this address; retry shortly"))
@@ -199,7 +204,8 @@ func (s *server) BeginOIDC(c *gin.Context) {
 	c.Redirect(http.StatusFound, client.AuthCodeURL(f.State, oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)))
 }
 
-// readFlow is the log-in under way that a callback is about, once.
+// consumeFlow reads and verifies the login in progress that a callback belongs to. It succeeds only once for each
+// login.
 func (s *server) readFlow(c *gin.Context, state string) (f flow, err error) {
 	const again = "start again at " + base + "/auth/oidc/login"
 	name, _ := cookieName(c.Request)
@@ -230,7 +236,7 @@ func (s *server) readFlow(c *gin.Context, state string) (f flow, err error) {
 	return f, nil
 }
 
-// EndOIDC takes the provider's answer and begins a session.
+// EndOIDC handles the provider's callback and creates a session.
 func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 	defer s.logins.outcome(c, "oidc")
 	f, err := s.readFlow(c, params.State)
@@ -254,7 +260,8 @@ func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 	}
 }
 
-// whoLogsIn exchanges the code, checks the ID token, and finds the role.
+// exchangeCode exchanges an authorization code, verifies the ID token, and returns a session with the role that its
+// claims map to.
 func (s *server) whoLogsIn(ctx context.Context, f flow, code string) (session policy.Session, err error) {
 	cfg, provider, client, err := s.oidcClient()
 	if err != nil {
@@ -303,9 +310,12 @@ func (s *server) whoLogsIn(ctx context.Context, f flow, code string) (session po
 	return session, nil
 }
 
-// complete asks the provider's UserInfo endpoint for claims that the ID token does not have: with a code that is where those of scopes
-// are (OpenID Connect Core 1.0, section 5.4). What the ID token has it keeps, for that is signed. Who is let in without them is let in when
-// the endpoint fails, too; missing says why it did, for who is not.
+// addUserInfoClaims fills in claims from the provider's UserInfo endpoint if the ID token lacks any of wanted. In the
+// code flow, that is where the claims of scopes are returned (OpenID Connect Core 1.0, section 5.4). The ID token's
+// claims take precedence, because they are signed.
+//
+// A failure does not block a user who needs no more claims. The result describes it, for the error shown to a user who
+// does.
 func (s *server) complete(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims map[string]any, wanted ...string) (missing string) {
 	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims[name] == nil }) {
 		return ""
@@ -319,13 +329,13 @@ func (s *server) complete(ctx context.Context, provider *oidc.Provider, token *o
 	case err != nil:
 		s.cfg.Log.Warn("OIDC UserInfo request failed", "error", err)
 		return "; the request to the provider's UserInfo endpoint for more claims failed (see the node's log)"
-	case info.Subject != subject: // section 5.3.2: it must not be used
+	case info.Subject != subject: // section 5.3.2: the response must not be used
 		return "; the provider's UserInfo endpoint returned a different user (sub)"
 	}
-	if claims["email"] == nil { // an address and what is said of it belong together
+	if claims["email"] == nil { // take email and email_verified from the same source
 		delete(claims, "email_verified")
 		if more["email_verified"] != nil {
-			more["email_verified"] = info.EmailVerified // some say it in a string
+			more["email_verified"] = info.EmailVerified // some providers send it as a string
 		}
 	} else {
 		delete(more, "email_verified")
@@ -338,7 +348,8 @@ func (s *server) complete(ctx context.Context, provider *oidc.Provider, token *o
 	return ""
 }
 
-// emailOf is the address that the provider has verified. One that it has not is whatever somebody typed. why is what is to do about one that does not count.
+// verifiedEmail returns the user's email address if the provider has verified it, since users may be able to enter any
+// address. If the provider does not report verification, advice tells an admin how to accept the address.
 func emailOf(cfg *policy.OIDC, claims map[string]any) (email, why string) {
 	email, _ = claims["email"].(string)
 	said, there := claims["email_verified"]
@@ -352,7 +363,7 @@ func emailOf(cfg *policy.OIDC, claims map[string]any) (email, why string) {
 	return "", ""
 }
 
-// texts are the strings of a claim, which may be one or a list.
+// claimStrings returns the values of a claim that is a string or a list of strings.
 func texts(v any) (list []string) {
 	switch v := v.(type) {
 	case string:
@@ -367,7 +378,7 @@ func texts(v any) (list []string) {
 	return list
 }
 
-// GetOIDC shows how people log in with a provider. The client's secret is a name only.
+// GetOIDC responds with the OIDC settings. They contain only the name of the client secret.
 func (s *server) GetOIDC(c *gin.Context) {
 	state := s.cfg.Node.State()
 	if state.Cluster.OIDC == nil {
@@ -378,7 +389,7 @@ func (s *server) GetOIDC(c *gin.Context) {
 	s.render(c, http.StatusOK, state.Cluster.OIDC)
 }
 
-// PutOIDC sets it.
+// PutOIDC replaces the OIDC settings.
 func (s *server) PutOIDC(c *gin.Context, params api.PutOIDCParams) {
 	var in policy.OIDC
 	data, media, err := readBody(c, maxSmall, mediaYAML, mediaJSON)
@@ -389,16 +400,18 @@ func (s *server) PutOIDC(c *gin.Context, params api.PutOIDCParams) {
 		err = document.DecodeInto(data, "", &in)
 	}
 	if err == nil {
-		err = in.Check() // as it was written: on its way an empty list becomes none
+		err = in.Check() // check now: encoding the change turns an empty list into nil
 	}
 	s.changeOIDC(c, params.IfMatch, params.IdempotencyKey, data, &in, err)
 }
 
-// DeleteOIDC ends it.
+// DeleteOIDC turns off OIDC login.
 func (s *server) DeleteOIDC(c *gin.Context, params api.DeleteOIDCParams) {
 	s.changeOIDC(c, params.IfMatch, params.IdempotencyKey, nil, nil, nil)
 }
 
+// proposeOIDC proposes the settings to, or their removal if to is nil, and responds. If err is not nil, it responds
+// with that instead.
 func (s *server) changeOIDC(c *gin.Context, ifMatch, key string, data []byte, to *policy.OIDC, err error) {
 	var ch change.Change
 	if err == nil {

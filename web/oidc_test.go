@@ -23,21 +23,21 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// provider is an OpenID Connect provider over real HTTP, that signs with RS256.
+// mockProvider is an OpenID Connect provider that serves real HTTP and signs with RS256.
 type provider struct {
 	t      *testing.T
 	key    *rsa.PrivateKey
 	server *httptest.Server
 
 	mu     sync.Mutex
-	claims map[string]any                     // over those that are right
-	sign   func(header, claims []byte) string // nil: with the key
-	info   map[string]any                     // what the UserInfo endpoint says; nil: there is none
-	says   map[string]any                     // more of the provider, in its discovery document
-	wants  string                             // how it takes the client's secret: "post", "basic", or either
-	codes  map[string]url.Values              // what each was asked with
+	claims map[string]any                     // override the ID token's valid claims
+	sign   func(header, claims []byte) string // signs the ID token; nil uses key
+	info   map[string]any                     // the UserInfo response; nil for no such endpoint
+	says   map[string]any                     // extra fields of the discovery document
+	wants  string                             // how the client secret must be sent: "post", "basic", or "" for either
+	codes  map[string]url.Values              // the authorization request of each code
 	asked  int
-	wrong  int // tries with the secret in the wrong place
+	wrong  int // token requests that sent the secret the wrong way
 }
 
 var providerKey = sync.OnceValue(func() *rsa.PrivateKey {
@@ -131,6 +131,7 @@ func newProvider(t *testing.T) *provider {
 
 func (p *provider) signed(header, claims []byte) string { return signedBy(p.t, p.key, header, claims) }
 
+// signJWT returns a JWT signed with RS256.
 func signedBy(t *testing.T, key *rsa.PrivateKey, header, claims []byte) string {
 	text := b64(header) + "." + b64(claims)
 	sum := sha256.Sum256([]byte(text))
@@ -141,7 +142,7 @@ func signedBy(t *testing.T, key *rsa.PrivateKey, header, claims []byte) string {
 	return text + "." + b64(sig)
 }
 
-// withOIDC is a server that people log in to with a provider.
+// newServerWithOIDC returns a server that uses p for OIDC logins.
 func withOIDC(t *testing.T, p *provider) *server {
 	t.Helper()
 	s := testServer()
@@ -156,7 +157,8 @@ func withOIDC(t *testing.T, p *provider) *server {
 	return s
 }
 
-// toCallback goes to the provider and gives what the browser is sent back to, without its base.
+// authorizeAtProvider starts a login, follows the redirect to the provider, and returns the callback's URL without
+// basePath.
 func (b *browser) toCallback() string {
 	b.t.Helper()
 	to := b.wants(302, "GET", "/auth/oidc/login", "").Header().Get("Location")
@@ -173,7 +175,7 @@ func (b *browser) toCallback() string {
 	return path
 }
 
-// away are the headers of a redirect from the provider's site.
+// crossSiteHeaders are the headers that a browser sends after a redirect from the provider's site.
 var away = []string{"Sec-Fetch-Site", "cross-site", "Sec-Fetch-Mode", "navigate"}
 
 func TestLogInByOIDC(t *testing.T) {
@@ -184,7 +186,7 @@ func TestLogInByOIDC(t *testing.T) {
 	if k := b.cookies["meridian-login"]; k == nil || !k.HttpOnly || k.SameSite != http.SameSiteLaxMode || k.MaxAge != 600 {
 		t.Fatalf("%v", b.cookies)
 	}
-	// It ends on another node, which has never heard of it.
+	// Another node, which has not seen the login, completes it.
 	other := newBrowser(t, newServer(Config{Node: s.cfg.Node, Log: s.cfg.Log, Now: s.cfg.Now}))
 	other.cookies = b.cookies
 	flow := *b.cookies["meridian-login"]
@@ -203,7 +205,7 @@ func TestLogInByOIDC(t *testing.T) {
 	if w := other.wants(401, "GET", callback, "", away...); !strings.Contains(w.Body.String(), "already been used") {
 		t.Errorf("a state that comes again: %s", w.Body)
 	}
-	other.wants(200, "GET", "/session", "") // the session is not the worse for it
+	other.wants(200, "GET", "/session", "") // the replay does not affect the session
 
 	var state bytes.Buffer
 	if err := change.WriteState(&state, s.cfg.Node.State()); err != nil || strings.Contains(state.String(), "the client's secret") || strings.Contains(state.String(), other.cookies["meridian"].Value) {
@@ -212,7 +214,7 @@ func TestLogInByOIDC(t *testing.T) {
 	if w := as(s, webtest.Token, "DELETE", "/secrets/oidc", ""); w.Code != 409 {
 		t.Errorf("the secret that is used: %d", w.Code)
 	}
-	// Another mapping ends what the one before let in.
+	// Changing the OIDC settings ends the sessions created under the old ones.
 	if w := as(s, webtest.Token, "DELETE", "/access/oidc", ""); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
@@ -220,7 +222,7 @@ func TestLogInByOIDC(t *testing.T) {
 	b.wants(404, "GET", "/auth/oidc/login", "")
 }
 
-// TestWhomOIDCLetsNotIn has one thing wrong at a time.
+// TestOIDCRejectsInvalidLogins introduces one defect at a time into a login.
 func TestWhomOIDCLetsNotIn(t *testing.T) {
 	stranger, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -288,7 +290,7 @@ func TestWhomOIDCLetsNotIn(t *testing.T) {
 	}
 }
 
-// TestClaimsOfTheUserInfoEndpoint has a mock provider whose ID tokens say who somebody is, and nothing about them.
+// TestOIDCUserInfoClaims uses a mock provider whose ID tokens lack the email address or the groups.
 func TestClaimsOfTheUserInfoEndpoint(t *testing.T) {
 	bare := map[string]any{"email": nil, "email_verified": nil, "groups": nil}
 	anna := func(change map[string]any) map[string]any {
@@ -332,7 +334,7 @@ func TestClaimsOfTheUserInfoEndpoint(t *testing.T) {
 	}
 }
 
-// TestHowTheProviderWantsTheSecret is found out once.
+// TestOIDCClientAuthStyleIsCached checks that the way to send the client secret is detected only once.
 func TestHowTheProviderWantsTheSecret(t *testing.T) {
 	for name, c := range map[string]struct {
 		says  map[string]any
@@ -358,7 +360,7 @@ func TestHowTheProviderWantsTheSecret(t *testing.T) {
 	}
 }
 
-// A provider that is down or floods is the log-in's trouble alone.
+// A provider that is down, redirects or sends too much only fails the login.
 func TestAProviderInTrouble(t *testing.T) {
 	p := newProvider(t)
 	s := withOIDC(t, p)

@@ -11,20 +11,22 @@ import (
 	"sync"
 )
 
+// originKey is the type of the context keys that describe where a request came from.
 type originKey int
 
 const (
-	proxiedKey originKey = iota // true: an address of api.trustedProxies has sent the request
-	ownerKey                    // func() string: whose the other end of the connection is
+	proxiedKey originKey = iota // bool: the request came from an address in api.trustedProxies
+	ownerKey                    // func() string: the account that owns the connection's other end
 )
 
-// webServers are the accounts as which distributions run what may pass on others' requests.
+// proxyAccounts lists the system accounts under which distributions run web servers and proxies.
 var webServers = []string{
 	"www-data", "www", "_www", "wwwrun", "http", "httpd", "apache", "apache2", "nginx", "angie", "openresty", "lighttpd",
 	"haproxy", "caddy", "traefik", "envoy", "varnish", "vcache", "squid", "proxy", "cloudflared",
 }
 
-// withOwner lets requests of a connection ask whose process is at the other end. The kernel is asked once, and only for them.
+// withConnOwner adds to a connection's context a function that returns the account of the local process at its other
+// end. The function asks the kernel once, and only when called.
 func withOwner(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, ownerKey, sync.OnceValue(func() string {
 		from, err := netip.ParseAddrPort(c.RemoteAddr().String())
@@ -36,7 +38,8 @@ func withOwner(ctx context.Context, c net.Conn) context.Context {
 	}))
 }
 
-// behind takes the client's address from the proxies that the operator trusts, and from nobody else (S-13).
+// withTrustedProxies replaces a request's RemoteAddr with the client from X-Forwarded-For, but only for requests from
+// the given proxies (S-13).
 func behind(proxies []netip.Prefix, next http.Handler) http.Handler {
 	if len(proxies) == 0 {
 		return next
@@ -48,7 +51,7 @@ func behind(proxies []netip.Prefix, next http.Handler) http.Handler {
 		if ap, err := netip.ParseAddrPort(r.RemoteAddr); err == nil && trusted(ap.Addr()) {
 			r = r.WithContext(context.WithValue(r.Context(), proxiedKey, true))
 			hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
-			for _, hop := range slices.Backward(hops) { // each proxy adds whom it was asked by at the end
+			for _, hop := range slices.Backward(hops) { // each proxy appends its own client
 				client, err := netip.ParseAddr(strings.TrimSpace(hop))
 				if err != nil {
 					break
@@ -62,9 +65,9 @@ func behind(proxies []netip.Prefix, next http.Handler) http.Handler {
 	})
 }
 
-// local says whether a request was made on this machine, and was passed on by no proxy. The Unix socket is proof. Over TCP
-// whatever a proxy is known by speaks against it: the address that api.trustedProxies names, a header, the manner in which
-// nginx asks, a Host that was meant for somebody else, the account of a web server.
+// isLocalRequest reports whether a request was made on this machine and not forwarded by a proxy. The Unix socket
+// proves that. Over TCP, any sign of a proxy disqualifies it: an address in api.trustedProxies, a forwarding header,
+// nginx's style of request, a Host header for another site, or a web server's account.
 func local(r *http.Request) bool {
 	if proxied, _ := r.Context().Value(proxiedKey).(bool); proxied {
 		return false
@@ -83,7 +86,7 @@ func local(r *http.Request) bool {
 		return false
 	}
 	if !r.ProtoAtLeast(1, 1) && strings.EqualFold(r.Header.Get("Connection"), "close") {
-		return false // in HTTP/1.0 that goes without saying; nginx says it
+		return false // redundant in HTTP/1.0, but nginx sends it
 	}
 	if to, ok := to.(*net.TCPAddr); ok && !meant(r, to.Port) {
 		return false
@@ -92,11 +95,11 @@ func local(r *http.Request) bool {
 	return !ok || !slices.Contains(webServers, whose())
 }
 
-// meant says whether a request's Host can be that of somebody who connected to a port of this machine: it names the port, or a
-// tunnel's on loopback. What a proxy passes on names its own site.
+// hostMatchesPort reports whether a request's Host header fits a direct connection to port: it names that port, or any
+// port on loopback, as through a tunnel. A proxied request names the proxy's site instead.
 func meant(r *http.Request, port int) bool {
 	if r.Host == "" {
-		return true // HTTP/1.0 needs none
+		return true // HTTP/1.0 needs no Host
 	}
 	_, named, err := net.SplitHostPort(r.Host)
 	if err != nil || named == "" {
@@ -109,6 +112,7 @@ func meant(r *http.Request, port int) bool {
 	return named == strconv.Itoa(port) || loopbackHost(r.Host)
 }
 
+// isLoopbackHost reports whether a Host header names localhost or a loopback address.
 func loopbackHost(host string) bool {
 	if ap, err := netip.ParseAddrPort(host); err == nil {
 		return ap.Addr().IsLoopback()
@@ -118,7 +122,8 @@ func loopbackHost(host string) bool {
 	return name == "localhost" || err == nil && a.IsLoopback()
 }
 
-// address is who asks: the real peer, or whom a trusted proxy names (S-13).
+// clientAddress returns the client's IP address: the connection's peer, or the client that a trusted proxy names
+// (S-13).
 func address(r *http.Request) string {
 	ap, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
@@ -127,7 +132,7 @@ func address(r *http.Request) string {
 	return ap.Addr().Unmap().String()
 }
 
-// peer is the address that limits go by: that of who asks, of IPv6 its /64.
+// rateLimitKey returns the client's address as limits count it: the IPv4 address, or the /64 of an IPv6 address.
 func peer(r *http.Request) string {
 	ap, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// TestWhoIsOnTheMachineNeedsNoToken: scrapers and scripts ask in many manners.
+// TestLocalRequestsNeedNoToken covers the various ways in which scrapers and scripts on the machine make requests.
 func TestWhoIsOnTheMachineNeedsNoToken(t *testing.T) {
 	api, socket := behindProxies(t)
 	_, port, _ := net.SplitHostPort(api)
@@ -21,8 +21,8 @@ func TestWhoIsOnTheMachineNeedsNoToken(t *testing.T) {
 		"GET /metrics HTTP/1.1\r\nHost: " + api + "\r\n\r\n",
 		"GET /metrics HTTP/1.1\r\nHost: " + api + "\r\nConnection: close\r\n\r\n", // Python's urllib
 		"GET /metrics HTTP/1.1\r\nHost: localhost:" + port + "\r\n\r\n",
-		"GET /metrics HTTP/1.1\r\nHost: ns1.example.com:" + port + "\r\n\r\n", // a name of the machine's own
-		"GET /metrics HTTP/1.1\r\nHost: localhost:9999\r\n\r\n",               // a tunnel of SSH's
+		"GET /metrics HTTP/1.1\r\nHost: ns1.example.com:" + port + "\r\n\r\n", // the machine's own host name
+		"GET /metrics HTTP/1.1\r\nHost: localhost:9999\r\n\r\n",               // an SSH tunnel
 		"GET /metrics HTTP/1.0\r\n\r\n",
 		"GET /api/v1/tokens HTTP/1.1\r\nHost: " + api + "\r\nAuthorization: Bearer glass\r\n\r\n",
 	} {
@@ -37,6 +37,7 @@ func TestWhoIsOnTheMachineNeedsNoToken(t *testing.T) {
 	}
 }
 
+// rawStatus sends the literal text of a request and returns the response's status.
 func raw(t *testing.T, network, addr, request string) int {
 	t.Helper()
 	c, err := net.Dial(network, addr)
@@ -53,7 +54,8 @@ func raw(t *testing.T, network, addr, request string) int {
 	return res.StatusCode
 }
 
-// TestNothingFromATrustedProxyIsOfThisMachine, even when it adds nothing; the socket still is.
+// TestTrustedProxyIsNeverLocal checks that a trusted proxy's request is not local even without forwarding headers, and
+// that the Unix socket still is.
 func TestNothingFromATrustedProxyIsOfThisMachine(t *testing.T) {
 	api, socket := behindProxies(t, netip.MustParsePrefix("127.0.0.0/8"))
 	for _, more := range []string{"", "X-Forwarded-For: 127.0.0.1\r\n"} {
@@ -66,7 +68,7 @@ func TestNothingFromATrustedProxyIsOfThisMachine(t *testing.T) {
 	}
 }
 
-// TestWhoAsks: only proxies that the operator names may say so (S-13).
+// TestClientAddress checks that only configured proxies can name the client (S-13).
 func TestWhoAsks(t *testing.T) {
 	proxies := []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("2001:db8::1/128")}
 	for _, c := range []struct {
@@ -75,7 +77,7 @@ func TestWhoAsks(t *testing.T) {
 		want      string
 	}{
 		{"192.0.2.1:9", []string{"203.0.113.9"}, "203.0.113.9"},
-		{"192.0.2.1:9", []string{"198.51.100.1, 203.0.113.9"}, "203.0.113.9"},              // what a client claims stands before it
+		{"192.0.2.1:9", []string{"198.51.100.1, 203.0.113.9"}, "203.0.113.9"},              // the client forged the first hop
 		{"192.0.2.1:9", []string{"198.51.100.1", "203.0.113.9, 192.0.2.7"}, "203.0.113.9"}, // two proxies
 		{"[2001:db8::1]:9", []string{"2001:db8:5::1"}, "2001:db8:5::1"},
 		{"192.0.2.1:9", []string{"unknown"}, "192.0.2.1"},
@@ -93,7 +95,7 @@ func TestWhoAsks(t *testing.T) {
 	}
 }
 
-// TestWhoseAConnectionIs asks the kernel for both families.
+// TestConnOwner looks up the owner of IPv4 and IPv6 connections.
 func TestWhoseAConnectionIs(t *testing.T) {
 	for _, addr := range []string{"127.0.0.1:0", "[::1]:0", ":0"} {
 		l, err := net.Listen("tcp", addr)

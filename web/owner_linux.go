@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// owner is the account of the process that has connected from an address of this machine to another, as the kernel lists it.
-// It is "" when that cannot be known.
+// connOwner returns the user name of the local process that has a TCP connection from one address to another, according
+// to /proc/net. It returns "" if that is unknown.
 func owner(from, to netip.AddrPort) string {
 	for _, file := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		of := listed4
@@ -28,7 +28,7 @@ func owner(from, to netip.AddrPort) string {
 	return ""
 }
 
-// uidOf is the uid in the row of a connection.
+// findUID returns the uid in the first line of a /proc/net file that contains row, or "".
 func uidOf(file, row string) string {
 	f, err := os.Open(file)
 	if err != nil {
@@ -45,7 +45,8 @@ func uidOf(file, row string) string {
 	return ""
 }
 
-// listed4 and listed6 are an address as /proc/net lists it: words of the machine's own byte order.
+// procAddr4 formats an address as /proc/net/tcp does: in hex, in native byte order. It returns "-", which matches
+// nothing, for IPv6.
 func listed4(a netip.AddrPort) string {
 	if !a.Addr().Unmap().Is4() {
 		return "-"
@@ -54,6 +55,7 @@ func listed4(a netip.AddrPort) string {
 	return fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(ip[:]), a.Port())
 }
 
+// procAddr6 formats an address as /proc/net/tcp6 does: as four hex words in native byte order.
 func listed6(a netip.AddrPort) string {
 	ip, text := a.Addr().As16(), ""
 	for i := 0; i < 16; i += 4 {

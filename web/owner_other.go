@@ -4,5 +4,5 @@ package web
 
 import "net/netip"
 
-// owner is not known here.
+// connOwner returns "", because only Linux reveals the owner of a connection.
 func owner(_, _ netip.AddrPort) string { return "" }

@@ -15,27 +15,28 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The cost of a password's hash, as OWASP's Password Storage Cheat Sheet has it for argon2id.
+// The argon2id parameters, as recommended by OWASP's Password Storage Cheat Sheet.
 const (
 	hashMemory   = 19 << 10 // KiB
 	hashPasses   = 2
 	hashThreads  = 1
 	hashSalt     = 16
 	hashSize     = 32
-	hashesAtOnce = 4 // or log-ins would take a node's memory
+	hashesAtOnce = 4 // otherwise logins could exhaust the node's memory
 	hashWait     = 2 * time.Second
 )
 
-// hasher hashes passwords, a few at a time.
+// passwordHasher hashes and verifies passwords, at most maxConcurrentHashes at a time.
 type hasher struct {
 	slots chan struct{}
-	none  string // the hash that is compared where there is no user, so that this takes as long
+	none  string // compared for an unknown user, so that the check takes equally long
 }
 
 func newHasher() *hasher {
 	return &hasher{slots: make(chan struct{}, hashesAtOnce), none: phcOf(make([]byte, hashSalt), make([]byte, hashSize))}
 }
 
+// validatePassword checks the length of a new password. at is its JSON pointer.
 func checkPassword(at, password string) error {
 	var p policy.Problems
 	switch n := utf8.RuneCountInString(strings.TrimSpace(password)); {
@@ -49,7 +50,7 @@ func checkPassword(at, password string) error {
 	return p.Err("the password is not valid")
 }
 
-// enter waits for a slot.
+// acquire waits up to hashWait for a hashing slot.
 func (h *hasher) enter(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, hashWait)
 	defer cancel()
@@ -63,7 +64,7 @@ func (h *hasher) enter(ctx context.Context) error {
 
 func (h *hasher) leave() { <-h.slots }
 
-// hash makes a PHC string of a password.
+// hash returns the hash of password with a new salt, as a PHC string.
 func (h *hasher) hash(ctx context.Context, password string) (string, error) {
 	if err := h.enter(ctx); err != nil {
 		return "", err
@@ -74,16 +75,19 @@ func (h *hasher) hash(ctx context.Context, password string) (string, error) {
 	return hashOf([]byte(password), salt), nil
 }
 
+// hashPassword returns the argon2id hash of password as a PHC string.
 func hashOf(password, salt []byte) string {
 	return phcOf(salt, argon2.IDKey(password, salt, hashPasses, hashMemory, hashThreads, hashSize))
 }
 
+// formatPHC encodes a salt and hash, with the current parameters, in the PHC string format.
 func phcOf(salt, sum []byte) string {
 	b64 := base64.RawStdEncoding.EncodeToString
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, hashMemory, hashPasses, hashThreads, b64(salt), b64(sum))
 }
 
-// matches holds a password against a PHC string; "" is nobody's, which takes as long and never matches.
+// matches reports whether password matches a PHC string. An empty phc stands for an unknown user: it takes equally long
+// and never matches.
 func (h *hasher) matches(ctx context.Context, phc, password string) (bool, error) {
 	if err := h.enter(ctx); err != nil {
 		return false, err

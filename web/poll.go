@@ -10,14 +10,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The bounds on calls that wait for news.
+// Limits on long polling.
 const (
 	maxWait    = 5 * time.Minute
-	maxWaiting = 4096 // calls at once
+	maxWaiting = 4096 // concurrent long polls
 )
 
-// wakes says for each route that can be waited at which part of the state it shows: what changes elsewhere, above all
-// verdicts, wakes nobody who does not look at it.
+// pollFingerprints maps each route that supports long polling to a checksum of the part of the state that it shows.
+// Changes to other parts, above all verdicts, do not wake its polls.
 var wakes = func() map[string]func(*policy.State) uint64 {
 	config := func(s *policy.State) uint64 { return s.ConfigRevision }
 	zones := func(s *policy.State) uint64 { return s.Zones.Sum() }
@@ -43,14 +43,15 @@ var wakes = func() map[string]func(*policy.State) uint64 {
 		"GET /safety":   func(s *policy.State) uint64 { return health(s) + s.Switches.Sum() + s.Paces.Sum() },
 		"GET /tokens":   func(s *policy.State) uint64 { return s.Tokens.Sum() },
 	}
-	for _, k := range policy.ObjectKinds { // notifications are listed with how they fare, which is no part of the state
+	for _, k := range policy.ObjectKinds { // except the notification list, whose delivery status is not in the state
 		table["GET /"+k.Path], table["GET /"+k.Path+"/:name"] = config, config
 	}
 	delete(table, "GET /notifications")
 	return table
 }()
 
-// poll lets a call that asks for news wait for it, as long as it says. One whose token was revoked meanwhile is refused.
+// longPoll is middleware that holds a request with wait and index parameters until its resource changes or the wait
+// ends. It then authenticates again, in case the token was revoked.
 func (s *server) poll(c *gin.Context) {
 	shown := wakes[routeOf(c)]
 	if shown == nil || !c.Request.URL.Query().Has("wait") && !c.Request.URL.Query().Has("index") {
@@ -71,18 +72,18 @@ func (s *server) poll(c *gin.Context) {
 		s.refuse(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxWaiting))
 		return
 	}
-	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(time.Duration(wait) + time.Minute)) // as deadlines does
+	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(time.Duration(wait) + time.Minute)) // extend the server's WriteTimeout
 	s.news(c, index, time.Duration(wait), shown)
 	s.waiting.Add(-1)
 	s.authenticate(c)
 }
 
-// news waits until the state is later than index and shows something else, at most so long. Where the index is one
-// before the state's nobody knows what the caller has seen, so there is no wait.
+// waitForChange waits up to wait until the state is past index and its fingerprint has changed. If the state is already
+// past index, it returns at once, because the client may have missed a change.
 func (s *server) news(c *gin.Context, index uint64, wait time.Duration, shown func(*policy.State) uint64) {
 	over := time.NewTimer(wait)
 	defer over.Stop()
-	changed := s.cfg.Node.Changed() // before the state is looked at, so that none is missed
+	changed := s.cfg.Node.Changed() // before reading the state, so that no change is missed
 	first := s.cfg.Node.State()
 	for state := first; state.Index <= index || shown(state) == shown(first); state = s.cfg.Node.State() {
 		if first.Index > index {

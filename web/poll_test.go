@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// ask makes a call with the token, on the side; its answer comes on the channel.
+// getAsync sends an authenticated GET in the background and returns a channel for its response.
 func ask(s *server, path string) <-chan *httptest.ResponseRecorder {
 	r := httptest.NewRequest("GET", base+path, nil)
 	r.Header.Set("Authorization", "Bearer "+webtest.Token)
@@ -23,6 +23,7 @@ func ask(s *server, path string) <-chan *httptest.ResponseRecorder {
 	return done
 }
 
+// mustApply applies a change, bypassing the API.
 func do(t *testing.T, s *server, b change.Body) {
 	t.Helper()
 	if out, err := s.cfg.Node.Propose(t.Context(), change.Change{Body: b}); err != nil || out.Refused != nil {
@@ -34,7 +35,7 @@ func regionNamed(name string) change.PutConfig {
 	return change.PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: name}}}, Merge: true}
 }
 
-// answered fails unless an answer with a status has come, or with 0 unless none has.
+// expectResponse checks that a response with the given status has arrived or, for status 0, that none has.
 func answered(t *testing.T, what string, ch <-chan *httptest.ResponseRecorder, status int) {
 	t.Helper()
 	synctest.Wait()
@@ -53,7 +54,7 @@ func answered(t *testing.T, what string, ch <-chan *httptest.ResponseRecorder, s
 func TestCallsWaitForNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := testServer()
-		s.cfg.Registry = nil // each call makes an engine, which registers itself
+		s.cfg.Registry = nil // each request builds a router, which would register its metrics again
 		query := func() string { return fmt.Sprintf("?wait=30s&index=%d", s.cfg.Node.State().Index) }
 		config, tokens := ask(s, "/config"+query()), ask(s, "/tokens"+query())
 		answered(t, "nothing happened", config, 0)
@@ -70,13 +71,13 @@ func TestCallsWaitForNews(t *testing.T) {
 		answered(t, "after the time is over", late, 200)
 
 		answered(t, "an index of before", ask(s, fmt.Sprintf("/config?wait=30s&index=%d", s.cfg.Node.State().Index-1)), 200)
-		ahead := ask(s, fmt.Sprintf("/config?wait=30s&index=%d", s.cfg.Node.State().Index+1)) // another node was asked before
+		ahead := ask(s, fmt.Sprintf("/config?wait=30s&index=%d", s.cfg.Node.State().Index+1)) // an index from a node that is ahead
 		do(t, s, regionNamed("b"))
 		answered(t, "the index that was seen elsewhere", ahead, 0)
 		do(t, s, regionNamed("c"))
 		answered(t, "a later one", ahead, 200)
 
-		// Who waits with a token that is revoked sees nothing any more.
+		// A poll whose token is revoked while it waits gets no data.
 		grant(t, s, "admin", policy.RoleAdmin, 0)
 		waits := ask(s, "/config"+query())
 		synctest.Wait()
@@ -92,7 +93,7 @@ func TestCallsWaitForNews(t *testing.T) {
 func TestWaitsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := testServer()
-		s.cfg.Registry = nil // each call makes an engine, which registers itself
+		s.cfg.Registry = nil // each request builds a router, which would register its metrics again
 		for _, c := range []struct {
 			query, text string
 		}{
@@ -104,7 +105,7 @@ func TestWaitsAreBounded(t *testing.T) {
 				t.Errorf("%s: %d %s", c.query, w.Code, w.Body)
 			}
 		}
-		for _, route := range []string{"/explain?name=a.&wait=1s&index=1", "/events?wait=1s&index=1"} { // what no part of the state is
+		for _, route := range []string{"/explain?name=a.&wait=1s&index=1", "/events?wait=1s&index=1"} { // routes that show no part of the state
 			if w := <-ask(s, route); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "unknown parameter") {
 				t.Errorf("%s: %d %s", route, w.Code, w.Body)
 			}
@@ -116,7 +117,7 @@ func TestWaitsAreBounded(t *testing.T) {
 	})
 }
 
-// Every GET that answers from the state can be waited at, and says its index.
+// Every route that supports long polling is an existing GET route.
 func TestWhatCanBeWaitedAt(t *testing.T) {
 	for route := range wakes {
 		if method, _, _ := strings.Cut(route, " "); method != http.MethodGet {

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// ListPrimaries shows who gets the writers of pools.
+// ListPrimaries responds with the current primary of each database pool.
 func (s *server) ListPrimaries(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.PrimaryList{Items: []api.Primary{}}
@@ -34,7 +34,7 @@ func (s *server) ListPrimaries(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// handovers are those that a control has brought about.
+// controlHandovers returns the primary handovers that a control has caused.
 func (s *server) handovers(state *policy.State, control string) (list []api.Handover) {
 	for pool, h := range state.Handovers.All {
 		if h.Control == control {

@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// The kinds of refusal that HTTP adds to those of policy.
+// Kinds of error that exist only in HTTP, in addition to those of package policy.
 const (
 	badRequest       policy.Kind = "bad-request"
 	unauthenticated  policy.Kind = "unauthenticated"
@@ -32,7 +32,7 @@ const (
 	internal         policy.Kind = "internal"
 )
 
-// statuses is the one place where a kind of refusal becomes an HTTP status.
+// statusByKind is the only place that maps a kind of error to an HTTP status and title.
 var statuses = map[policy.Kind]struct {
 	status int
 	title  string
@@ -56,7 +56,7 @@ var statuses = map[policy.Kind]struct {
 	internal:           {http.StatusInternalServerError, "Internal error"},
 }
 
-// refuse answers with the problem that an error is, and ends the handling of the request.
+// writeError responds with err as problem JSON (RFC 9457) and aborts the handler chain.
 func (s *server) refuse(c *gin.Context, err error) {
 	p, known := problemOf(cmp.Or(overBudget(c), err))
 	if !known {
@@ -70,8 +70,8 @@ func (s *server) refuse(c *gin.Context, err error) {
 	c.Abort()
 }
 
-// problemOf turns an error into a problem. An error of no kind we know is
-// internal: known is false, and its text is for the log only.
+// problemOf converts an error to a problem response. An error of unknown kind becomes a generic internal error: known
+// is false, and the original text belongs only in the log.
 func problemOf(err error) (p api.Problem, known bool) {
 	var refusal *policy.Error
 	var large *http.MaxBytesError
@@ -102,7 +102,7 @@ func problemOf(err error) (p api.Problem, known bool) {
 	return p, known
 }
 
-// unreadable is the refusal of a parameter that the generated code could not read. Its own text tells of Go's parsers.
+// parameterError rewords an error from the generated parameter parsing, whose own text mentions Go's parsing functions.
 func unreadable(err error) *policy.Error {
 	name, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "Invalid format for parameter "), ":")
 	var number *strconv.NumError
@@ -120,6 +120,7 @@ func unreadable(err error) *policy.Error {
 	return policy.Errorf(badRequest, "%v", err)
 }
 
+// writeProblem writes a problem response with the headers that its status calls for.
 func writeProblem(c *gin.Context, p api.Problem) {
 	switch p.Status {
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
@@ -133,24 +134,25 @@ func writeProblem(c *gin.Context, p api.Problem) {
 	c.Data(p.Status, "application/problem+json", encode(p))
 }
 
-// encode is a value as JSON for people and programs alike: indented, keys in a fixed order, a line feed at the end.
+// encodeJSON returns v as indented JSON, with keys in a fixed order and a final newline.
 func encode(v any) []byte {
 	var b bytes.Buffer
 	enc := newEncoder(&b)
 	enc.SetIndent("", "  ")
 	if err := enc.Encode(v); err != nil {
-		panic("web: a value that cannot be encoded: " + err.Error()) // the recovery answers 500; a test encodes every noun
+		panic("web: a value that cannot be encoded: " + err.Error()) // recoverPanic responds with 500; tests encode every response type
 	}
 	return b.Bytes()
 }
 
+// newEncoder returns a JSON encoder that does not escape HTML.
 func newEncoder(w io.Writer) *json.Encoder {
 	enc := json.NewEncoder(w)
-	enc.SetEscapeHTML(false) // nothing of ours is sent as HTML
+	enc.SetEscapeHTML(false) // JSON is never served as HTML
 	return enc
 }
 
-// size is a number of octets for people.
+// formatSize formats a number of bytes, in KiB or MiB if it is a whole multiple.
 func size(n int64) string {
 	switch {
 	case n >= 1<<20 && n%(1<<20) == 0:

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What cannot be read is told in the API's own words, with what would do.
+// The error for a malformed parameter describes the valid values and does not mention Go's parsers.
 func TestUnreadableParameters(t *testing.T) {
 	r := loaded(t)
 	for path, want := range map[string]string{
@@ -23,7 +23,7 @@ func TestUnreadableParameters(t *testing.T) {
 	}
 }
 
-// HTTP keeps most control characters out of headers; the rest is refused here.
+// HTTP keeps most control characters out of headers. The API rejects the rest.
 func TestReasonIsOneLine(t *testing.T) {
 	r := loaded(t)
 	for _, reason := range []string{"a\tb", "a\xffb", "a\u0085b"} {

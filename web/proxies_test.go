@@ -31,7 +31,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// behindProxies is an API on a real port of loopback, and on a Unix socket.
+// listenAPI serves the API on a loopback port and a Unix socket, trusting the given proxies.
 func behindProxies(t *testing.T, proxies ...netip.Prefix) (addr, socket string) {
 	t.Helper()
 	s := testServer()
@@ -52,7 +52,7 @@ func behindProxies(t *testing.T, proxies ...netip.Prefix) (addr, socket string) 
 	return l.Addr().String(), socket
 }
 
-// site is how somebody elsewhere sees the API.
+// proxyClient reaches the API through a proxy, as a remote client would.
 type site struct {
 	url    string
 	client *http.Client
@@ -80,7 +80,8 @@ func (s site) status(t *testing.T, path, token, host string) int {
 	return res.StatusCode
 }
 
-// strangersStayOut: whoever comes through a proxy has a token of the cluster's, or sees nothing, whatever Host they write.
+// checkNeedsClusterToken checks that requests through the proxy need one of the cluster's tokens, whatever their Host
+// header.
 func (s site) strangersStayOut(t *testing.T, api string) {
 	t.Helper()
 	_, port, _ := net.SplitHostPort(api)
@@ -104,7 +105,7 @@ http {
 %[3]s
 }`
 
-// startProxy runs a program with a configuration and gives the site that it shows at a port of peertest.Host.
+// startProxy runs a proxy program with the configuration that conf returns, and waits until it listens on port.
 func startProxy(t *testing.T, program, as string, port int, conf func(dir string) string) {
 	t.Helper()
 	file, dir := peertest.Program(t, program), peertest.Dir(t, as)
@@ -127,7 +128,8 @@ func writeFile(t *testing.T, file string, text []byte) {
 	}
 }
 
-// TestAProxyThatAddsNothing: what passes requests on with the configuration that everybody begins with is not this machine.
+// TestDefaultProxyIsNotLocal checks that a proxy is detected even with its default configuration, which adds no
+// forwarding headers.
 func TestAProxyThatAddsNothing(t *testing.T) {
 	for name, c := range map[string]struct{ program, as, headers string }{
 		"nginx by default":                 {"nginx", "", ""},
@@ -157,7 +159,7 @@ func TestAProxyThatAddsNothing(t *testing.T) {
 	}
 }
 
-// documented is a configuration of docs/proxy.md, for a site and an API of the test's.
+// documentedConfig returns a proxy configuration from docs/proxy.md, adapted to the test's addresses and files.
 func documented(t *testing.T, kind, dir, api string, port int) string {
 	t.Helper()
 	page, err := os.ReadFile("../docs/proxy.md")
@@ -188,7 +190,7 @@ func documented(t *testing.T, kind, dir, api string, port int) string {
 	return text
 }
 
-// pair is a certificate of gtm.example.com and its key, in PEM.
+// selfSignedCert returns a certificate for gtm.example.com and its key, in PEM.
 func pair(t *testing.T) (cert, key []byte) {
 	t.Helper()
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -208,7 +210,7 @@ func pair(t *testing.T) (cert, key []byte) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret})
 }
 
-// TestTheProxiesOfTheManual runs the configurations of docs/proxy.md.
+// TestDocumentedProxies runs the configurations in docs/proxy.md.
 func TestTheProxiesOfTheManual(t *testing.T) {
 	for _, kind := range []string{"nginx", "caddy", "haproxy"} {
 		t.Run(kind, func(t *testing.T) {
@@ -219,7 +221,7 @@ func TestTheProxiesOfTheManual(t *testing.T) {
 			s.client.Transport.(*http.Transport).DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("%s:%d", peertest.Host, port))
 			}
-			if kind == "caddy" { // it knows its own site only
+			if kind == "caddy" { // Caddy serves only its configured host name
 				if a, b := s.status(t, "/metrics", "", ""), s.status(t, base+"/tokens", "glass", ""); a != 401 || b != 401 {
 					t.Errorf("a stranger: %d %d", a, b)
 				}
@@ -249,7 +251,7 @@ func TestTheProxiesOfTheManual(t *testing.T) {
 				text, _ := io.ReadAll(res.Body)
 				t.Errorf("a body of 3 MB: %d %s", res.StatusCode, text)
 			}
-			events := call("GET", "/events", "") // it does not end
+			events := call("GET", "/events", "") // the stream never ends
 			if line, err := bufio.NewReader(events.Body).ReadString('\n'); line != "retry: 1000\n" {
 				t.Errorf("the stream of events begins with %q (%v)", line, err)
 			}

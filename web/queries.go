@@ -17,11 +17,11 @@ import (
 const (
 	maxTail      = 30 * time.Second
 	tailEvery    = 500 * time.Millisecond
-	sampledByDef = 100 // queries of an answer
+	sampledByDef = 100 // queries in a response
 	maxEvery     = 1_000_000
 )
 
-// PutQueries turns sampling on or off.
+// PutQueries turns query sampling on or off.
 func (s *server) PutQueries(c *gin.Context) {
 	var in struct {
 		Sample string          `json:"sample"`
@@ -50,7 +50,7 @@ func (s *server) PutQueries(c *gin.Context) {
 	s.render(c, http.StatusOK, s.cfg.Node.Sample(c.Request.Context(), r))
 }
 
-// GetQueries shows what was sampled.
+// GetQueries responds with the sampled queries, optionally after waiting for new ones.
 func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
 	limit := cmp.Or(params.Limit, sampledByDef)
 	var wait policy.Duration

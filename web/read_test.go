@@ -112,7 +112,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-// TestListPoints asks where regions are whose places are written in one way and another, or not at all.
+// TestListPoints covers regions that are placed by airport, by coordinates or not at all.
 func TestListPoints(t *testing.T) {
 	r := newRig(t)
 	r.call("PUT", "/config", "regions:\n  - {name: b, place: {iata: FRA}}\n  - {name: a, place: {lat: 0, lon: 0}}\n  - {name: c}\n", "Content-Type", "application/yaml").is(200)
@@ -126,7 +126,7 @@ func TestListPoints(t *testing.T) {
 	}
 }
 
-// TestLookupPlace asks for what the embedded country data knows.
+// TestLookupPlace looks up addresses in the embedded country data.
 func TestLookupPlace(t *testing.T) {
 	r := loaded(t)
 	w := into[api.Where](r.call("GET", "/geo/lookup?address=91.10.0.1", "").is(200))
@@ -163,7 +163,7 @@ func TestBodiesAreLimited(t *testing.T) {
 	}
 }
 
-// TestBodiesAreReadStrictly sends what fuzzers send: never 5xx, and nothing changes.
+// TestBodiesAreReadStrictly sends the kind of bodies that fuzzers produce. None may cause a 5xx or change the state.
 func TestBodiesAreReadStrictly(t *testing.T) {
 	r := loaded(t)
 	before := r.node.State()
@@ -179,7 +179,7 @@ func TestBodiesAreReadStrictly(t *testing.T) {
 		for _, route := range []string{"POST /controls", "PUT /secrets/s", "PUT /config?merge=true", "PUT /zones/example.com"} {
 			method, path, _ := strings.Cut(route, " ")
 			if body == "{}" && strings.HasPrefix(path, "/config") {
-				continue // nothing to merge is no mistake
+				continue // an empty merge is valid
 			}
 			a := r.call(method, path, body, "Content-Type", "application/json")
 			if a.status < 400 || a.status >= 500 || a.header.Get("Content-Type") != "application/problem+json" {
@@ -200,7 +200,7 @@ func TestBodiesAreReadStrictly(t *testing.T) {
 	}
 }
 
-// stream reads events until want of them came.
+// readEvents reads want events from the stream, resuming after the ID last if it is not empty.
 func (r *rig) stream(ctx context.Context, last string, want int) (ids, types []string) {
 	r.t.Helper()
 	req, _ := http.NewRequestWithContext(ctx, "GET", r.url+"/api/v1/events", nil)
@@ -232,7 +232,7 @@ func TestEventsGoOnWhereTheyStopped(t *testing.T) {
 	r := newRig(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	ids, _ := r.stream(ctx, "", 3) // of the three changes that made the cluster
+	ids, _ := r.stream(ctx, "", 3) // from the three changes that created the cluster
 	if len(ids) != 3 || ids[2] != "ns1:3" {
 		t.Fatalf("the first events are %q", ids)
 	}
@@ -257,7 +257,7 @@ func TestEventsGoOnWhereTheyStopped(t *testing.T) {
 	}
 }
 
-// A thousand listeners at once are all told.
+// An event reaches each of a thousand concurrent streams.
 func TestManyListen(t *testing.T) {
 	r := newRig(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
@@ -317,7 +317,7 @@ func TestShutdownEndsStreams(t *testing.T) {
 	}
 }
 
-// TestServerHasItsLimits is S-23, as far as it can be seen without waiting.
+// TestServerLimits checks the limits of S-23 that need no waiting.
 func TestServerHasItsLimits(t *testing.T) {
 	r := newRig(t)
 	c, err := net.Dial("tcp", strings.TrimPrefix(r.url, "http://"))

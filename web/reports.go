@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// ListReports lists the reports, the newest first.
+// ListReports responds with summaries of the drill and failover reports, newest first.
 func (s *server) ListReports(c *gin.Context) {
 	state := s.cfg.Node.State()
 	var all []policy.EvacuationReport
@@ -34,7 +34,7 @@ func (s *server) ListReports(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// GetReport shows a report, in one of its forms.
+// GetReport responds with a report as JSON, Markdown or HTML.
 func (s *server) GetReport(c *gin.Context, id string) {
 	state := s.cfg.Node.State()
 	v, ok := state.Reports.Get(id)
@@ -128,7 +128,7 @@ func isPractice(state *policy.State, v *policy.EvacuationReport) bool {
 	return run.Practice || slices.ContainsFunc(v.Steps, func(st policy.DrillStepRun) bool { return st.State == policy.StepWould })
 }
 
-// namedReport returns a copy of a report for display. It has names in place of token IDs, and marks a practice run.
+// reportForDisplay returns a copy of a report that has names in place of token IDs, and marks a practice run.
 func (s *server) namedReport(state *policy.State, v policy.EvacuationReport) *policy.EvacuationReport {
 	if isPractice(state, &v) {
 		v.Kind = "practice"

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	maxObserved     = 4 << 20 // octets of a body of observations
-	maxSource       = 64      // octets of what a source is called
-	maxObservedName = 255     // octets of an endpoint or a service
+	maxObserved     = 4 << 20 // bytes in a body of observations
+	maxSource       = 64      // bytes in a source's name
+	maxObservedName = 255     // bytes in an endpoint's or service's name
 	observedAhead   = 5 * time.Minute
-	maxResidual     = 1000 // clients of an answer
+	maxResidual     = 1000 // clients in a response
 	maxCount        = 1e9
 )
 
-// observation is an api.Observation in our nouns.
+// observation records that a client connected to an endpoint or service. It decodes an api.Observation.
 type observation struct {
 	At       time.Time `json:"at"`
 	Client   string    `json:"client"`
@@ -36,7 +36,8 @@ type observation struct {
 	Source   string    `json:"source"`
 }
 
-// PutObservations takes in who was seen to come where. It waits for nothing, and nothing of it is in the state.
+// PutObservations accepts observations of clients connecting to endpoints. It returns at once, because they are kept on
+// this node and not in the state.
 func (s *server) PutObservations(c *gin.Context) {
 	data, media, err := readBody(c, maxObserved, mediaJSON, mediaNDJSON)
 	var list []observation
@@ -68,7 +69,7 @@ func (s *server) PutObservations(c *gin.Context) {
 	s.render(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch)})
 }
 
-// readObservations reads a body, strictly.
+// readObservations strictly parses a JSON or NDJSON body of observations.
 func readObservations(c *gin.Context, data []byte, media string) (list []observation, err error) {
 	if media == mediaJSON {
 		if err := checkJSON(data); err != nil {
@@ -103,6 +104,7 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 	return list, nil
 }
 
+// validate checks and normalizes o, and adds any errors to p under the JSON pointer at.
 func (o *observation) read(at string, now time.Time, p *policy.Problems) policy.Observation {
 	out := policy.Observation{At: cmp.Or(o.At, now), Endpoint: o.Endpoint, Count: 1, Source: o.Source}
 	if out.At.Before(now.Add(-time.Duration(policy.ObservationsKept))) || out.At.After(now.Add(observedAhead)) {
@@ -121,7 +123,7 @@ func (o *observation) read(at string, now time.Time, p *policy.Problems) policy.
 		out.Client = policy.ClientPrefix(prefix)
 	}
 	if a, err := netip.ParseAddr(o.Endpoint); err == nil {
-		out.Endpoint = a.Unmap().String() // one spelling
+		out.Endpoint = a.Unmap().String() // canonical form
 	} else if len(o.Endpoint) > maxObservedName {
 		p.Add(at+"/endpoint", "the value is too long (%d bytes); the limit is %d", len(o.Endpoint), maxObservedName)
 	} else if name, err := policy.ParseName(o.Endpoint); err == nil && o.Endpoint != "" && !strings.HasPrefix(o.Endpoint, "endpoint/") {
@@ -148,7 +150,7 @@ func (o *observation) read(at string, now time.Time, p *policy.Problems) policy.
 	return out
 }
 
-// GetResidual says who still comes to what was drained.
+// GetResidual responds with the clients that still connect to drained endpoints.
 func (s *server) GetResidual(c *gin.Context, params api.GetResidualParams) {
 	state := s.cfg.Node.State()
 	q, endpoints, err := s.residualQuery(c, state, params)
@@ -175,6 +177,8 @@ func renderResiduals(list []policy.Residual, since time.Time) []api.Residual {
 	return items
 }
 
+// residualQuery builds the query for a control's closed TTL window, or for a target and a start time. It also returns
+// the IDs of the endpoints concerned.
 func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.GetResidualParams) (q policy.ResidualQuery, endpoints []string, err error) {
 	switch {
 	case (params.Control == "") == (params.Target == ""):

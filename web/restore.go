@@ -20,9 +20,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// Restore makes the cluster what a backup has.
+// Restore replaces the cluster's state with that of a backup, or previews doing so.
 func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
-	if !s.planning(c) { // a real one takes as much memory as a plan
+	if !s.planning(c) { // a real restore needs as much memory as a dry run
 		return
 	}
 	defer func() { <-s.plans }()
@@ -60,7 +60,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 	}
 }
 
-// planRestore says what a restore would change.
+// planRestore responds with a preview of a restore.
 func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Change, forced change.Restore, warnings []string) {
 	next, out, err := s.wouldForced(ch, forced)
 	var r plan
@@ -79,7 +79,7 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 	s.render(c, http.StatusOK, r)
 }
 
-// readBackup reads the body as a backup, with its hash.
+// readBackup parses and validates the body as a backup. It also returns the body's SHA-256 hash.
 func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Header, []byte, error) {
 	if _, err := contentType(c.Request, mediaBinary); err != nil {
 		return nil, backup.Header{}, nil, err
@@ -87,7 +87,7 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 	sum := sha256.New()
 	body := &counter{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, backup.MaxSize), sum)}
 	from, h, err := change.ReadBackupWithin(body, state.Feature, budgetOf(c).charge)
-	if body.err != nil { // the reader's own error says more than what was made of it
+	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError
 		if err = body.err; !errors.As(err, &large) {
 			err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
@@ -102,12 +102,13 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 	return from, h, sum.Sum(nil), err
 }
 
-// servable holds what a backup has in its zones, and this cluster has not, against the rules that a master file is held to.
+// validateBackupZones checks the records that are in the backup from, but not in state, against the rules for zone
+// files.
 func servable(from, state *policy.State) error {
 	change.Relate(from, state)
 	var p policy.Problems
 	for key, z := range from.Zones.All {
-		if from.Fetched.Has(key) { // a primary's records are served as they came
+		if from.Fetched.Has(key) { // a secondary zone's records are served as received
 			continue
 		}
 		now, _ := state.Zones.Get(key)
@@ -123,7 +124,7 @@ func servable(from, state *policy.State) error {
 					}
 				}
 			}
-			if name != last { // the rules are about all that a name has
+			if name != last { // these rules concern all RRsets of a name together
 				last = name
 				for _, m := range zonefile.Mistakes(z, name) {
 					p.Add("", "%s", m)
@@ -134,11 +135,12 @@ func servable(from, state *policy.State) error {
 	return p.Err("the backup contains invalid zones")
 }
 
-// maxMistakes is how many of a backup are told.
+// maxBackupProblems is the number of errors after which validateBackupZones stops.
 const maxMistakes = 20
 
-// adopt seals the credentials of a backup with the key of this cluster. Where one cannot be opened, the one that is here
-// under its name stays; without that a secret is in the way, since monitors need it.
+// resealCredentials re-encrypts a backup's credentials with this cluster's key and returns warnings. If one cannot be
+// decrypted, the cluster's current value of that name stays. Without such a value, an undecryptable secret fails the
+// restore, because monitors need it. Users and tokens are included only if access is set.
 func (s *server) adopt(from *policy.State, h backup.Header, passphrase string, access bool) ([]string, error) {
 	node := s.cfg.Node
 	open, why := node.Open, "they are encrypted with the key of cluster "+h.Cluster+". Use a backup with a passphrase, which works on any cluster"
@@ -166,7 +168,7 @@ func (s *server) adopt(from *policy.State, h backup.Header, passphrase string, a
 			return nil, policy.Errorf(policy.Invalid, "wrong passphrase for this backup; nothing was changed")
 		case err != nil && there:
 			all[name] = now
-			if kind != "join" { // the same token has the same key
+			if kind != "join" { // the same token has the same join key, so nothing is lost
 				kept = append(kept, name)
 			}
 			continue
@@ -174,7 +176,7 @@ func (s *server) adopt(from *policy.State, h backup.Header, passphrase string, a
 			lost = append(lost, name)
 			continue
 		case err != nil && kind == "user":
-			users, value = append(users, id), nil // which nobody's password matches
+			users, value = append(users, id), nil // no password matches an empty hash
 		case err != nil:
 			tokens = append(tokens, id)
 			delete(all, name)

@@ -14,7 +14,7 @@ import (
 
 const binary = "application/octet-stream"
 
-// take is a backup of a rig's cluster.
+// takeBackup returns a backup of the rig's cluster.
 func (r *rig) take(query string, headers ...string) string {
 	r.t.Helper()
 	return string(r.call("POST", "/backup"+query, "", headers...).is(200).body)
@@ -25,7 +25,7 @@ func (r *rig) restore(query, backup string, headers ...string) answer {
 	return r.call("POST", "/restore"+query, backup, append([]string{"Content-Type", binary}, headers...)...)
 }
 
-// objects are what a plan changes: "add control/c9".
+// formatChanges returns a plan's changes, one on each line, such as "add control/c9".
 func objects(p api.ConfigResult) string {
 	var list []string
 	for _, e := range p.Changes {
@@ -34,7 +34,7 @@ func objects(p api.ConfigResult) string {
 	return strings.Join(list, "\n")
 }
 
-// secret wants the cluster to have a secret with a value.
+// checkSecret checks that the cluster's named secret has the value want.
 func (r *rig) secret(name, want string) {
 	r.t.Helper()
 	s, _ := r.node.State().Secrets.Get(name)
@@ -81,7 +81,7 @@ func TestRestoreIsPlannedFirst(t *testing.T) {
 	r.restore("", backup).refused(409, "conflict")
 }
 
-// What is under a passphrase opens with that alone, and nothing is lost without a word.
+// Credentials in a passphrase-protected backup need the passphrase, and any that are lost cause an error or a warning.
 func TestRestoreCredentials(t *testing.T) {
 	r := loaded(t)
 	r.send("PUT", "/secrets/probe", `{"value":"old"}`).is(201)
@@ -105,7 +105,7 @@ func TestRestoreCredentials(t *testing.T) {
 	n.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).is(201)
 	n.secret("probe", "old")
 
-	// Who has lost the passphrase puts the secrets first, and users get new passwords.
+	// Without the passphrase, the operator sets the secrets first, and users need new passwords.
 	n = newRig(t)
 	n.send("PUT", "/secrets/probe", `{"value":"new"}`).is(201)
 	w := strings.Join(into[api.ConfigResult](n.restore("", backup).is(200)).Warnings, "\n")
@@ -125,7 +125,7 @@ func TestRestoreCredentials(t *testing.T) {
 	}
 }
 
-// A backup with a good checksum may still hold what no zone may: all of it is told at once, and only that.
+// A backup with a valid checksum may still hold invalid zones. The response lists all of their errors, and no others.
 func TestRestoreTellsMistakes(t *testing.T) {
 	r := loaded(t)
 	bad := r.node.State().Clone()

@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// ListRevisions lists what was changed, the newest first.
+// ListRevisions responds with a page of revisions, newest first.
 func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 	limit, err := pageOf(params.Limit, 50)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 	s.render(c, http.StatusOK, page)
 }
 
-// oldest is as far back as a rollback goes.
+// oldestRevision returns the earliest revision that a rollback can reach.
 func oldest(state *policy.State) uint64 {
 	if state.AuditHead == nil {
 		return state.Revision
@@ -56,6 +56,7 @@ func oldest(state *policy.State) uint64 {
 	return state.AuditHead.Since
 }
 
+// renderRevision converts the audit entry that created a revision to its API form.
 func (s *server) revision(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) api.Revision {
 	summary := s.summarize(state, e, after)
 	return api.Revision{
@@ -66,7 +67,7 @@ func (s *server) revision(state *policy.State, e policy.AuditEntry, after map[st
 	}
 }
 
-// GetRevision says what a revision changed, or what differs between two.
+// GetRevision responds with the changes of one revision, or the differences between two.
 func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.GetRevisionParams) {
 	state := s.cfg.Node.State()
 	diff := api.RevisionDiff{From: max(rev, 1) - 1, To: rev, Changes: []api.Edit{}}
@@ -99,7 +100,7 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 	s.render(c, http.StatusOK, diff)
 }
 
-// GetRevisionConfig is the document as it was.
+// GetRevisionConfig responds with the configuration document as it was at a revision.
 func (s *server) GetRevisionConfig(c *gin.Context, rev api.RevisionPath) {
 	at, err := change.At(s.cfg.Node.State(), rev)
 	if err != nil {
@@ -109,7 +110,7 @@ func (s *server) GetRevisionConfig(c *gin.Context, rev api.RevisionPath) {
 	s.config(c, at)
 }
 
-// Rollback makes the configuration and the zones what they were.
+// Rollback restores the configuration and zones of an earlier revision, or previews doing so.
 func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.RollbackParams) {
 	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
@@ -134,7 +135,8 @@ func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.Rollb
 	}
 }
 
-// wouldForced is would of a change that may lack force: to look needs none, and that it does is a warning then.
+// dryRunForced is like dryRun, but if ch is rejected as unsafe, it tries forced instead and turns the rejection into a
+// warning. A preview should not need force.
 func (s *server) wouldForced(ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
 	next, out, err := s.would(ch)
 	if unsafe := new(policy.Error); errors.As(err, &unsafe) && unsafe.Kind == policy.Unsafe {
@@ -147,12 +149,12 @@ func (s *server) wouldForced(ch change.Change, forced change.Body) (*policy.Stat
 	return next, out, err
 }
 
-// needsForce is the warning of a dry run that only succeeded with force.
+// needsForceWarning returns the warning for a dry run that succeeded only with force.
 func needsForce(refusal *policy.Error) message.Text {
 	return message.Coded(message.NeedsForce, "%s", refusal.Message)
 }
 
-// foreseen answers with what a change would do that made next of the state.
+// writePlan responds with the preview of a change that turns state into next. rev is the response's revision and ETag.
 func (s *server) foreseen(c *gin.Context, state, next *policy.State, out policy.Outcome, rev uint64) {
 	r, err := s.foresee(state, next, out, rev)
 	if err != nil {
@@ -163,7 +165,7 @@ func (s *server) foreseen(c *gin.Context, state, next *policy.State, out policy.
 	s.render(c, http.StatusOK, r)
 }
 
-// foresee is what a change would do that made next of the state.
+// buildPlan returns the differences, effects on answers and warnings of a change that turns state into next.
 func (s *server) foresee(state, next *policy.State, out policy.Outcome, rev uint64) (plan, error) {
 	draft, err := s.cfg.Node.Draft(next)
 	if err != nil {
@@ -173,7 +175,7 @@ func (s *server) foresee(state, next *policy.State, out policy.Outcome, rev uint
 		DryRun: true, Revision: rev, Index: state.Index,
 		Warnings: append(append([]string{}, out.Warnings...), draft.Warnings()...), WarningCodes: warningCodes(out),
 	}, Effects: []snapshot.Effect{}}
-	now, err := s.cfg.Node.Draft(state) // what this node answers by may be a canary or a drill
+	now, err := s.cfg.Node.Draft(state) // not Snapshot, which may include a canary or a drill
 	if err != nil {
 		return plan{}, err
 	}
@@ -185,6 +187,7 @@ func (s *server) foresee(state, next *policy.State, out policy.Outcome, rev uint
 	return r, nil
 }
 
+// zoneNames returns the names of the zones in any of the states, without duplicates.
 func zonesOf(states ...*policy.State) (names []policy.Name) {
 	seen := map[policy.Name]bool{}
 	for _, s := range states {
@@ -198,7 +201,7 @@ func zonesOf(states ...*policy.State) (names []policy.Name) {
 	return names
 }
 
-// recordEdit is how a record set changed, as text: a TTL and records.
+// rrsetEdit describes the change of an RRset from old to now, either of which may be nil.
 func recordEdit(zone string, owner policy.Name, old, now *policy.RRset) api.Edit {
 	e := api.Edit{Op: document.Change, Object: zone}
 	set := now
@@ -221,7 +224,7 @@ func renderEdits(edits []document.Edit) []api.Edit {
 	return list
 }
 
-// recordText is a record set on a line: its TTL in seconds, then its records with " | " between.
+// formatRRset formats an RRset on one line: its TTL in seconds, then its records separated by " | ".
 func recordText(owner policy.Name, set *policy.RRset) string {
 	if set == nil {
 		return ""

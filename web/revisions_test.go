@@ -18,7 +18,7 @@ func (r *rig) putConfig(doc string, headers ...string) answer {
 	return r.call("PUT", "/config?merge=true", doc, append([]string{"Content-Type", mediaYAML}, headers...)...)
 }
 
-// served is all that a rollback brings back, as clients and operators see it.
+// servedContent returns the configuration, the zone and some answers as text: everything that a rollback must restore.
 func (r *rig) served() string {
 	r.t.Helper()
 	all := string(r.call("GET", "/config", "", "Accept", mediaYAML).is(200).body) + string(r.call("GET", "/zones/example.com", "", "Accept", "text/dns").is(200).body)
@@ -57,7 +57,7 @@ func TestARollbackOver100ChangesBringsBackEveryOctet(t *testing.T) {
 	if !plan.DryRun || len(plan.Changes) < 20 || len(plan.Effects) == 0 {
 		t.Errorf("the plan: %+v", plan)
 	}
-	unforced := into[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", rev), "").is(200)) // to look needs no force
+	unforced := into[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", rev), "").is(200)) // a preview needs no force
 	if len(unforced.Changes) != len(plan.Changes) || !strings.Contains(strings.Join(unforced.Warnings, "\n"), "this would delete") {
 		t.Errorf("the plan without force: %+v", unforced)
 	}
@@ -79,7 +79,7 @@ func TestARollbackOver100ChangesBringsBackEveryOctet(t *testing.T) {
 	}
 }
 
-// A request that was read at T0 and comes after 40 changes of others changes nothing (I-03).
+// A write based on a read from 40 changes ago is rejected (I-03).
 func TestADelayedWriteIsRefused(t *testing.T) {
 	r := loaded(t)
 	read := r.call("GET", "/config", "", "Accept", mediaYAML).is(200)
@@ -116,13 +116,13 @@ func TestRevisionsSayWhatDiffers(t *testing.T) {
 	r.call("GET", "/revisions?limit=5000", "").refused(400, "bad-request")
 }
 
-// A plan speaks of records of zones too, which everybody is answered alike: of those whose answers change, not of a serial.
+// A plan counts the static records whose answers change, but not the SOA serial.
 func TestPlansCountRecords(t *testing.T) {
 	r := loaded(t)
 	first := r.node.State().Revision
 	for i, c := range []struct {
 		method, body string
-		records      int // that a rollback of all until now changes
+		records      int // changed by rolling back all edits so far
 	}{
 		{"PUT", `{"ttl":60,"records":["192.0.2.7","192.0.2.8"]}`, 2},
 		{"PUT", `{"ttl":60,"records":["192.0.2.8","192.0.2.9","192.0.2.10"]}`, 3},
@@ -136,7 +136,7 @@ func TestPlansCountRecords(t *testing.T) {
 	}
 }
 
-// A node that tries a draft tells what a change does to the configuration, not to the draft.
+// On a canary node, a plan compares a change with the configuration, not with the draft being served.
 func TestAPlanOnACanary(t *testing.T) {
 	r := loaded(t)
 	first := r.node.State()

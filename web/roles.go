@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// leastRoles is which role each call needs at the least. A route that is not here is nobody's (S-12).
+// requiredRoles maps each route to the lowest role that may use it. Nobody may use a route that is missing here (S-12).
 var leastRoles = func() map[string]string {
 	rules := map[string]string{}
 	for role, calls := range map[string][]string{
@@ -34,7 +34,7 @@ var leastRoles = func() map[string]string {
 			"PUT /config", "PUT /zones/:zone", "DELETE /zones/:zone", "PUT /zones/:zone/rrsets/:name/:type", "DELETE /zones/:zone/rrsets/:name/:type", "POST /changes",
 			"POST /revisions/:revision/rollback", "POST /revisions/:revision/undo",
 			"POST /secondary-zones/:name/refresh", "POST /secondary-zones/:name/approve", "POST /secondary-zones/:name/members/:member/approve", "POST /secondary-zones/:name/remove",
-			"PUT /switches/:name", "DELETE /switches/:name", // who may drain is not to open the gate alone
+			"PUT /switches/:name", "DELETE /switches/:name", // an operator who may drain must not also be able to open the gate
 			"PUT /zones/:zone/dnssec", "DELETE /zones/:zone/dnssec", "POST /zones/:zone/dnssec/rollovers",
 			"POST /drafts", "PUT /drafts/:id", "DELETE /drafts/:id", "POST /drafts/:id/reviews", "POST /drafts/:id/publish", "POST /drafts/:id/canary", "DELETE /drafts/:id/canary",
 		},
@@ -60,14 +60,14 @@ var leastRoles = func() map[string]string {
 	return rules
 }()
 
-// planCall is a PUT /config that changes nothing: whoever may see may plan.
+// planRoute is the key in requiredRoles for a dry run of PUT /config, which viewers may make.
 const planCall = "PUT /config?dryRun"
 
-// permit says why a caller may not make a call, or nil.
+// checkPermission returns an error unless the caller's role and scopes allow the request's route.
 func permit(c *gin.Context, who caller) *policy.Error {
 	call := routeOf(c)
 	switch {
-	case c.FullPath() == "": // there is nothing there, whoever asks
+	case c.FullPath() == "": // an unknown route gets 404 or 405 for every role
 		return nil
 	case c.FullPath() == "/metrics":
 		call = "GET /cluster"

@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// grant puts a token with a role into a node's state, past the API.
+// grantToken stores a token with the given role and lifetime, bypassing the API.
 func grant(t *testing.T, s *server, token, role string, life time.Duration) {
 	t.Helper()
 	hash := sha256.Sum256([]byte(token))
@@ -32,11 +32,12 @@ func grant(t *testing.T, s *server, token, role string, life time.Duration) {
 	}
 }
 
-// ofAccess are reads that viewers may not make, and writes that they may: those of their own sessions.
+// accessRoutes lists the exceptions to "viewers may only read": reads that they may not make, and writes to their own
+// sessions.
 var ofAccess = map[string]bool{"GET /tokens": true, "GET /users": true, "GET /audit/node": true, "GET /access/oidc": true, "GET /secret-access": true, "DELETE /session": true, "PUT /session/password": true}
 
-// TestEveryRouteHasARule goes by the router: a new route that nobody thought of fails here, and is
-// nobody's in production. Each role is held against each route (S-12).
+// TestEveryRouteRequiresItsRole tries each role on each route (S-12). It takes the routes from the router, so a new
+// route without a rule fails here; in production nobody may use it.
 func TestEveryRouteHasARule(t *testing.T) {
 	s := testServer()
 	open := maps.Clone(open)
@@ -90,7 +91,7 @@ func TestPermits(t *testing.T) {
 	}
 }
 
-// A token is shown once, does what its role may until it expires or is revoked, and is nowhere in the state.
+// A token is shown once, has its role's permissions until it expires or is revoked, and is not stored in the state.
 func TestTokens(t *testing.T) {
 	s := testServer()
 	e := s.engine()
@@ -165,7 +166,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// contextFor ends soon, so that streams do.
+// shortContext returns a context that ends after 100 ms, so that event streams end.
 func contextFor(t *testing.T) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(t.Context(), 100*time.Millisecond)
 }

@@ -20,16 +20,17 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// example is a call of an operation that succeeds on a rig made by loaded, after what happens before it.
+// An example is a request for one operation. It succeeds on a rig from newLoadedRig, after the before function has run.
 type example struct {
 	path   string
 	body   string
-	media  string // of the body; "": JSON
+	media  string // of the body; empty for JSON
 	before func(*rig)
-	status int  // 0: 200
-	lax    bool // query parameters that are not in the contract are passed over: others put them there
+	status int  // 0 for 200
+	lax    bool // the route ignores unknown query parameters, which a third party may add
 }
 
+// sendStep returns a setup step that sends one JSON request.
 func sent(method, path, body string) func(*rig) {
 	return func(r *rig) { r.send(method, path, body) }
 }
@@ -38,7 +39,7 @@ const tenEndpoints = `{"region":"us-east","name":"spare","endpoints":[{"name":"a
 
 const aDraft = `{"title":"t","changes":[{"putObject":{"region":{"name":"sa"}}}]}`
 
-// examples has one of every operation of the contract.
+// examples has an example for every operation in openapi.yaml, by operation ID.
 var examples = map[string]example{
 	"listZones": {path: "/zones"},
 	"getZone":   {path: "/zones/example.com"},
@@ -241,11 +242,11 @@ var examples = map[string]example{
 	"deleteOIDC":        {path: "/access/oidc", before: putOIDC},
 	"getLoginMethods":   {path: "/auth/methods"},
 	"beginOIDC":         {path: "/auth/oidc/login", before: putOIDC, status: 302},
-	// Without a log-in under way; TestLogInByOIDC has the whole way.
+	// No login is in progress here. TestOIDCLogin covers the whole flow.
 	"endOIDC": {path: "/auth/oidc/callback?code=c&state=s", status: 401, lax: true},
 }
 
-// aBackup is one of a cluster with a zone and nothing else.
+// sampleBackup returns a backup of a cluster that has only one zone.
 func aBackup() string {
 	n := webtest.New()
 	zone, _, err := zonefile.Parse(strings.NewReader(webtest.Zone), "", "", zonefile.Limits{})
@@ -270,7 +271,7 @@ const toProvider = `{"name":"provider","zones":["*"],"secondaries":["192.0.2.53"
 
 func putTransfer(r *rig) { r.send("PUT", "/zone-transfers/provider", toProvider).is(201) }
 
-// startAway has somebody start the drill, which waits for an approval then.
+// startDrillAs returns a setup step in which actor starts the drill, which then waits for approval.
 func startAway(actor string) func(*rig) {
 	return func(r *rig) {
 		putAway(r)
@@ -282,7 +283,7 @@ func startAway(actor string) func(*rig) {
 	}
 }
 
-// reported has a drill aborted, and a report of it.
+// abortDrillWithReport starts and aborts a drill, and stores its report.
 func reported(r *rig) {
 	startAway("op")(r)
 	r.send("POST", "/drills/d7/abort", "").is(200)
@@ -296,18 +297,19 @@ const anna = `{"name":"anna","role":"editor","scopes":["zone/example.com"],"pass
 
 func makeAnna(r *rig) { r.send("POST", "/users", anna).is(201) }
 
-// beAnna makes the calls that follow with a session of hers.
+// logInAsAnna creates the user anna and makes the rig's later requests use her session.
 func beAnna(r *rig) {
 	makeAnna(r)
 	r.cookie, _, _ = strings.Cut(r.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).is(201).header.Get("Set-Cookie"), ";")
 }
 
+// oidcSettings returns a body for PUT /access/oidc.
 func oidc(issuer string) string {
 	return `{"issuer":"` + issuer + `","clientID":"meridian","clientSecret":{"secret":"oidc"},"redirectURL":"https://gtm.example.com/api/v1/auth/oidc/callback","scopes":["openid"],"groupsClaim":"teams",
 		"domains":["example.com"],"roles":[{"group":"dns","role":"editor","limits":["zone/example.com"]},{"email":"boss@example.com","role":"admin"}]}`
 }
 
-// putOIDC sets the log-in with a provider that says where it is, and no more.
+// putOIDC configures OIDC with a mock provider that serves only a discovery document.
 func putOIDC(r *rig) {
 	var s *httptest.Server
 	s = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -318,7 +320,8 @@ func putOIDC(r *rig) {
 	r.send("PUT", "/access/oidc", oidc(s.URL)).is(200)
 }
 
-// operations goes through the contract; one that has no example fails the test.
+// forEachOperation runs do as a parallel subtest for every operation in openapi.yaml. An operation without an example
+// fails the test.
 func operations(t *testing.T, do func(t *testing.T, method, path string, op *openapi3.Operation, ex example)) {
 	doc, err := contract()
 	if err != nil {
@@ -352,7 +355,7 @@ func operations(t *testing.T, do func(t *testing.T, method, path string, op *ope
 	}
 }
 
-// ready is a rig on which the example succeeds.
+// setUp returns a rig on which the example succeeds.
 func (ex example) ready(t *testing.T) *rig {
 	r := loaded(t)
 	if ex.before != nil {
@@ -368,7 +371,7 @@ func (ex example) call(r *rig, method string, headers ...string) answer {
 	return r.call(method, ex.path, ex.body, headers...)
 }
 
-// lacks is a method that the contract has not at a path.
+// unsupportedMethod returns a method that openapi.yaml does not define for path.
 func lacks(t *testing.T, path string) string {
 	doc, err := contract()
 	if err != nil {
@@ -380,11 +383,12 @@ func lacks(t *testing.T, path string) string {
 	return http.MethodPut
 }
 
-// TestEveryRouteSucceeds holds a success of every operation against the contract: status, media type, schema.
+// TestEveryRouteSucceeds validates a successful response of every operation against openapi.yaml: status, media type
+// and schema.
 func TestEveryRouteSucceeds(t *testing.T) {
 	operations(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
 		r := ex.ready(t)
-		if op.OperationID == "streamEvents" { // it does not end
+		if op.OperationID == "streamEvents" { // the stream never ends
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
 			r.stream(ctx, "", 1)
@@ -394,8 +398,8 @@ func TestEveryRouteSucceeds(t *testing.T) {
 	})
 }
 
-// TestEveryRouteRefuses holds every kind of refusal that a call can meet for what it is, not for what it is about,
-// against each operation. State is the same after each.
+// TestEveryRouteRefuses provokes each generic error, such as a missing token or a wrong media type, on every operation.
+// None may change the state.
 func TestEveryRouteRefuses(t *testing.T) {
 	placeholder := regexp.MustCompile(`\{\w+\}`)
 	operations(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
@@ -439,7 +443,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			r.call(method, ex.path, ex.body, "Content-Type", "image/png").refused(415, "unsupported-media")
 			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Content-Encoding", "gzip").refused(415, "unsupported-media")
 			switch op.OperationID {
-			case "postChanges", "planChanges", "explainDraft", "createDraft", "putDraft", "restore": // as large as a document may be, or near; one is enough
+			case "postChanges", "planChanges", "explainDraft", "createDraft", "putDraft", "restore": // these have large limits, like putConfig; testing one is enough
 			case "putConfig":
 				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", document.MaxSize)+`"}`, "Content-Type", ex.media).refused(413, "too-large")
 			default:
@@ -455,7 +459,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			if strings.Contains(path, "/rrsets/{") {
 				none = "/api/v1/zones/example.com/rrsets/none.example.com/A"
 			}
-			none = strings.ReplaceAll(none, "revisions/none", "revisions/999999") // it is a number
+			none = strings.ReplaceAll(none, "revisions/none", "revisions/999999") // a revision must be a number
 			r.call(method, none, "").refused(404, "not-found")
 		}
 		if after := r.node.State(); after.Revision != before {

@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	maxRRset = 1 << 20 // octets of a body that is one RRset
+	maxRRset = 1 << 20 // bytes in a body with one RRset
 
 	defaultPage = 100
-	maxPage     = 1000    // RRsets
-	maxPageText = 1 << 20 // octets of records, after which a page ends
-	maxPageWalk = 20_000  // RRsets looked at for a page, when most are not of the type asked for
+	maxPage     = 1000    // items on a page
+	maxPageText = 1 << 20 // bytes of records after which a page ends
+	maxPageWalk = 20_000  // RRsets visited for one page, when few match the type filter
 )
 
-// renderRRset is an RRset in presentation form.
+// renderRRset converts an RRset to its API form, with records in presentation format.
 func renderRRset(name policy.Name, set policy.RRset) (api.RRset, error) {
 	rr := api.RRset{Name: name.FQDN(), Type: zonefile.TypeString(set.Type), Ttl: set.TTL, Records: make([]string, 0, len(set.Data))}
 	for _, d := range set.Data {
@@ -38,7 +38,7 @@ func renderRRset(name policy.Name, set policy.RRset) (api.RRset, error) {
 	return rr, nil
 }
 
-// readRecords reads the RDATA at the pointer at + "/records", each a value by itself.
+// parseRData parses the RDATA of each record, and adds errors to p under the pointer at + "/records".
 func readRecords(at string, typ uint16, texts []string, p *policy.Problems) (data [][]byte) {
 	if len(texts) == 0 {
 		p.Add(at+"/records", "the RRset has no records")
@@ -53,13 +53,14 @@ func readRecords(at string, typ uint16, texts []string, p *policy.Problems) (dat
 	return data
 }
 
-// checkLengths checks the records that an update adds. Bad ones that a zone has already can still be deleted.
+// checkLengths checks the RDATA lengths of the records that an update adds. Invalid records that a zone already has can
+// still be deleted.
 func checkLengths(at string, u change.Update, p *policy.Problems) {
 	if u.Op != change.Add && u.Op != change.Replace {
 		return
 	}
 	for i, data := range u.Data {
-		if err := zonefile.CheckLength(u.Type, data); err != nil && data != nil { // nil: readRecords has reported it
+		if err := zonefile.CheckLength(u.Type, data); err != nil && data != nil { // nil: parseRData has reported it
 			p.Add(fmt.Sprintf("%s/records/%d", at, i), "bad %s record: %v", zonefile.TypeString(u.Type), err)
 		}
 	}
@@ -71,7 +72,7 @@ func checkTTL(at string, ttl uint32, p *policy.Problems) {
 	}
 }
 
-// ownerIn reads an owner of a zone: @ is the apex, and other names are absolute.
+// parseOwnerName parses a name that must be within the zone apex. "@" is the apex, and other names are absolute.
 func ownerIn(apex policy.Name, text string) (policy.Name, error) {
 	if text == "@" {
 		return apex, nil
@@ -83,7 +84,7 @@ func ownerIn(apex policy.Name, text string) (policy.Name, error) {
 	return n, err
 }
 
-// rrsetPath reads the zone, owner and type of a path.
+// rrsetFromPath parses the zone, owner and type in the request's path. On failure it responds with 400.
 func (s *server) rrsetPath(c *gin.Context) (apex, name policy.Name, typ uint16, ok bool) {
 	if apex, ok = s.apex(c); !ok {
 		return
@@ -101,7 +102,7 @@ func (s *server) rrsetPath(c *gin.Context) (apex, name policy.Name, typ uint16, 
 	return apex, name, typ, err == nil
 }
 
-// findRRset is an RRset of the state with its zone, either of which may be nil.
+// findRRset returns a zone and one of its RRsets. Either may be nil.
 func findRRset(state *policy.State, apex, name policy.Name, typ uint16) (*policy.Zone, *policy.RRset) {
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
@@ -141,7 +142,7 @@ func (s *server) GetRRset(c *gin.Context, _, _, _ string) {
 	s.render(c, http.StatusOK, rr)
 }
 
-// rrsetWrite is an api.RRsetWrite that tells a TTL of 0 from none.
+// rrsetWrite is the body of a PUT of one RRset. Unlike api.RRsetWrite, it distinguishes a missing TTL from 0.
 type rrsetWrite struct {
 	Name    string   `json:"name"`
 	Type    string   `json:"type"`
@@ -200,7 +201,7 @@ func (s *server) DeleteRRset(c *gin.Context, _, _, _ string, params api.DeleteRR
 	})
 }
 
-// editRRset makes an edit of one RRset. Pointers lose the number of the only update.
+// editRRset proposes an edit of one RRset and responds. It removes the "/updates/0" prefix from the pointers of errors.
 func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, content []byte, edit change.EditZone) {
 	ch, err := s.envelope(c, ifMatch, key, content)
 	if err != nil {
@@ -233,7 +234,7 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 	s.render(c, status, r)
 }
 
-// editWarnings says what is probably not meant about the names that an edit touched.
+// editWarnings returns warnings about probable mistakes at the names that an edit touched.
 func (s *server) editWarnings(edit change.EditZone) []string {
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(edit.Zone.Key())
@@ -242,7 +243,7 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 	}
 	var names []policy.Name
 	seen := map[policy.Name]bool{}
-	touched := policy.NewZone(z.Name) // those names alone, for what would look at the whole zone
+	touched := policy.NewZone(z.Name) // only the edited names, since HintWarnings scans a whole zone
 	for _, u := range edit.Updates {
 		if seen[u.Name] {
 			continue
@@ -260,7 +261,8 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 	return signedEditWarnings(state, edit, list)
 }
 
-// ringWarnings says when a zone's name servers lead in a circle through zones served here (I-22).
+// nameserverCycleWarnings warns if a zone's nameservers depend on each other in a cycle through zones served here
+// (I-22).
 func (s *server) ringWarnings(apex policy.Name) []string {
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(apex.Key())

@@ -12,6 +12,7 @@ import (
 
 const asJSON = "application/json"
 
+// send is like call, with a JSON body.
 func (r *rig) send(method, path, body string, headers ...string) answer {
 	r.t.Helper()
 	return r.call(method, path, body, append([]string{"Content-Type", asJSON}, headers...)...)
@@ -193,7 +194,7 @@ func TestChangesAreRefusedWithPointers(t *testing.T) {
 		{`{"putZone":{"zone":"example.net","text":"nonsense\n"}}`, 422, "/changes/0/putZone/text"},
 		{`{"putZone":{"zone":"example.net"}}`, 422, "/changes/0/putZone"},
 		{`{"putZone":{"zone":"example.net","rrsets":[{"name":"example.net.","type":"A","ttl":1,"records":["x"]}]}}`, 422, "/changes/0/putZone/rrsets/0/records/0"},
-		// What only the state can tell: the first change that is refused, all of its mistakes.
+		// Errors that depend on the state: all those of the first rejected change.
 		{`{"deleteControl":{"id":"c1"}}`, 404, "/changes/0/deleteControl"},
 		{edit(`"updates":[{"op":"deleteRRset","name":"mail.example.com","type":"MX"}]`) + `,` + edit(`"prerequisites":[{"require":"rrsetExists","name":"mail.example.com","type":"MX"},{"require":"nameInUse","name":"none.example.com"}]`), 409,
 			"/changes/1/editZone/prerequisites/0 /changes/1/editZone/prerequisites/1"},

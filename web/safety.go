@@ -15,10 +15,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxOutlook bounds the work of saying what could be drained: services times targets.
+// maxDrainPreviewCost limits services times targets. Above it, GetSafety does not preview the drain of each target.
 const maxOutlook = 100_000
 
-// overrides reads X-Override. Nobody but an admin gets as far as the log with one; Apply looks again.
+// parseOverrides returns the safety rules named in the X-Override header. It rejects them unless the caller is an
+// admin, which keeps them out of the log; change.Apply checks again.
 func overrides(c *gin.Context) (rules []string, err error) {
 	list, err := header(c, "X-Override")
 	if err != nil {
@@ -32,6 +33,7 @@ func overrides(c *gin.Context) (rules []string, err error) {
 	return rules, mayOverride(c, rules)
 }
 
+// checkOverride returns an error if a caller other than an admin tries to override safety rules.
 func mayOverride(c *gin.Context, rules []string) error {
 	if who := callerOf(c); len(rules) > 0 && !policy.Permits(who.role, policy.RoleAdmin) {
 		return policy.Errorf(forbidden, "%s has the role %s; only an admin can override safety rules (%s)", who.who, who.role, strings.Join(rules, ", "))
@@ -39,7 +41,7 @@ func mayOverride(c *gin.Context, rules []string) error {
 	return nil
 }
 
-// rehearse says what would become of a control, and changes nothing.
+// previewControl responds with the outages and warnings that a control would cause, without creating it.
 func (s *server) rehearse(c *gin.Context, ch change.Change, in controlRequest) {
 	err := change.Proposable(s.cfg.Node.State(), ch.Body)
 	var next *policy.State
@@ -58,6 +60,7 @@ func (s *server) rehearse(c *gin.Context, ch change.Change, in controlRequest) {
 	s.render(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WritersStay(out.Made)...)})
 }
 
+// GetSafety responds with the status of each safety rule, and with the regions and providers that could be drained now.
 func (s *server) GetSafety(c *gin.Context) {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
@@ -84,7 +87,7 @@ func (s *server) GetSafety(c *gin.Context) {
 	s.render(c, http.StatusOK, r)
 }
 
-// drainable are the regions and providers with an endpoint, as targets, in order.
+// drainTargets returns the sorted targets of the regions and providers that have an endpoint.
 func drainable(s *policy.State) (list []string) {
 	for _, o := range s.Pools.All {
 		for i := range o.Spec.Endpoints {
@@ -102,7 +105,7 @@ func drainable(s *policy.State) (list []string) {
 	return slices.Compact(list)
 }
 
-// outlook says what a drain of a target by the caller would meet now.
+// previewDrain returns whether the caller could drain target now, and otherwise the rules that forbid it.
 func (s *server) outlook(c *gin.Context, target string, now int64) api.DrainOutlook {
 	v := api.DrainOutlook{Target: target, Allowed: true, Rules: []string{}, Problems: []string{}}
 	_, _, err := s.would(change.Change{

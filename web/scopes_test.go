@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// as makes a call with a token. A body that is not JSON says what it is by its first letter.
+// callAs sends a request with a token. It recognizes a zone file or YAML body by its first word.
 func as(s *server, token, method, path, body string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, base+path, strings.NewReader(body))
 	r.Header.Set("Authorization", "Bearer "+token)
@@ -26,11 +26,11 @@ func as(s *server, token, method, path, body string) *httptest.ResponseRecorder 
 	return serve(s, r)
 }
 
-// limited is a server with a configuration, and the token "ci" of an editor whose scopes are these.
+// newScopedServer returns a server with sample data and the token "ci", an editor with the given scopes.
 func limited(t *testing.T, scopes ...string) *server {
 	t.Helper()
 	s := testServer()
-	s.cfg.Registry = nil // each call has an engine of its own
+	s.cfg.Registry = nil // each request builds a router, which would register its metrics again
 	for path, body := range map[string]string{"/zones/example.com": webtest.Zone} {
 		if w := as(s, webtest.Token, "PUT", path, body); w.Code != http.StatusCreated {
 			t.Fatal(w.Body)
@@ -52,15 +52,15 @@ func limited(t *testing.T, scopes ...string) *server {
 	return s
 }
 
-// TestScopesOnEveryRoute makes each call that changes something with scopes that do not reach it. A new
-// route is refused to callers with scopes until it is in scopedCalls, and then fails here without a call of its own.
+// TestScopesOnEveryRoute makes every write with scopes that do not cover it. A new route rejects callers with scopes
+// until it is in scopedRoutes, and then fails here until it has a request in this test.
 func TestScopesOnEveryRoute(t *testing.T) {
 	control := ""
 	for id := range limited(t, "region/none").cfg.Node.State().Controls.All {
 		control = id
 	}
 	const rrset = `{"ttl":60,"records":["192.0.2.9"]}`
-	calls := map[string][2]string{ // route: path and body
+	calls := map[string][2]string{ // path and body, by route
 		"PUT /config":                            {"/config?merge=true", strings.Replace(webtest.Document, "ttl: 30", "ttl: 31", 1)},
 		"POST /changes":                          {"/changes", `{"changes":[{"editZone":{"zone":"example.com","updates":[{"op":"deleteName","name":"mail.example.com"}]}}]}`},
 		"PUT /zones/:zone":                       {"/zones/example.com", webtest.Zone + "x IN A 192.0.2.1\n"},
@@ -121,7 +121,8 @@ func TestScopesOnEveryRoute(t *testing.T) {
 	}
 }
 
-// TestScopesLetThrough: within its scopes a caller does what its role may, and it reads whatever that may.
+// TestScopesAllowCoveredWrites checks that a caller has its role's permissions within its scopes, and that scopes do
+// not limit reads.
 func TestScopesLetThrough(t *testing.T) {
 	s := limited(t, "zone/example.com", "service/www.example.com", "region/us-east")
 	for _, c := range []struct {
@@ -129,7 +130,7 @@ func TestScopesLetThrough(t *testing.T) {
 		want               int
 	}{
 		{"PUT", "/zones/example.com/rrsets/x.example.com/A", `{"ttl":60,"records":["192.0.2.9"]}`, 201},
-		{"PUT", "/config", webtest.Document, 200}, // nothing differs
+		{"PUT", "/config", webtest.Document, 200}, // changes nothing
 		{"PUT", "/config?dryRun=true", strings.Replace(webtest.Document, "ttl: 30", "ttl: 31", 1), 200},
 		{"PUT", "/config", strings.Replace(webtest.Document, "ttl: 30", "ttl: 31", 1), 200},
 		{"PUT", "/config", strings.Replace(strings.Replace(webtest.Document, "ttl: 30", "ttl: 31", 1), "198.51.100.1", "198.51.100.9", 1), 403},

@@ -9,11 +9,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-// screen refuses a document that has more errors than can be listed once it is merged into base. Every node would
+// precheckMerge rejects a document that, once merged into base, has more errors than can be listed. Every node would
 // otherwise store and check all of it, now and at each replay. Documents with fewer errors are left to change.Apply.
 // The error's pointers are into doc.
 func screen(doc *policy.Config, base func() *policy.Config) error {
-	if hopeless(doc.Validate()) == nil { // alone, it also has an error for each reference to base
+	if hopeless(doc.Validate()) == nil { // alone, doc also has an error for each reference to base
 		return nil
 	}
 	merged := document.Merge(base(), doc)
@@ -24,7 +24,8 @@ func screen(doc *policy.Config, base func() *policy.Config) error {
 	return moveProblems(refusal, merged, doc)
 }
 
-// screen screens a part of a batch against the configuration that the earlier parts leave.
+// precheckMerge calls the function of the same name for one item of a batch, with the configuration that the earlier
+// items produce.
 func (r *changesReader) screen(doc *policy.Config) error {
 	return screen(doc, func() *policy.Config {
 		base, objects := r.state.Config(), map[string]map[string]any{}
@@ -59,7 +60,7 @@ func (r *changesReader) screen(doc *policy.Config) error {
 	})
 }
 
-// hopeless returns err if its list of problems is incomplete, and nil otherwise.
+// tooManyProblems returns err if its list of problems was truncated, and nil otherwise.
 func hopeless(err error) *policy.Error {
 	if e, ok := errors.AsType[*policy.Error](err); ok && policy.Problems(e.Problems).Incomplete() {
 		return e

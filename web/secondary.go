@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// ListSecondaryStatus shows all secondary zones, catalogs and their members.
+// ListSecondaryStatus responds with the status of all secondary zones, catalogs and catalog members.
 func (s *server) ListSecondaryStatus(c *gin.Context) {
 	state := s.cfg.Node.State()
 	view, list := s.viewSecondaries(state), api.SecondaryStatusList{Items: []api.SecondaryStatus{}}
@@ -24,7 +24,7 @@ func (s *server) ListSecondaryStatus(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// GetSecondaryStatus shows one of them.
+// GetSecondaryStatus responds with the status of one secondary zone or catalog.
 func (s *server) GetSecondaryStatus(c *gin.Context, _ string) {
 	name, ok := s.secondaryName(c)
 	if !ok {
@@ -45,7 +45,7 @@ func (s *server) RefreshSecondaryZone(c *gin.Context, _ string, params api.Refre
 	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RefreshZone{Zone: zone, Full: params.Full} })
 }
 
-// ApproveCatalog lets go of the zones that a catalog dropped.
+// ApproveCatalog approves the removal of the zones that a catalog has dropped.
 func (s *server) ApproveCatalog(c *gin.Context, _ string, params api.ApproveCatalogParams) {
 	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body {
 		return change.ApproveCatalog{Catalog: zone, Serial: params.Serial, Keep: params.Keep}
@@ -67,11 +67,13 @@ func (s *server) RemoveSecondaryZone(c *gin.Context, _ string, params api.Remove
 	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RemoveSecondary{Zone: zone} })
 }
 
+// secondaryName parses the zone name in the path of a /secondary-zones route. On failure it responds with 400.
 func (s *server) secondaryName(c *gin.Context) (policy.Name, bool) {
 	c.AddParam("zone", c.Param("name"))
 	return s.apex(c)
 }
 
+// proposeSecondaryChange proposes the change that body returns for the zone in the path, and responds.
 func (s *server) changeSecondary(c *gin.Context, key string, body func(policy.Name) change.Body) {
 	name, ok := s.secondaryName(c)
 	if !ok {
@@ -86,10 +88,11 @@ func (s *server) changeSecondary(c *gin.Context, key string, body func(policy.Na
 	s.put(c, http.StatusOK, ch, 0)
 }
 
-// secondaryView holds what takes a pass over the state, by zone.
+// secondaryView holds the per-zone details that need a pass over the whole state, so that a list computes them only
+// once.
 type secondaryView struct {
 	state   *policy.State
-	served  *policy.State // what this node answers from
+	served  *policy.State // the state of the snapshot that this node is serving
 	hidden  map[policy.Name][]api.HiddenRRset
 	members map[policy.Name]int
 	held    map[policy.Name][]string
@@ -112,6 +115,7 @@ func (s *server) viewSecondaries(state *policy.State) secondaryView {
 	return v
 }
 
+// status returns the API form of a secondary zone's status.
 func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 	out := api.SecondaryStatus{
 		Name: f.Zone.String(), State: v.word(f), Pending: f.Pending, Problem: f.Problem, Code: f.Why.GetCode(), FailingSince: clockTime(f.Failing),
@@ -145,6 +149,7 @@ func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 	return out
 }
 
+// stateName returns "expired", "held", "failing", "loading" or "current" for a secondary zone.
 func (v secondaryView) word(f *policy.Fetched) string {
 	switch served, _ := v.served.Fetched.Get(f.Zone.Key()); {
 	case served.Expired:

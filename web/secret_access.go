@@ -38,7 +38,7 @@ func (s *server) UnbindSecret(c *gin.Context, _ string, params api.UnbindSecretP
 	s.put(c, http.StatusOK, ch, 0)
 }
 
-// ListSecretAccess lists each secret with its uses and with who could redirect it.
+// ListSecretAccess responds with each secret's uses, and the callers who could redirect it.
 func (s *server) ListSecretAccess(c *gin.Context) {
 	state := s.cfg.Node.State()
 	uses := map[string][]impact.Use{}

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxSecret bounds a secret's value, in octets.
+// maxSecret limits the length of a secret's value, in bytes.
 const maxSecret = 32 << 10
 
 func (s *server) ListSecrets(c *gin.Context) {
@@ -23,7 +23,8 @@ func (s *server) ListSecrets(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// PutSecret seals the value on this node, so that it is in no log and no state in clear.
+// PutSecret stores a secret. It encrypts the value on this node, so that the plaintext never reaches the log or the
+// state.
 func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams) {
 	name := c.Param("name")
 	var in struct {

@@ -18,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// Explain responds with the answer that a client would get for a name, and the reasons for it.
 func (s *server) Explain(c *gin.Context, params api.ExplainParams) {
 	media, ok := s.accept(c, mediaJSON, mediaText)
 	if !ok {
@@ -31,7 +32,7 @@ func (s *server) Explain(c *gin.Context, params api.ExplainParams) {
 	s.explain(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
 }
 
-// ExplainDraft explains as if the document in the body were merged into the configuration.
+// ExplainDraft is like Explain, but as if the document in the body were merged into the configuration.
 func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 	media, ok := s.accept(c, mediaJSON, mediaText)
 	if !ok {
@@ -68,6 +69,7 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 	s.explain(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
 }
 
+// writeExplanation explains a query against snap and responds with JSON or plain text.
 func (s *server) explain(c *gin.Context, media string, snap *snapshot.Snapshot, name, typ, who string, assume []string) {
 	q := snapshot.ExplainQuery{Type: policy.TypeA, Assume: assume}
 	var err error
@@ -99,7 +101,7 @@ func (s *server) explain(c *gin.Context, media string, snap *snapshot.Snapshot, 
 	s.render(c, http.StatusOK, shown)
 }
 
-// setClient reads the client parameter: a city, a country, an AS number, an address or a prefix.
+// setClient parses the client parameter into q: a city, a country, an AS number, an address or a prefix.
 func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err error) {
 	if m := asNumber.FindStringSubmatch(text); m != nil {
 		text = "asn/" + m[1]
@@ -127,7 +129,7 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 
 var asNumber = regexp.MustCompile(`^(?i:AS) ?(\d+)$`)
 
-// client reads an address or a prefix; nothing is the caller's own address.
+// parseClientPrefix parses an address or a prefix. Empty text means the caller's own address.
 func client(text string, r *http.Request) (netip.Prefix, error) {
 	if text == "" {
 		ap, err := netip.ParseAddrPort(r.RemoteAddr)
@@ -147,6 +149,7 @@ func client(text string, r *http.Request) (netip.Prefix, error) {
 	return netip.Prefix{}, policy.Errorf(badRequest, "%q is not a valid client; use an IP address (91.10.0.1), a prefix (91.10.0.0/24, 2001:db8::/48), city/Berlin, country/DE or asn/64500", text)
 }
 
+// LookupPlace responds with the location of an IP address.
 func (s *server) LookupPlace(c *gin.Context, params api.LookupPlaceParams) {
 	a, err := netip.ParseAddr(params.Address)
 	if err != nil || a.Zone() != "" {
@@ -161,7 +164,7 @@ func (s *server) LookupPlace(c *gin.Context, params api.LookupPlaceParams) {
 	s.render(c, http.StatusOK, snap.Where(a))
 }
 
-// ListPoints gives the coordinates of regions, so that whoever draws them needs no table of airports.
+// ListPoints responds with the coordinates of each region, so that a map needs no table of airports.
 func (s *server) ListPoints(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := []api.RegionPoint{}
@@ -174,6 +177,7 @@ func (s *server) ListPoints(c *gin.Context) {
 	s.render(c, http.StatusOK, api.PointList{Items: list})
 }
 
+// GetCluster responds with this node's view of the members and their progress.
 func (s *server) GetCluster(c *gin.Context) {
 	status := s.cfg.Node.Cluster(c.Request.Context())
 	if status.Members == nil {
@@ -183,7 +187,7 @@ func (s *server) GetCluster(c *gin.Context) {
 	s.render(c, http.StatusOK, status)
 }
 
-// GetStats says how busy the nodes are.
+// GetStats responds with the traffic statistics of every node.
 func (s *server) GetStats(c *gin.Context) {
 	stats := s.cfg.Node.Stats(c.Request.Context())
 	c.Header("X-Index", strconv.FormatUint(stats.Index, 10))

@@ -25,53 +25,53 @@ import (
 	"github.com/meridian-gtm/meridian/web/routes"
 )
 
-// base is where the API stands.
+// basePath is the path prefix of every API route.
 const base = "/api/v1"
 
-// Config is what an API is made of.
+// Config holds the dependencies and settings of the API.
 type Config struct {
 	Node     Node
-	Local    Local // nil: there is no break-glass
+	Local    Local // nil disables break-glass access
 	Log      *slog.Logger
-	Registry *prometheus.Registry // shown at /metrics, and added to; nil: there is no such path
+	Registry *prometheus.Registry // receives the API's metrics and is served at /metrics; nil disables that path
 	Gatherer prometheus.Gatherer  // if set, /metrics shows this instead of Registry
 	Now      func() time.Time     // for rate limits; nil: time.Now
-	Proxies  []netip.Prefix       // reverse proxies, whose X-Forwarded-For counts
-	Version  string               // of this program, as backups name it
+	Proxies  []netip.Prefix       // reverse proxies whose X-Forwarded-For is trusted
+	Version  string               // the program's version, recorded in backups
 	Memory   int64                // bytes that the process may use; 0: unknown
 
-	MetricsNeedToken bool             // from local requests too
+	MetricsNeedToken bool             // require a token for /metrics even from this machine
 	SigningTime      func() time.Time // the clock that DNS answers are signed by; nil: Now
 }
 
-// server answers the routes of routes.ServerInterface, and those of objects.
+// server implements routes.ServerInterface and the routes of configuration objects.
 type server struct {
 	cfg         Config
 	writes      *limiter // by token
-	failures    *limiter // of authentication, by peer
+	failures    *limiter // failed authentications, by client address
 	refusals    *refusalLog
 	logins      *logins
-	uses        *inUse   // of sessions
-	glassReads  *limiter // lines of the record about reading with the break-glass token
+	uses        *inUse   // last use of each session
+	glassReads  *limiter // limits audit entries for reads with the break-glass token
 	streams     atomic.Int64
-	waiting     atomic.Int64 // calls that wait for news
+	waiting     atomic.Int64 // long polls in progress
 	reaches     reaches
 	revoked     revokedTokens
 	largestTTLs largestTTLs
-	plans       chan struct{} // a place for each plan that may be worked out at once: each takes memory by its document
+	plans       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
 	memory      *budget.Pool
 	inProgress  inProgress
 }
 
 var _ routes.ServerInterface = (*server)(nil)
 
-// Handler is an API, ready to be served.
+// Handler serves the API, the UI and the health and metrics endpoints.
 type Handler struct {
 	http.Handler
 	log *slog.Logger
 }
 
-// New makes an API.
+// New returns the Handler for a node.
 func New(cfg Config) *Handler {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -99,13 +99,14 @@ func newServer(cfg Config) *server {
 	}
 }
 
+// newRouter returns a gin engine with the middleware and all routes.
 func (s *server) engine() *gin.Engine {
 	gin.SetMode(gin.ReleaseMode)
 	e := gin.New()
-	_ = e.SetTrustedProxies(nil) // nil cannot fail: whose X-Forwarded-For counts is seen to before (S-13)
+	_ = e.SetTrustedProxies(nil) // cannot fail for nil; withTrustedProxies handles X-Forwarded-For (S-13)
 	e.HandleMethodNotAllowed = true
 	e.RedirectTrailingSlash, e.RedirectFixedPath = false, false
-	e.UseEscapedPath, e.UnescapePathValues = true, false // gin's unescaping takes a plus sign for a space
+	e.UseEscapedPath, e.UnescapePathValues = true, false // gin's unescaping turns a plus sign into a space
 	cross := http.NewCrossOriginProtection()
 	e.Use(s.observe(), s.recover, headers, func(c *gin.Context) {
 		if err := cross.Check(c.Request); err != nil {
@@ -140,19 +141,19 @@ func (s *server) engine() *gin.Engine {
 	return e
 }
 
-// routeOf is a request's route as the contract has it: "GET /zones/:zone".
+// routeOf returns a request's method and route pattern without basePath, such as "GET /zones/:zone".
 func routeOf(c *gin.Context) string {
 	return c.Request.Method + " " + strings.TrimPrefix(c.FullPath(), base)
 }
 
-// NewServer is an http.Server for an API, with the limits of S-23. Shutdown ends
-// event streams and lets writes under way finish. The caller sets TLSConfig, if any, and serves.
+// NewServer returns an http.Server for h with the timeouts and limits of S-23. Its Shutdown ends event streams and lets
+// writes in progress finish. The caller sets TLSConfig, if any, and calls Serve.
 func NewServer(h *Handler) *http.Server {
 	ctx, cancel := context.WithCancel(context.Background())
 	srv := &http.Server{
 		Handler:           h,
 		ReadHeaderTimeout: 5 * time.Second,
-		ReadTimeout:       30 * time.Second, // a handler that takes big bodies asks for more
+		ReadTimeout:       30 * time.Second, // extendDeadlines allows more for large bodies
 		WriteTimeout:      60 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    16 << 10,
@@ -165,7 +166,8 @@ func NewServer(h *Handler) *http.Server {
 	return srv
 }
 
-// slashes lets an endpoint's id be written with its slashes in /health/{endpoint} and below.
+// escapeEndpointSlashes escapes the slashes of the endpoint ID in /health/{endpoint} and the routes below it, so that
+// clients need not.
 func slashes(next http.Handler) http.Handler {
 	const prefix = base + "/health/"
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -174,7 +176,7 @@ func slashes(next http.Handler) http.Handler {
 			*u = *r.URL
 			id, end := id, ""
 			for _, act := range []string{"/probe", "/resume"} {
-				if before, ok := strings.CutSuffix(id, act); ok && r.Method == http.MethodPost { // else an endpoint of that name
+				if before, ok := strings.CutSuffix(id, act); ok && r.Method == http.MethodPost { // otherwise it is an endpoint of that name
 					id, end = before, act
 				}
 			}
@@ -192,7 +194,7 @@ func slashes(next http.Handler) http.Handler {
 	})
 }
 
-// recover answers 500 for a panic and keeps the process alive.
+// recoverPanic is middleware that logs a panic and responds with 500, or aborts a response that has begun.
 func (s *server) recover(c *gin.Context) {
 	defer func() {
 		v := recover()
@@ -211,7 +213,8 @@ func (s *server) recover(c *gin.Context) {
 	c.Next()
 }
 
-// observe counts requests, and logs them at level debug. A route is counted by its pattern, never by what a client wrote.
+// instrument returns middleware that counts requests and logs them at debug level. It labels the metric with the
+// route's pattern, never with text from the client.
 func (s *server) observe() gin.HandlerFunc {
 	count := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "meridian_api_requests_total", Help: "API requests answered, by route, method and status.",
@@ -232,7 +235,7 @@ func (s *server) observe() gin.HandlerFunc {
 	}
 }
 
-// headers are sent with every answer (S-15).
+// securityHeaders is middleware that sets the security headers of every response (S-15).
 func headers(c *gin.Context) {
 	h := c.Writer.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -242,17 +245,18 @@ func headers(c *gin.Context) {
 	h.Set("Cache-Control", "no-store")
 }
 
-// deadlines gives the transfer of a zone or a backup the time it may take; all else has the server's own.
+// extendDeadlines is middleware that allows more time to upload or download a zone or a backup. Other routes keep the
+// server's timeouts.
 func deadlines(c *gin.Context) {
 	switch c.FullPath() {
 	case base + "/zones/:zone", base + "/zones/:zone/signed", base + "/backup", base + "/restore":
 		rc := http.NewResponseController(c.Writer)
-		_ = rc.SetReadDeadline(time.Now().Add(5 * time.Minute)) // not every ResponseWriter has deadlines; the server's has
+		_ = rc.SetReadDeadline(time.Now().Add(5 * time.Minute)) // not every ResponseWriter has deadlines, but the server's does
 		_ = rc.SetWriteDeadline(time.Now().Add(10 * time.Minute))
 	}
 }
 
-// checkRequest unescapes path values and refuses query parameters that the route does not have.
+// checkRequest is middleware that unescapes path values, and rejects unknown or repeated query parameters.
 func (s *server) checkRequest(c *gin.Context) {
 	for i := range c.Params {
 		v, err := url.PathUnescape(c.Params[i].Value)
@@ -284,7 +288,7 @@ func (s *server) checkRequest(c *gin.Context) {
 	}
 }
 
-// queryOf are the parameters that a route takes.
+// allowedParameters returns the query parameters that a route accepts.
 func queryOf(route string) []string {
 	allowed := queryParameters[route]
 	if wakes[route] != nil {
@@ -296,9 +300,8 @@ func queryOf(route string) []string {
 	return allowed
 }
 
-// queryParameters are those of each route; routes without any are not here. A
-// test compares it with openapi.yaml. An unknown parameter is refused, since a
-// misspelled dryRun would be a write.
+// queryParameters lists the query parameters of each route that has any. A test compares it with openapi.yaml. Unknown
+// parameters are rejected, because a misspelled dryRun would otherwise cause a write.
 var queryParameters = map[string][]string{
 	"PUT /config":    {"dryRun", "merge", "force"},
 	"POST /controls": {"dryRun"},
@@ -340,6 +343,7 @@ var queryParameters = map[string][]string{
 	"GET /audit":                         {"actor", "object", "kind", "request", "since", "until", "refused", "before", "limit"},
 }
 
+// parameterHint returns the end of an error message that lists a route's parameters.
 func known(allowed []string) string {
 	if len(allowed) == 0 {
 		return "; this route takes no parameters"
@@ -347,10 +351,12 @@ func known(allowed []string) string {
 	return "; this route takes " + strings.Join(allowed, ", ")
 }
 
+// handleHealthz responds with 200 whenever the process is serving HTTP.
 func (s *server) healthz(c *gin.Context) {
 	c.Data(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
+// handleReadyz responds with 200 if the node is ready to answer DNS queries, and otherwise with 503.
 func (s *server) readyz(c *gin.Context) {
 	if err := s.cfg.Node.Ready(); err != nil {
 		c.Header("Retry-After", "1")

@@ -17,11 +17,12 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// touchAfter is how old what State has of a session's use may grow while it is in use.
+// sessionTouchInterval is how far a session's last use in the state may lag behind before it is updated.
 const touchAfter = policy.SessionIdle / 6
 
-// cookieName is that of the session's cookie. Browsers take the prefix only with Secure, and so only
-// over TLS, or from a proxy that has it; on this machine plain HTTP will do.
+// sessionCookieName returns the name of the session cookie, and whether it must be Secure. Browsers accept the __Host-
+// prefix only with Secure, and so only over TLS, which a proxy may provide. Plain HTTP from this machine gets a cookie
+// without the prefix.
 func cookieName(r *http.Request) (name string, secure bool) {
 	if r.TLS == nil && loopbackHost(r.Host) && local(r) {
 		return "meridian", false
@@ -29,7 +30,7 @@ func cookieName(r *http.Request) (name string, secure bool) {
 	return "__Host-meridian", true
 }
 
-// setCookie gives the browser a session, or with "" takes it back.
+// setSessionCookie sets the session cookie, or deletes it if value is empty.
 func setCookie(c *gin.Context, value string) {
 	name, secure := cookieName(c.Request)
 	k := &http.Cookie{Name: name, Value: value, Path: "/", Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
@@ -39,19 +40,21 @@ func setCookie(c *gin.Context, value string) {
 	http.SetCookie(c.Writer, k)
 }
 
+// sessionID returns the ID under which a session is stored: the hash of its cookie's value.
 func sessionID(value string) string {
 	h := sha256.Sum256([]byte(value))
 	return hex.EncodeToString(h[:])
 }
 
-// inUse remembers on this node when sessions were last used, so that State is written only now and then.
+// sessionActivity remembers when this node last saw each session, so that the state needs only occasional updates.
 type inUse struct {
 	mu      sync.Mutex
 	seen    map[string]int64
 	writing bool
 }
 
-// see notes a use, and gives the sessions that State is to be told of, if nobody is telling it.
+// touch records a use of a session and returns the sessions whose last use in the state is outdated. It returns none
+// while an update is in progress. After a non-empty result, the caller must clear updating.
 func (u *inUse) see(id string, now int64, state *policy.State) (due []string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -72,13 +75,15 @@ func (u *inUse) see(id string, now int64, state *policy.State) (due []string) {
 	return due
 }
 
+// lastUse returns when this node last saw a session, or 0.
 func (u *inUse) last(id string) int64 {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.seen[id]
 }
 
-// sessionCaller is who a session stands for now: a user's role and scopes are those of this moment.
+// sessionCaller returns the caller that a session belongs to, with the current role and scopes of its user or token. It
+// fails if the session has ended.
 func (s *server) sessionCaller(id string) (who caller, session policy.Session, refusal *policy.Error) {
 	state, now := s.cfg.Node.State(), s.clock()
 	session, ok := state.Sessions.Get(id)
@@ -102,7 +107,8 @@ func (s *server) sessionCaller(id string) (who caller, session policy.Session, r
 	return who, session, nil
 }
 
-// fromCookie is who a request's cookie stands for. Whether the page that asks is one of ours has been seen to before.
+// callerFromCookie returns the caller of the request's session cookie, and whether there is such a cookie. Earlier
+// middleware has rejected cross-site requests.
 func (s *server) fromCookie(c *gin.Context) (who caller, there bool, refusal *policy.Error) {
 	name, _ := cookieName(c.Request)
 	k, err := c.Request.Cookie(name)
@@ -116,7 +122,7 @@ func (s *server) fromCookie(c *gin.Context) (who caller, there bool, refusal *po
 	return who, true, refusal
 }
 
-// use notes that a session is in use, and tells State of it once in a while.
+// touchSession records a use of a session, and occasionally updates the state in the background.
 func (s *server) use(id string) {
 	due := s.uses.see(id, s.clock(), s.cfg.Node.State())
 	if len(due) == 0 {
@@ -134,7 +140,7 @@ func (s *server) use(id string) {
 	}()
 }
 
-// begin makes a session, sets its cookie, and gives its id.
+// createSession stores a new session, sets its cookie and returns its ID. On failure it responds with the error.
 func (s *server) begin(c *gin.Context, session policy.Session) (id string, ok bool) {
 	random := make([]byte, 32)
 	rand.Read(random) // never fails (crypto/rand, Go 1.24)
@@ -144,12 +150,12 @@ func (s *server) begin(c *gin.Context, session policy.Session) (id string, ok bo
 	if !ok {
 		return "", false
 	}
-	s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index) // after it every node that can be reached knows the session
+	s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index) // so that every reachable node knows the session
 	setCookie(c, value)
 	return session.ID, true
 }
 
-// show answers who a session is.
+// writeSession responds with a session's identity, role and expiry.
 func (s *server) show(c *gin.Context, status int, id string) {
 	who, session, refusal := s.sessionCaller(id)
 	if refusal != nil {
@@ -163,7 +169,7 @@ func (s *server) show(c *gin.Context, status int, id string) {
 	})
 }
 
-// GetSession says who the caller is, by whatever credential.
+// GetSession responds with the caller's identity and role, for a session or a token.
 func (s *server) GetSession(c *gin.Context) {
 	who := callerOf(c)
 	if who.session != "" {
@@ -177,7 +183,7 @@ func (s *server) GetSession(c *gin.Context) {
 	s.render(c, http.StatusOK, shown)
 }
 
-// EndSession logs out.
+// EndSession logs the caller out.
 func (s *server) EndSession(c *gin.Context) {
 	who := callerOf(c)
 	if who.session == "" {

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// signalPut is an api.SignalPut in our nouns.
+// signalPut is the body of a PUT of a signal: an api.SignalPut decoded into policy types.
 type signalPut struct {
 	Status policy.Status   `json:"status"`
 	MaxAge policy.Duration `json:"maxAge"`

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// names is what a list of signals has: their names and what they say.
+// signalStatuses returns the name and status of each signal in l.
 func names(l api.SignalList) (list []string) {
 	for _, v := range l.Items {
 		list = append(list, v.Name+" "+string(v.Status))
@@ -75,7 +75,7 @@ func TestSignalsAreRefused(t *testing.T) {
 	}
 }
 
-// Health shows a signal in the place of what vantages report, and warnings tell of one that is missing.
+// Health shows a signal in place of the vantages' reports, and a signal that was never set causes a warning.
 func TestSignalInHealth(t *testing.T) {
 	r := loaded(t)
 	doc := `{"monitors":[{"name":"billing","signal":{"name":"billing-ok","whenStale":"down"}}],"pools":[{"name":"web-eu","region":"eu-central","monitor":"billing","endpoints":[{"name":"a","address":"198.51.100.1"}]}]}`

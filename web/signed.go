@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// GetSignedZone exports a zone as a secondary would get it, with its signatures.
+// GetSignedZone exports a zone with its DNSSEC signatures, as a secondary would receive it.
 func (s *server) GetSignedZone(c *gin.Context, _ string) {
 	state := s.cfg.Node.State()
 	z := s.zoneToSign(c, state)
@@ -38,6 +38,7 @@ func (s *server) GetSignedZone(c *gin.Context, _ string) {
 	})
 }
 
+// writeSigned signs the zone flat and writes it to w as a zone file.
 func (s *server) writeSigned(w io.Writer, flat *policy.Zone, signing *policy.Signing) error {
 	var failed error
 	err := s.cfg.Node.SignedZone(flat, signing, s.cfg.SigningTime(), func(name policy.Name, set policy.RRset) bool {

@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// zoneToSign finds the zone that the path names, or refuses the request and returns nil.
+// zoneFromPath returns the zone that the path names. If there is none, it responds with an error and returns nil.
 func (s *server) zoneToSign(c *gin.Context, state *policy.State) *policy.Zone {
 	apex, ok := s.apex(c)
 	if !ok {
@@ -29,7 +29,8 @@ func (s *server) zoneToSign(c *gin.Context, state *policy.State) *policy.Zone {
 	return z
 }
 
-// writeSigning reads the request body into in, unless that is nil, and proposes the change that build makes.
+// proposeSigning decodes the request body into in, unless that is nil, proposes the change that build returns, and
+// responds.
 func (s *server) writeSigning(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, error)) {
 	s.writeSigningWarned(c, ifMatch, key, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
 		body, err := build(state, z)
@@ -37,7 +38,8 @@ func (s *server) writeSigning(c *gin.Context, ifMatch, key string, in any, build
 	})
 }
 
-// writeSigningWarned is writeSigning for a build that also has warnings, which are shown if the change is made.
+// proposeSigningWithWarnings is like proposeSigning, but build also returns warnings, which are shown if the change is
+// applied.
 func (s *server) writeSigningWarned(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, []string, error)) {
 	state := s.cfg.Node.State()
 	z := s.zoneToSign(c, state)
@@ -51,7 +53,7 @@ func (s *server) writeSigningWarned(c *gin.Context, ifMatch, key string, in any,
 	if in != nil {
 		data, err = readJSON(c, maxSmall, in)
 	}
-	if _, secret := in.(*keyImport); secret { // State is no place for the hash of a passphrase
+	if _, secret := in.(*keyImport); secret { // the hash of a passphrase must not be stored in the state
 		data = nil
 	}
 	if err == nil {
@@ -71,7 +73,7 @@ func (s *server) writeSigningWarned(c *gin.Context, ifMatch, key string, in any,
 	}
 }
 
-// signingPolicy is the policy that a request gives, or else the zone's own, or else the default.
+// chooseSigningPolicy returns the policy given in the request, or else the zone's own, or else the default.
 func signingPolicy(state *policy.State, zone policy.Name, given *policy.SigningPolicy) (policy.SigningPolicy, error) {
 	if given != nil {
 		if given.Name == "" {
@@ -90,6 +92,7 @@ func signingPolicy(state *policy.State, zone policy.Name, given *policy.SigningP
 	return p.Spec, nil
 }
 
+// SignZone starts signing a zone with new keys, or changes the policy of a signed zone.
 func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 	var in any
 	if c.Request.ContentLength != 0 {
@@ -106,8 +109,8 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 	})
 }
 
-// makeKeys fills an order unless it was refused. The change is proposed either way: that audits the refusal,
-// and gives a retry its first outcome.
+// generateKeys generates the keys of order, or none if refused is not nil. The change is proposed either way: that
+// audits the refusal, and gives a retry its first outcome.
 func (s *server) makeKeys(order rollover.Order, refused error) ([]policy.ZoneKey, error) {
 	if refused != nil {
 		order = rollover.Order{}
@@ -115,12 +118,14 @@ func (s *server) makeKeys(order rollover.Order, refused error) ([]policy.ZoneKey
 	return order.Make(s.cfg.Node)
 }
 
+// UnsignZone starts the steps that turn DNSSEC off for a zone.
 func (s *server) UnsignZone(c *gin.Context, _ string, params api.UnsignZoneParams) {
 	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, nil, func(_ *policy.State, z *policy.Zone) (change.Body, error) {
 		return change.UnsignZone{Zone: z.Name, Moved: params.Moved}, nil
 	})
 }
 
+// RollZoneKeys starts a rollover of a zone's keys.
 func (s *server) RollZoneKeys(c *gin.Context, _ string, params api.RollZoneKeysParams) {
 	var in rollover.Request
 	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
@@ -128,11 +133,11 @@ func (s *server) RollZoneKeys(c *gin.Context, _ string, params api.RollZoneKeysP
 	})
 }
 
-// rollKeys makes the keys for a rollover.
+// newRollover returns the change that starts a rollover, with newly generated keys.
 func (s *server) rollKeys(state *policy.State, zone policy.Name, r rollover.Request) (b change.RollKeys, err error) {
 	b = change.RollKeys{Zone: zone, Request: r}
 	signing := state.SigningOf(zone.Key())
-	if signing == nil { // the change is refused, scopes first
+	if signing == nil { // change.Apply rejects this, after checking the scopes
 		return b, nil
 	}
 	if r.Emergency && state.Feature >= policy.FeatureGuards {
@@ -142,6 +147,7 @@ func (s *server) rollKeys(state *policy.State, zone policy.Name, r rollover.Requ
 	return b, err
 }
 
+// EditForeignKeys adds or removes another signer's public keys and DS records.
 func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeignKeysParams) {
 	var in api.ForeignKeysEdit
 	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
@@ -160,7 +166,7 @@ func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeig
 	})
 }
 
-// checkPublicKeys refuses damaged keys, for which the parent would get a DS record that leads nowhere.
+// checkPublicKeys rejects damaged keys, for which the parent would get an unusable DS record.
 func checkPublicKeys(records []policy.ForeignRecord) error {
 	for _, r := range records {
 		if r.Type == policy.TypeCDS {
@@ -173,7 +179,7 @@ func checkPublicKeys(records []policy.ForeignRecord) error {
 	return nil
 }
 
-// checkUnused refuses to remove foreign keys without which a delegated server's answers would not validate.
+// checkKeysUnused rejects the removal of foreign keys without which a delegated server's answers would not validate.
 func (s *server) checkUnused(ctx context.Context, signing *policy.Signing, remove []policy.ForeignRecord) error {
 	tags := rollover.Withdrawn(signing, remove)
 	if len(tags) == 0 {

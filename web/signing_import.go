@@ -21,14 +21,15 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// keyImport is api.KeyImport, with the policy as the document has it.
+// keyImport is the body of a key import: an api.KeyImport with the policy decoded into its policy type.
 type keyImport struct {
 	Files      []api.KeyFile         `json:"files"`
 	Passphrase string                `json:"passphrase,omitempty"`
 	Policy     *policy.SigningPolicy `json:"policy,omitempty"`
 }
 
-// unlockCost is the memory that the passphrase of a key backup takes. The file sets it.
+// unlockCost returns the bytes of memory needed to derive a key backup's key from its passphrase. The file specifies
+// the amount.
 func (in *keyImport) unlockCost() int64 {
 	var file backup.ZoneKeys
 	if len(in.Files) == 1 {
@@ -37,6 +38,7 @@ func (in *keyImport) unlockCost() int64 {
 	return int64(file.Lock.Memory) << 10
 }
 
+// ImportZoneKeys signs a zone with existing keys from BIND, Knot DNS or a key backup.
 func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneKeysParams) {
 	var in keyImport
 	s.writeSigningWarned(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
@@ -64,25 +66,26 @@ func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneK
 	})
 }
 
-// keySet is DNSKEY records.
+// keySet holds the RDATA of DNSKEY records.
 type keySet [][]byte
 
 func (set keySet) has(record []byte) bool {
 	return slices.ContainsFunc(set, func(r []byte) bool { return bytes.Equal(r, record) })
 }
 
-// otherRole is a DNSKEY record as a ZSK if it is a KSK, and the reverse.
+// withOtherRole returns a copy of a DNSKEY record with a KSK's flags changed to a ZSK's, or the reverse.
 func otherRole(record []byte) []byte {
 	record = slices.Clone(record)
 	record[1] ^= dnskey.FlagsKSK ^ dnskey.FlagsZSK
 	return record
 }
 
+// hasFlags reports whether a DNSKEY record's flags field equals flags.
 func hasFlags(record []byte, flags uint16) bool {
 	return bytes.HasPrefix(record, []byte{byte(flags >> 8), byte(flags)})
 }
 
-// givenKey is a key with the file that it came from.
+// uploadedKey is a key pair with the file that it came from.
 type givenKey struct {
 	dnskey.Pair
 	file api.KeyFile
@@ -92,16 +95,16 @@ func (k givenKey) String() string {
 	return fmt.Sprintf("%s: key %d", k.file.Name, dnskey.Tag(k.DNSKEY))
 }
 
-// importer chooses the keys of an import, by what the zone says about them.
+// keyImporter selects the keys to import from the uploaded files, by comparing them with the zone's DNSKEY records.
 type importer struct {
 	*keyImport
 	zone    *policy.Zone
 	signing *policy.Signing // nil if the zone is unsigned
-	copied  keySet          // in the zone's data
-	others  keySet          // those, and the foreign keys
+	copied  keySet          // DNSKEY records in the zone's data
+	others  keySet          // copied, plus the foreign keys
 	own     keySet
 
-	isSecondary bool // its keys wait until the primary publishes them, so they may be new
+	isSecondary bool // a secondary zone's keys wait until the primary publishes them, so they may be new
 
 	keys     []givenKey
 	isBackup bool
@@ -128,6 +131,7 @@ func (im *importer) warn(format string, args ...any) {
 	im.warnings = append(im.warnings, fmt.Sprintf(format, args...))
 }
 
+// records returns the DNSKEY records of the selected keys.
 func (im *importer) records() (set keySet) {
 	for _, k := range im.keys {
 		set = append(set, k.DNSKEY)
@@ -135,7 +139,7 @@ func (im *importer) records() (set keySet) {
 	return set
 }
 
-// choose reads the files and leaves the keys to propose in im.keys.
+// selectKeys reads the files and stores the keys to propose in im.keys.
 func (im *importer) choose(p policy.SigningPolicy) error {
 	for _, file := range im.Files {
 		pairs, err := im.read(file)
@@ -168,7 +172,8 @@ func (im *importer) choose(p policy.SigningPolicy) error {
 	return nil
 }
 
-// checkRepair looks at keys for a zone that keeps those it has.
+// checkRepair checks an import into a signed zone that keeps its current keys. It rejects a key that is in use in the
+// other role, and warns of unknown keys.
 func (im *importer) checkRepair() error {
 	for _, k := range im.keys {
 		switch {
@@ -184,8 +189,8 @@ func (im *importer) checkRepair() error {
 	return nil
 }
 
-// dropStrangers leaves out keys that the copied DNSKEY records lack: resolvers that hold the old provider's set would
-// reject their signatures. It refuses if such a key was asked for by role, or may stand in for one that is missing.
+// dropUnpublishedKeys leaves out keys that the copied DNSKEY records lack: resolvers that cache the old provider's set
+// would reject their signatures. It fails if such a key was given with a role, or may stand in for one that is missing.
 func (im *importer) dropStrangers() error {
 	if len(im.copied) == 0 || im.isSecondary {
 		return nil
@@ -196,7 +201,7 @@ func (im *importer) dropStrangers() error {
 	for _, k := range im.keys {
 		switch {
 		case im.others.has(k.DNSKEY):
-		case im.isBackup: // after a rollover in Meridian, it is the records that are out of date
+		case im.isBackup: // after a rollover in Meridian, the copied records are outdated
 			im.warn(stranger+"; if another provider still serves the zone, run meridian zone check --dnssec with --server for both before you delegate it", k, im.zone.Name)
 		case complete && k.file.Role == "":
 			im.warn(stranger+", so it was skipped", k, im.zone.Name)
@@ -211,7 +216,7 @@ func (im *importer) dropStrangers() error {
 	return nil
 }
 
-// hasProperKeys says whether the files have one of the old provider's keys for each role in its DNSKEY records.
+// coversAllRoles reports whether the files have one of the old provider's keys for each role in its DNSKEY records.
 func (im *importer) hasProperKeys() bool {
 	given := im.records()
 	for _, flags := range []uint16{dnskey.FlagsKSK, dnskey.FlagsZSK} {
@@ -231,7 +236,7 @@ func (im *importer) warnOfMissingZSK() {
 	}
 }
 
-// read gives the keys in one file.
+// readFile returns the key pairs in one uploaded file.
 func (im *importer) read(file api.KeyFile) ([]dnskey.Pair, error) {
 	text := bytes.TrimSpace(policy.PlainText([]byte(file.Content)))
 	extension := path.Ext(file.Name)
@@ -247,7 +252,7 @@ func (im *importer) read(file api.KeyFile) ([]dnskey.Pair, error) {
 	case bytes.Contains(text, []byte("-----BEGIN")):
 		pair, err := im.readPEM(text, file)
 		return []dnskey.Pair{pair}, err
-	case extension == ".private": // it is read with its .key file
+	case extension == ".private": // read together with its .key file
 		_, err := im.content(strings.TrimSuffix(file.Name, extension) + ".key")
 		return nil, err
 	case extension == ".key":
@@ -257,13 +262,14 @@ func (im *importer) read(file api.KeyFile) ([]dnskey.Pair, error) {
 		}
 		pair, err := keyfile.ReadBIND(im.zone.Name, text, private)
 		if known := slices.Concat(im.others, im.own); err == nil && len(known) > 0 && !known.has(pair.DNSKEY) && keyfile.OutOfUse(private, time.Now()) {
-			return nil, nil // BIND leaves the files of former keys in its directory
+			return nil, nil // BIND leaves the files of retired keys in its directory
 		}
 		return []dnskey.Pair{pair}, err
 	}
 	return nil, errors.New("expected a .key or .private file from BIND, a PEM file from Knot DNS, or a key backup")
 }
 
+// companionFile returns the content of the named file, the other half of a BIND key pair.
 func (in *keyImport) content(name string) ([]byte, error) {
 	i := slices.IndexFunc(in.Files, func(f api.KeyFile) bool { return f.Name == name })
 	if i < 0 {
@@ -272,8 +278,9 @@ func (in *keyImport) content(name string) ([]byte, error) {
 	return []byte(in.Files[i].Content), nil
 }
 
-// readPEM finds the flags, which a PEM file lacks: in the other provider's records, else from the role, else in
-// Meridian's own keys. Those come last because they may stem from an import with the wrong roles.
+// readPEM reads a key pair from a PEM file, which lacks the DNSKEY flags. It takes them from the other provider's
+// records, else from the given role, else from Meridian's own keys. Those come last because they may stem from an
+// import with the wrong roles.
 func (im *importer) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, error) {
 	flags := uint16(dnskey.FlagsKSK)
 	if file.Role == string(policy.KeyZSK) {
@@ -299,7 +306,7 @@ func (im *importer) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, error) 
 	return pair, nil
 }
 
-// apexData is the records of one type at the apex of a zone's own data.
+// apexData returns the RDATA of one type at the apex of a zone's stored data.
 func apexData(z *policy.Zone, typ uint16) [][]byte {
 	if apex := z.Owner(z.Name); apex != nil {
 		if set := apex.Find(typ); set != nil {
@@ -309,7 +316,7 @@ func apexData(z *policy.Zone, typ uint16) [][]byte {
 	return nil
 }
 
-// denialWarnings is for a zone that came with NSEC3, and would leave it by default.
+// denialWarnings warns if a zone was imported with NSEC3, but the policy's default would sign it with NSEC.
 func denialWarnings(z *policy.Zone, p policy.SigningPolicy) []string {
 	if p.Denial != "" || apexData(z, policy.TypeNSEC3PARAM) == nil {
 		return nil

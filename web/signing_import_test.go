@@ -22,7 +22,7 @@ import (
 
 var exampleCom = policy.MustName("example.com")
 
-// oldKey is a key of the provider that a zone comes from.
+// providerKey is a key of the DNS provider that a zone is moving from.
 type oldKey dnskey.Pair
 
 func newOldKey(t *testing.T, flags uint16) oldKey {
@@ -49,6 +49,7 @@ func (k oldKey) bind() []api.KeyFile {
 	return []api.KeyFile{{Name: base + ".key", Content: string(public)}, {Name: base + ".private", Content: string(private)}}
 }
 
+// zoneWithKeys returns the sample zone file with the keys' DNSKEY records.
 func zoneWith(keys ...oldKey) string {
 	text := webtest.Zone
 	for _, k := range keys {
@@ -57,6 +58,7 @@ func zoneWith(keys ...oldKey) string {
 	return text
 }
 
+// copyZone replaces the sample zone with one that has the keys' DNSKEY records, as if copied from the provider.
 func (r *rig) copyZone(keys ...oldKey) answer {
 	return r.call("PUT", "/zones/example.com", zoneWith(keys...), "Content-Type", "text/dns").is(200)
 }
@@ -66,6 +68,7 @@ func (r *rig) importKeys(files ...[]api.KeyFile) answer {
 	return r.send("POST", dnssecPath+"/import", string(body))
 }
 
+// contains checks that the response's body contains each of parts.
 func (a answer) says(parts ...string) answer {
 	a.t.Helper()
 	for _, part := range parts {
@@ -76,6 +79,7 @@ func (a answer) says(parts ...string) answer {
 	return a
 }
 
+// omits checks that the response's body does not contain part.
 func (a answer) omits(part string) answer {
 	a.t.Helper()
 	if strings.Contains(string(a.body), part) {
@@ -84,6 +88,7 @@ func (a answer) omits(part string) answer {
 	return a
 }
 
+// checkSigningKeys checks that the zone has exactly the given keys.
 func (r *rig) signsWith(keys ...oldKey) {
 	r.t.Helper()
 	have := r.node.State().SigningOf(exampleCom.Key()).Keys
@@ -92,7 +97,7 @@ func (r *rig) signsWith(keys ...oldKey) {
 	}
 }
 
-// parentTrusts plays the leader, who finds a key's DS record at the parent.
+// recordParentDS simulates the leader finding a key's DS record at the parent.
 func (r *rig) parentTrusts(k oldKey) {
 	view := policy.ParentView{Servers: []policy.ParentAnswer{{Server: "192.0.2.1:53", TTL: 60, DS: [][]byte{dnskey.DS(exampleCom, k.DNSKEY)}}}}
 	found := rollover.Findings{Changed: r.node.State().SigningOf(exampleCom.Key()).Changed, Parent: &view}

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// ExportZoneKeys responds with a zone's private keys, encrypted with a passphrase, and audits the export.
 func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 	state := s.cfg.Node.State()
 	z := s.zoneToSign(c, state)
@@ -41,6 +42,7 @@ func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 	s.render(c, http.StatusOK, file)
 }
 
+// encryptZoneKeys decrypts a zone's private keys with the cluster's key and encrypts them with passphrase.
 func (s *server) lockKeys(state *policy.State, zone policy.Name, passphrase string) (*backup.ZoneKeys, error) {
 	signing, err := change.Signed(state, zone)
 	if err != nil {

@@ -15,16 +15,18 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// signingStatus is api.Dnssec, with the policy as the document has it.
+// signingStatus is the response of GetDnssec. It encodes as an api.Dnssec.
 type signingStatus struct {
 	api.Dnssec
 	Policy policy.SigningPolicy `json:"policy,omitzero"`
 }
 
+// signingState returns the name of a zone's DNSSEC state.
 func signingState(state *policy.State, z *policy.Zone) string {
 	return rollover.StateOf(state.SigningOf(z.Name.Key()))
 }
 
+// GetDnssec responds with a zone's DNSSEC state, keys, DS records and warnings.
 func (s *server) GetDnssec(c *gin.Context, _ string) {
 	state := s.cfg.Node.State()
 	z := s.zoneToSign(c, state)
@@ -62,6 +64,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	s.render(c, http.StatusOK, out)
 }
 
+// addSigning fills in the settings, keys and parent's view from a zone's signing record.
 func (out *signingStatus) add(s *policy.Signing) {
 	out.Policy, out.Denial, out.Validity, out.KeyTTL = s.Policy, string(s.Denial), s.Validity.String(), s.KeyTTL
 	for i, step := range s.Steps {
@@ -102,11 +105,12 @@ func renderParentView(view policy.ParentView) api.DnssecParent {
 	return out
 }
 
-// keyLine is a record at the apex in master-file form.
+// formatApexRecord formats a key or DS record as a line of a zone file.
 func keyLine(s *policy.Signing, typ uint16, data []byte) string {
 	return fmt.Sprintf("%s %d IN %s %s", s.Zone.FQDN(), s.KeyTTL, zonefile.TypeString(typ), keyData(typ, data))
 }
 
+// formatKeyData formats RDATA in presentation format, or in the generic format if it is malformed.
 func keyData(typ uint16, data []byte) string {
 	text, err := zonefile.FormatRData(typ, data)
 	if err != nil { // a parent can serve anything (RFC 3597 section 5)
@@ -115,7 +119,7 @@ func keyData(typ uint16, data []byte) string {
 	return text
 }
 
-// signingEdits shows the reviewers of a draft which rollovers and unsignings it starts.
+// signingEdits describes the rollovers and unsignings that a draft starts, for its reviewers.
 func signingEdits(from, to *policy.State) (list []api.Edit) {
 	for _, key := range to.SigningsTouched(from) {
 		if was, is := signingSummary(from.SigningOf(key)), signingSummary(to.SigningOf(key)); was != is {
@@ -125,6 +129,7 @@ func signingEdits(from, to *policy.State) (list []api.Edit) {
 	return list
 }
 
+// signingSummary describes a zone's DNSSEC state, current step and retiring keys in one line.
 func signingSummary(s *policy.Signing) string {
 	text := rollover.StateOf(s)
 	if s == nil || rollover.Step(s) == "" {

@@ -32,7 +32,7 @@ func signedAndSettled(r *rig) {
 	r.settleSigning()
 }
 
-// settleSigning plays the leader until the zone's step is over, a day at a time.
+// advanceSigning simulates the leader for two days, which completes the zone's current signing step.
 func (r *rig) settleSigning() {
 	zone := policy.MustName("example.com")
 	for range 2 {
@@ -46,6 +46,7 @@ func (r *rig) settleSigning() {
 	}
 }
 
+// dnssec returns the sample zone's DNSSEC status.
 func (r *rig) dnssec() api.Dnssec { return into[api.Dnssec](r.call("GET", dnssecPath, "").is(200)) }
 
 func TestSigningNeedsNoBodyAndWithholdsTheDS(t *testing.T) {
@@ -109,6 +110,7 @@ func TestSigningRefusesBadForeignRecords(t *testing.T) {
 	}
 }
 
+// checkGetContains checks that a GET of path succeeds and contains want.
 func (r *rig) shows(path, want string) {
 	r.t.Helper()
 	if got := r.call("GET", path, "").is(200).body; !strings.Contains(string(got), want) {

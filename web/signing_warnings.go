@@ -13,21 +13,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// keyTypes are the records at the apex that signing replaces.
+// keyTypes lists the record types at the apex that signing replaces.
 var keyTypes = []uint16{policy.TypeDNSKEY, policy.TypeCDS, policy.TypeCDNSKEY}
 
+// keysNotServedWarning returns the warning for key records in the data of a zone that Meridian signs.
 func keysNotServed(zone policy.Name) string {
 	return fmt.Sprintf("Meridian signs zone %[1]s, so the DNSKEY, CDS and CDNSKEY records in its data are not served; "+
 		"to publish another signer's keys, run meridian zone key add-foreign %[1]s FILE", zone)
 }
 
-// withoutSignatureWarning removes the warning that is wrong where Meridian signs. A position may precede it.
+// withoutSignatureWarning removes the warning about imported signatures, which does not apply to a zone that Meridian
+// signs. A file position may precede its text.
 func withoutSignatureWarning(list []string, zone policy.Name) []string {
 	return slices.DeleteFunc(list, func(w string) bool { return strings.HasSuffix(w, zonefile.SignatureWarning(zone)) })
 }
 
-// putWarnings is what to say of a zone's new data. found comes from reading that data, which cannot tell whether
-// Meridian signs the zone. z is nil if it could not be read.
+// zonePutWarnings returns the warnings for replacing a zone's data with z, which is nil if it could not be parsed. It
+// corrects found, the parser's warnings, because the parser does not know whether Meridian signs the zone.
 func putWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (list []string) {
 	for _, w := range found {
 		list = append(list, w.String())
@@ -70,7 +72,8 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 	return append(list, ttlWarnings(signing, "a new", ttl)...)
 }
 
-// ttlWarnings is for a TTL that outlasts signatures. Its words are those of change.SignZone, so clients show only one.
+// ttlWarnings warns if a TTL exceeds half the signature validity. Its wording matches that of change.SignZone, so that
+// clients show only one of the two.
 func ttlWarnings(signing *policy.Signing, which string, seconds uint32) []string {
 	ttl := time.Duration(seconds) * time.Second
 	if ttl <= time.Duration(signing.Validity)/2 {
@@ -79,7 +82,7 @@ func ttlWarnings(signing *policy.Signing, which string, seconds uint32) []string
 	return []string{fmt.Sprintf("zone %s: %s TTL (%v) is over half the signature validity, so signatures can expire in caches; lower it, or raise validity", signing.Zone, which, ttl)}
 }
 
-// largestTTLs remembers each zone's largest TTL until records or services change. Finding it reads them all, and
+// largestTTLCache caches each zone's largest TTL until records or services change. Finding it reads all of them, and
 // clients poll the status.
 type largestTTLs struct {
 	mu      sync.Mutex
@@ -88,6 +91,7 @@ type largestTTLs struct {
 	zones   map[policy.Name]uint32
 }
 
+// get returns the largest TTL of z's records and services.
 func (l *largestTTLs) of(state *policy.State, z *policy.Zone) uint32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,18 +7,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxNamed is how many records a warning names.
+// maxNamed limits the records that a warning lists.
 const maxNamed = 20
 
-// staticWarnings says which records of the zones name an address of what a
-// control takes out of answers: they go on being answered as they stand. It looks
-// at every record, so it is no part of bringing the control in.
+// staticWarnings warns of static records that contain an address of an endpoint that c removes from answers, since
+// controls do not affect them. It scans every record, so it runs outside of applying the control.
 func staticWarnings(s *policy.State, c policy.Control) []string {
 	t, err := policy.ParseTarget(c.Target)
 	if err != nil || !c.Removes() {
 		return nil
 	}
-	addresses := map[string]bool{} // as RDATA holds them
+	addresses := map[string]bool{} // keys are in RDATA form
 	for _, e := range s.Covered(t) {
 		for _, a := range e.Addrs() {
 			addresses[string(a.AsSlice())] = true
@@ -55,7 +54,7 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 
 var addressTypes = map[uint16]string{policy.TypeA: "A", policy.TypeAAAA: "AAAA", policy.TypeSVCB: "SVCB", policy.TypeHTTPS: "HTTPS"}
 
-// holds says whether an RRset has one of the addresses: as its data, or as a hint.
+// containsAddress reports whether an RRset has one of the addresses, as A or AAAA data or as an SVCB or HTTPS hint.
 func holds(set *policy.RRset, addresses map[string]bool) bool {
 	switch set.Type {
 	case policy.TypeA, policy.TypeAAAA:

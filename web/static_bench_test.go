@@ -8,8 +8,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// What it costs to look through a million records for the addresses of a drained
-// endpoint; about 0.2 s, beside the wait for the nodes and not in the way of Raft.
+// BenchmarkStaticWarnings searches a million records for a drained endpoint's addresses. That takes about 0.2 s, in
+// parallel with the wait for publication and outside of Raft.
 func BenchmarkStaticWarnings(b *testing.B) {
 	s := policy.NewState()
 	z := policy.NewZone(policy.MustName("example.com"))

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// ListTokens lists the tokens, without anything of what they are.
+// ListTokens responds with all tokens, without their secrets or hashes.
 func (s *server) ListTokens(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.TokenList{Items: []api.Token{}}
@@ -36,12 +36,13 @@ func (s *server) token(t policy.Token) api.Token {
 	return shown
 }
 
-// clock is State's, or this node's if that is later: State's stands still while nothing is written.
+// stateClock returns the state's clock, or this node's if that is later, because the state's clock stops while nothing
+// is written.
 func (s *server) clock() int64 { return max(s.cfg.Node.State().Clock, s.cfg.Now().UnixNano()) }
 
-// CreateToken makes a token and shows it, this once.
+// CreateToken creates a token. Its response is the only time that the secret is shown.
 func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
-	var in struct { // api.TokenWrite with what its strings mean
+	var in struct { // api.TokenWrite, decoded into policy types
 		Name      string          `json:"name"`
 		Role      string          `json:"role"`
 		Scopes    *policy.Scopes  `json:"scopes"`
@@ -81,13 +82,14 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 	case out.Replayed:
 		s.refuse(c, policy.Errorf(policy.Conflict, "an earlier request with this Idempotency-Key created the token, and tokens are shown only once; if you lost it, revoke %s (see meridian token list) and create another", in.Name))
 	default:
-		written := s.settle(c, out) // after it this node's state has the token
+		written := s.settle(c, out) // afterwards this node's state has the token
 		made, _ := s.cfg.Node.State().Tokens.Get(body.ID)
 		s.render(c, http.StatusCreated, api.TokenMade{Token: secret, Id: body.ID, ExpiresAt: s.token(made).ExpiresAt, Written: written})
 	}
 }
 
-// readScopes refuses an empty list, which whoever wrote it may take for "nothing", while no scopes are no limit.
+// validateScopes returns the given scopes, or nil if they were omitted. It rejects an empty list, which looks like "no
+// access" but would mean no limit.
 func readScopes(in *policy.Scopes) (policy.Scopes, error) {
 	if in == nil {
 		return nil, nil
@@ -99,7 +101,7 @@ func readScopes(in *policy.Scopes) (policy.Scopes, error) {
 	return *in, nil
 }
 
-// RevokeToken ends a token on every node.
+// RevokeToken deletes a token on every node.
 func (s *server) RevokeToken(c *gin.Context, id string, params api.RevokeTokenParams) {
 	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxTransferPage is how many zones one page of ListTransfers holds.
+// maxTransferPage limits the zones on one page of ListTransfers.
 const maxTransferPage = 1000
 
-// ListTransfers shows how far the secondaries of each transferred zone have got.
+// ListTransfers responds with the progress of the secondaries of each transferred zone.
 func (s *server) ListTransfers(c *gin.Context, params api.ListTransfersParams) {
 	state := s.cfg.Node.State()
 	zones, next, err := transferredZones(state, params)
@@ -27,6 +27,7 @@ func (s *server) ListTransfers(c *gin.Context, params api.ListTransfersParams) {
 	}{s.cfg.Node.Transfers(c.Request.Context(), state, zones), next})
 }
 
+// transferredZones returns one page of the zones that have outgoing transfers, and the cursor for the next page.
 func transferredZones(state *policy.State, params api.ListTransfersParams) (zones []policy.Name, next string, err error) {
 	limit := cmp.Or(params.Limit, maxTransferPage)
 	if limit < 0 || limit > maxTransferPage {

@@ -26,13 +26,13 @@ const (
 	maxTSIGSecret = 1024
 )
 
-// longTSIGSecrets are the algorithms whose output, and so whose new secret, is longer than newTSIGSecret.
+// longTSIGSecrets holds the size of a generated secret for the algorithms whose output is longer than newTSIGSecret.
 var longTSIGSecrets = map[string]int{"hmac-sha384": 48, "hmac-sha512": 64}
 
-// tsigNameForm keeps names usable in every peer's configuration file.
+// tsigNamePattern restricts key names to those that every peer's configuration file can hold.
 var tsigNameForm = regexp.MustCompile(`^\w[\w.-]*$`)
 
-// ListTSIGKeys lists the keys without their secrets.
+// ListTSIGKeys responds with all TSIG keys, without their secrets.
 func (s *server) ListTSIGKeys(c *gin.Context) {
 	state := s.cfg.Node.State()
 	users, list := change.TSIGUsers(state), api.TSIGKeyList{Items: []api.TSIGKey{}}
@@ -51,7 +51,7 @@ func (s *server) ListTSIGKeys(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// CreateTSIGKey creates or imports a key.
+// CreateTSIGKey creates or imports a TSIG key.
 func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 	var in api.TSIGKeyWrite
 	if _, err := readJSON(c, maxObject, &in); err != nil {
@@ -78,7 +78,7 @@ func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 	})
 }
 
-// RollTSIGKey gives a key a second secret.
+// RollTSIGKey gives a TSIG key a new secret. The previous one stays valid until it is retired.
 func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyParams) {
 	var in api.TSIGKeyRoll
 	var key policy.TSIGKey
@@ -93,13 +93,14 @@ func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyPar
 		s.refuse(c, err)
 		return
 	}
-	key = policy.TSIGKey{Name: name, Algorithm: key.Algorithm} // the same for a retry
+	key = policy.TSIGKey{Name: name, Algorithm: key.Algorithm} // only fields that stay the same for a retry
 	s.putTSIGSecret(c, http.StatusOK, params.IdempotencyKey, key, in.Secret, func(sealed []byte) change.Body {
 		return change.EditTSIGKey{Name: name, Roll: sealed}
 	})
 }
 
-// putTSIGSecret seals the given secret, or a new one, and proposes its change. Only a new secret is shown.
+// putTSIGSecret encrypts the given secret, or a generated one, and proposes the change that body returns. The response
+// includes the secret only if it was generated.
 func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, key policy.TSIGKey, given string, body func(sealed []byte) change.Body) {
 	var secret, sealed []byte
 	ch, err := s.envelope(c, "", idempotency, sum(encode(key)))
@@ -130,7 +131,7 @@ func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, k
 	s.render(c, status, made)
 }
 
-// tsigSecret decodes a secret, or makes one if none is given.
+// tsigSecret decodes a base64 secret, or generates one if given is empty.
 func tsigSecret(given, algorithm string) ([]byte, error) {
 	if given == "" {
 		secret := make([]byte, cmp.Or(longTSIGSecrets[algorithm], newTSIGSecret))
@@ -147,7 +148,7 @@ func tsigSecret(given, algorithm string) ([]byte, error) {
 	return secret, nil
 }
 
-// EditTSIGKey changes what a key may do.
+// EditTSIGKey changes a TSIG key's grants, rate limit or exemption from review.
 func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyParams) {
 	var in api.TSIGKeyEdit
 	data, err := readJSON(c, maxObject, &in)
@@ -167,16 +168,17 @@ func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyPar
 	})
 }
 
-// RetireTSIGSecret ends a roll.
+// RetireTSIGSecret completes a roll by deleting the key's previous secret.
 func (s *server) RetireTSIGSecret(c *gin.Context, _ string, params api.RetireTSIGSecretParams) {
 	s.writeTSIGKey(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.EditTSIGKey{Name: name, Retire: true} })
 }
 
-// DeleteTSIGKey deletes a key that no transfer uses.
+// DeleteTSIGKey deletes a TSIG key that no transfer uses.
 func (s *server) DeleteTSIGKey(c *gin.Context, _ string, params api.DeleteTSIGKeyParams) {
 	s.writeTSIGKey(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.DeleteTSIGKey{Name: name} })
 }
 
+// proposeTSIGChange proposes the change that body returns for the key in the path, and responds.
 func (s *server) writeTSIGKey(c *gin.Context, idempotency string, content []byte, body func(policy.Name) change.Body) {
 	var ch change.Change
 	name, err := tsigName(c)

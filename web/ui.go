@@ -25,30 +25,31 @@ import (
 //go:embed ui/dist.zip
 var uiArchive string
 
-// uiNonce stands in the built page where a nonce goes.
+// uiNonce is the placeholder for the CSP nonce in the built page.
 const uiNonce = "__NONCE__"
 
-// uiPolicy is what the UI's page may do: its own scripts and styles, and its own API. Styles that are made while it runs carry the nonce (S-15).
+// uiCSP is the UI's Content-Security-Policy. It allows only the UI's own scripts, styles and API. Styles created at run
+// time carry the nonce (S-15).
 const uiPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-" + uiNonce + "'; connect-src 'self'; img-src 'self'; " +
 	"font-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'"
 
-// uiAsset is a built file, as it is and as a build has compressed it.
+// uiAsset is a file of the built UI, with its precompressed copies.
 type uiAsset struct {
 	media, etag string
 	plain       []byte
 	packed      map[string][]byte // by content coding
 }
 
-// ui is what is served of a build.
+// uiBundle holds the page and assets of a UI build.
 type ui struct {
 	page   []byte
 	assets map[string]uiAsset
 }
 
-// uiCodings are the content codings a build makes, the best first, and how their files end.
+// uiCodings lists the content codings that a build produces, best first, with their file suffixes.
 var uiCodings = []struct{ name, suffix string }{{"br", ".br"}, {"gzip", ".gz"}}
 
-// builtUI is the embedded UI, read once.
+// embeddedUI returns the embedded UI, which it unpacks on first use.
 var builtUI = sync.OnceValues(func() (ui, error) {
 	dist, err := zip.NewReader(strings.NewReader(uiArchive), int64(len(uiArchive)))
 	if err != nil {
@@ -57,6 +58,7 @@ var builtUI = sync.OnceValues(func() (ui, error) {
 	return readUI(dist)
 })
 
+// readUI loads the page and assets of a build from dist.
 func readUI(dist fs.FS) (ui, error) {
 	page, err := fs.ReadFile(dist, "index.html")
 	if err != nil {
@@ -88,7 +90,8 @@ func readUI(dist fs.FS) (ui, error) {
 	return u, err
 }
 
-// uiPage gives the UI's page. The page's address says what it shows, so it stands at every path that is nothing else.
+// handleUIPage serves the UI's page. The UI routes by URL, so the page is served at every path that has no other
+// meaning.
 func (s *server) uiPage(c *gin.Context) {
 	u, err := builtUI()
 	if err != nil {
@@ -98,6 +101,7 @@ func (s *server) uiPage(c *gin.Context) {
 	u.servePage(c)
 }
 
+// servePage writes the page with a new CSP nonce.
 func (u ui) servePage(c *gin.Context) {
 	nonce := rand.Text()
 	c.Header("Content-Security-Policy", strings.ReplaceAll(uiPolicy, uiNonce, nonce))
@@ -106,7 +110,8 @@ func (u ui) servePage(c *gin.Context) {
 	c.Data(http.StatusOK, "text/html; charset=utf-8", bytes.ReplaceAll(u.page, []byte(uiNonce), []byte(nonce)))
 }
 
-// uiFile gives a built file. Its name has a hash of what is in it, so that it may be kept for ever.
+// handleUIAsset serves a file of the built UI. Its name includes a hash of its content, so clients may cache it
+// forever.
 func (s *server) uiFile(c *gin.Context) {
 	u, err := builtUI()
 	if err != nil {
@@ -118,6 +123,7 @@ func (s *server) uiFile(c *gin.Context) {
 	}
 }
 
+// serveFile writes the requested asset in the best accepted coding, and reports whether it exists.
 func (u ui) serveFile(c *gin.Context) bool {
 	a, ok := u.assets[c.Request.URL.Path]
 	if !ok {
@@ -144,7 +150,7 @@ func (u ui) serveFile(c *gin.Context) bool {
 	return true
 }
 
-// takes says whether an Accept-Encoding has a coding and does not refuse it.
+// acceptsEncoding reports whether an Accept-Encoding header lists coding with a quality above zero.
 func takes(accepted, coding string) bool {
 	for part := range strings.SplitSeq(accepted, ",") {
 		name, q, _ := strings.Cut(part, ";")
@@ -156,7 +162,8 @@ func takes(accepted, coding string) bool {
 	return false
 }
 
-// asksForPage says whether a browser asks for a page, rather than a program for something that is not there.
+// isPageRequest reports whether a request for an unknown path is a browser's navigation, which gets the UI instead of a
+// 404.
 func asksForPage(r *http.Request) bool {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return false

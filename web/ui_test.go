@@ -11,7 +11,7 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// built is a UI of one script, in the three ways a build leaves it.
+// testBuild is a UI build whose script exists uncompressed, as Brotli and as gzip.
 var built = fstest.MapFS{
 	"index.html":         {Data: []byte(`<meta name="csp-nonce" nonce="__NONCE__"><script type="module" src="/assets/a-1.js"></script>`)},
 	"assets/a-1.js":      {Data: []byte("plain")},
@@ -20,7 +20,7 @@ var built = fstest.MapFS{
 	"assets/style-2.css": {Data: []byte("style")},
 }
 
-// serveUI asks a server whose routes to the UI give a build that the test knows.
+// serveUI sends a request to a router that serves testBuild.
 func serveUI(t *testing.T, method, target string, with ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	u, err := readUI(built)
@@ -45,7 +45,7 @@ func serveUI(t *testing.T, method, target string, with ...string) *httptest.Resp
 	return w
 }
 
-// S-15: the page runs nothing but its own scripts, and styles made while it runs carry a nonce that is another each time.
+// The page may run only its own scripts, and run-time styles carry a nonce that differs on each load (S-15).
 func TestThePageOfTheUIHasAStrictPolicy(t *testing.T) {
 	nonces := map[string]bool{}
 	for range 2 {
@@ -119,7 +119,7 @@ func TestEmbeddedUIHasEveryFileItsPageLoads(t *testing.T) {
 	}
 }
 
-// The page's address is what it shows, so every path that a browser goes to is the page; programs are told that there is nothing.
+// The UI routes by URL, so a browser gets the page at any unknown path. Other clients get an error.
 func TestWhoGetsThePage(t *testing.T) {
 	const browser = "text/html,application/xhtml+xml,*/*;q=0.8"
 	for _, c := range []struct {

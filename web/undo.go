@@ -37,6 +37,7 @@ func (s *server) UndoRevision(c *gin.Context, rev api.RevisionPath, params api.U
 	s.render(c, http.StatusOK, r)
 }
 
+// proposeUndo proposes the batch that reverses a revision.
 func (s *server) undo(c *gin.Context, ch change.Change, rev uint64, force bool) (out policy.Outcome, err error) {
 	state := s.cfg.Node.State()
 	if state.Requests.Has(ch.Request) { // a retry gets the stored outcome, whatever its body
@@ -76,7 +77,7 @@ func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bo
 	s.foreseen(c, state, next, out, state.Revision)
 }
 
-// unbatched removes references to the parts of a batch that the caller did not write.
+// stripBatchDetails removes from err the references to parts of a batch that the caller did not write.
 func unbatched(err error) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {

@@ -22,6 +22,7 @@ func (r *rig) commit(changes ...string) uint64 {
 	return into[api.ChangesResult](r.send("POST", "/changes", `{"changes":[`+strings.Join(changes, ",")+`]}`).is(200)).Revision
 }
 
+// mentions checks that the response's body contains each of texts.
 func (a answer) mentions(texts ...string) {
 	a.t.Helper()
 	for _, text := range texts {

@@ -10,11 +10,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// maxUsers is how many endpoints or services are named one by one.
+// maxListedNames limits the endpoints or services that a warning lists by name.
 const maxUsers = 5
 
-// usersOf says who uses the monitors, pools and templates that a change alters: whose health or answers may
-// change though the document does not name them.
+// dependentWarnings warns of the endpoints and services that use a changed monitor, pool or template. Their health or
+// answers may change although the document does not mention them.
 func usersOf(was, is *policy.State) (list []string) {
 	if monitors := altered(was.Monitors, is.Monitors); len(monitors) > 0 {
 		checked := map[string][]string{}
@@ -54,7 +54,7 @@ func usersOf(was, is *policy.State) (list []string) {
 	return list
 }
 
-// altered are the objects that are in both tables and differ.
+// changedObjects returns the names of the objects that are in both tables and differ.
 func altered[T any](was, is *policy.Tree[policy.Object[T]]) map[string]bool {
 	list := map[string]bool{}
 	for name, o := range was.All {
@@ -65,7 +65,7 @@ func altered[T any](was, is *policy.Tree[policy.Object[T]]) map[string]bool {
 	return list
 }
 
-// servicesWith are the services that have one of some pools in their trees.
+// servicesUsingPools returns the services whose steering trees contain any of the pools.
 func servicesWith(s *policy.State, pools []string) (list []string) {
 	for id, o := range s.Services.All {
 		for pool := range s.PoolsOf(&o.Spec) {
@@ -78,7 +78,7 @@ func servicesWith(s *policy.State, pools []string) (list []string) {
 	return list
 }
 
-// follows says whether a tree has a template in it, by whatever way.
+// usesTemplate reports whether a steering tree refers to the named template, directly or indirectly.
 func follows(s *policy.State, t *policy.Steering, name string, depth int) bool {
 	switch {
 	case t == nil || depth > policy.MaxDepth:
@@ -97,7 +97,8 @@ func follows(s *policy.State, t *policy.Steering, name string, depth int) bool {
 	return t.LastResort != nil && follows(s, &t.LastResort.Steering, name, depth+1)
 }
 
-// several are "service a", "services a and b" or "services a, b, c and 4 more".
+// formatNames formats names as "service a", "services a and b" or "services a, b, c and 4 more". It sorts names in
+// place.
 func several(names []string, noun string) string {
 	slices.Sort(names)
 	names = slices.Compact(names)

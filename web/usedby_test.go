@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A plan names who uses what it changes, though the document does not name them.
+// A plan names the endpoints and services that use a changed object, although the document does not mention them.
 func TestPlanNamesUsers(t *testing.T) {
 	r := loaded(t)
 	const yaml = "application/yaml"
@@ -38,7 +38,7 @@ services:
 	}
 }
 
-// A zone that names servers as no other does most likely brings those of before.
+// Nameservers that no other zone uses are probably those of the previous provider.
 func TestForeignServers(t *testing.T) {
 	r := loaded(t)
 	for zone, c := range map[string]struct {

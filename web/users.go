@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// ListUsers lists the users, without anything of their passwords.
+// ListUsers responds with all users, without their password hashes.
 func (s *server) ListUsers(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.UserList{Items: []api.User{}}
@@ -31,7 +31,7 @@ func (s *server) ListUsers(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// userWrite is an api.UserWrite or an api.UserUpdate in our nouns.
+// userWrite is the body that creates or updates a user: an api.UserWrite or api.UserUpdate decoded into policy types.
 type userWrite struct {
 	Name     string         `json:"name"`
 	Role     string         `json:"role"`
@@ -40,7 +40,9 @@ type userWrite struct {
 	Password *string        `json:"password"`
 }
 
-// readUser reads one. name is that of the path, or "". The password is out of what tells requests apart.
+// readUser parses and validates a userWrite, and returns it with a change that lacks its body, the scopes and the
+// sealed password. name is the user in the path, or "". The password is left out of the request's idempotency
+// fingerprint.
 func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch change.Change, scopes policy.Scopes, sealed []byte, err error) {
 	if _, err = readJSON(c, maxSmall, &in); err != nil {
 		return
@@ -73,7 +75,6 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 	return
 }
 
-// CreateUser makes a user.
 func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 	in, ch, scopes, sealed, err := s.readUser(c, "", params.IdempotencyKey)
 	if err == nil && in.Password == nil {
@@ -87,7 +88,7 @@ func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 	s.put(c, http.StatusCreated, ch, 0)
 }
 
-// UpdateUser changes what the body names.
+// UpdateUser changes the user's fields that are present in the body.
 func (s *server) UpdateUser(c *gin.Context, name string, params api.UpdateUserParams) {
 	in, ch, scopes, sealed, err := s.readUser(c, name, params.IdempotencyKey)
 	if err != nil {
@@ -98,7 +99,7 @@ func (s *server) UpdateUser(c *gin.Context, name string, params api.UpdateUserPa
 	s.put(c, http.StatusOK, ch, 0)
 }
 
-// DeleteUser removes a user and ends the sessions.
+// DeleteUser deletes a user and ends the user's sessions.
 func (s *server) DeleteUser(c *gin.Context, name string, params api.DeleteUserParams) {
 	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
 	if err != nil {

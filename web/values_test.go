@@ -7,7 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A value that is one string of JSON is one value, by whatever route it comes in.
+// A TXT value in one JSON string stays one value, semicolons included, on every route.
 func TestValuesComeInWhole(t *testing.T) {
 	r := loaded(t)
 	const text = `v=DMARC1; p=reject; rua=mailto:a@example.com`
@@ -22,7 +22,7 @@ func TestValuesComeInWhole(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"three", "four"} {
-		// As a master file has it, which nodes of every version read alike.
+		// It is stored in zone file syntax, which nodes of every version parse alike.
 		if p := r.call("GET", "/pools/"+name, "").is(200); !strings.Contains(string(p.body), `"\"`+text+`\""`) {
 			t.Errorf("%s has %s", name, p.body)
 		}

@@ -18,15 +18,15 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-// rig is an API on a socket, in front of a node in memory.
+// A rig serves the API of an in-memory node on a loopback port.
 type rig struct {
 	t      *testing.T
 	node   *webtest.Node
 	url    string
 	logs   *bytes.Buffer
 	server *http.Server
-	quiet  bool   // calls are not held against the contract
-	cookie string // of a session, by which calls are made instead of with the token
+	quiet  bool   // skip validation against openapi.yaml
+	cookie string // session cookie to send instead of the admin token
 }
 
 func newRig(t *testing.T) *rig {
@@ -35,12 +35,12 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-// serve puts the API on a socket.
+// serve starts a new API server for the rig's node.
 func (r *rig) serve() {
 	r.logs = new(bytes.Buffer)
 	log := slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelInfo}))
 	began := time.Now()
-	now := func() time.Time { return webtest.Start.Add(time.Since(began)) } // near the clock of the state, so that sessions last
+	now := func() time.Time { return webtest.Start.Add(time.Since(began)) } // close to the state's clock, so that sessions do not expire
 	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0"})
 	s := httptest.NewUnstartedServer(h)
 	s.Config = web.NewServer(h)
@@ -49,7 +49,7 @@ func (r *rig) serve() {
 	r.url, r.server = s.URL, s.Config
 }
 
-// loaded is a rig with a zone, a configuration and verdicts.
+// newLoadedRig returns a rig with the sample zone and configuration.
 func loaded(t *testing.T) *rig {
 	r := newRig(t)
 	r.call("PUT", "/zones/example.com", webtest.Zone, "Content-Type", "text/dns").is(201)
@@ -57,6 +57,7 @@ func loaded(t *testing.T) *rig {
 	return r
 }
 
+// A response is an HTTP response with methods that check it.
 type answer struct {
 	t      *testing.T
 	status int
@@ -65,7 +66,8 @@ type answer struct {
 	what   string
 }
 
-// call makes a request with the token and checks it and its answer against the contract.
+// call sends a request with the admin token or the rig's session, and validates it and its response against
+// openapi.yaml. headers holds pairs of names and values.
 func (r *rig) call(method, path, body string, headers ...string) answer {
 	r.t.Helper()
 	if !strings.HasPrefix(path, "/api/") {
@@ -78,6 +80,7 @@ func (r *rig) call(method, path, body string, headers ...string) answer {
 	return r.raw(method, path, body, append(as, headers...)...)
 }
 
+// callRaw is like call, but adds no credentials and no path prefix.
 func (r *rig) raw(method, path, body string, headers ...string) answer {
 	r.t.Helper()
 	req, err := http.NewRequest(method, r.url+path, strings.NewReader(body))
@@ -87,7 +90,7 @@ func (r *rig) raw(method, path, body string, headers ...string) answer {
 	for i := 0; i < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
-	res, err := http.DefaultTransport.RoundTrip(req) // which follows no redirects
+	res, err := http.DefaultTransport.RoundTrip(req) // follows no redirects
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -102,6 +105,7 @@ func (r *rig) raw(method, path, body string, headers ...string) answer {
 	return answer{r.t, res.StatusCode, res.Header, got, method + " " + path}
 }
 
+// wantStatus stops the test unless the response has the given status.
 func (a answer) is(status int) answer {
 	a.t.Helper()
 	if a.status != status {
@@ -110,6 +114,7 @@ func (a answer) is(status int) answer {
 	return a
 }
 
+// wantProblem checks that the response is a problem of the given status and kind, and returns it.
 func (a answer) refused(status int, kind string) api.Problem {
 	a.t.Helper()
 	a.is(status)
@@ -123,6 +128,7 @@ func (a answer) refused(status int, kind string) api.Problem {
 	return p
 }
 
+// decode decodes the response's JSON body as a T.
 func into[T any](a answer) (v T) {
 	a.t.Helper()
 	if err := json.Unmarshal(a.body, &v); err != nil {

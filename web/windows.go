@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// window asks every node about a control, and waits for those that have yet to answer by it.
+// controlWindow asks every node for a control's TTL window, and waits for those that have yet to publish the control.
 func (s *server) window(ctx context.Context, state *policy.State, v policy.Control) policy.Window {
 	if v.Acts() {
 		return s.cfg.Node.Window(ctx, state.WindowOf(v, madeAt(v)))
@@ -19,7 +19,7 @@ func (s *server) window(ctx context.Context, state *policy.State, v policy.Contr
 	return pending(s.cfg.Node.Settle(ctx, madeAt(v)))
 }
 
-// pending is the window of what has not begun.
+// pendingWindow returns the TTL window of a control that has not started.
 func pending(nodes []policy.Publication) policy.Window {
 	w := policy.Window{State: policy.WindowPublishing}
 	for _, p := range nodes {
@@ -28,7 +28,7 @@ func pending(nodes []policy.Publication) policy.Window {
 	return w
 }
 
-// windows asks every node about some controls at once, and waits for none to answer by them.
+// controlWindows asks every node for the TTL windows of several controls, without waiting for publication.
 func (s *server) windows(ctx context.Context, state *policy.State, controls []policy.Control) []policy.Window {
 	var ask []policy.WindowQuery
 	var at []int
@@ -63,10 +63,10 @@ func renderWindow(w policy.Window) api.Window {
 	return out
 }
 
-// shown is a time as answers show it.
+// apiTime returns t as responses show it: in UTC, truncated to milliseconds.
 func shown(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 
-// ListWindows shows what left the answers of late.
+// ListWindows responds with the endpoints that recently left answers, and their TTL windows.
 func (s *server) ListWindows(c *gin.Context) {
 	d := s.cfg.Node.Departures(c.Request.Context())
 	list := api.DepartureList{Items: make([]api.Departure, 0, len(d.Items)), Missing: append([]string{}, d.Missing...)}

@@ -79,7 +79,7 @@ func TestJoinWindow(t *testing.T) {
 	}
 }
 
-// Records that go on naming what is drained are named, as many as a person reads.
+// A drain warns of static records that keep pointing to its endpoints, and lists a limited number of them.
 func TestADrainWarnsOfStaticRecords(t *testing.T) {
 	r := loaded(t)
 	target := "region/us-east"
@@ -130,7 +130,7 @@ func TestResidual(t *testing.T) {
 		fmt.Sprintf(`{"observations":[{"client":"91.10.3.77","endpoint":%q,"count":3,"source":"nginx","at":%q}]}`, address, now.Format(time.RFC3339)),
 		fmt.Sprintf(`{"observations":[{"client":"2003:a:b:cdef::1","endpoint":%q,"at":%q}]}`, id, now.Format(time.RFC3339)),
 		`{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.254"}]}`,
-		fmt.Sprintf(`{"observations":[{"client":"91.10.3.77","endpoint":%q}]}`, address), // before it closed
+		fmt.Sprintf(`{"observations":[{"client":"91.10.3.77","endpoint":%q}]}`, address), // before the window closed
 	} {
 		if got := into[api.ObservationsTaken](r.call("PUT", "/observations", body, "Content-Type", "application/json").is(202)); got.Observations != 1 {
 			t.Errorf("%d: %d were taken in", i, got.Observations)

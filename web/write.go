@@ -25,16 +25,17 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// requestKey is where the Idempotency-Key of a write is, in gin's context.
+// idempotencyKeyKey is the gin context key of a write's Idempotency-Key.
 const requestKey = "request"
 
-// maxSmall bounds bodies that are one small object, maxObject those that are one of any size.
+// Limits in bytes for a body with one small object, and with one object of any size.
 const (
 	maxSmall  = 64 << 10
 	maxObject = 4 << 20
 )
 
-// readBody reads a request's whole body, of one of the media types taken.
+// readBody reads a request's whole body, which must have one of the allowed media types. It charges the body to the
+// request's memory budget.
 func readBody(c *gin.Context, limit int64, taken ...string) (data []byte, media string, err error) {
 	if media, err = contentType(c.Request, taken...); err != nil {
 		return nil, "", err
@@ -50,7 +51,7 @@ func readBody(c *gin.Context, limit int64, taken ...string) (data []byte, media 
 	return data, media, err
 }
 
-// readJSON reads a body that is one JSON object, strictly, into what into points to.
+// readJSON strictly decodes a JSON body into the value that into points to, and returns the body's text.
 func readJSON(c *gin.Context, limit int64, into any) ([]byte, error) {
 	data, _, err := readBody(c, limit, mediaJSON)
 	if err != nil {
@@ -62,7 +63,7 @@ func readJSON(c *gin.Context, limit int64, into any) ([]byte, error) {
 	return data, document.DecodeIntoWithin(data, "", into, budgetOf(c).charge)
 }
 
-// checkJSON refuses what is not JSON, saying where it stops being so.
+// checkJSON returns an error with the line and column of the first syntax error in data, or nil.
 func checkJSON(data []byte) error {
 	if json.Valid(data) {
 		return nil
@@ -81,13 +82,12 @@ func checkJSON(data []byte) error {
 
 var keyForm = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 
-// envelope makes the change that a write is, without its body. content is the
-// hash of what was sent.
+// newChange returns a change without a body, filled in from the request: actor, scopes, reason, overrides, precondition
+// and request ID. content is the hash of the request body.
 //
-// The request id in State is the Idempotency-Key with a fingerprint of who sent
-// what where, so that a key that is used again for something else is never
-// answered with the outcome of the first. A secret's content is left out of it:
-// State is no place for the hash of a secret.
+// The request ID is the Idempotency-Key plus a fingerprint of the actor, method, URL and content, so that a key reused
+// for another request never gets the first one's outcome. Callers leave secrets out of content, because the hash of a
+// secret must not be stored in the state.
 func (s *server) envelope(c *gin.Context, ifMatch, key string, content []byte) (change.Change, error) {
 	reason, err := header(c, "X-Reason")
 	ch := change.Change{Actor: c.GetString(actorKey), From: address(c.Request), Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason)}
@@ -135,7 +135,7 @@ func (s *server) envelope(c *gin.Context, ifMatch, key string, content []byte) (
 	return ch, nil
 }
 
-// parseRevision reads an entity tag: "17", with or without the quotes.
+// parseRevision parses an entity tag such as "17", with or without the quotes.
 func parseRevision(tag string) (uint64, error) {
 	t := strings.TrimPrefix(strings.TrimSpace(tag), "W/")
 	if len(t) >= 2 && t[0] == '"' && t[len(t)-1] == '"' {
@@ -148,10 +148,11 @@ func parseRevision(tag string) (uint64, error) {
 	return rev, nil
 }
 
+// entityTag formats a revision as an ETag.
 func entityTag(rev uint64) string { return `"` + strconv.FormatUint(rev, 10) + `"` }
 
-// try brings a change in; a refusal is an error too. size is that of the body:
-// a big one goes in in pieces and may take longer.
+// propose commits a change and returns its outcome. A rejected change is an error. size is the length of the change's
+// body, which extends the timeout, because a large change is replicated in pieces.
 func (s *server) try(c *gin.Context, ch change.Change, size int) (policy.Outcome, error) {
 	if err := overBudget(c); err != nil { // the change may be incomplete
 		return policy.Outcome{}, err
@@ -161,19 +162,19 @@ func (s *server) try(c *gin.Context, ch change.Change, size int) (policy.Outcome
 			return policy.Outcome{}, err
 		}
 	}
-	if len(ch.Scopes) > 0 { // what they do not reach is refused here already, and costs the log nothing
+	if len(ch.Scopes) > 0 { // reject an out-of-scope change here, to keep it out of the log
 		if _, _, err := s.would(ch); policy.KindOf(err) == forbidden {
 			return policy.Outcome{}, err
 		}
 	}
 	limit := 4500*time.Millisecond + time.Duration(size)*time.Second>>19 // two seconds for each MiB
-	// A caller that goes away does not take its write back.
+	// A client that disconnects does not cancel its write.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), limit)
 	defer cancel()
 	return s.cfg.Node.Propose(ctx, ch)
 }
 
-// propose is try, and refuses the request unless the change was made.
+// proposeOrAbort calls propose and reports whether the change was applied. If not, it has responded with the error.
 func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Outcome, bool) {
 	out, err := s.try(c, ch, size)
 	if err != nil {
@@ -182,11 +183,13 @@ func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Out
 	return out, err == nil
 }
 
-// settle waits for the nodes and says what became of a write.
+// awaitPublication waits until the reachable nodes serve a committed change, and returns the write's response.
 func (s *server) settle(c *gin.Context, out policy.Outcome) api.WriteResult {
 	return written(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
 }
 
+// newWriteResult builds a write's response from its outcome and each node's progress, and sets the ETag and X-Index
+// headers.
 func written(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
 	r := api.WriteResult{
 		Revision: out.Revision, Index: out.Index, Replayed: out.Replayed,
@@ -212,24 +215,26 @@ func renderPublications(nodes []policy.Publication) []api.Publication {
 	return list
 }
 
-// put is a write whose change needs nothing after it.
+// proposeAndRespond proposes a change, waits for its publication and responds with the result.
 func (s *server) put(c *gin.Context, status int, ch change.Change, size int) {
 	if out, ok := s.propose(c, ch, size); ok {
 		s.render(c, status, s.settle(c, out))
 	}
 }
 
+// writeJSON responds with v as JSON, after replacing the token IDs in its warnings with names.
 func (s *server) render(c *gin.Context, status int, v any) {
 	s.displayWarnings(v)
 	c.Data(status, mediaJSON, encode(v))
 }
 
-// read is what every answer from the state says about itself.
+// setVersionHeaders sets a response's ETag to rev and its X-Index to the state's index.
 func read(c *gin.Context, state *policy.State, rev uint64) {
 	c.Header("ETag", entityTag(rev))
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
 }
 
+// sha256Sum returns the SHA-256 hash of b as a slice.
 func sum(b []byte) []byte {
 	h := sha256.Sum256(b)
 	return h[:]

@@ -105,7 +105,7 @@ func TestPlanChangesNothingAndSaysEverything(t *testing.T) {
 	r.call("PUT", "/config?dryRun=true", next, "Content-Type", "application/yaml", "If-Match", `"1"`).refused(412, "stale")
 	gone := strings.Replace(webtest.Document, "pool: web-eu}", "pool: web-oz}", 1)
 	r.call("PUT", "/config?dryRun=true", gone, "Content-Type", "application/yaml").refused(422, "invalid")
-	// A parameter that is not known is refused: as a misspelling of dryRun it would be a write.
+	// An unknown parameter is rejected, because a misspelled dryRun would cause a write.
 	r.call("PUT", "/config?dryrun=true", next, "Content-Type", "application/yaml").refused(400, "bad-request")
 	r.call("PUT", "/config?dryRun=perhaps", next, "Content-Type", "application/yaml").refused(400, "bad-request")
 	r.call("PUT", "/config?dryRun=true&dryRun=false", next, "Content-Type", "application/yaml").refused(400, "bad-request")
@@ -127,7 +127,8 @@ func TestWarningsAreAnswered(t *testing.T) {
 	}
 }
 
-// An HTTPS record whose hints lead past steering is told of where it comes in, and with the configuration (D-48).
+// An HTTPS record whose address hints bypass steering causes a warning, both when the zone is put and with the
+// configuration (D-48).
 func TestHintsPastSteeringAreToldOf(t *testing.T) {
 	r := loaded(t)
 	const want = "the HTTPS record of www.example.com hints at 192.0.2.99 for www.example.com, which service www.example.com steers"
@@ -139,7 +140,7 @@ func TestHintsPastSteeringAreToldOf(t *testing.T) {
 	if !strings.Contains(strings.Join(c.Warnings, "\n"), want) {
 		t.Errorf("the plan warned of %q", c.Warnings)
 	}
-	// An endpoint's own record beside it clashes; without the zone's it comes out as it went in.
+	// An endpoint's own HTTPS record conflicts with the zone's. Without the zone's, it is stored unchanged.
 	doc := strings.Replace(webtest.Document, "{name: a, address: 198.51.100.1}", "{name: a, address: 198.51.100.1, records: {HTTPS: [1 . alpn=h2 ipv4hint=198.51.100.1]}}", 1)
 	r.call("PUT", "/config", doc, "Content-Type", "application/yaml").refused(422, "invalid")
 	r.call("PUT", "/zones/example.com", webtest.Zone, "Content-Type", "text/dns").is(200)
@@ -149,7 +150,7 @@ func TestHintsPastSteeringAreToldOf(t *testing.T) {
 	}
 }
 
-// TestTTLsAndSizesAreWarnedOf is D-93 and A-12.
+// TestTTLAndSizeWarnings covers D-93 and A-12.
 func TestTTLsAndSizesAreWarnedOf(t *testing.T) {
 	r := loaded(t)
 	var list []string
@@ -178,8 +179,7 @@ func TestTTLsAndSizesAreWarnedOf(t *testing.T) {
 
 func TestMistakesAreAtLinesOfTheDocumentThatWasSent(t *testing.T) {
 	r := loaded(t)
-	// In order of names, web-eu comes before web-us-east; here it is the other
-	// way round, and a merged document is a part of the whole.
+	// The stored configuration is sorted by name, unlike this document, and has more objects than a merged document.
 	doc := "pools:\n  - {name: web-zz, region: nowhere, endpoints: []}\n  - {name: web-aa, region: eu-central, monitor: web, endpoints: [{name: a, address: 192.0.2.9}]}\n"
 	p := r.call("PUT", "/config?merge=true", doc, "Content-Type", "application/yaml").refused(422, "invalid")
 	if len(p.Problems) == 0 || p.Problems[0].Pointer != "/pools/0/region" || p.Problems[0].Line != 2 {
@@ -193,14 +193,14 @@ func TestMistakesAreAtLinesOfTheDocumentThatWasSent(t *testing.T) {
 	if len(p.Problems) == 0 || p.Problems[0].Line != 3 || p.Problems[0].Column == 0 {
 		t.Errorf("the problems are %+v", p.Problems)
 	}
-	// A zone that has to be there first: the state's mistake, at the service's line.
+	// The missing zone is found only against the state, but is still reported at the service's line.
 	p = r.call("PUT", "/config?merge=true", "services:\n  - {name: www.example.org, steer: {pool: web-eu}}\n", "Content-Type", "application/yaml").refused(422, "invalid")
 	if len(p.Problems) != 1 || p.Problems[0].Pointer != "/services/0" || p.Problems[0].Line != 2 {
 		t.Errorf("the problems are %+v", p.Problems)
 	}
 }
 
-// TestMergeKeepsWhatItDoesNotName is how apply works.
+// TestMergeKeepsOtherObjects checks the behaviour that meridian apply relies on.
 func TestMergeKeepsWhatItDoesNotName(t *testing.T) {
 	r := loaded(t)
 	r.call("PUT", "/config?merge=true", "regions: [{name: ap-southeast, place: {iata: SIN}}]", "Content-Type", "application/yaml").is(200)
@@ -212,7 +212,7 @@ func TestMergeKeepsWhatItDoesNotName(t *testing.T) {
 	}
 }
 
-// TestIfMatchIsCheckedWhereTheChangeIsApplied is I-03: a delayed old write fails.
+// TestStaleIfMatchIsRefused checks that a delayed write based on an old revision fails (I-03).
 func TestIfMatchIsCheckedWhereTheChangeIsApplied(t *testing.T) {
 	r := loaded(t)
 	tag := r.call("GET", "/config", "").header.Get("ETag")
@@ -233,7 +233,7 @@ func TestIfMatchIsCheckedWhereTheChangeIsApplied(t *testing.T) {
 	r.call("PUT", "/secrets/s", `{"value":"x"}`, "Content-Type", "application/json", "If-Match", `"1"`).refused(412, "stale")
 }
 
-// An older node that finds a change in its log that it does not know has to stop.
+// An older node must stop if it finds an unknown change in its log, so such a change is never proposed.
 func TestWritesOfALaterLevelStayOutOfTheLog(t *testing.T) {
 	r := newRig(t)
 	r.node.SetFeature(policy.FeatureDrill - 1)
@@ -288,14 +288,14 @@ func TestControlIsFollowed(t *testing.T) {
 	if v.Window.State != "drained" || v.Window.PublishedAt.IsZero() || len(v.Window.Nodes) != 3 {
 		t.Errorf("the window is %+v", v.Window)
 	}
-	r.node.CutOff("ns2", true) // what it said once stands
+	r.node.CutOff("ns2", true) // its earlier report still counts
 	if list := into[api.ControlList](r.call("GET", "/controls", "").is(200)); len(list.Items) != 1 || list.Items[0].Window.State != "drained" {
 		t.Errorf("the list is %+v", list)
 	}
 	r.call("DELETE", "/controls/"+c.Id, "").is(200)
 	r.call("GET", "/controls/"+c.Id, "").refused(404, "not-found")
 	r.call("DELETE", "/controls/"+c.Id, "").refused(404, "not-found")
-	r.call("DELETE", "/controls", "").refused(405, "method-not-allowed") // I-05: nothing means all
+	r.call("DELETE", "/controls", "").refused(405, "method-not-allowed") // I-05: a missing ID never means all
 	r.call("DELETE", "/controls/", "").refused(404, "not-found")
 }
 
@@ -313,7 +313,7 @@ func TestADrainThatLeavesNothingIsRefused(t *testing.T) {
 	r.drain(`{"target":"region/us-east","action":"explode","reason":"x"}`).refused(422, "invalid")
 }
 
-// TestSecretsDoNotComeOut looks for a planted value wherever an answer, the state or the log could have it (S-19).
+// TestSecretsAreNotRevealed searches a response, the state and the log for a stored secret's value (S-19).
 func TestSecretsDoNotComeOut(t *testing.T) {
 	r := loaded(t)
 	const canary = "Bearer canary-0f2a9c"
@@ -339,7 +339,7 @@ func TestSecretsDoNotComeOut(t *testing.T) {
 	r.call("DELETE", "/secrets/probe", "").is(200)
 }
 
-// TestGuardedDeletes is I-04.
+// TestMassDeletionNeedsForce covers I-04.
 func TestGuardedDeletes(t *testing.T) {
 	r := newRig(t)
 	var many strings.Builder

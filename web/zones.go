@@ -20,7 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxZone bounds a master file, in octets. A zone in JSON is bounded as a document is.
+// maxZone limits the size of a zone file, in bytes. A zone in JSON is limited by maxObjectBody.
 const maxZone = zonefile.DefaultBytes
 
 func (s *server) ListZones(c *gin.Context) {
@@ -37,7 +37,7 @@ func (s *server) ListZones(c *gin.Context) {
 	s.render(c, http.StatusOK, list)
 }
 
-// apex reads the zone's name from the path.
+// apexFromPath parses the zone name in the request's path. On failure it responds with 400.
 func (s *server) apex(c *gin.Context) (policy.Name, bool) {
 	n, err := policy.ParseName(c.Param("zone"))
 	if err != nil {
@@ -46,6 +46,7 @@ func (s *server) apex(c *gin.Context) (policy.Name, bool) {
 	return n, err == nil
 }
 
+// GetZone responds with a whole zone, as JSON or as a zone file.
 func (s *server) GetZone(c *gin.Context, _ string) {
 	media, ok := s.accept(c, mediaJSON, mediaZone)
 	if !ok {
@@ -69,7 +70,7 @@ func (s *server) GetZone(c *gin.Context, _ string) {
 	s.download(c, media, edition.Exported(state, z), write)
 }
 
-// download streams a zone as the response.
+// streamZone responds with a zone, which write encodes as it is sent.
 func (s *server) download(c *gin.Context, media string, z *policy.Zone, write func(io.Writer, *policy.Zone) error) {
 	c.Header("Content-Type", media)
 	c.Status(http.StatusOK)
@@ -83,7 +84,7 @@ func (s *server) download(c *gin.Context, media string, z *policy.Zone, write fu
 		s.refuse(c, err)
 	case err != nil:
 		s.cfg.Log.Debug("zone download was interrupted", "zone", z.Name.String(), "error", err)
-		panic(http.ErrAbortHandler) // half a zone must not look like a whole one
+		panic(http.ErrAbortHandler) // a truncated zone must not look complete
 	}
 }
 
@@ -91,7 +92,7 @@ func noZone(apex policy.Name) error {
 	return policy.Errorf(policy.NotFound, "there is no zone %s; see meridian zone list", apex)
 }
 
-// writeZoneJSON writes an api.Zone, one RRset after the other.
+// writeZoneJSON writes z as an api.Zone, one RRset at a time.
 func writeZoneJSON(w io.Writer, z *policy.Zone) error {
 	fmt.Fprintf(w, "{\n  \"name\": %s,\n  \"revision\": %d,\n  \"records\": %d,\n  \"rrsets\": [", line(z.Name.String()), z.Rev, z.Records)
 	comma := ""
@@ -109,7 +110,7 @@ func writeZoneJSON(w io.Writer, z *policy.Zone) error {
 	return err
 }
 
-// line is a value as JSON on one line.
+// compactJSON returns v as JSON on one line.
 func line(v any) []byte {
 	var b bytes.Buffer
 	enc := newEncoder(&b)
@@ -119,6 +120,7 @@ func line(v any) []byte {
 	return bytes.TrimSpace(b.Bytes())
 }
 
+// PutZone creates or replaces a whole zone, from JSON or a zone file.
 func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	apex, ok := s.apex(c)
 	if !ok {
@@ -166,12 +168,12 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	s.render(c, status, r)
 }
 
-// readZoneText reads a master file as it comes in.
+// readZoneText parses a zone file as the body arrives. It also returns the body's hash and length.
 func readZoneText(c *gin.Context, apex policy.Name) (z *policy.Zone, warnings []policy.Problem, content []byte, length int, err error) {
 	h := sha256.New()
 	body := &counter{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, maxZone), h)}
 	z, warnings, err = zonefile.Parse(body, apex, "", zonefile.Limits{Bytes: maxZone, Tally: newTally(c)})
-	if body.err != nil { // the reader's own error says more than what the parser made of it
+	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError
 		if err = body.err; !errors.As(err, &large) {
 			err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
@@ -180,7 +182,7 @@ func readZoneText(c *gin.Context, apex policy.Name) (z *policy.Zone, warnings []
 	return z, warnings, h.Sum(nil), body.n, err
 }
 
-// counter counts what is read and keeps the error that ended it.
+// countingReader counts the bytes read and keeps the last error other than io.EOF.
 type counter struct {
 	r   io.Reader
 	n   int
@@ -196,7 +198,7 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// readZoneJSON reads an api.ZoneWrite.
+// readZoneJSON parses an api.ZoneWrite, and returns the zone, its warnings and the body's hash.
 func readZoneJSON(c *gin.Context, apex policy.Name) (*policy.Zone, []policy.Problem, []byte, error) {
 	var in api.ZoneWrite
 	data, err := readJSON(c, maxObject, &in)
@@ -214,7 +216,8 @@ func readZoneJSON(c *gin.Context, apex policy.Name) (*policy.Zone, []policy.Prob
 	return z, warnings, sum(data), document.Locate(data, "", p.Err("the zone is not valid"))
 }
 
-// newTally makes the limits of zone files count for a whole request, and charges their records to its budget.
+// newTally returns a tally that applies the zone file limits to a whole request, and charges records to its memory
+// budget.
 func newTally(c *gin.Context) *zonefile.Tally { return &zonefile.Tally{Charge: budgetOf(c).charge} }
 
 // chargeRecords charges for records that were sent as JSON, and reports whether they fit.
@@ -228,7 +231,8 @@ func chargeRecords(at string, tally *zonefile.Tally, owner policy.Name, records 
 	return true
 }
 
-// buildZone makes a zone of RRsets and checks it; at is the pointer to what has them.
+// buildZone builds and validates a zone from RRsets. It adds errors to p and returns the warnings. at is the JSON
+// pointer to the object that holds the RRsets.
 func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Tally, p *policy.Problems) (*policy.Zone, []policy.Problem) {
 	before := len(*p)
 	z := policy.NewZone(apex)
@@ -262,7 +266,7 @@ func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Ta
 	return z, warnings
 }
 
-// readRRset reads one RRset; its name is "" when it cannot be taken.
+// parseRRset parses one RRset. If it is invalid, parseRRset adds errors to p and returns an empty name.
 func readRRset(at string, rr api.RRset, p *policy.Problems) (policy.Name, policy.RRset) {
 	before := len(*p)
 	name, err := policy.ParseName(rr.Name)

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// GenerateKey makes a DNSSEC key pair.
+// GenerateKey generates a DNSSEC key pair.
 func (n *Node) GenerateKey(algorithm uint8, flags uint16) (pkcs8, record []byte, err error) {
 	return sign.Generate(algorithm, flags)
 }
@@ -22,5 +22,5 @@ func (n *Node) SignedZone(flat *policy.Zone, signing *policy.Signing, at time.Ti
 	return signer.Zone(flat, at, yield)
 }
 
-// ServersNeeding finds none, as if the parent could not be asked.
+// ServersNeeding returns no servers, as if the parent could not be reached.
 func (n *Node) ServersNeeding(context.Context, *policy.Signing, []uint16) []string { return nil }

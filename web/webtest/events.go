@@ -7,20 +7,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Tell makes something happen.
+// Tell adds an event to the node's event stream.
 func (n *Node) Tell(ev policy.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.tell(ev)
 }
 
-// Forget takes the first events out of memory.
+// Forget drops the first events from the retained history, as an overflow would.
 func (n *Node) Forget(events uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.forgotten = events
 }
 
+// emit numbers an event, stores it and wakes the streams. The caller must hold n.mu.
 func (n *Node) tell(ev policy.Event) {
 	ev.Seq, ev.Node = uint64(len(n.events)+1), "ns1"
 	ev.At = Start.Add(time.Duration(ev.Seq) * time.Second)
@@ -29,7 +30,7 @@ func (n *Node) tell(ev policy.Event) {
 	n.more = make(chan struct{})
 }
 
-// Events gives the events after a sequence number, then the new ones.
+// Events returns a channel of the retained events after a sequence number, followed by new ones.
 func (n *Node) Events(ctx context.Context, after uint64) <-chan policy.Event {
 	out := make(chan policy.Event)
 	go func() {

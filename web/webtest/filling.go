@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// Zone is the master file of example.com.
+// Zone is a zone file for example.com.
 const Zone = `$ORIGIN example.com.
 $TTL 300
 @     IN SOA ns1 hostmaster 1 7200 900 1209600 300
@@ -19,7 +19,7 @@ ns2   IN A   192.0.2.2
 mail  IN MX  10 mx1.example.net.
 `
 
-// Document is a configuration of two regions that steers www.example.com.
+// Document is a configuration with two regions that steers www.example.com.
 const Document = `regions:
   - {name: eu-central, place: {lat: 50.11, lon: 8.68}, provider: gcp}
   - {name: us-east, place: {iata: IAD}, provider: aws, azs: [a, b]}
@@ -46,23 +46,23 @@ services:
         - {pool: web-eu}
 `
 
-// Verdict records what the cluster holds of an endpoint's check, "web-eu/a@web".
+// Verdict records a verdict on a check, such as "web-eu/a@web", with votes from ns1 and ns2.
 func (n *Node) Verdict(check string, status policy.Status) {
 	voices := []policy.Ballot{{Vantage: "ns1", Status: status}, {Vantage: "ns2", Status: status}, {Vantage: "ns3", Absent: "silent"}}
 	v := policy.Verdict{Check: check, Status: status, Since: Start.UnixNano(), Ballots: voices, Ramp: 100}
 	n.must(change.RecordVerdicts{Edges: []policy.Edge{{Verdict: v}}})
 }
 
-// Grant makes a token, past the API.
+// Grant creates a token with the given secret and role, bypassing the API.
 func (n *Node) Grant(id, token, role string) {
 	hash := sha256.Sum256([]byte(token))
 	n.must(change.PutToken{Token: policy.Token{ID: id, Name: id, Hash: hash[:], Role: role}})
 }
 
-// Record records what a leader judged.
+// Record records verdict changes, as the leader would.
 func (n *Node) Record(edges ...policy.Edge) { n.must(change.RecordVerdicts{Edges: edges}) }
 
-// Hold makes a verdict that is down wait for something, with rivals by their endpoint ids.
+// Hold sets the condition that a check's down verdict waits for, and the endpoint IDs of its rival primaries.
 func (n *Node) Hold(check, waits string, rivals ...string) {
 	v, _ := n.State().Verdicts.Get(check)
 	v.Waits, v.Rivals = waits, rivals

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Certificates are those of endpoints whose monitor asks for one, in the order of checks.
+// Certificates returns one made-up certificate for each check, in the order of the checks.
 func (n *Node) Certificates() []policy.SeenCertificate {
 	var list []policy.SeenCertificate
 	for i, c := range n.State().Checks() {
@@ -18,7 +18,7 @@ func (n *Node) Certificates() []policy.SeenCertificate {
 	return list
 }
 
-// Health is the verdicts of the state, with one report that agrees.
+// Health returns the verdicts in the state, each with one agreeing report from ns1.
 func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
 	s := n.State()
 	checks := s.Checks()
@@ -59,7 +59,7 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 	return list
 }
 
-// seen is a probe that took 12 ms.
+// sampleEvidence returns the result of a probe that took 12 ms and failed if down is set.
 func seen(down bool) policy.Evidence {
 	const ms = policy.Duration(time.Millisecond)
 	e := policy.Evidence{At: Start, OK: true, Took: 12 * ms, Phases: policy.Phases{Connect: 4 * ms, FirstByte: 7 * ms}, Address: "192.0.2.11:8080"}
@@ -69,7 +69,8 @@ func seen(down bool) policy.Evidence {
 	return e
 }
 
-// Evidence adds one sample of ns1 and the edge that made the verdict; ns2 cannot be asked, ns3 has seen nothing.
+// Evidence returns an endpoint's health with one sample from ns1 and the verdict's last change. ns2 is unreachable, and
+// ns3 has no samples.
 func (n *Node) Evidence(_ context.Context, id string) (policy.EndpointHealth, error) {
 	named := func(h *policy.EndpointHealth) bool {
 		return h.Endpoint == "endpoint/"+strings.TrimPrefix(id, "endpoint/")
@@ -94,7 +95,7 @@ func (n *Node) Evidence(_ context.Context, id string) (policy.EndpointHealth, er
 	return policy.EndpointHealth{}, policy.Errorf(policy.NotFound, "there is no endpoint %q; write POOL/ENDPOINT, as meridian get health lists them", id)
 }
 
-// Probe finds what Evidence says the last sample found.
+// Probe returns the same sample as Evidence.
 func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.ProbeResult, error) {
 	h, err := n.Evidence(ctx, id)
 	switch {
@@ -112,7 +113,7 @@ func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.P
 	}, nil
 }
 
-// Stats is that of a node that has answered 50 queries a second, and nothing else, for 10 seconds.
+// Stats reports 50 queries a second for 10 seconds from each reachable member.
 func (n *Node) Stats(context.Context) policy.Stats {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -135,7 +136,7 @@ func (n *Node) Stats(context.Context) policy.Stats {
 	return out
 }
 
-// History is a minute of each of an endpoint's checks, of which the last step was down, as ns1 saw it.
+// History returns six steps from ns1 for each of an endpoint's checks. The endpoint is down in the last step.
 func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.EndpointHistory, error) {
 	e, err := n.Evidence(ctx, q.Endpoint)
 	h := policy.EndpointHistory{Endpoint: e.Endpoint, From: q.From, To: q.To, Step: max(q.Step, policy.HistoryFinest), Checks: []policy.CheckHistory{}, Missing: []string{}}

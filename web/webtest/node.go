@@ -1,6 +1,6 @@
-// Package webtest is a node in memory for tests of the API and of its clients:
-// real changes applied to a real state, explained by the real compiler, with no
-// Raft, no DNS and no probes behind it. Nothing but tests may import it.
+// Package webtest provides an in-memory [Node] for tests of the API and its clients. It applies real changes to a real
+// state and compiles real snapshots, but has no Raft, DNS server or probes. Only tests may import it. Start at node.go;
+// fixtures.go has the sample data.
 package webtest
 
 import (
@@ -20,34 +20,34 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
-// Token is an admin's.
+// Token is the secret of the admin token that New creates.
 const Token = "test-token-with-256-random-bits"
 
-// Start is the clock of the first change; each change comes a second after the one before.
+// Start is the time at which the cluster's clock starts. Each change advances it by a second.
 var Start = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
-// Node is a cluster of three of which this node, ns1, is the leader.
+// Node implements web.Node as ns1, the leader of a simulated cluster of three.
 type Node struct {
 	mu          sync.Mutex
 	state       *policy.State
 	outage      error
 	unreachable map[string]bool
 	events      []policy.Event
-	forgotten   uint64 // events that are no longer told
+	forgotten   uint64 // number of events that are no longer replayed
 	more        chan struct{}
-	moved       chan struct{} // closed when state becomes another
-	applied     int           // changes that were not replays
+	moved       chan struct{} // closed when the state changes
+	applied     int           // changes that were neither rejected nor retries
 	beacons     []string
-	said        map[string]policy.NodeWindow // what each member said of each change, while it could be reached
+	said        map[string]policy.NodeWindow // each member's last window for each change, from when it was reachable
 	observed    []policy.Observation
 	sampling    policy.SampleRequest
 	sampled     uint64
 	now         func() time.Time
 
-	Canary *policy.State // what this node answers by in place of the state
+	Canary *policy.State // if set, Snapshot compiles this instead of the state
 }
 
-// New makes a node whose cluster has been initialised.
+// New returns a node whose cluster has been bootstrapped.
 func New() *Node {
 	n := &Node{state: policy.NewState(), unreachable: map[string]bool{}, more: make(chan struct{}), moved: make(chan struct{}), said: map[string]policy.NodeWindow{}, now: time.Now}
 	hash := sha256.Sum256([]byte(Token))
@@ -58,7 +58,7 @@ func New() *Node {
 	n.must(change.PutMember{Member: member(2)})
 	n.must(change.PutMember{Member: member(3)})
 	n.state = n.state.Clone()
-	n.state.Feature = policy.FeatureLevel // as the leader raises it, without an entry that every test would have to count
+	n.state.Feature = policy.FeatureLevel // set directly, so that tests need not count the leader's log entry
 	return n
 }
 
@@ -70,32 +70,33 @@ func member(i int) policy.Member {
 	}
 }
 
+// mustApply applies a change and panics if that fails.
 func (n *Node) must(b change.Body) {
 	if _, err := n.Propose(context.Background(), change.Change{Body: b}); err != nil {
 		panic(err)
 	}
 }
 
-// Do brings in a change as another client would.
+// Do applies a change as if another client had made it.
 func (n *Node) Do(c change.Change) (policy.Outcome, error) {
 	return n.Propose(context.Background(), c)
 }
 
-// Outage makes every write fail with err; nil ends it.
+// Outage makes every write fail with err. A nil err ends the failures.
 func (n *Node) Outage(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.outage = err
 }
 
-// CutOff makes a member unreachable, or reachable again.
+// CutOff makes a member unreachable if cut is true, and reachable otherwise.
 func (n *Node) CutOff(node string, cut bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.unreachable[node] = cut
 }
 
-// SetFeature puts the cluster at a feature level, as before its nodes were upgraded.
+// SetFeature sets the cluster's feature level, to simulate a cluster before an upgrade.
 func (n *Node) SetFeature(level int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -103,7 +104,8 @@ func (n *Node) SetFeature(level int) {
 	n.state.Feature = level
 }
 
-// Earlier lets members be of a version that has only the feature level before, or of this one again.
+// Earlier makes the named members support only the previous feature level if the flag is true, and the current one
+// otherwise.
 func (n *Node) Earlier(is bool, labels ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -119,14 +121,14 @@ func (n *Node) Earlier(is bool, labels ...string) {
 	}
 }
 
-// Applied counts the changes that came in and were neither refused nor a retry.
+// Applied returns the number of changes that were neither rejected nor retries.
 func (n *Node) Applied() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.applied
 }
 
-// Beacon notes what a client has measured.
+// Beacon records a client's measurements for [Node.Beacons].
 func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -135,35 +137,35 @@ func (n *Node) Beacon(client netip.Addr, rtts []policy.RTT) {
 	}
 }
 
-// Beacons is what clients have measured: their address, the region, and milliseconds.
+// Beacons returns the recorded measurements, each as the client's address, the region and milliseconds.
 func (n *Node) Beacons() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.beacons)
 }
 
-// State is the state now.
+// State returns the current state.
 func (n *Node) State() *policy.State {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.state
 }
 
-// Return goes back to a state of before, as if nothing had happened since.
+// Return replaces the node's state with s, without applying a change or waking waiters.
 func (n *Node) Return(s *policy.State) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.state = s
 }
 
-// Changed is closed when the state becomes another.
+// Changed returns a channel that is closed when the next change is applied.
 func (n *Node) Changed() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.moved
 }
 
-// Propose applies a change.
+// Propose applies a change at once, unless [Node.Outage] has set an error.
 func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -175,7 +177,7 @@ func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, erro
 	}
 	index := n.state.Index + 1
 	c.Clock = Start.Add(time.Duration(index) * time.Second).UnixNano()
-	data, err := change.Encode(c) // as it travels
+	data, err := change.Encode(c) // round trip, as through the Raft log
 	if err == nil {
 		c, err = change.Decode(data)
 	}
@@ -199,7 +201,7 @@ func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, erro
 	return out, nil
 }
 
-// Settle says that every member that is reachable has published an index 10 ms after it was made.
+// Settle reports that every reachable member published the index 10 ms after it was committed.
 func (n *Node) Settle(_ context.Context, index uint64) []policy.Publication {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -217,11 +219,11 @@ func (n *Node) Settle(_ context.Context, index uint64) []policy.Publication {
 	return list
 }
 
-// compiled has a snapshot of each configuration that any node here has had. As a real node does, the next compilation
-// goes on from there: to divide the world anew would take most of a test's time.
+// snapshotCache holds the last snapshot of each configuration, for all nodes in the process. As on a real node, the
+// next compilation reuses it: computing the client classes again would take most of a test's time.
 var compiled sync.Map
 
-// Draft compiles a state.
+// Draft compiles a state with the embedded geolocation data.
 func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
 	table, err := geo.Embedded()
 	if err != nil {
@@ -237,7 +239,7 @@ func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
 	return next, err
 }
 
-// Snapshot compiles the state, or the canary.
+// Snapshot compiles n.Canary if it is set, and otherwise the state.
 func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 	if n.Canary != nil {
 		return n.Draft(n.Canary)
@@ -245,7 +247,7 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 	return n.Draft(n.State())
 }
 
-// Expel takes a member out, unless it is reachable.
+// Expel removes a member, which must be unreachable.
 func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy.Outcome, error) {
 	for id, m := range n.State().Members.All {
 		if m.Node == label {
@@ -261,7 +263,7 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 	return policy.Outcome{}, policy.Errorf(policy.NotFound, "there is no member %q", label)
 }
 
-// Cluster is three members, of which the unreachable ones were last heard 9 s ago.
+// Cluster returns the status of the members. Unreachable ones were last heard from 9 seconds ago.
 func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -285,12 +287,12 @@ func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 	return c
 }
 
-// SealJoinKey hides the token likewise.
+// SealJoinKey obscures the token with Seal.
 func (n *Node) SealJoinKey(id, token string) ([]byte, error) {
 	return n.Seal("join/"+id, []byte(token))
 }
 
-// Seal is no encryption: it says who it was sealed for and hides the value from a plain search.
+// Seal obscures value without encrypting it: the result records name, and hides value from a plain search.
 func (n *Node) Seal(name string, value []byte) ([]byte, error) {
 	sealed := []byte("sealed for " + name + ":")
 	for _, b := range value {
@@ -299,7 +301,7 @@ func (n *Node) Seal(name string, value []byte) ([]byte, error) {
 	return sealed, nil
 }
 
-// Open undoes Seal.
+// Open reverses Seal. It fails if the value was sealed under another name.
 func (n *Node) Open(name string, sealed []byte) ([]byte, error) {
 	rest, ok := bytes.CutPrefix(sealed, []byte("sealed for "+name+":"))
 	if !ok {
@@ -312,7 +314,7 @@ func (n *Node) Open(name string, sealed []byte) ([]byte, error) {
 	return value, nil
 }
 
-// Notifications is one delivery to each receiver.
+// Notifications reports one successful delivery to each receiver.
 func (n *Node) Notifications(context.Context) (policy.Notifications, error) {
 	out := policy.Notifications{Node: "ns1", Receivers: []policy.ReceiverStatus{}, Deliveries: []policy.Delivery{}}
 	for name, o := range n.State().Receivers.All {
@@ -322,12 +324,12 @@ func (n *Node) Notifications(context.Context) (policy.Notifications, error) {
 	return out, nil
 }
 
-// Preflight is what State says of a plan.
+// Preflight runs the checks of a drill plan that need only the state.
 func (n *Node) Preflight(_ context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
 	return drill.Preflight(n.State(), plan, "", time.Now().UnixNano())
 }
 
-// TestNotification fails.
+// TestNotification returns a failed delivery.
 func (n *Node) TestNotification(_ context.Context, name string) (policy.Delivery, error) {
 	if !n.State().Receivers.Has(name) {
 		return policy.Delivery{}, policy.Errorf(policy.NotFound, "there is no notification %q", name)
@@ -335,5 +337,5 @@ func (n *Node) TestNotification(_ context.Context, name string) (policy.Delivery
 	return policy.Delivery{ID: "t1", Receiver: name, At: Start, Status: policy.Failed, Attempts: 1, Notices: 1, Text: "a test", Error: "connection refused", Test: true}, nil
 }
 
-// Ready is nil.
+// Ready always returns nil.
 func (n *Node) Ready() error { return nil }

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Sample notes what is sampled.
+// Sample stores the sampling settings.
 func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QuerySample {
 	n.mu.Lock()
 	n.sampling = r
@@ -16,7 +16,8 @@ func (n *Node) Sample(ctx context.Context, r policy.SampleRequest) policy.QueryS
 	return n.Queries(ctx, 0)
 }
 
-// Queries has, while sampling is on, one query more with each call, and three at the most in its list.
+// Queries returns up to three made-up queries while sampling is on. Each call increases the count of sampled queries by
+// one.
 func (n *Node) Queries(_ context.Context, limit int) policy.QuerySample {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -35,7 +36,7 @@ func (n *Node) Queries(_ context.Context, limit int) policy.QuerySample {
 	return out
 }
 
-// Delegation is that of a zone whose parent names one server too few.
+// Delegation returns a delegation in which the parent lacks one of the zone's two nameservers.
 func (n *Node) Delegation(_ context.Context, zone policy.Name, resolver netip.Addr) (policy.Delegation, error) {
 	if !n.State().Zones.Has(zone.Key()) {
 		return policy.Delegation{}, policy.Errorf(policy.NotFound, "there is no zone %q", zone)

@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Transfers shows every secondary as current.
+// Transfers reports every secondary as current.
 func (n *Node) Transfers(_ context.Context, s *policy.State, zones []policy.Name) []policy.TransferStatus {
 	list := []policy.TransferStatus{}
 	for _, zone := range zones {

@@ -9,19 +9,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// At makes it some time, for windows; they close by themselves after Start.
+// At sets the time against which TTL windows are judged. By default that is the real time, at which windows from
+// [Start] have closed.
 func (n *Node) At(now time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.now = func() time.Time { return now }
 }
 
-// Window says that every member that is reachable left the endpoints when Settle says that it published.
+// Window reports that each reachable member stopped serving the endpoints at the publication time that Settle returns.
 func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
 	return n.Windows(ctx, []policy.WindowQuery{q})[0]
 }
 
-// Windows is Window of several.
+// Windows is like Window for several changes.
 func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) (windows []policy.Window) {
 	for _, q := range list {
 		nodes := []policy.NodeWindow{}
@@ -35,6 +36,7 @@ func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) (windows 
 	return windows
 }
 
+// memberWindow returns one member's window for q. For an unreachable member, it returns the last one reported.
 func (n *Node) remembered(q policy.WindowQuery, p policy.Publication) policy.NodeWindow {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -55,7 +57,8 @@ func (n *Node) remembered(q policy.WindowQuery, p policy.Publication) policy.Nod
 	return w
 }
 
-// Departures is what the controls in force took out of the first service's answers, on all members that can be reached.
+// Departures reports the endpoints of every control as having left the first service's answers, on all reachable
+// members.
 func (n *Node) Departures(ctx context.Context) policy.Departures {
 	s := n.State()
 	var out policy.Departures
@@ -86,14 +89,14 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 	return out
 }
 
-// Observe keeps observations.
+// Observe stores observations for Residual.
 func (n *Node) Observe(batch []policy.Observation) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.observed = append(n.observed, batch...)
 }
 
-// Residual is those of the observations that came after a time.
+// Residual returns the stored observations that match q and are later than q.Since.
 func (n *Node) Residual(_ context.Context, q policy.ResidualQuery) (out policy.Residuals) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -1,5 +1,5 @@
-// Command gen writes web/openapi.yaml as JSON with its keys in the same order,
-// for the programs that serve and explain it.
+// Command gen converts web/openapi.yaml to JSON, keeping the order of its keys.
+// Package api embeds the result.
 package main
 
 import (
@@ -28,6 +28,7 @@ func main() {
 	}
 }
 
+// writeNode writes n as JSON.
 func write(b *bytes.Buffer, n *yaml.Node) {
 	switch n.Kind {
 	case yaml.MappingNode:
@@ -64,11 +65,12 @@ func write(b *bytes.Buffer, n *yaml.Node) {
 	}
 }
 
+// writeString writes s as a JSON string.
 func text(b *bytes.Buffer, s string) {
 	enc := json.NewEncoder(b)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(s); err != nil {
 		log.Fatal(err)
 	}
-	b.Truncate(b.Len() - 1) // the line feed
+	b.Truncate(b.Len() - 1) // drop the newline that Encode adds
 }
