@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	maxReaches = 64 // entries in the answerMapCache
-	maxAssumed = 32
+	maxAnswerMaps = 64 // entries in the answerMapCache
+	maxAssumed    = 32
 )
 
 // answerMap is the response of GetAnswers. It encodes as an api.Answers.
-type reachShown struct {
+type answerMap struct {
 	*snapshot.Reach
 	Draft      string           `json:"draft,omitempty"`
 	Difference *snapshot.Effect `json:"difference,omitempty"`
@@ -29,25 +29,25 @@ type reachShown struct {
 
 // answerMapCache caches the responses of GetAnswers for the current snapshot, because everyone who views the UI's map
 // asks for the same ones. It computes one response at a time.
-type reaches struct {
-	mu   sync.Mutex
-	of   *snapshot.Snapshot
-	made map[string]*reachShown
+type answerMapCache struct {
+	mu      sync.Mutex
+	snap    *snapshot.Snapshot
+	entries map[string]*answerMap
 }
 
 // get returns the cached response for key, or calls compute and caches its result.
-func (r *reaches) get(snap *snapshot.Snapshot, key string, work func() (*reachShown, error)) (*reachShown, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.of != snap || len(r.made) >= maxReaches {
-		r.of, r.made = snap, map[string]*reachShown{}
+func (m *answerMapCache) get(snap *snapshot.Snapshot, key string, compute func() (*answerMap, error)) (*answerMap, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.snap != snap || len(m.entries) >= maxAnswerMaps {
+		m.snap, m.entries = snap, map[string]*answerMap{}
 	}
-	if v := r.made[key]; v != nil {
+	if v := m.entries[key]; v != nil {
 		return v, nil
 	}
-	v, err := work()
+	v, err := compute()
 	if err == nil {
-		r.made[key] = v
+		m.entries[key] = v
 	}
 	return v, err
 }
@@ -58,7 +58,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 	var err error
 	if params.Type != "" {
 		if typ, err = zonefile.ParseType(params.Type); err != nil {
-			s.refuse(c, policy.Errorf(badRequest, "invalid type parameter: %v", err))
+			s.writeError(c, policy.Errorf(badRequest, "invalid type parameter: %v", err))
 			return
 		}
 	}
@@ -67,21 +67,21 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 	case params.Service != "":
 		name, err := policy.ParseName(params.Service)
 		if err != nil {
-			s.refuse(c, policy.Errorf(badRequest, "invalid service parameter: %v", err))
+			s.writeError(c, policy.Errorf(badRequest, "invalid service parameter: %v", err))
 			return
 		}
 		service = name.String()
 	case len(params.Assume) > 0 || params.Type != "":
-		s.refuse(c, policy.Errorf(badRequest, "assume and type need the service parameter; without it, the response covers all services"))
+		s.writeError(c, policy.Errorf(badRequest, "assume and type need the service parameter; without it, the response covers all services"))
 		return
 	}
 	if len(params.Assume) > maxAssumed {
-		s.refuse(c, policy.Errorf(badRequest, "too many assumptions (%d); the limit is %d", len(params.Assume), maxAssumed))
+		s.writeError(c, policy.Errorf(badRequest, "too many assumptions (%d); the limit is %d", len(params.Assume), maxAssumed))
 		return
 	}
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
@@ -89,16 +89,16 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 	switch {
 	case params.Draft == "":
 	case !ok:
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is no draft %q", params.Draft))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is no draft %q", params.Draft))
 		return
 	case draft.Closed != "":
-		s.refuse(c, policy.Errorf(policy.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed))
+		s.writeError(c, policy.Errorf(policy.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed))
 		return
 	}
 	key := fmt.Sprintf("%q %d %q %q %d", service, typ, params.Assume, params.Draft, draft.Version)
-	shown, err := s.reaches.get(snap, key, func() (*reachShown, error) {
+	resp, err := s.answerMaps.get(snap, key, func() (*answerMap, error) {
 		if params.Draft == "" {
-			return reachOf(snap, snap, service, typ, params)
+			return buildAnswerMap(snap, snap, service, typ, params)
 		}
 		next, err := change.Drafted(state, draft)
 		if next == nil {
@@ -112,32 +112,32 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 		if err != nil {
 			return nil, err
 		}
-		return reachOf(now, from, service, typ, params)
+		return buildAnswerMap(now, from, service, typ, params)
 	})
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	c.Header("X-Index", strconv.FormatUint(shown.Index, 10))
-	s.render(c, http.StatusOK, shown)
+	c.Header("X-Index", strconv.FormatUint(resp.Index, 10))
+	s.writeJSON(c, http.StatusOK, resp)
 }
 
 // buildAnswerMap computes the answers of the snapshot from. For one service, it also compares them with those of the
 // snapshot now, if a draft or an assumption can make them differ.
-func reachOf(now, from *snapshot.Snapshot, service string, typ uint16, params api.GetAnswersParams) (*reachShown, error) {
-	shown := &reachShown{Draft: params.Draft}
+func buildAnswerMap(now, from *snapshot.Snapshot, service string, typ uint16, params api.GetAnswersParams) (*answerMap, error) {
+	resp := &answerMap{Draft: params.Draft}
 	if service == "" {
-		shown.Reach = from.World()
-		return shown, nil
+		resp.Reach = from.World()
+		return resp, nil
 	}
 	reach, svc, err := from.Reach(service, typ, params.Assume)
 	if err != nil {
 		return nil, err
 	}
-	shown.Reach = reach
+	resp.Reach = reach
 	if from != now || len(params.Assume) > 0 {
 		e := from.ReachFrom(now, svc, typ)
-		shown.Difference = &e
+		resp.Difference = &e
 	}
-	return shown, nil
+	return resp, nil
 }

@@ -23,17 +23,17 @@ const maxAuditEdits = 100
 
 // ListAudit responds with a page of audit entries, newest first, or exports all matching entries as NDJSON.
 func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
-	media, ok := s.accept(c, mediaJSON, mediaNDJSON)
+	media, ok := s.negotiate(c, mediaJSON, mediaNDJSON)
 	if !ok {
 		return
 	}
-	limit, err := pageOf(params.Limit, 100)
+	limit, err := pageLimit(params.Limit, 100)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
-	wanted := s.wantedEntries(params)
+	wanted := s.auditFilter(params)
 	if media == mediaNDJSON {
 		s.exportAudit(c, state, wanted)
 		return
@@ -49,37 +49,37 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 			page.Next = page.Items[limit-1].Seq
 			return false
 		default:
-			page.Items = append(page.Items, s.auditEntry(state, r, e, after))
+			page.Items = append(page.Items, s.renderAuditEntry(state, r, e, after))
 		}
 		return true
 	})
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, page)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, page)
 }
 
 // auditFilter returns a function that reports whether an entry matches the query parameters.
-func (s *server) wantedEntries(p api.ListAuditParams) func(policy.AuditEntry) bool {
+func (s *server) auditFilter(p api.ListAuditParams) func(policy.AuditEntry) bool {
 	return func(e policy.AuditEntry) bool {
 		at := time.Unix(0, e.Clock)
 		request, _, _ := strings.Cut(e.Request, "#")
 		return (p.Before == 0 || e.Seq < p.Before) && (p.Actor == "" || e.Actor == p.Actor || e.Actor == "user/"+p.Actor || s.actorName(e.Actor) == p.Actor) && (p.Kind == "" || e.Kind == p.Kind) &&
 			(p.Request == "" || request == p.Request) && (p.Since.IsZero() || !at.Before(p.Since)) && (p.Until.IsZero() || at.Before(p.Until)) &&
-			(p.Refused == nil || (e.Refused != "") == *p.Refused) && (p.Object == "" || touches(e, p.Object))
+			(p.Refused == nil || (e.Refused != "") == *p.Refused) && (p.Object == "" || entryAffects(e, p.Object))
 	}
 }
 
 // entryAffects reports whether e concerns object, which is an object ID or a kind prefix such as "pool/". An edit to a
 // record concerns its zone.
-func touches(e policy.AuditEntry, object string) bool {
-	is := func(id string) bool {
+func entryAffects(e policy.AuditEntry, object string) bool {
+	after := func(id string) bool {
 		return id == object || strings.HasSuffix(object, "/") && strings.HasPrefix(id, object)
 	}
-	return is(e.Object) || slices.ContainsFunc(e.Edits, func(edit policy.AuditEdit) bool {
-		return is(edit.Object) || edit.Zone != "" && is("zone/"+edit.Zone)
+	return after(e.Object) || slices.ContainsFunc(e.Edits, func(edit policy.AuditEdit) bool {
+		return after(edit.Object) || edit.Zone != "" && after("zone/"+edit.Zone)
 	})
 }
 
@@ -97,10 +97,10 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(po
 		return true
 	})
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	read(c, state, state.Revision)
+	setVersionHeaders(c, state, state.Revision)
 	c.Header("Content-Type", mediaNDJSON)
 	c.Status(http.StatusOK)
 	enc := newEncoder(c.Writer)
@@ -112,27 +112,27 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(po
 }
 
 // renderAuditEntry converts an audit entry to its API form. after holds the new values of the edited objects.
-func (s *server) auditEntry(state *policy.State, r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) api.AuditEntry {
+func (s *server) renderAuditEntry(state *policy.State, r policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) api.AuditEntry {
 	request, _, _ := strings.Cut(e.Request, "#")
-	summary := s.summarize(state, e, after)
-	shown := api.AuditEntry{
+	summary := s.summarizeEntry(state, e, after)
+	resp := api.AuditEntry{
 		Seq: e.Seq, Index: e.Index, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), From: e.From, Request: request,
 		Kind: e.Kind, Object: e.Object, Reason: summary.reason, Override: e.Override, Revision: e.Revision, Refused: s.display(e.Refusal()),
 		Code: e.Code, Omitted: e.Omitted, Missed: e.Missed, Hash: r.Hash, Edits: []api.Edit{},
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
 	}
 	for _, edit := range e.Edits {
-		if len(shown.Edits) >= maxAuditEdits {
-			shown.More++
+		if len(resp.Edits) >= maxAuditEdits {
+			resp.More++
 			continue
 		}
-		shown.Edits = append(shown.Edits, auditEdits(edit, after[edit.ID()])...)
+		resp.Edits = append(resp.Edits, renderAuditEdit(edit, after[edit.ID()])...)
 	}
-	return shown
+	return resp
 }
 
 // renderAuditEdit converts the audited change of one object to field-level edits.
-func auditEdits(edit policy.AuditEdit, after json.RawMessage) []api.Edit {
+func renderAuditEdit(edit policy.AuditEdit, after json.RawMessage) []api.Edit {
 	if name, typ, ok := change.ParseRRsetID(edit.Object); ok {
 		set := func(value json.RawMessage) *policy.RRset {
 			v, err := change.ParseRRsetValue(typ, value)
@@ -142,7 +142,7 @@ func auditEdits(edit policy.AuditEdit, after json.RawMessage) []api.Edit {
 			return &v
 		}
 		if old, now := set(edit.Before), set(after); old != nil || now != nil {
-			return []api.Edit{recordEdit("zone/"+edit.Zone, name, old, now)}
+			return []api.Edit{rrsetEdit("zone/"+edit.Zone, name, old, now)}
 		}
 	}
 	if edit.Before != nil && edit.After != "" && after != nil {

@@ -16,10 +16,10 @@ type entrySummary struct {
 }
 
 // summarizeEntry extracts the one-line details from an audit entry and its edits.
-func (s *server) summarize(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) entrySummary {
+func (s *server) summarizeEntry(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) entrySummary {
 	summary := entrySummary{reason: e.Reason}
 	if at := strings.LastIndex(e.Reason, " (by "); at >= 0 && e.Kind == "draft.publish" { // publishing appends the author
-		summary.reason = e.Reason[:at] + s.withNames(e.Reason[at:])
+		summary.reason = e.Reason[:at] + s.replaceTokenIDs(e.Reason[at:])
 	}
 	switch kind, id, _ := strings.Cut(e.Object, "/"); kind {
 	case "token":

@@ -16,14 +16,14 @@ const actorKey = "actor"
 
 // publicPaths lists the paths that need no token. Apart from publicRoutes, everything else under the API's prefix needs
 // one, even unknown paths.
-var open = map[string]bool{
+var publicPaths = map[string]bool{
 	"/healthz": true, "/readyz": true,
 	"/": true, "/assets/*file": true, // the UI, which prompts for credentials itself
-	base + "/openapi.json": true, base + "/docs": true, base + "/docs/style.css": true, // the OpenAPI document is public
+	basePath + "/openapi.json": true, basePath + "/docs": true, basePath + "/docs/style.css": true, // the OpenAPI document is public
 }
 
 // publicRoutes lists the API routes for logging in, which need no token.
-var openCalls = map[string]bool{
+var publicRoutes = map[string]bool{
 	"GET /auth/methods": true, "POST /session": true, "POST /session/token": true, "GET /auth/oidc/login": true, "GET /auth/oidc/callback": true,
 }
 
@@ -34,67 +34,67 @@ const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERID
 // rejects requests without valid credentials, unless the route is public.
 func (s *server) authenticate(c *gin.Context) {
 	path := c.FullPath()
-	if open[path] || openCalls[routeOf(c)] || path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/") || path == "/metrics" && !s.cfg.MetricsNeedToken && local(c.Request) {
+	if publicPaths[path] || publicRoutes[routeOf(c)] || path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/") || path == "/metrics" && !s.cfg.MetricsNeedToken && isLocalRequest(c.Request) {
 		return
 	}
 	if c.GetHeader("Authorization") == "" {
-		if who, there, refusal := s.fromCookie(c); refusal != nil {
-			s.deny(c, refusal)
+		if who, found, refusal := s.callerFromCookie(c); refusal != nil {
+			s.denyAccess(c, refusal)
 			return
-		} else if there {
-			s.admit(c, who)
+		} else if found {
+			s.authorize(c, who)
 			return
 		}
 	}
-	presented, ok := bearer(c.Request)
+	presented, ok := bearerToken(c.Request)
 	if !ok {
-		s.deny(c, policy.Errorf(unauthenticated, "this request needs a token: %s", tokenHint))
+		s.denyAccess(c, policy.Errorf(unauthenticated, "this request needs a token: %s", tokenHint))
 		return
 	}
 	if s.cfg.Local.Is(presented) {
-		s.breakGlass(c)
+		s.authenticateBreakGlass(c)
 		return
 	}
 	state := s.cfg.Node.State()
 	if state.Tokens.Len() == 0 {
-		s.refuse(c, policy.Errorf(policy.Unavailable, "this node cannot check tokens until it has joined its cluster; retry later or use another node"))
+		s.writeError(c, policy.Errorf(policy.Unavailable, "this node cannot check tokens until it has joined its cluster; retry later or use another node"))
 		return
 	}
-	token, ok := find(state, presented)
+	token, ok := findToken(state, presented)
 	switch {
 	case !ok:
-		s.deny(c, policy.Errorf(unauthenticated, "unknown token: %s", tokenHint))
-	case token.Expired(s.clock()):
-		s.deny(c, policy.Errorf(unauthenticated, "token %s has expired; ask an admin for a new one (meridian token create)", token.Name))
+		s.denyAccess(c, policy.Errorf(unauthenticated, "unknown token: %s", tokenHint))
+	case token.Expired(s.stateClock()):
+		s.denyAccess(c, policy.Errorf(unauthenticated, "token %s has expired; ask an admin for a new one (meridian token create)", token.Name))
 	default:
-		s.admit(c, caller{actor: token.ID, who: "token " + token.Name, role: token.Role, scopes: token.Scopes})
+		s.authorize(c, caller{actor: token.ID, name: "token " + token.Name, role: token.Role, scopes: token.Scopes})
 	}
 }
 
 // authenticateBreakGlass accepts the node's break-glass token, but only in a request from this machine.
-func (s *server) breakGlass(c *gin.Context) {
-	if !local(c.Request) {
-		s.deny(c, policy.Errorf(unauthenticated, "the break-glass token works only on the node itself, without a proxy; connect to the socket %s in its data directory (curl --unix-socket)", policy.SocketName))
+func (s *server) authenticateBreakGlass(c *gin.Context) {
+	if !isLocalRequest(c.Request) {
+		s.denyAccess(c, policy.Errorf(unauthenticated, "the break-glass token works only on the node itself, without a proxy; connect to the socket %s in its data directory (curl --unix-socket)", policy.SocketName))
 		return
 	}
-	s.admit(c, caller{actor: "break-glass/" + s.cfg.Local.Node(), who: "the break-glass token", role: policy.RoleViewer, glass: true})
-	if !c.IsAborted() && s.glassReads.allow("") && c.Request.Method == http.MethodGet {
-		s.note(c, "the token is in use")
+	s.authorize(c, caller{actor: "break-glass/" + s.cfg.Local.Node(), name: "the break-glass token", role: policy.RoleViewer, breakGlass: true})
+	if !c.IsAborted() && s.breakGlassReads.allow("") && c.Request.Method == http.MethodGet {
+		s.auditBreakGlass(c, "the token is in use")
 	}
 }
 
 // authorize stores the caller in the context, and rejects the request if the caller may not use the route.
-func (s *server) admit(c *gin.Context, who caller) {
-	who.set(c)
-	if refusal := permit(c, who); refusal != nil {
-		s.refusals.note(c.Request, who.actor, refusal)
-		s.refuse(c, refusal)
+func (s *server) authorize(c *gin.Context, who caller) {
+	who.store(c)
+	if refusal := checkPermission(c, who); refusal != nil {
+		s.refusals.record(c.Request, who.actor, refusal)
+		s.writeError(c, refusal)
 	}
 }
 
 // credentialValid reports whether the caller's token or session is still valid.
-func (s *server) still(who caller) bool {
-	if who.glass {
+func (s *server) credentialValid(who caller) bool {
+	if who.breakGlass {
 		return true
 	}
 	if who.session != "" {
@@ -102,11 +102,11 @@ func (s *server) still(who caller) bool {
 		return refusal == nil
 	}
 	t, ok := s.cfg.Node.State().Tokens.Get(who.actor)
-	return ok && !t.Expired(s.clock())
+	return ok && !t.Expired(s.stateClock())
 }
 
 // bearerToken returns the token of the request's only Authorization header.
-func bearer(r *http.Request) (string, bool) {
+func bearerToken(r *http.Request) (string, bool) {
 	values := r.Header.Values("Authorization")
 	if len(values) != 1 {
 		return "", false
@@ -118,7 +118,7 @@ func bearer(r *http.Request) (string, bool) {
 
 // findToken returns the stored token whose hash matches presented. Its running time depends only on the number of
 // tokens, to prevent timing attacks.
-func find(state *policy.State, presented string) (found policy.Token, ok bool) {
+func findToken(state *policy.State, presented string) (found policy.Token, ok bool) {
 	sum := sha256.Sum256([]byte(presented))
 	for _, t := range state.Tokens.All {
 		if subtle.ConstantTimeCompare(sum[:], t.Hash) == 1 {
@@ -130,12 +130,12 @@ func find(state *policy.State, presented string) (found policy.Token, ok bool) {
 
 // denyAccess logs a failed authentication and responds with refusal, or with 429 if the client's address has failed too
 // often.
-func (s *server) deny(c *gin.Context, refusal *policy.Error) {
-	s.refusals.note(c.Request, c.GetString(actorKey), refusal)
-	if !s.failures.allow(peer(c.Request)) {
+func (s *server) denyAccess(c *gin.Context, refusal *policy.Error) {
+	s.refusals.record(c.Request, c.GetString(actorKey), refusal)
+	if !s.failures.allow(rateLimitKey(c.Request)) {
 		refusal = policy.Errorf(policy.TooMany, "too many requests without a valid token from this address; wait, then retry with a valid token")
 	}
-	s.refuse(c, refusal)
+	s.writeError(c, refusal)
 }
 
 // limitWrites is middleware that limits each token's rate of writes (S-22).
@@ -145,6 +145,6 @@ func (s *server) limitWrites(c *gin.Context) {
 		return
 	}
 	if !s.writes.allow(c.GetString(actorKey)) {
-		s.refuse(c, policy.Errorf(policy.TooMany, "rate limit exceeded: each token may send %d writes per second", writesPerSecond))
+		s.writeError(c, policy.Errorf(policy.TooMany, "rate limit exceeded: each token may send %d writes per second", writesPerSecond))
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-func testServer() *server {
+func newTestServer() *server {
 	cfg := Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(), Now: func() time.Time { return webtest.Start }}
 	cfg.SigningTime = cfg.Now
 	return newServer(cfg)
@@ -27,19 +27,19 @@ var pathParameter = regexp.MustCompile(`:\w+`)
 
 // TestEveryRouteRefusesWithoutToken takes the routes from the router, so that a new route cannot be forgotten (S-12).
 func TestEveryRouteRefusesWithoutToken(t *testing.T) {
-	e := testServer().engine()
-	without := map[string]bool{}  // public routes, as the router names them
-	for call := range openCalls { // login_test.go and oidc_test.go cover their errors
+	e := newTestServer().newRouter()
+	without := map[string]bool{}     // public routes, as the router names them
+	for call := range publicRoutes { // login_test.go and oidc_test.go cover their errors
 		_, path, _ := strings.Cut(call, " ")
-		without[call[:len(call)-len(path)]+base+path] = true
+		without[call[:len(call)-len(path)]+basePath+path] = true
 	}
 	routes := e.Routes()
 	for _, route := range routes {
-		if !open[route.Path] {
+		if !publicPaths[route.Path] {
 			continue
 		}
 		without[route.Method+" "+route.Path] = true
-		if w := serve(testServer(), httptest.NewRequest(route.Method, route.Path, nil)); w.Code == http.StatusUnauthorized {
+		if w := serve(newTestServer(), httptest.NewRequest(route.Method, route.Path, nil)); w.Code == http.StatusUnauthorized {
 			t.Errorf("%s %s needs a token", route.Method, route.Path)
 		}
 	}
@@ -57,8 +57,8 @@ func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 				r.Header.Set("Authorization", header)
 			}
 			w := httptest.NewRecorder()
-			s := testServer() // a new server, to avoid the limit on failures
-			s.engine().ServeHTTP(w, r)
+			s := newTestServer() // a new server, to avoid the limit on failures
+			s.newRouter().ServeHTTP(w, r)
 			switch {
 			case w.Code != http.StatusUnauthorized:
 				t.Errorf("%s %s with Authorization %q: %d, want 401", route.Method, route.Path, header, w.Code)
@@ -70,7 +70,7 @@ func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 }
 
 // TestRouterMatchesOpenAPI compares the routes and their query parameters with openapi.yaml.
-func TestTheRouterIsTheContract(t *testing.T) {
+func TestRouterMatchesOpenAPI(t *testing.T) {
 	data, err := os.ReadFile("openapi.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -91,7 +91,7 @@ func TestTheRouterIsTheContract(t *testing.T) {
 				}
 			}
 			slices.Sort(query)
-			have := slices.Sorted(slices.Values(queryOf(route)))
+			have := slices.Sorted(slices.Values(allowedParameters(route)))
 			if !slices.Equal(query, have) {
 				t.Errorf("%s has the query parameters %q in openapi.yaml and %q in queryParameters", route, query, have)
 			}
@@ -100,8 +100,8 @@ func TestTheRouterIsTheContract(t *testing.T) {
 			}
 		}
 	}
-	for _, r := range testServer().engine().Routes() {
-		if p, ok := strings.CutPrefix(r.Path, base); ok {
+	for _, r := range newTestServer().newRouter().Routes() {
+		if p, ok := strings.CutPrefix(r.Path, basePath); ok {
 			got = append(got, r.Method+" "+p)
 		}
 	}
@@ -115,13 +115,13 @@ func TestTheRouterIsTheContract(t *testing.T) {
 // serve passes a request to a new router for s and returns the response.
 func serve(s *server, r *http.Request) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
-	s.engine().ServeHTTP(w, r)
+	s.newRouter().ServeHTTP(w, r)
 	return w
 }
 
 func TestMetricsAreOpenToLoopbackOnly(t *testing.T) {
-	s := testServer()
-	e := s.engine()
+	s := newTestServer()
+	e := s.newRouter()
 	for _, c := range []struct {
 		peer, header, value string
 		want                int
@@ -150,13 +150,13 @@ func TestMetricsAreOpenToLoopbackOnly(t *testing.T) {
 	}
 }
 
-func TestWhoGuessesTokensIsSlowedDown(t *testing.T) {
+func TestTokenGuessingIsLimited(t *testing.T) {
 	now := webtest.Start
-	s := testServer()
-	s.failures = newLimiter(failuresPerSecond, failuresBurst, func() time.Time { return now })
-	e := s.engine()
+	s := newTestServer()
+	s.failures = newRateLimiter(failuresPerSecond, failuresBurst, func() time.Time { return now })
+	e := s.newRouter()
 	try := func(peer, forwarded, token string) int {
-		r := httptest.NewRequest("GET", base+"/cluster", nil)
+		r := httptest.NewRequest("GET", basePath+"/cluster", nil)
 		r.RemoteAddr = peer
 		r.Header.Set("X-Forwarded-For", forwarded)
 		r.Header.Set("Authorization", "Bearer "+token)
@@ -185,12 +185,12 @@ func TestWhoGuessesTokensIsSlowedDown(t *testing.T) {
 }
 
 func TestWritesAreLimited(t *testing.T) {
-	s := testServer()
-	s.writes = newLimiter(1, 2, s.cfg.Now)
-	e := s.engine()
+	s := newTestServer()
+	s.writes = newRateLimiter(1, 2, s.cfg.Now)
+	e := s.newRouter()
 	var codes []int
 	for range 3 {
-		r := httptest.NewRequest("DELETE", base+"/controls/c1", nil)
+		r := httptest.NewRequest("DELETE", basePath+"/controls/c1", nil)
 		r.Header.Set("Authorization", "Bearer "+webtest.Token)
 		w := httptest.NewRecorder()
 		e.ServeHTTP(w, r)
@@ -201,9 +201,9 @@ func TestWritesAreLimited(t *testing.T) {
 	}
 }
 
-func TestLimiterForgetsOnlyWhenItMust(t *testing.T) {
+func TestRateLimiterBoundsItsBuckets(t *testing.T) {
 	now := webtest.Start
-	l := newLimiter(1, 1, func() time.Time { return now })
+	l := newRateLimiter(1, 1, func() time.Time { return now })
 	if !l.allow("a") || l.allow("a") {
 		t.Error("a bucket of one gave none or two")
 	}
@@ -215,13 +215,13 @@ func TestLimiterForgetsOnlyWhenItMust(t *testing.T) {
 	}
 }
 
-func TestRefusedCallsAreLoggedWithinBounds(t *testing.T) {
+func TestRefusalLogIsRateLimited(t *testing.T) {
 	var text strings.Builder
-	s := testServer()
+	s := newTestServer()
 	s.refusals = newRefusalLog(slog.New(slog.NewTextHandler(&text, nil)), s.cfg.Now, s.cfg.Local)
-	e := s.engine()
+	e := s.newRouter()
 	for range 500 {
-		e.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", base+"/config", nil))
+		e.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", basePath+"/config", nil))
 	}
 	if n := strings.Count(text.String(), "\n"); n == 0 || n > 20 {
 		t.Errorf("500 refused calls made %d lines", n)
@@ -231,20 +231,20 @@ func TestRefusedCallsAreLoggedWithinBounds(t *testing.T) {
 	}
 }
 
-func TestPagesOfOtherSitesMayNotWrite(t *testing.T) {
+func TestCrossSiteWritesAreRefused(t *testing.T) {
 	for header, value := range map[string]string{"Sec-Fetch-Site": "cross-site", "Origin": "https://evil.example"} {
-		r := httptest.NewRequest("DELETE", base+"/controls/c1", nil)
+		r := httptest.NewRequest("DELETE", basePath+"/controls/c1", nil)
 		r.Header.Set("Authorization", "Bearer "+webtest.Token)
 		r.Header.Set(header, value)
-		if w := serve(testServer(), r); w.Code != 403 || !strings.Contains(w.Body.String(), `"forbidden"`) {
+		if w := serve(newTestServer(), r); w.Code != 403 || !strings.Contains(w.Body.String(), `"forbidden"`) {
 			t.Errorf("with %s: %s: %d %s", header, value, w.Code, w.Body)
 		}
 	}
 }
 
-func TestEveryAnswerHasTheSecurityHeaders(t *testing.T) {
-	for _, path := range []string{"/nothing", "/healthz", base + "/config", base + "/nothing"} {
-		h := serve(testServer(), httptest.NewRequest("GET", path, nil)).Header()
+func TestEveryResponseHasSecurityHeaders(t *testing.T) {
+	for _, path := range []string{"/nothing", "/healthz", basePath + "/config", basePath + "/nothing"} {
+		h := serve(newTestServer(), httptest.NewRequest("GET", path, nil)).Header()
 		for name, want := range map[string]string{"X-Content-Type-Options": "nosniff", "Cache-Control": "no-store"} {
 			if h.Get(name) != want {
 				t.Errorf("%s: %s is %q", path, name, h.Get(name))
@@ -257,10 +257,10 @@ func TestEveryAnswerHasTheSecurityHeaders(t *testing.T) {
 }
 
 // TestPanicReturns500 checks that a handler's panic becomes a problem response that hides the cause.
-func TestAPanicIsOneRequestsTrouble(t *testing.T) {
-	s := testServer()
+func TestPanicReturns500(t *testing.T) {
+	s := newTestServer()
 	s.cfg.Node = nil // State panics
-	r := httptest.NewRequest("GET", base+"/config", nil)
+	r := httptest.NewRequest("GET", basePath+"/config", nil)
 	r.Header.Set("Authorization", "Bearer x")
 	w := serve(s, r)
 	if w.Code != 500 || w.Header().Get("Content-Type") != "application/problem+json" || strings.Contains(w.Body.String(), "nil pointer") {
@@ -268,7 +268,7 @@ func TestAPanicIsOneRequestsTrouble(t *testing.T) {
 	}
 }
 
-func TestQuality(t *testing.T) {
+func TestAcceptQuality(t *testing.T) {
 	for _, c := range []struct {
 		header, offer string
 		want          float64
@@ -276,7 +276,7 @@ func TestQuality(t *testing.T) {
 		{"*/*", mediaZone, 1}, {"text/*;q=0.5", mediaZone, 0.5}, {"text/*;q=0.5, text/dns;q=0", mediaZone, 0},
 		{"text/dns;q=0, */*", mediaZone, 0}, {"text/yaml", mediaYAML, 1}, {"nonsense", mediaYAML, 0}, {"application/json;q=nan", mediaJSON, 0},
 	} {
-		if got := quality(c.header, c.offer); got != c.want {
+		if got := acceptQuality(c.header, c.offer); got != c.want {
 			t.Errorf("quality(%q, %s) = %v, want %v", c.header, c.offer, got, c.want)
 		}
 	}

@@ -19,12 +19,12 @@ const mediaBinary = "application/octet-stream"
 // auditBackup records a download before it starts. A backup must also work without a leader, so the node's own log is
 // the fallback.
 func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
-	note, err := s.envelope(c, "", "", nil)
+	note, err := s.newChange(c, "", "", nil)
 	if err != nil {
 		return err
 	}
 	note.Body, note.Override, note.Reason = change.NoteBackup{Node: b.Node}, nil, b.Describe(note.Reason)
-	if _, err := s.try(c, note, 0); err == nil {
+	if _, err := s.propose(c, note, 0); err == nil {
 		return nil
 	}
 	act := policy.Act{At: s.cfg.Now().UTC(), Kind: policy.ActBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
@@ -39,18 +39,18 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 	b := change.Backup{Node: s.cfg.Local.Node(), Version: s.cfg.Version, TakenAt: s.cfg.Now(), History: params.History, Passphrase: params.XPassphrase, Open: s.cfg.Node.Open}
 	if b.Passphrase != "" {
 		if err := backup.CheckPassphrase(b.Passphrase); err != nil {
-			s.refuse(c, err)
+			s.writeError(c, err)
 			return
 		}
 		b.Salt = make([]byte, backup.SaltSize)
 		rand.Read(b.Salt) // never fails (crypto/rand, Go 1.24)
 	}
 	if err := s.auditBackup(c, b); err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
-	read(c, state, state.Revision)
+	setVersionHeaders(c, state, state.Revision)
 	c.Header("Content-Type", mediaBinary)
 	c.Status(http.StatusOK)
 	w := bufio.NewWriterSize(c.Writer, 64<<10)
@@ -60,7 +60,7 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 	}
 	switch {
 	case err != nil && !c.Writer.Written():
-		s.refuse(c, policy.Errorf(policy.Conflict, "cannot create the backup: %v", err))
+		s.writeError(c, policy.Errorf(policy.Conflict, "cannot create the backup: %v", err))
 	case err != nil:
 		s.cfg.Log.Warn("backup download was interrupted", "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler) // a truncated backup must not look complete

@@ -12,33 +12,33 @@ import (
 )
 
 // rrsetPager collects one page of a zone's RRsets. The page limits bound its work, however large the zone is.
-type pager struct {
-	name  policy.Name // owner filter; empty for all
-	typ   uint16      // type filter; 0 for all
-	after policy.Name // with afterType, the last RRset visited; empty at the start
-	last  uint16
-	limit int
+type rrsetPager struct {
+	name      policy.Name // owner filter; empty for all
+	typ       uint16      // type filter; 0 for all
+	after     policy.Name // with afterType, the last RRset visited; empty at the start
+	afterType uint16
+	limit     int
 
-	page   api.RRsetPage
-	walked int
-	text   int
-	err    error
+	page      api.RRsetPage
+	visited   int
+	textBytes int
+	err       error
 }
 
 func (s *server) ListRRsets(c *gin.Context, _ string, params api.ListRRsetsParams) {
-	apex, ok := s.apex(c)
+	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return
 	}
-	p, err := newPager(apex, c, params)
+	p, err := newRRsetPager(apex, c, params)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
-		s.refuse(c, noZone(apex))
+		s.writeError(c, errNoZone(apex))
 		return
 	}
 	start := p.after
@@ -48,23 +48,23 @@ func (s *server) ListRRsets(c *gin.Context, _ string, params api.ListRRsetsParam
 	if p.name != "" && p.name.Key() > start.Key() {
 		start = p.name
 	}
-	z.SetsFrom(start, p.take)
+	z.SetsFrom(start, p.visit)
 	if p.err != nil {
-		s.refuse(c, p.err)
+		s.writeError(c, p.err)
 		return
 	}
-	read(c, state, z.Rev)
-	s.render(c, http.StatusOK, p.page)
+	setVersionHeaders(c, state, z.Rev)
+	s.writeJSON(c, http.StatusOK, p.page)
 }
 
-func newPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams) (*pager, error) {
-	limit, err := pageOf(params.Limit, defaultPage)
+func newRRsetPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams) (*rrsetPager, error) {
+	limit, err := pageLimit(params.Limit, defaultPageSize)
 	if err != nil {
 		return nil, err
 	}
-	p := &pager{limit: limit, page: api.RRsetPage{Items: []api.RRset{}}}
+	p := &rrsetPager{limit: limit, page: api.RRsetPage{Items: []api.RRset{}}}
 	if params.Name != "" {
-		if p.name, err = ownerIn(apex, params.Name); err != nil {
+		if p.name, err = parseOwnerName(apex, params.Name); err != nil {
 			return nil, policy.Errorf(badRequest, "name: %v", err)
 		}
 	}
@@ -76,10 +76,10 @@ func newPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams) (*p
 	if params.After != "" {
 		i := strings.LastIndexByte(params.After, '/')
 		if i >= 0 {
-			p.after, err = ownerIn(apex, params.After[:i])
+			p.after, err = parseOwnerName(apex, params.After[:i])
 		}
 		if i >= 0 && err == nil {
-			p.last, err = zonefile.ParseType(params.After[i+1:])
+			p.afterType, err = zonefile.ParseType(params.After[i+1:])
 		}
 		if i < 0 || err != nil {
 			return nil, policy.Errorf(badRequest, "after must be the next value from the previous page, such as mail.example.com./MX, not %q", params.After)
@@ -89,20 +89,20 @@ func newPager(apex policy.Name, c *gin.Context, params api.ListRRsetsParams) (*p
 }
 
 // visit adds an RRset to the page if it matches the filters, and reports whether the walk should continue.
-func (p *pager) take(name policy.Name, set policy.RRset) bool {
+func (p *rrsetPager) visit(name policy.Name, set policy.RRset) bool {
 	switch {
-	case name == p.after && set.Type <= p.last:
+	case name == p.after && set.Type <= p.afterType:
 		return true
 	case p.name != "" && name != p.name:
 		return false // names are sorted, so no later one matches
 	}
 	wanted := p.typ == 0 || set.Type == p.typ
-	if p.walked == maxPageWalk || wanted && (len(p.page.Items) == p.limit || p.text >= maxPageText) {
-		p.page.Next = p.after.FQDN() + "/" + zonefile.TypeString(p.last)
+	if p.visited == maxPageWalk || wanted && (len(p.page.Items) == p.limit || p.textBytes >= maxPageText) {
+		p.page.Next = p.after.FQDN() + "/" + zonefile.TypeString(p.afterType)
 		return false
 	}
-	p.after, p.last = name, set.Type
-	p.walked++
+	p.after, p.afterType = name, set.Type
+	p.visited++
 	if !wanted {
 		return true
 	}
@@ -112,7 +112,7 @@ func (p *pager) take(name policy.Name, set policy.RRset) bool {
 		return false
 	}
 	for _, text := range rr.Records {
-		p.text += len(text)
+		p.textBytes += len(text)
 	}
 	p.page.Items = append(p.page.Items, rr)
 	return true

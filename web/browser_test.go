@@ -22,13 +22,13 @@ type browser struct {
 
 func newBrowser(t *testing.T, s *server) *browser {
 	s.cfg.Registry = nil
-	return &browser{t: t, handler: s.engine(), peer: "127.0.0.1:4711", host: "127.0.0.1:8080", cookies: map[string]*http.Cookie{}}
+	return &browser{t: t, handler: s.newRouter(), peer: "127.0.0.1:4711", host: "127.0.0.1:8080", cookies: map[string]*http.Cookie{}}
 }
 
 // do sends a same-origin request with the browser's cookies, and stores those of the response.
 func (b *browser) do(method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	b.t.Helper()
-	r := httptest.NewRequest(method, base+path, strings.NewReader(body))
+	r := httptest.NewRequest(method, basePath+path, strings.NewReader(body))
 	r.RemoteAddr, r.Host, r.TLS = b.peer, b.host, nil
 	if b.tls {
 		r.TLS = &tls.ConnectionState{}
@@ -54,7 +54,7 @@ func (b *browser) do(method, path, body string, headers ...string) *httptest.Res
 }
 
 // expect is like do, but fails the test unless the response has the given status.
-func (b *browser) wants(status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func (b *browser) expect(status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	b.t.Helper()
 	w := b.do(method, path, body, headers...)
 	if w.Code != status {
@@ -65,5 +65,5 @@ func (b *browser) wants(status int, method, path, body string, headers ...string
 
 func (b *browser) logIn(user, password string) *httptest.ResponseRecorder {
 	b.t.Helper()
-	return b.do("POST", "/session", string(line(api.LogIn{User: user, Password: password})))
+	return b.do("POST", "/session", string(compactJSON(api.LogIn{User: user, Password: password})))
 }

@@ -29,7 +29,7 @@ const (
 )
 
 // configCopyingRoutes lists the routes that use memory in proportion to the configuration and do not take a plan slot.
-var copiesConfig = map[string]bool{
+var configCopyingRoutes = map[string]bool{
 	"GET /config": true, "GET /revisions/:revision": true, "GET /revisions/:revision/config": true,
 	"POST /revisions/:revision/rollback": true, "GET /drafts/:id": true, "POST /backup": true,
 }
@@ -44,7 +44,7 @@ type requestBudget struct {
 func budgetOf(c *gin.Context) *requestBudget { return c.MustGet(budgetKey).(*requestBudget) }
 
 // budgetError returns the reason that a request ran out of budget, or nil.
-func overBudget(c *gin.Context) error {
+func budgetError(c *gin.Context) error {
 	if b, ok := c.Get(budgetKey); ok {
 		return b.(*requestBudget).err
 	}
@@ -95,14 +95,14 @@ func (s *server) limitMemory(c *gin.Context) {
 	b := &requestBudget{ctx: c.Request.Context(), lease: s.memory.Lease()}
 	defer b.lease.Release()
 	c.Set(budgetKey, b)
-	if route := routeOf(c); copiesConfig[route] {
+	if route := routeOf(c); configCopyingRoutes[route] {
 		state := s.cfg.Node.State()
 		cost := state.IDs.Len() * objectCost
 		if draft, ok := state.Drafts.Get(c.Param("id")); ok {
 			cost += len(draft.Body) * draftCost
 		}
 		if err := b.grow(b.lease.Share, int64(cost)); err != nil {
-			s.refuse(c, err)
+			s.writeError(c, err)
 		}
 	}
 	c.Next()
@@ -112,10 +112,10 @@ func (s *server) limitMemory(c *gin.Context) {
 // on connections allows by a hundred.
 func (s *server) limitConcurrency(c *gin.Context) {
 	admit := func(key string, limit int) bool {
-		if s.inProgress.enter(key, limit) {
+		if s.inProgress.acquire(key, limit) {
 			return true
 		}
-		s.refuse(c, policy.Errorf(policy.TooMany, "too many concurrent requests (the limit is %d); retry when some have finished", limit))
+		s.writeError(c, policy.Errorf(policy.TooMany, "too many concurrent requests (the limit is %d); retry when some have finished", limit))
 		return false
 	}
 	switch actor := c.GetString(actorKey); {
@@ -124,31 +124,31 @@ func (s *server) limitConcurrency(c *gin.Context) {
 		if c.Request.ContentLength == 0 || !admit(actor, maxUploads) {
 			return
 		}
-		defer s.inProgress.leave(actor)
+		defer s.inProgress.release(actor)
 	case c.FullPath() == "/healthz", c.FullPath() == "/readyz", c.FullPath() == "/metrics":
 		return
 	default:
-		from := "peer/" + peer(c.Request)
+		from := "peer/" + rateLimitKey(c.Request)
 		if !admit(from, maxAnonymousPerPeer) {
 			return
 		}
-		defer s.inProgress.leave(from)
+		defer s.inProgress.release(from)
 		if !admit("", maxAnonymous) {
 			return
 		}
-		defer s.inProgress.leave("")
+		defer s.inProgress.release("")
 	}
 	c.Next()
 }
 
 // requestCounter counts the requests in progress by key.
-type inProgress struct {
+type requestCounter struct {
 	mu    sync.Mutex
 	count map[string]int
 }
 
 // acquire counts one more request for key, unless there are limit already. It reports whether it did.
-func (p *inProgress) enter(key string, limit int) bool {
+func (p *requestCounter) acquire(key string, limit int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.count[key] >= limit {
@@ -158,7 +158,7 @@ func (p *inProgress) enter(key string, limit int) bool {
 	return true
 }
 
-func (p *inProgress) leave(key string) {
+func (p *requestCounter) release(key string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.count[key]--; p.count[key] == 0 {

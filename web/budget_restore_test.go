@@ -11,10 +11,10 @@ import (
 )
 
 func TestSmallBackupCannotExpandBeyondTheBudget(t *testing.T) {
-	r := limited(t, 32<<20, 100)
+	r := newLimitedRig(t, 32<<20, 100)
 	for name, value := range map[string]string{
 		"bytes":   `"` + strings.Repeat("x", 20<<20) + `"`,
-		"objects": `{"spec":{"endpoints":[` + repeated(200_000, "{}") + `]}}`,
+		"objects": `{"spec":{"endpoints":[` + repeatItems(200_000, "{}") + `]}}`,
 	} {
 		var file bytes.Buffer
 		w, err := backup.NewWriter(&file, backup.Header{})
@@ -25,6 +25,6 @@ func TestSmallBackupCannotExpandBeyondTheBudget(t *testing.T) {
 		if err := w.Close(); err != nil || file.Len() > 64<<10 {
 			t.Fatalf("%s: %d bytes, %v", name, file.Len(), err)
 		}
-		r.raw("POST", "/api/v1/restore", file.String(), "Content-Type", "application/octet-stream", "Authorization", "Bearer "+webtest.Token).refused(413, "too-large")
+		r.callRaw("POST", "/api/v1/restore", file.String(), "Content-Type", "application/octet-stream", "Authorization", "Bearer "+webtest.Token).wantProblem(413, "too-large")
 	}
 }

@@ -21,8 +21,8 @@ import (
 )
 
 // newLimitedRig returns a rig with sample data whose server has the given memory and connection limits.
-func limited(t *testing.T, memory int64, conns int) *rig {
-	r := loaded(t)
+func newLimitedRig(t *testing.T, memory int64, conns int) *rig {
+	r := newLoadedRig(t)
 	h := web.New(web.Config{Node: r.node, Log: slog.New(slog.DiscardHandler), Memory: memory, Now: func() time.Time { return webtest.Start }})
 	s := httptest.NewUnstartedServer(h)
 	s.Config = web.NewServer(h)
@@ -34,7 +34,7 @@ func limited(t *testing.T, memory int64, conns int) *rig {
 }
 
 // repeatItems joins n copies of format with commas, replacing each # with the copy's number.
-func repeated(n int, format string) string {
+func repeatItems(n int, format string) string {
 	items := make([]string, n)
 	for i := range items {
 		items[i] = strings.ReplaceAll(format, "#", fmt.Sprint(i))
@@ -45,113 +45,113 @@ func repeated(n int, format string) string {
 const zoneHead = "@ 60 SOA ns admin 1 3600 600 86400 60\n@ 60 NS ns\n"
 
 // putZonesBody returns a batch that puts n zones, each with the records in text.
-func putZones(n int, text string) string {
+func putZonesBody(n int, text string) string {
 	quoted, _ := json.Marshal(zoneHead + text)
-	return `{"changes":[` + repeated(n, `{"putZone":{"zone":"z#.example","text":`+string(quoted)+`}}`) + `]}`
+	return `{"changes":[` + repeatItems(n, `{"putZone":{"zone":"z#.example","text":`+string(quoted)+`}}`) + `]}`
 }
 
 func TestRequestsOverTheMemoryBudgetAreRefused(t *testing.T) {
-	r := limited(t, 32<<20, 100)
+	r := newLimitedRig(t, 32<<20, 100)
 	before := r.node.State()
 	generate := "$GENERATE 1-2000 h$ 60 TXT " + strings.Repeat(strings.Repeat("x", 250)+" ", 8) + "\n"
 	deep := strings.Repeat("a.", 110) + "h#.example.com"
-	pools := `{"pools":[` + repeated(50_000, "{}") + `]}`
+	pools := `{"pools":[` + repeatItems(50_000, "{}") + `]}`
 	for _, test := range []struct{ method, path, media, body string }{
 		{"PUT", "/config?dryRun=true", "application/json", pools},
-		{"PUT", "/config?merge=true", "application/yaml", "pools: [" + repeated(100_000, "a") + "]"},
+		{"PUT", "/config?merge=true", "application/yaml", "pools: [" + repeatItems(100_000, "a") + "]"},
 		{"POST", "/explain?name=example.com", "application/json", pools},
-		{"PUT", "/pools/a", "application/json", `{"name":"a","endpoints":[` + repeated(50_000, "{}") + `]}`},
+		{"PUT", "/pools/a", "application/json", `{"name":"a","endpoints":[` + repeatItems(50_000, "{}") + `]}`},
 		{"PUT", "/zones/example.org", "text/dns", zoneHead + generate},
-		{"PUT", "/zones/example.com", "application/json", `{"rrsets":[` + repeated(500, `{"name":"`+deep+`","type":"A","ttl":1,"records":["192.0.2.1"]}`) + `]}`},
+		{"PUT", "/zones/example.com", "application/json", `{"rrsets":[` + repeatItems(500, `{"name":"`+deep+`","type":"A","ttl":1,"records":["192.0.2.1"]}`) + `]}`},
 		{"POST", "/changes", "application/json", `{"changes":[{"editZone":{"zone":"example.com","updates":[` +
-			repeated(500, `{"op":"add","name":"`+deep+`","type":"A","ttl":1,"records":["192.0.2.1"]}`) + `]}}]}`},
-		{"POST", "/changes/plan", "application/json", putZones(2, generate)},
-		{"POST", "/drafts", "application/json", `{"title":"t",` + putZones(2, generate)[1:]},
+			repeatItems(500, `{"op":"add","name":"`+deep+`","type":"A","ttl":1,"records":["192.0.2.1"]}`) + `]}}]}`},
+		{"POST", "/changes/plan", "application/json", putZonesBody(2, generate)},
+		{"POST", "/drafts", "application/json", `{"title":"t",` + putZonesBody(2, generate)[1:]},
 	} {
-		a := r.raw(test.method, "/api/v1"+test.path, test.body, "Content-Type", test.media, "Authorization", "Bearer "+webtest.Token)
-		if p := a.refused(413, "too-large"); !strings.Contains(p.Detail, "of its 32 MiB") {
+		a := r.callRaw(test.method, "/api/v1"+test.path, test.body, "Content-Type", test.media, "Authorization", "Bearer "+webtest.Token)
+		if p := a.wantProblem(413, "too-large"); !strings.Contains(p.Detail, "of its 32 MiB") {
 			t.Errorf("%s: %s", test.path, p.Detail)
 		}
 	}
 	if r.node.State() != before {
 		t.Error("a refused request changed the state")
 	}
-	r.drain(`{"target":"region/us-east","action":"drain","reason":"small requests still work"}`).is(201)
+	r.drain(`{"target":"region/us-east","action":"drain","reason":"small requests still work"}`).wantStatus(201)
 }
 
 func TestGenerateCountsPerRequest(t *testing.T) {
-	body := strings.Replace(putZones(3, "$GENERATE 1-65536 h$ 60 A 192.0.2.1\n"), "1-65536", "1-2", 1)
-	p := loaded(t).send("POST", "/changes/plan", body).refused(422, "invalid")
+	body := strings.Replace(putZonesBody(3, "$GENERATE 1-65536 h$ 60 A 192.0.2.1\n"), "1-65536", "1-2", 1)
+	p := newLoadedRig(t).send("POST", "/changes/plan", body).wantProblem(422, "invalid")
 	if len(p.Problems) != 1 || p.Problems[0].Pointer != "/changes/1/putZone/text" {
 		t.Errorf("%+v", p.Problems)
 	}
 }
 
-func TestHopelessRequestsStayOutOfTheLog(t *testing.T) {
-	r := loaded(t)
+func TestRequestsWithTooManyErrorsStayOutOfTheLog(t *testing.T) {
+	r := newLoadedRig(t)
 	before := r.node.State()
-	doc := `{"pools":[` + repeated(3000, `{"name":"p#"}`) + `]}`
+	doc := `{"pools":[` + repeatItems(3000, `{"name":"p#"}`) + `]}`
 	for _, test := range []struct{ method, path, body string }{
 		{"PUT", "/config", doc},
 		{"PUT", "/config?merge=true", doc},
 		{"POST", "/changes", `{"changes":[{"config":{"merge":true,"document":` + doc + `}}]}`},
-		{"PUT", "/pools/a", `{"name":"a","endpoints":[` + repeated(3000, "{}") + `]}`},
-		{"PUT", "/zones/example.com", `{"rrsets":[` + repeated(3000, "{}") + `]}`},
-		{"PUT", "/zones/example.com/rrsets/a.example.com/A", `{"ttl":1,"records":[` + repeated(3000, `"x"`) + `]}`},
-		{"PUT", "/load", `{"loads":[` + repeated(20_000, "{}") + `]}`},
+		{"PUT", "/pools/a", `{"name":"a","endpoints":[` + repeatItems(3000, "{}") + `]}`},
+		{"PUT", "/zones/example.com", `{"rrsets":[` + repeatItems(3000, "{}") + `]}`},
+		{"PUT", "/zones/example.com/rrsets/a.example.com/A", `{"ttl":1,"records":[` + repeatItems(3000, `"x"`) + `]}`},
+		{"PUT", "/load", `{"loads":[` + repeatItems(20_000, "{}") + `]}`},
 	} {
-		p := r.raw(test.method, "/api/v1"+test.path, test.body, "Content-Type", "application/json", "Authorization", "Bearer "+webtest.Token).refused(422, "invalid")
+		p := r.callRaw(test.method, "/api/v1"+test.path, test.body, "Content-Type", "application/json", "Authorization", "Bearer "+webtest.Token).wantProblem(422, "invalid")
 		if n := len(p.Problems); n == 0 || n > policy.MaxProblems+1 || p.Problems[0].Line != 1 || r.node.State() != before {
 			t.Fatalf("%s: %d problems, and the log is at %d after %d", test.path, n, r.node.State().Index, before.Index)
 		}
 	}
 
 	// References to an earlier part of the batch are not errors.
-	pools := repeated(policy.MaxProblems+1, `{"name":"p#","region":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}`)
-	r.send("POST", "/changes", `{"changes":[{"putObject":{"region":{"name":"new"}}},{"config":{"merge":true,"document":{"pools":[`+pools+`]}}}]}`).is(200)
-	p := r.call("DELETE", "/regions/new", "").refused(409, "conflict")
+	pools := repeatItems(policy.MaxProblems+1, `{"name":"p#","region":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}`)
+	r.send("POST", "/changes", `{"changes":[{"putObject":{"region":{"name":"new"}}},{"config":{"merge":true,"document":{"pools":[`+pools+`]}}}]}`).wantStatus(200)
+	p := r.call("DELETE", "/regions/new", "").wantProblem(409, "conflict")
 	if !strings.Contains(p.Detail, "and possibly others") {
 		t.Errorf("Apply collected every problem: %s", p.Detail)
 	}
 }
 
 func TestTemplatesCountPerRequest(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	doc := func(steer string) string {
 		return `{"pools":[{"name":"p","endpoints":[{"name":"a","address":"192.0.2.1"}]}],"templates":[` +
-			`{"name":"a","steer":{"weighted":[` + repeated(40, `{"pool":"p"}`) + `]}},{"name":"b","steer":{"weighted":[` + repeated(40, `{"template":"a"}`) + `]}}],` +
-			`"services":[` + repeated(700, `{"name":"s#.example.com","steer":`+steer+`}`) + `]}`
+			`{"name":"a","steer":{"weighted":[` + repeatItems(40, `{"pool":"p"}`) + `]}},{"name":"b","steer":{"weighted":[` + repeatItems(40, `{"template":"a"}`) + `]}}],` +
+			`"services":[` + repeatItems(700, `{"name":"s#.example.com","steer":`+steer+`}`) + `]}`
 	}
 	distinct := doc(`{"weighted":[{"template":"b","weight":#}]}`)
-	for _, a := range []answer{
+	for _, a := range []response{
 		r.send("PUT", "/config?merge=true&dryRun=true", distinct),
 		r.send("POST", "/changes/plan", `{"changes":[{"config":{"merge":true,"document":`+distinct+`}}]}`),
 	} {
-		if a.refused(422, "invalid"); !strings.Contains(string(a.body), "templates would add") {
+		if a.wantProblem(422, "invalid"); !strings.Contains(string(a.body), "templates would add") {
 			t.Errorf("%s", a.body)
 		}
 	}
-	r.send("PUT", "/config?merge=true", doc(`{"template":"b"}`)).is(200) // these are compiled once
+	r.send("PUT", "/config?merge=true", doc(`{"template":"b"}`)).wantStatus(200) // these are compiled once
 }
 
 // keepAliveConn is an HTTP/1.1 connection that stays open between requests.
-type keptConn struct {
+type keepAliveConn struct {
 	net.Conn
 	in *bufio.Reader
 }
 
-func (r *rig) connect() keptConn {
+func (r *rig) connect() keepAliveConn {
 	c, err := net.Dial("tcp", strings.TrimPrefix(r.url, "http://"))
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	r.t.Cleanup(func() { c.Close() })
 	_ = c.SetDeadline(time.Now().Add(time.Minute))
-	return keptConn{c, bufio.NewReader(c)}
+	return keepAliveConn{c, bufio.NewReader(c)}
 }
 
 // get returns the status of a response, or 0 if the connection is closed. It leaves an event stream open.
-func (c keptConn) get(path, token string) int {
+func (c keepAliveConn) get(path, token string) int {
 	fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n\r\n", path, token)
 	res, err := http.ReadResponse(c.in, nil)
 	if err != nil {
@@ -164,10 +164,10 @@ func (c keptConn) get(path, token string) int {
 }
 
 func TestAnonymousConnectionsAreClosedFirst(t *testing.T) {
-	r := limited(t, 0, 4)
+	r := newLimitedRig(t, 0, 4)
 	known := r.connect()
 	known.get("/api/v1/zones", webtest.Token)
-	var flood []keptConn
+	var flood []keepAliveConn
 	for range 20 {
 		c := r.connect()
 		if flood = append(flood, c); c.get("/healthz", "") != 200 {
@@ -186,7 +186,7 @@ func TestAnonymousConnectionsAreClosedFirst(t *testing.T) {
 }
 
 func TestBusyConnectionsAreKept(t *testing.T) {
-	r := limited(t, 0, 2)
+	r := newLimitedRig(t, 0, 2)
 	for i, want := range []int{200, 200, 0} {
 		if got := r.connect().get("/api/v1/events", webtest.Token); got != want {
 			t.Errorf("stream %d: status %d, want %d", i, got, want)
@@ -195,7 +195,7 @@ func TestBusyConnectionsAreKept(t *testing.T) {
 }
 
 func TestAnonymousUploadsAreLimited(t *testing.T) {
-	r := limited(t, 0, 1000)
+	r := newLimitedRig(t, 0, 1000)
 	for i := range 129 {
 		c := r.connect()
 		fmt.Fprint(c, "POST /api/v1/session HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 10\r\nExpect: 100-continue\r\n\r\n")
@@ -207,5 +207,5 @@ func TestAnonymousUploadsAreLimited(t *testing.T) {
 			t.Fatalf("upload %d: %v, %v", i, res, err)
 		}
 	}
-	r.call("GET", "/zones", "").is(200)
+	r.call("GET", "/zones", "").wantStatus(200)
 }

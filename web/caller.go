@@ -13,29 +13,29 @@ const callerKey = "caller"
 
 // A caller is the authenticated identity behind a request, with its permissions.
 type caller struct {
-	actor   string // the ID used in the state and the audit log
-	who     string // the name used in messages, such as "token ci"
-	role    string
-	session string        // session ID, or empty for a bearer token
-	glass   bool          // uses the break-glass token: may read everything, and drain on this node only
-	scopes  policy.Scopes // objects that may be changed; empty for no limit
+	actor      string // the ID used in the state and the audit log
+	name       string // the name used in messages, such as "token ci"
+	role       string
+	session    string        // session ID, or empty for a bearer token
+	breakGlass bool          // uses the break-glass token: may read everything, and drain on this node only
+	scopes     policy.Scopes // objects that may be changed; empty for no limit
 }
 
 // store saves the caller in the request's context.
-func (who caller) set(c *gin.Context) {
+func (who caller) store(c *gin.Context) {
 	c.Set(callerKey, who)
 	c.Set(actorKey, who.actor)
 }
 
 // roleAdvice returns advice on how this kind of caller can obtain role.
-func (who caller) toBecome(role string) string {
+func (who caller) roleAdvice(role string) string {
 	if name, ok := strings.CutPrefix(who.actor, "user/"); ok {
 		return "ask an admin to run: meridian user set " + name + " --role " + role
 	}
 	if strings.HasPrefix(who.actor, "oidc/") {
 		return "ask an admin to grant it to your group or email address with meridian oidc set"
 	}
-	if who.glass {
+	if who.breakGlass {
 		return "log in or use an API token; break-glass can only read, and drain on this node"
 	}
 	return "ask an admin to run: meridian token create NAME --role " + role
@@ -50,7 +50,7 @@ func callerOf(c *gin.Context) caller {
 
 // scopedRoutes lists the writes that a caller with scopes may attempt. Each one either proposes a change, whose scopes
 // package change checks when it applies it, or calls requireScope.
-var scopedCalls = map[string]bool{
+var scopedRoutes = map[string]bool{
 	"POST /revisions/:revision/undo": true, "PUT /config": true, "POST /changes": true, "PUT /zones/:zone": true, "DELETE /zones/:zone": true,
 	"PUT /zones/:zone/rrsets/:name/:type": true, "DELETE /zones/:zone/rrsets/:name/:type": true,
 	"PUT /regions/:name": true, "DELETE /regions/:name": true, "PUT /pools/:name": true, "DELETE /pools/:name": true,
@@ -62,11 +62,11 @@ var scopedCalls = map[string]bool{
 
 // requireScope reports whether all objects are within the caller's scopes, and responds with 403 if not. It is for
 // requests that propose no change, since applying a change checks the scopes anyway.
-func (s *server) within(c *gin.Context, objects ...string) bool {
+func (s *server) requireScope(c *gin.Context, objects ...string) bool {
 	who, state := callerOf(c), s.cfg.Node.State()
 	for _, o := range objects {
 		if !who.scopes.Allow(state, o) {
-			s.refuse(c, policy.Errorf(forbidden, "%s is out of scope: %s is limited to %s", o, who.who, strings.Join(who.scopes, ", ")))
+			s.writeError(c, policy.Errorf(forbidden, "%s is out of scope: %s is limited to %s", o, who.name, strings.Join(who.scopes, ", ")))
 			return false
 		}
 	}

@@ -10,14 +10,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func TestPasswordsAreNotBlanks(t *testing.T) {
+func TestPasswordLengthIgnoresSpaces(t *testing.T) {
 	for password, want := range map[string]string{
 		strings.Repeat(" ", 20):     "is blank",
 		"\u00a0\t" + "            ": "is blank",
 		"      short      ":         "(5 characters",
 		"correct horse battery":     "",
 	} {
-		err := checkPassword("/password", password)
+		err := validatePassword("/password", password)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", password, err)
 		}
@@ -25,17 +25,17 @@ func TestPasswordsAreNotBlanks(t *testing.T) {
 }
 
 // The advice in a 403 response depends on whether the caller is a token, a user or an OIDC login.
-func TestAdviceFitsTheCaller(t *testing.T) {
+func TestRoleAdviceDependsOnCaller(t *testing.T) {
 	for actor, want := range map[string]string{
 		"0a1b2c3d":              "meridian token create NAME --role editor",
 		"user/anna":             "meridian user set anna --role editor",
 		"oidc/anna@example.com": "meridian oidc",
 	} {
-		who := caller{actor: actor, who: actor, role: policy.RoleViewer}
+		who := caller{actor: actor, name: actor, role: policy.RoleViewer}
 		c, engine := gin.CreateTestContext(httptest.NewRecorder())
 		var got *policy.Error
-		engine.PUT(base+"/pools/:name", func(c *gin.Context) { got = permit(c, who) })
-		c.Request = httptest.NewRequest("PUT", base+"/pools/x", nil)
+		engine.PUT(basePath+"/pools/:name", func(c *gin.Context) { got = checkPermission(c, who) })
+		c.Request = httptest.NewRequest("PUT", basePath+"/pools/x", nil)
 		engine.HandleContext(c)
 		if got == nil || got.Kind != forbidden || !strings.Contains(got.Message, want) || (actor != "0a1b2c3d") == strings.Contains(got.Message, "meridian token") {
 			t.Errorf("%s: %v", actor, got)

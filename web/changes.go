@@ -32,7 +32,7 @@ type changeItem struct {
 	PutZone       *api.ZonePut    `json:"putZone"`
 	DeleteZone    *api.ZoneRef    `json:"deleteZone"`
 	Config        *configPut      `json:"config"`
-	PutObject     *oneObject      `json:"putObject"`
+	PutObject     *objectPut      `json:"putObject"`
 	DeleteObject  *api.ObjectRef  `json:"deleteObject"`
 	PutControl    *controlRequest `json:"putControl"`
 	DeleteControl *api.ControlRef `json:"deleteControl"`
@@ -47,14 +47,14 @@ type configPut struct {
 
 // objectPut is a batch item that puts one object, keyed by the name of its kind. It decodes an api.ObjectPut into
 // policy types.
-type oneObject struct {
+type objectPut struct {
 	force   bool
 	kinds   []policy.ObjectKind
 	objects []any
 }
 
 // Keys returns the keys that the decoder accepts: the names of all object kinds, and "force".
-func (o *oneObject) Keys() (keys []string) {
+func (o *objectPut) Keys() (keys []string) {
 	for _, k := range policy.ObjectKinds {
 		keys = append(keys, k.Name)
 	}
@@ -62,7 +62,7 @@ func (o *oneObject) Keys() (keys []string) {
 }
 
 // Under returns the value into which the decoder stores the given key.
-func (o *oneObject) Under(key string) any {
+func (o *objectPut) Under(key string) any {
 	if key == "force" {
 		return &o.force
 	}
@@ -72,7 +72,7 @@ func (o *oneObject) Under(key string) any {
 }
 
 // config returns a configuration that holds only the decoded objects.
-func (o *oneObject) config() (c policy.Config) {
+func (o *objectPut) config() (c policy.Config) {
 	for i, k := range o.kinds {
 		k.Add(&c, o.objects[i])
 	}
@@ -100,12 +100,12 @@ func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, ifMatch, key, sum(data))
+		ch, err = s.newChange(c, ifMatch, key, sha256Sum(data))
 	}
 	for _, item := range in.Changes {
 		if err == nil && item.PutControl != nil {
 			ch.Override = append(ch.Override, item.PutControl.Override...)
-			err = mayOverride(c, ch.Override)
+			err = checkOverride(c, ch.Override)
 		}
 	}
 	ch.Reason, ch.Body = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason), batch
@@ -116,16 +116,16 @@ func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges
 func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 	in, ch, err := s.readChanges(c, params.IfMatch, params.IdempotencyKey)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	before := s.cfg.Node.State()
-	out, err := s.try(c, ch, len(in.data))
+	out, err := s.propose(c, ch, len(in.data))
 	if err != nil {
-		s.refuse(c, document.Locate(in.data, "", in.place(err, before)))
+		s.writeError(c, document.Locate(in.data, "", in.relocateProblems(err, before)))
 		return
 	}
-	w := s.settle(c, out)
+	w := s.awaitPublication(c, out)
 	result := api.ChangesResult{
 		Revision: w.Revision, Index: w.Index, Warnings: append(w.Warnings, in.warnings...), Nodes: w.Nodes, Unpublished: w.Unpublished, Replayed: w.Replayed,
 		Made: strings.Fields(out.Made), WarningCodes: w.WarningCodes,
@@ -142,13 +142,13 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 			result.Warnings = append(result.Warnings, s.editWarnings(b)...)
 		case change.PutZone:
 			result.Warnings = append(result.Warnings, snapshot.HintWarnings(s.cfg.Node.State(), b.Zone)...)
-			result.Warnings = append(result.Warnings, s.ringWarnings(b.Zone.Name)...)
+			result.Warnings = append(result.Warnings, s.nameserverCycleWarnings(b.Zone.Name)...)
 		}
 	}
 	if slices.ContainsFunc(in.Changes, func(i changeItem) bool { return i.Config != nil || i.PutObject != nil || i.DeleteObject != nil }) {
-		result.Warnings = append(result.Warnings, s.warnings()...)
+		result.Warnings = append(result.Warnings, s.snapshotWarnings()...)
 	}
-	s.render(c, http.StatusOK, result)
+	s.writeJSON(c, http.StatusOK, result)
 }
 
 // changesReader converts a request's items to a change.Batch, and collects the validation errors that can be found
@@ -189,8 +189,8 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		p.Add("/changes", "too many changes (%d); the limit is %d per request", n, change.MaxParts)
 		return b
 	}
-	if n := in.judgements(); n > 1 && n*r.objects > maxJudged {
-		p.Add("/changes", "checking %d separate configuration changes against %d objects would block other writes for too long; merge them into one, {\"config\":{\"document\":…,\"merge\":true}}, or send %d at a time", n, r.objects, max(1, maxJudged/r.objects))
+	if n := in.configChanges(); n > 1 && n*r.objects > maxValidatedObjects {
+		p.Add("/changes", "checking %d separate configuration changes against %d objects would block other writes for too long; merge them into one, {\"config\":{\"document\":…,\"merge\":true}}, or send %d at a time", n, r.objects, max(1, maxValidatedObjects/r.objects))
 		return b
 	}
 	for i, item := range in.Changes {
@@ -208,15 +208,15 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 		at += "/" + keys[0]
 		switch {
 		case item.EditZone != nil:
-			part.Body = r.edit(at, item.EditZone)
+			part.Body = r.editZone(at, item.EditZone)
 		case item.PutZone != nil:
-			part.Body = r.zone(at, item.PutZone)
+			part.Body = r.putZone(at, item.PutZone)
 		case item.DeleteZone != nil:
-			part.Body = change.DeleteZone{Name: r.apex(at, item.DeleteZone.Zone)}
+			part.Body = change.DeleteZone{Name: r.parseApex(at, item.DeleteZone.Zone)}
 		case item.Config != nil:
-			part.Body = r.config(at, item.Config)
+			part.Body = r.putConfig(at, item.Config)
 		case item.PutObject != nil:
-			part.Body = r.object(at, item.PutObject)
+			part.Body = r.putObject(at, item.PutObject)
 		case item.DeleteObject != nil:
 			part.Body = change.DeleteObject{Object: item.DeleteObject.Object, Force: item.DeleteObject.Force}
 		case item.PutControl != nil:
@@ -241,10 +241,10 @@ func (r *changesReader) batch(in changesRequest) (b change.Batch) {
 
 // maxValidatedObjects limits the configuration changes in a batch times the objects in the configuration. Validating
 // that many takes about five seconds, during which no other change is applied.
-const maxJudged = 1_000_000
+const maxValidatedObjects = 1_000_000
 
 // configChanges returns the number of items that cause the whole configuration to be validated.
-func (in changesRequest) judgements() (n int) {
+func (in changesRequest) configChanges() (n int) {
 	for _, i := range in.Changes {
 		if i.Config != nil || i.PutObject != nil || i.DeleteObject != nil {
 			n++
@@ -271,7 +271,7 @@ func (i changeItem) keys() (list []string) {
 }
 
 // parseApex parses a zone name, and reports an error at at + "/zone".
-func (r *changesReader) apex(at, text string) policy.Name {
+func (r *changesReader) parseApex(at, text string) policy.Name {
 	n, err := policy.ParseName(text)
 	if err != nil {
 		r.problems.Add(at+"/zone", "%v", err)
@@ -280,23 +280,23 @@ func (r *changesReader) apex(at, text string) policy.Name {
 }
 
 // editZone converts a zone edit, whose JSON pointer is at.
-func (r *changesReader) edit(at string, in *api.ZoneEdit) change.Body {
+func (r *changesReader) editZone(at string, in *api.ZoneEdit) change.Body {
 	p := r.problems
-	e := change.EditZone{Zone: r.apex(at, in.Zone)}
+	e := change.EditZone{Zone: r.parseApex(at, in.Zone)}
 	if e.Zone == "" {
 		return e
 	}
 	before := len(*p)
 	for i, q := range in.Prerequisites {
 		at := fmt.Sprintf("%s/prerequisites/%d", at, i)
-		out := change.Prerequisite{Require: change.Require(q.Require), Name: r.owner(at, e.Zone, q.Name)}
-		out.Type, out.Data = r.records(at, q.Type, q.Records)
+		out := change.Prerequisite{Require: change.Require(q.Require), Name: r.parseOwner(at, e.Zone, q.Name)}
+		out.Type, out.Data = r.parseRecords(at, q.Type, q.Records)
 		e.Prerequisites = append(e.Prerequisites, out)
 	}
 	for i, u := range in.Updates {
 		at := fmt.Sprintf("%s/updates/%d", at, i)
-		out := change.Update{Op: change.Op(u.Op), Name: r.owner(at, e.Zone, u.Name)}
-		out.Type, out.Data = r.records(at, u.Type, u.Records)
+		out := change.Update{Op: change.Op(u.Op), Name: r.parseOwner(at, e.Zone, u.Name)}
+		out.Type, out.Data = r.parseRecords(at, u.Type, u.Records)
 		checkLengths(at, out, p)
 		if !chargeRecords(at, r.tally, out.Name, out.Data, p) {
 			return e
@@ -322,8 +322,8 @@ func (r *changesReader) edit(at string, in *api.ZoneEdit) change.Body {
 }
 
 // parseOwner parses an owner name in the zone apex, and reports an error at at + "/name".
-func (r *changesReader) owner(at string, apex policy.Name, text string) policy.Name {
-	n, err := ownerIn(apex, text)
+func (r *changesReader) parseOwner(at string, apex policy.Name, text string) policy.Name {
+	n, err := parseOwnerName(apex, text)
 	if err != nil {
 		r.problems.Add(at+"/name", "%v", err)
 	}
@@ -332,7 +332,7 @@ func (r *changesReader) owner(at string, apex policy.Name, text string) policy.N
 
 // parseRecords parses a record type and RDATA. Both are optional here: EditZone.Check decides which operations need
 // them.
-func (r *changesReader) records(at, typ string, texts []string) (uint16, [][]byte) {
+func (r *changesReader) parseRecords(at, typ string, texts []string) (uint16, [][]byte) {
 	if typ == "" {
 		if len(texts) > 0 {
 			r.problems.Add(at+"/type", "the record type is missing")
@@ -347,13 +347,13 @@ func (r *changesReader) records(at, typ string, texts []string) (uint16, [][]byt
 	if len(texts) == 0 {
 		return t, nil
 	}
-	return t, readRecords(at, t, texts, r.problems)
+	return t, parseRData(at, t, texts, r.problems)
 }
 
 // putZone converts a whole zone, given as a zone file or as RRsets.
-func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
+func (r *changesReader) putZone(at string, in *api.ZonePut) change.Body {
 	p := r.problems
-	apex := r.apex(at, in.Zone)
+	apex := r.parseApex(at, in.Zone)
 	if apex == "" {
 		return change.PutZone{}
 	}
@@ -374,21 +374,21 @@ func (r *changesReader) zone(at string, in *api.ZonePut) change.Body {
 	} else {
 		z, warnings = buildZone(at, apex, in.Rrsets, r.tally, p)
 	}
-	for _, w := range putWarnings(r.state, z, warnings) {
+	for _, w := range zonePutWarnings(r.state, z, warnings) {
 		r.warnings = append(r.warnings, fmt.Sprintf("%s: %s", apex, w))
 	}
 	return change.PutZone{Zone: z}
 }
 
 // putObject converts and validates an item that puts one object.
-func (r *changesReader) object(at string, in *oneObject) change.Body {
+func (r *changesReader) putObject(at string, in *objectPut) change.Body {
 	c := in.config()
 	r.documents = append(r.documents, &c)
 	if len(in.kinds) != 1 {
 		r.problems.Add(at, "putObject needs exactly one object, keyed by its kind (pool: {...}); found %d", len(in.kinds))
 	}
 	var refusal *policy.Error
-	if errors.As(cmp.Or(document.CheckObjects(&c), r.screen(&c)), &refusal) {
+	if errors.As(cmp.Or(document.CheckObjects(&c), r.precheckMerge(&c)), &refusal) {
 		for _, m := range refusal.Problems {
 			if len(in.kinds) == 1 { // rewrite "/pools/0/x", which points into the one-object document
 				m.Pointer = at + "/" + in.kinds[0].Name + strings.TrimPrefix(m.Pointer, "/"+in.kinds[0].List+"/0")
@@ -400,11 +400,11 @@ func (r *changesReader) object(at string, in *oneObject) change.Body {
 }
 
 // putConfig converts and validates an item that replaces or merges into the configuration.
-func (r *changesReader) config(at string, in *configPut) change.Body {
+func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 	r.documents = append(r.documents, &in.Document)
-	alone := checkAlone(&in.Document, in.Merge)
+	alone := validateDocument(&in.Document, in.Merge)
 	if alone == nil && in.Merge {
-		alone = r.screen(&in.Document)
+		alone = r.precheckMerge(&in.Document)
 	}
 	for _, err := range []error{alone, document.CheckObjects(&in.Document)} {
 		var refusal *policy.Error
@@ -420,7 +420,7 @@ func (r *changesReader) config(at string, in *configPut) change.Body {
 
 // relocateProblems rewrites the JSON pointers in err, such as "/changes/2/updates/0", to point into the request body:
 // "/changes/2/editZone/updates/0". before is the state to which the batch was applied.
-func (in changesRequest) place(err error, before *policy.State) error {
+func (in changesRequest) relocateProblems(err error, before *policy.State) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {
 		return err
@@ -448,7 +448,7 @@ func (in changesRequest) place(err error, before *policy.State) error {
 			at += "/" + item.PutObject.kinds[0].Name
 		case item.Config != nil && rest != "":
 			if moves[n] == nil {
-				moves[n] = movePointers(whole(before, &item.Config.Document, item.Config.Merge), &item.Config.Document)
+				moves[n] = pointerMapper(resultingConfig(before, &item.Config.Document, item.Config.Merge), &item.Config.Document)
 			}
 			var elsewhere string
 			if rest, elsewhere = moves[n](rest); elsewhere != "" {

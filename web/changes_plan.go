@@ -10,25 +10,25 @@ import (
 
 // PlanChanges previews a batch of changes without applying it.
 func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
-	if !s.planning(c) {
+	if !s.acquirePlanSlot(c) {
 		return
 	}
-	defer func() { <-s.plans }()
+	defer func() { <-s.planSlots }()
 	state := s.cfg.Node.State()
 	in, ch, err := s.readChanges(c, params.IfMatch, "")
 	if err == nil {
 		err = change.Proposable(state, ch.Body)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	ch.Clock = s.clock()
+	ch.Clock = s.stateClock()
 	next, out, err := change.Preview(state, ch)
 	if err != nil {
-		s.refuse(c, document.Locate(in.data, "", in.place(err, state)))
+		s.writeError(c, document.Locate(in.data, "", in.relocateProblems(err, state)))
 		return
 	}
 	out.Warnings = append(out.Warnings, in.warnings...)
-	s.foreseen(c, state, next, out, state.Revision)
+	s.writePlan(c, state, next, out, state.Revision)
 }

@@ -15,16 +15,16 @@ import (
 
 // ListCities searches the built-in list of cities by name, by distance, or both.
 func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {
-	limit, err := pageOf(params.Limit, 10)
+	limit, err := pageLimit(params.Limit, 10)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	found := geo.SearchCities(params.Q)
 	if params.Near != "" {
 		point, ok := parsePoint(params.Near)
 		if !ok {
-			s.refuse(c, policy.Errorf(badRequest, "near must be a latitude and a longitude in degrees, such as 50.1,8.7, not %q", params.Near))
+			s.writeError(c, policy.Errorf(badRequest, "near must be a latitude and a longitude in degrees, such as 50.1,8.7, not %q", params.Near))
 			return
 		}
 		geo.SortByDistance(found, point)
@@ -36,7 +36,7 @@ func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {
 			Lat: v.Point.Lat, Lon: v.Point.Lon, Population: v.Population, Client: "city/" + v.ID(),
 		})
 	}
-	s.render(c, http.StatusOK, list)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // parsePoint parses "latitude,longitude" in degrees.

@@ -10,17 +10,17 @@ import (
 // withCompression gzips the API's longer responses for clients that accept it. It skips the event stream, whose events
 // must be sent at once, and the UI's files, which are precompressed. ETags are the same with and without compression,
 // because they are revisions that writes send in If-Match.
-func compressed(next http.Handler) http.Handler {
+func withCompression(next http.Handler) http.Handler {
 	wrap, err := gzhttp.NewWrapper(gzhttp.MinSize(1400), gzhttp.CompressionLevel(1), gzhttp.ContentTypes([]string{
-		mediaJSON, "application/problem+json", "application/x-ndjson", mediaYAML, mediaZone, mediaText, mediaMark, mediaHTML, "text/css",
+		mediaJSON, "application/problem+json", "application/x-ndjson", mediaYAML, mediaZone, mediaText, mediaMarkdown, mediaHTML, "text/css",
 	}))
 	if err != nil {
 		panic("web: " + err.Error()) // the options are constant, so this is a programming error
 	}
-	packed := wrap(next)
+	compressed := wrap(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, base+"/") && r.URL.Path != base+"/events" {
-			packed(w, r)
+		if strings.HasPrefix(r.URL.Path, basePath+"/") && r.URL.Path != basePath+"/events" {
+			compressed(w, r)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -13,35 +13,35 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-func unpacked(t *testing.T, a answer) []byte {
+func gunzip(t *testing.T, a response) []byte {
 	t.Helper()
 	z, err := gzip.NewReader(bytes.NewReader(a.body))
 	if err != nil {
-		t.Fatalf("%s: %v", a.what, err)
+		t.Fatalf("%s: %v", a.request, err)
 	}
 	got, err := io.ReadAll(z)
 	if err != nil {
-		t.Fatalf("%s: %v", a.what, err)
+		t.Fatalf("%s: %v", a.request, err)
 	}
 	return got
 }
 
-func TestLongAnswersArePacked(t *testing.T) {
-	r := loaded(t)
-	r.quiet = true
+func TestLongResponsesAreCompressed(t *testing.T) {
+	r := newLoadedRig(t)
+	r.unchecked = true
 	var regions []string
 	for i := range 200 {
 		regions = append(regions, fmt.Sprintf(`{"name":"region-%d"}`, i))
 	}
-	r.call("PUT", "/config?merge=true", `{"regions":[`+strings.Join(regions, ",")+`]}`, "Content-Type", "application/json").is(200)
+	r.call("PUT", "/config?merge=true", `{"regions":[`+strings.Join(regions, ",")+`]}`, "Content-Type", "application/json").wantStatus(200)
 	for _, accept := range []string{"application/json", "application/yaml"} {
 		const path = "/config"
-		plain := r.call("GET", path, "", "Accept-Encoding", "identity", "Accept", accept).is(200)
-		packed := r.call("GET", path, "", "Accept-Encoding", "gzip", "Accept", accept).is(200)
+		plain := r.call("GET", path, "", "Accept-Encoding", "identity", "Accept", accept).wantStatus(200)
+		packed := r.call("GET", path, "", "Accept-Encoding", "gzip", "Accept", accept).wantStatus(200)
 		if len(plain.body) < 1400 {
 			t.Fatalf("%s has %d bytes, too few to say anything", path, len(plain.body))
 		}
-		if plain.header.Get("Content-Encoding") != "" || packed.header.Get("Content-Encoding") != "gzip" || !bytes.Equal(unpacked(t, packed), plain.body) || len(packed.body) >= len(plain.body) {
+		if plain.header.Get("Content-Encoding") != "" || packed.header.Get("Content-Encoding") != "gzip" || !bytes.Equal(gunzip(t, packed), plain.body) || len(packed.body) >= len(plain.body) {
 			t.Errorf("%s: %v, %d bytes of %d", path, packed.header, len(packed.body), len(plain.body))
 		}
 		if !slices.Contains(packed.header.Values("Vary"), "Accept-Encoding") || !slices.Contains(plain.header.Values("Vary"), "Accept-Encoding") {
@@ -55,15 +55,15 @@ func TestLongAnswersArePacked(t *testing.T) {
 		t.Errorf("an answer of %d bytes is packed", len(a.body))
 	}
 	tag := r.call("GET", "/config", "", "Accept-Encoding", "gzip").header.Get("ETag")
-	r.call("PUT", "/regions/new", `{"name":"new"}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").is(412) // the configuration's ETag does not match one object
-	r.call("PUT", "/config?merge=true", `{"regions":[{"name":"new"}]}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").is(200)
-	r.call("PUT", "/config?merge=true", `{"regions":[{"name":"new"}]}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").is(412)
+	r.call("PUT", "/regions/new", `{"name":"new"}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").wantStatus(412) // the configuration's ETag does not match one object
+	r.call("PUT", "/config?merge=true", `{"regions":[{"name":"new"}]}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").wantStatus(200)
+	r.call("PUT", "/config?merge=true", `{"regions":[{"name":"new"}]}`, "Content-Type", "application/json", "If-Match", tag, "Accept-Encoding", "gzip").wantStatus(412)
 	index := r.call("GET", "/config", "").header.Get("X-Index")
-	r.call("GET", "/config?wait=1ms&index="+index, "", "Accept-Encoding", "gzip").is(200)
+	r.call("GET", "/config?wait=1ms&index="+index, "", "Accept-Encoding", "gzip").wantStatus(200)
 }
 
-func TestEventsAreNotPacked(t *testing.T) {
-	r := loaded(t)
+func TestEventsAreNotCompressed(t *testing.T) {
+	r := newLoadedRig(t)
 	req, _ := http.NewRequest("GET", r.url+"/api/v1/events", nil)
 	for k, v := range map[string]string{"Authorization": "Bearer " + webtest.Token, "Accept-Encoding": "gzip"} {
 		req.Header.Set(k, v)

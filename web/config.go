@@ -18,11 +18,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func (s *server) GetConfig(c *gin.Context) { s.config(c, s.cfg.Node.State()) }
+func (s *server) GetConfig(c *gin.Context) { s.writeConfig(c, s.cfg.Node.State()) }
 
 // writeConfig responds with the configuration document of state, as JSON or YAML.
-func (s *server) config(c *gin.Context, state *policy.State) {
-	media, ok := s.accept(c, mediaJSON, mediaYAML)
+func (s *server) writeConfig(c *gin.Context, state *policy.State) {
+	media, ok := s.negotiate(c, mediaJSON, mediaYAML)
 	if !ok {
 		return
 	}
@@ -32,53 +32,53 @@ func (s *server) config(c *gin.Context, state *policy.State) {
 	}
 	text, err := document.Encode(state.Config(), format)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	read(c, state, state.ConfigRevision)
+	setVersionHeaders(c, state, state.ConfigRevision)
 	c.Data(http.StatusOK, media, text)
 }
 
 // PutConfig replaces the configuration, merges a document into it, or previews either.
 func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	if params.DryRun {
-		if !s.planning(c) {
+		if !s.acquirePlanSlot(c) {
 			return
 		}
-		defer func() { <-s.plans }()
+		defer func() { <-s.planSlots }()
 	}
 	doc, data, err := readDocument(c)
 	if err == nil {
-		err = document.Locate(data, "", checkAlone(doc, params.Merge))
+		err = document.Locate(data, "", validateDocument(doc, params.Merge))
 	}
 	if err == nil {
 		err = checkExpansion(s.cfg.Node.State(), doc)
 	}
 	if err == nil && params.Merge {
-		err = document.Locate(data, "", screen(doc, s.cfg.Node.State().Config))
+		err = document.Locate(data, "", precheckMerge(doc, s.cfg.Node.State().Config))
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, params.IfMatch, params.IdempotencyKey, sum(data))
+		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force}
 	if params.DryRun {
-		s.plan(c, ch, doc, params.Merge, data)
+		s.planConfig(c, ch, doc, params.Merge, data)
 		return
 	}
 	before := s.cfg.Node.State()
-	out, err := s.try(c, ch, len(data))
+	out, err := s.propose(c, ch, len(data))
 	if err != nil {
-		s.refuse(c, locate(err, data, doc, before, params.Merge))
+		s.writeError(c, locateProblems(err, data, doc, before, params.Merge))
 		return
 	}
-	r := s.settle(c, out)
-	r.Warnings = append(r.Warnings, s.warnings()...)
-	s.render(c, http.StatusOK, r)
+	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
+	s.writeJSON(c, http.StatusOK, r)
 }
 
 // maxPlans limits the plans (dry runs) that are computed at once.
@@ -86,21 +86,21 @@ const maxPlans = 2
 
 // acquirePlanSlot waits up to 20 seconds for a slot in s.planSlots and reports whether it got one. If it did, the
 // caller must release the slot; if not, it has responded with 429.
-func (s *server) planning(c *gin.Context) bool {
+func (s *server) acquirePlanSlot(c *gin.Context) bool {
 	wait, cancel := context.WithTimeout(c.Request.Context(), 20*time.Second)
 	defer cancel()
 	select {
-	case s.plans <- struct{}{}:
+	case s.planSlots <- struct{}{}:
 		return true
 	case <-wait.Done():
-		s.refuse(c, policy.Errorf(policy.TooMany, "this node is already computing %d plans, which is its limit; retry or use another node", maxPlans))
+		s.writeError(c, policy.Errorf(policy.TooMany, "this node is already computing %d plans, which is its limit; retry or use another node", maxPlans))
 		return false
 	}
 }
 
 // planResponse is the result of a dry run: an api.ConfigResult that encodes empty changes and effects instead of
 // omitting them.
-type plan struct {
+type planResponse struct {
 	api.ConfigResult
 	Changes []api.Edit        `json:"changes"`
 	Effects []snapshot.Effect `json:"effects"`
@@ -119,12 +119,12 @@ func readDocument(c *gin.Context) (doc *policy.Config, data []byte, err error) {
 }
 
 // dryRun applies ch to a copy of the current state and returns the result.
-func (s *server) would(ch change.Change) (*policy.State, policy.Outcome, error) {
-	return dryRun(s.cfg.Node.State(), ch)
+func (s *server) dryRun(ch change.Change) (*policy.State, policy.Outcome, error) {
+	return dryRunOn(s.cfg.Node.State(), ch)
 }
 
 // dryRunOn applies ch to a copy of state and returns the result. A rejected change is an error.
-func dryRun(state *policy.State, ch change.Change) (*policy.State, policy.Outcome, error) {
+func dryRunOn(state *policy.State, ch change.Change) (*policy.State, policy.Outcome, error) {
 	ch.Request = ""
 	next, out, err := change.Apply(state, state.Index+1, ch)
 	if err == nil && out.Refused != nil {
@@ -134,7 +134,7 @@ func dryRun(state *policy.State, ch change.Change) (*policy.State, policy.Outcom
 }
 
 // snapshotWarnings returns the warnings of the snapshot that this node is serving.
-func (s *server) warnings() []string {
+func (s *server) snapshotWarnings() []string {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
 		return nil
@@ -143,27 +143,27 @@ func (s *server) warnings() []string {
 }
 
 // planConfig responds with a preview of a configuration change, without proposing it.
-func (s *server) plan(c *gin.Context, ch change.Change, doc *policy.Config, merge bool, data []byte) {
+func (s *server) planConfig(c *gin.Context, ch change.Change, doc *policy.Config, merge bool, data []byte) {
 	state := s.cfg.Node.State()
-	next, out, err := dryRun(state, ch)
+	next, out, err := dryRunOn(state, ch)
 	if err != nil {
-		s.refuse(c, locate(err, data, doc, state, merge))
+		s.writeError(c, locateProblems(err, data, doc, state, merge))
 		return
 	}
-	s.foreseen(c, state, next, out, state.ConfigRevision)
+	s.writePlan(c, state, next, out, state.ConfigRevision)
 }
 
 // validateDocument finds the errors that do not depend on the state. It fully validates a complete document, but only
 // looks for duplicate names in one that is to be merged.
-func checkAlone(doc *policy.Config, merge bool) error {
+func validateDocument(doc *policy.Config, merge bool) error {
 	if !merge {
 		return doc.Validate()
 	}
-	return policy.Collect(func(p *policy.Problems) { checkUnique(doc, p) }).Err("the configuration is not valid")
+	return policy.Collect(func(p *policy.Problems) { checkUniqueNames(doc, p) }).Err("the configuration is not valid")
 }
 
 // checkUniqueNames reports objects of the same kind that have the same name.
-func checkUnique(doc *policy.Config, p *policy.Problems) {
+func checkUniqueNames(doc *policy.Config, p *policy.Problems) {
 	for _, k := range policy.ObjectKinds {
 		seen := map[string]int{}
 		for i, name := range k.Names(doc) {
@@ -178,17 +178,17 @@ func checkUnique(doc *policy.Config, p *policy.Problems) {
 
 // locateProblems rewrites the JSON pointers in err, which refer to the whole configuration sorted by name, as pointers
 // and line numbers in the document that the client sent.
-func locate(err error, data []byte, doc *policy.Config, before *policy.State, merge bool) error {
+func locateProblems(err error, data []byte, doc *policy.Config, before *policy.State, merge bool) error {
 	refusal, ok := err.(*policy.Error)
 	if !ok || len(refusal.Problems) == 0 {
 		return err
 	}
-	return document.Locate(data, "", moveProblems(refusal, whole(before, doc, merge), doc))
+	return document.Locate(data, "", remapProblems(refusal, resultingConfig(before, doc, merge), doc))
 }
 
 // remapProblems returns a copy of refusal with its pointers into the configuration from rewritten to point into to.
-func moveProblems(refusal *policy.Error, from, to *policy.Config) *policy.Error {
-	move := movePointers(from, to)
+func remapProblems(refusal *policy.Error, from, to *policy.Config) *policy.Error {
+	move := pointerMapper(from, to)
 	moved := *refusal
 	moved.Problems = slices.Clone(refusal.Problems)
 	for i := range moved.Problems {
@@ -203,7 +203,7 @@ func moveProblems(refusal *policy.Error, from, to *policy.Config) *policy.Error 
 
 // resultingConfig returns the configuration that doc produces, alone or merged into the state before. The result is a
 // copy, and can be large.
-func whole(before *policy.State, doc *policy.Config, merge bool) *policy.Config {
+func resultingConfig(before *policy.State, doc *policy.Config, merge bool) *policy.Config {
 	if !merge {
 		return document.Merge(nil, doc)
 	}
@@ -213,21 +213,21 @@ func whole(before *policy.State, doc *policy.Config, merge bool) *policy.Config 
 // pointerMapper returns a function that converts a pointer into from, such as "/pools/3/region", to the pointer to the
 // same object in to. If to lacks the object, the function returns a description of it instead. Each kind's names are
 // indexed once, because each of very many objects may have an error.
-func movePointers(from, to *policy.Config) func(pointer string) (moved, elsewhere string) {
-	type naming struct {
+func pointerMapper(from, to *policy.Config) func(pointer string) (moved, elsewhere string) {
+	type kindIndex struct {
 		what string
 		was  []string
 		at   map[string]int
 	}
-	known := map[string]*naming{}
-	name := func(key string) *naming {
+	known := map[string]*kindIndex{}
+	name := func(key string) *kindIndex {
 		if n, ok := known[key]; ok {
 			return n
 		}
 		known[key] = nil
 		for _, k := range policy.ObjectKinds {
 			if k.List == key {
-				n := &naming{k.Text, k.Names(from), map[string]int{}}
+				n := &kindIndex{k.Text, k.Names(from), map[string]int{}}
 				for i, name := range slices.Backward(k.Names(to)) {
 					n.at[name] = i
 				}

@@ -37,7 +37,7 @@ type connLimiter struct {
 type trackedConn struct {
 	authenticated atomic.Bool
 	client        string
-	siblings      *int // number of connections from the same client
+	clientConns   *int // number of connections from the same client
 	idle          bool
 	since         uint64
 }
@@ -57,7 +57,7 @@ func LimitConns(srv *http.Server, limit int, registry prometheus.Registerer) {
 		return float64(len(l.conns))
 	}))
 	next := srv.ConnContext
-	srv.ConnState = l.changed
+	srv.ConnState = l.onStateChange
 	srv.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		if next != nil {
 			ctx = next(ctx, c)
@@ -89,16 +89,16 @@ func (l *connLimiter) add(c net.Conn) (_ *trackedConn, surplus net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.clock++
-	t := &trackedConn{client: peer(&http.Request{RemoteAddr: c.RemoteAddr().String()}), since: l.clock}
+	t := &trackedConn{client: rateLimitKey(&http.Request{RemoteAddr: c.RemoteAddr().String()}), since: l.clock}
 	if len(l.conns) >= l.limit {
 		if surplus = l.victim(); surplus == nil {
 			return t, c
 		}
 		l.remove(surplus)
 	}
-	t.siblings = cmp.Or(l.clients[t.client], new(int))
-	*t.siblings++
-	l.conns[c], l.clients[t.client] = t, t.siblings
+	t.clientConns = cmp.Or(l.clients[t.client], new(int))
+	*t.clientConns++
+	l.conns[c], l.clients[t.client] = t, t.clientConns
 	return t, surplus
 }
 
@@ -119,8 +119,8 @@ func (t *trackedConn) closesBefore(other *trackedConn) bool {
 	switch {
 	case t.authenticated.Load() != other.authenticated.Load():
 		return other.authenticated.Load()
-	case *t.siblings != *other.siblings:
-		return *t.siblings > *other.siblings
+	case *t.clientConns != *other.clientConns:
+		return *t.clientConns > *other.clientConns
 	case t.idle != other.idle:
 		return t.idle
 	}
@@ -128,7 +128,7 @@ func (t *trackedConn) closesBefore(other *trackedConn) bool {
 }
 
 // onStateChange is the server's ConnState hook. It tracks which connections are idle or closed.
-func (l *connLimiter) changed(c net.Conn, state http.ConnState) {
+func (l *connLimiter) onStateChange(c net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch t := l.conns[c]; {
@@ -144,7 +144,7 @@ func (l *connLimiter) changed(c net.Conn, state http.ConnState) {
 func (l *connLimiter) remove(c net.Conn) {
 	t := l.conns[c]
 	delete(l.conns, c)
-	if *t.siblings--; *t.siblings == 0 {
+	if *t.clientConns--; *t.clientConns == 0 {
 		delete(l.clients, t.client)
 	}
 }

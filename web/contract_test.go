@@ -18,7 +18,7 @@ import (
 )
 
 // loadContract loads openapi.yaml, against which these tests validate every request and response.
-var contract = sync.OnceValues(func() (*openapi3.T, error) {
+var loadContract = sync.OnceValues(func() (*openapi3.T, error) {
 	plain := func(r io.Reader, _ http.Header, _ *openapi3.SchemaRef, _ openapi3filter.EncodingFn) (any, error) {
 		b, err := io.ReadAll(r)
 		return string(b), err
@@ -38,16 +38,16 @@ var contract = sync.OnceValues(func() (*openapi3.T, error) {
 })
 
 // contractRouter finds the operation in openapi.yaml for a request.
-var router = sync.OnceValues(func() (routers.Router, error) {
-	doc, err := contract()
+var contractRouter = sync.OnceValues(func() (routers.Router, error) {
+	doc, err := loadContract()
 	if err != nil {
 		return nil, err
 	}
 	return legacy.NewRouter(doc)
 })
 
-func TestTheContractIsOpenAPI31(t *testing.T) {
-	doc, err := contract()
+func TestOpenAPIVersion(t *testing.T) {
+	doc, err := loadContract()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,9 +57,9 @@ func TestTheContractIsOpenAPI31(t *testing.T) {
 }
 
 // checkConformance validates a response against openapi.yaml, and also the request if it succeeded.
-func conforms(t *testing.T, req *http.Request, sent []byte, res *http.Response, body []byte) {
+func checkConformance(t *testing.T, req *http.Request, sent []byte, res *http.Response, body []byte) {
 	t.Helper()
-	r, err := router()
+	r, err := contractRouter()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,69 +41,71 @@ func (r *controlRequest) body() change.PutControl {
 // CreateControl creates a drain or another control, or previews it, and responds with its TTL window and warnings.
 func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	var in controlRequest
-	data, err := readJSON(c, maxSmall, &in)
+	data, err := readJSON(c, maxSmallBody, &in)
 	if err == nil {
-		err = checkReason(in.Reason)
+		err = validateReason(in.Reason)
 	}
-	if err == nil && callerOf(c).glass && params.DryRun {
+	if err == nil && callerOf(c).breakGlass && params.DryRun {
 		err = policy.Errorf(badRequest, "a break-glass drain does not support dry runs")
 	}
-	if err == nil && callerOf(c).glass {
+	if err == nil && callerOf(c).breakGlass {
 		s.drainLocally(c, in)
 		return
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, params.IfMatch, params.IdempotencyKey, sum(data))
+		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data))
 	}
 	if err == nil {
 		ch.Override = append(ch.Override, in.Override...)
-		err = mayOverride(c, ch.Override)
+		err = checkOverride(c, ch.Override)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Reason = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason)
 	ch.Body = in.body()
 	if params.DryRun {
 		ch.Clock = s.cfg.Now().UnixNano()
-		s.rehearse(c, ch, in)
+		s.previewControl(c, ch, in)
 		return
 	}
-	out, ok := s.propose(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch, 0)
 	if !ok {
 		return
 	}
 	state := s.cfg.Node.State()
 	control, ok := state.Controls.Get(out.Made)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.Conflict, "control %s was created at index %d, but has since expired or been lifted", out.Made, out.Index))
+		s.writeError(c, policy.Errorf(policy.Conflict, "control %s was created at index %d, but has since expired or been lifted", out.Made, out.Index))
 		return
 	}
-	named := make(chan []string, 1)
-	go func() { named <- append(staticWarnings(state, control), secondaryWarnings(state, control.ID)...) }()
+	recordWarnings := make(chan []string, 1)
+	go func() {
+		recordWarnings <- append(staticWarnings(state, control), secondaryWarnings(state, control.ID)...)
+	}()
 	var outages []string
 	var gaveWay bool
-	var found sync.WaitGroup
-	found.Go(func() { outages, gaveWay = s.outageWarnings(state, control.ID) })
-	rivals := make(chan policy.Rivals, 1)
-	go func() { rivals <- state.Rivals()[control.ID] }()
-	w := s.window(context.WithoutCancel(c.Request.Context()), state, control)
+	var wg sync.WaitGroup
+	wg.Go(func() { outages, gaveWay = s.outageWarnings(state, control.ID) })
+	overlap := make(chan policy.Rivals, 1)
+	go func() { overlap <- state.Rivals()[control.ID] }()
+	w := s.controlWindow(context.WithoutCancel(c.Request.Context()), state, control)
 	var nodes []policy.Publication
 	for i := range w.Nodes {
 		nodes = append(nodes, w.Nodes[i].Publication)
 	}
-	found.Wait()
-	out.Warnings = slices.Concat(outages, out.Warnings, <-named, state.WritersStay(control.ID))
-	r := written(c, out, nodes)
+	wg.Wait()
+	out.Warnings = slices.Concat(outages, out.Warnings, <-recordWarnings, state.WritersStay(control.ID))
+	r := newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
-	render(&v, <-rivals)
-	c.Header("Location", base+"/controls/"+control.ID)
-	s.render(c, http.StatusCreated, api.ControlCreated{
+	addOverlap(&v, <-overlap)
+	c.Header("Location", basePath+"/controls/"+control.ID)
+	s.writeJSON(c, http.StatusCreated, api.ControlCreated{
 		Id: v.Id, Target: v.Target, Action: v.Action, Reason: v.Reason, Actor: v.Actor, ActorName: v.ActorName,
 		CreatedAt: v.CreatedAt, StartsAt: v.StartsAt, ExpiresAt: v.ExpiresAt,
-		Phase: api.ControlCreatedPhase(v.Phase), Problem: v.Problem, Override: v.Override, Window: v.Window, Handovers: s.handovers(state, v.Id),
+		Phase: api.ControlCreatedPhase(v.Phase), Problem: v.Problem, Override: v.Override, Window: v.Window, Handovers: s.controlHandovers(state, v.Id),
 		Share: v.Share, Kept: v.Kept, Ramp: v.Ramp, Source: api.ControlCreatedSource(v.Source), Drill: v.Drill, Covers: v.Covers, Overrides: v.Overrides, OverriddenBy: v.OverriddenBy,
 		GiveWay: v.GiveWay, Outages: outages, GaveWay: gaveWay,
 		Revision: r.Revision, Index: r.Index, Warnings: r.Warnings, Nodes: r.Nodes, Unpublished: r.Unpublished, Replayed: r.Replayed,
@@ -119,21 +121,21 @@ func (s *server) ListControls(c *gin.Context) {
 	}
 	controls = append(controls, s.cfg.Local.Controls()...)
 	slices.SortFunc(controls, func(a, b policy.Control) int {
-		return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(madeAt(a), madeAt(b)))
+		return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(creationIndex(a), creationIndex(b)))
 	})
-	list, rivals := api.ControlList{Items: []api.Control{}}, s.rivals(state)
-	windows := s.windows(c.Request.Context(), state, controls)
+	list, overlaps := api.ControlList{Items: []api.Control{}}, s.controlOverlaps(state)
+	windows := s.controlWindows(c.Request.Context(), state, controls)
 	shared := sharedAddresses(state, controls...)
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
-		a.Handovers = s.handovers(state, v.ID)
-		render(&a, rivals[v.ID])
+		a.Handovers = s.controlHandovers(state, v.ID)
+		addOverlap(&a, overlaps[v.ID])
 		a.Covers.SharedWith = shared[v.ID]
 		s.addOutages(&a, state)
 		list.Items = append(list.Items, a)
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // GetControl responds with a control and its TTL window, for which it asks every node.
@@ -141,31 +143,31 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	id := c.Param("id")
 	state := s.cfg.Node.State()
 	if v, ok := s.localControl(id); ok {
-		read(c, state, state.Revision)
+		setVersionHeaders(c, state, state.Revision)
 		a := s.renderControl(v, policy.Window{})
-		render(&a, s.rivals(state)[id])
+		addOverlap(&a, s.controlOverlaps(state)[id])
 		s.addOutages(&a, state)
-		s.render(c, http.StatusOK, a)
+		s.writeJSON(c, http.StatusOK, a)
 		return
 	}
 	v, ok := state.Controls.Get(id)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is no control %q; it may have expired or been lifted", id))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is no control %q; it may have expired or been lifted", id))
 		return
 	}
-	w := s.window(c.Request.Context(), state, v)
-	read(c, state, state.Revision)
+	w := s.controlWindow(c.Request.Context(), state, v)
+	setVersionHeaders(c, state, state.Revision)
 	a := s.renderControl(v, w)
-	a.Handovers = s.handovers(state, v.ID)
-	render(&a, s.rivals(state)[id])
+	a.Handovers = s.controlHandovers(state, v.ID)
+	addOverlap(&a, s.controlOverlaps(state)[id])
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
 	s.addOutages(&a, state)
-	s.render(c, http.StatusOK, a)
+	s.writeJSON(c, http.StatusOK, a)
 }
 
 // controlOverlaps returns, by control ID, the endpoints that each control covers and the controls that it overlaps. It
 // includes this node's break-glass drains.
-func (s *server) rivals(state *policy.State) map[string]policy.Rivals {
+func (s *server) controlOverlaps(state *policy.State) map[string]policy.Rivals {
 	return state.WithControls(s.cfg.Local.Controls()).Rivals()
 }
 
@@ -175,76 +177,76 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 		s.liftLocally(c, v)
 		return
 	}
-	if callerOf(c).glass {
-		s.refuse(c, policy.Errorf(forbidden, "%s is not a break-glass drain on this node, so the break-glass token cannot lift it", id))
+	if callerOf(c).breakGlass {
+		s.writeError(c, policy.Errorf(forbidden, "%s is not a break-glass drain on this node, so the break-glass token cannot lift it", id))
 		return
 	}
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	b := change.DeleteControl{ID: c.Param("id")}
 	if params.Over != "" {
 		if err := b.Over.UnmarshalText([]byte(params.Over)); err != nil || b.Over <= 0 {
-			s.refuse(c, policy.Errorf(policy.Invalid, "over must be a positive duration, such as 10m or 600, not %q", params.Over))
+			s.writeError(c, policy.Errorf(policy.Invalid, "over must be a positive duration, such as 10m or 600, not %q", params.Over))
 			return
 		}
 	}
 	ch.Body = b
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // ResumeEndpoint lets an endpoint that is waiting for an operator come up again.
 func (s *server) ResumeEndpoint(c *gin.Context, _ string, params api.ResumeEndpointParams) {
 	var in api.ResumeRequest
-	s.reasoned(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
+	s.proposeWithReason(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
 		return in.Reason, change.ResumeEndpoint{Endpoint: "endpoint/" + strings.TrimPrefix(c.Param("endpoint"), "endpoint/")}
 	})
 }
 
 // proposeWithReason decodes a small JSON body into in, proposes the change that build returns, and responds. A reason
 // from build takes precedence over the X-Reason header.
-func (s *server) reasoned(c *gin.Context, ifMatch, key string, in any, made func() (reason string, body change.Body)) {
-	data, err := readJSON(c, maxSmall, in)
+func (s *server) proposeWithReason(c *gin.Context, ifMatch, key string, in any, build func() (reason string, body change.Body)) {
+	data, err := readJSON(c, maxSmallBody, in)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	reason, body := made()
-	if err = checkReason(reason); err != nil {
-		s.refuse(c, err)
+	reason, body := build()
+	if err = validateReason(reason); err != nil {
+		s.writeError(c, err)
 		return
 	}
-	ch, err := s.envelope(c, ifMatch, key, sum(data))
+	ch, err := s.newChange(c, ifMatch, key, sha256Sum(data))
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Reason, ch.Body = cmp.Or(strings.TrimSpace(reason), ch.Reason), body
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // UpgradeCluster raises the cluster's feature level to that of this version.
 func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams) {
-	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
 	if f := s.cfg.Node.Cluster(c.Request.Context()).Feature; err == nil && f == nil {
 		err = policy.Errorf(policy.Unavailable, "this node has not loaded the cluster state yet; use another node")
 	} else if err == nil {
 		ch.Body, err = change.Upgrade(*f)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // RemoveMember permanently removes a member from the cluster.
 func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMemberParams) {
-	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	out, done := s.cfg.Node.State().Requests.Get(ch.Request)
@@ -259,14 +261,14 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 		err = out.Refused
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, s.settle(c, out))
+	s.writeJSON(c, http.StatusOK, s.awaitPublication(c, out))
 }
 
 // validateReason returns an error if reason is too long.
-func checkReason(reason string) error {
+func validateReason(reason string) error {
 	if len(reason) > maxReason {
 		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
 	}
@@ -274,7 +276,7 @@ func checkReason(reason string) error {
 }
 
 // creationIndex returns the log index of the change that created a control, which is part of the control's ID.
-func madeAt(v policy.Control) uint64 {
+func creationIndex(v policy.Control) uint64 {
 	id, _, _ := strings.Cut(strings.TrimPrefix(v.ID, "c"), "-") // c17-2 is the second control created at index 17
 	index, err := strconv.ParseUint(id, 10, 64)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 const maxOutages = 10
 
 // locallyDownChecks returns the checks that this node considers down by its own verdicts, in island mode.
-func (s *server) ownDown() map[string]bool {
+func (s *server) locallyDownChecks() map[string]bool {
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
 		return snap.OwnDown()
 	}
@@ -22,17 +22,17 @@ func (s *server) ownDown() map[string]bool {
 
 // addOutages adds to a the services that the control currently leaves with no working endpoint.
 func (s *server) addOutages(a *api.Control, state *policy.State) {
-	a.Outages, a.GaveWay = outagesOf(safety.Outages(state.WithControls(s.cfg.Local.Controls()), s.ownDown()), a.Id)
+	a.Outages, a.GaveWay = describeOutages(safety.Outages(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks()), a.Id)
 }
 
 // outageWarnings describes the services that a control leaves with no working endpoint once it has taken full effect.
 func (s *server) outageWarnings(state *policy.State, id string) (warnings []string, gaveWay bool) {
-	return outagesOf(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.ownDown(), id), id)
+	return describeOutages(safety.OutagesAfter(state.WithControls(s.cfg.Local.Controls()), s.locallyDownChecks(), id), id)
 }
 
 // describeOutages describes the outages that involve the control id, and reports whether the control gave way to avoid
 // one.
-func outagesOf(all []safety.Outage, id string) (texts []string, gaveWay bool) {
+func describeOutages(all []safety.Outage, id string) (texts []string, gaveWay bool) {
 	more := 0
 	for i := range all {
 		o := &all[i]

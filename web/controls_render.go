@@ -44,7 +44,7 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 }
 
 // addOverlap adds to a the endpoints that it covers, and the controls that it overrides or is overridden by.
-func render(a *api.Control, r policy.Rivals) {
+func addOverlap(a *api.Control, r policy.Rivals) {
 	a.Overrides, a.OverriddenBy = r.Overrides, r.OverriddenBy
 	a.Covers = &api.Coverage{Count: r.Count, Endpoints: []api.CoveredEndpoint{}}
 	for _, e := range r.Endpoints {

@@ -12,7 +12,7 @@ import (
 
 // affectedTransferZones returns the transferred zones that use an endpoint that c removes from answers: those whose
 // secondaries ignore controls, and those with secondaries that Meridian cannot check.
-func copiedZones(s *policy.State, c policy.Control) (ignoring, unlisted []string) {
+func affectedTransferZones(s *policy.State, c policy.Control) (ignoring, unlisted []string) {
 	if s.Flats.Len() == 0 { // avoids WindowOf, which scans every pool
 		return nil, nil
 	}
@@ -36,19 +36,19 @@ func copiedZones(s *policy.State, c policy.Control) (ignoring, unlisted []string
 // answers.
 func secondaryWarnings(s *policy.State, id string) (warnings []string) {
 	c, _ := s.Controls.Get(id)
-	ignoring, unlisted := copiedZones(s, c)
+	ignoring, unlisted := affectedTransferZones(s, c)
 	if len(ignoring) > 0 {
 		warnings = append(warnings, fmt.Sprintf("the secondaries of %s do not follow drains and may keep serving %s; set followHealth on zone-transfer/%s",
-			zonesInBrief(ignoring), c.Target, s.TransfersOf(policy.MustName(ignoring[0]))[0].Name))
+			abbreviateZones(ignoring), c.Target, s.TransfersOf(policy.MustName(ignoring[0]))[0].Name))
 	}
 	if len(unlisted) > 0 {
-		warnings = append(warnings, fmt.Sprintf("the TTL window does not cover unlisted secondaries of %s; query them before you power off", zonesInBrief(unlisted)))
+		warnings = append(warnings, fmt.Sprintf("the TTL window does not cover unlisted secondaries of %s; query them before you power off", abbreviateZones(unlisted)))
 	}
 	return warnings
 }
 
 // abbreviateZones joins the first three zone names and counts the rest.
-func zonesInBrief(zones []string) string {
+func abbreviateZones(zones []string) string {
 	const named = 3
 	if len(zones) > named {
 		return fmt.Sprintf("%s and %d more", strings.Join(zones[:named], ", "), len(zones)-named)

@@ -18,8 +18,8 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 		if err != nil || t.Kind == "service" || !c.Acts() || c.Kept() > 0 {
 			continue
 		}
-		if _, unlisted := copiedZones(s, c); len(unlisted) > 0 {
-			shared[c.ID] = []string{"any outdated copy of " + zonesInBrief(unlisted) + " on an unlisted secondary"}
+		if _, unlisted := affectedTransferZones(s, c); len(unlisted) > 0 {
+			shared[c.ID] = []string{"any outdated copy of " + abbreviateZones(unlisted) + " on an unlisted secondary"}
 		}
 		for _, e := range s.Covered(t) {
 			for _, a := range e.Addrs() {

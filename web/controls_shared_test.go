@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-func TestADrainNamesWhatSharesItsAddresses(t *testing.T) {
+func TestSharedAddresses(t *testing.T) {
 	s := policy.NewState()
 	for name, address := range map[string]string{"web": "192.0.2.1", "api": "192.0.2.1", "other": "192.0.2.2"} {
 		pool := policy.Pool{Name: name, Endpoints: []policy.Endpoint{{Name: "a", Address: netip.MustParseAddr(address)}}}

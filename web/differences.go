@@ -24,7 +24,7 @@ type stateDiff struct {
 }
 
 // diffStates compares two states. If it cannot list every difference, it lists the deletions first.
-func differences(from, to *policy.State) stateDiff {
+func diffStates(from, to *policy.State) stateDiff {
 	var d stateDiff
 	var all, objectsGone, setsGone, others []api.Edit // each at most maxEdits long
 	total := 0
@@ -48,27 +48,27 @@ func differences(from, to *policy.State) stateDiff {
 	for _, e := range renderEdits(document.Diff(from.Config(), to.Config())) {
 		addEdit(e)
 	}
-	for _, name := range zonesOf(from, to) {
-		was, _ := from.Zones.Get(name.Key())
-		is, _ := to.Zones.Get(name.Key())
-		if was != nil && is != nil && was.Owners.Sum() == is.Owners.Sum() {
+	for _, name := range zoneNames(from, to) {
+		before, _ := from.Zones.Get(name.Key())
+		after, _ := to.Zones.Get(name.Key())
+		if before != nil && after != nil && before.Owners.Sum() == after.Owners.Sum() {
 			continue
 		}
 		zone := "zone/" + name.String()
 		switch {
-		case was == nil:
+		case before == nil:
 			addEdit(api.Edit{Op: document.Add, Object: zone})
-		case is == nil:
+		case after == nil:
 			addEdit(api.Edit{Op: document.Remove, Object: zone})
 		}
-		change.ZoneDiff(was, is, func(owner policy.Name, old, now *policy.RRset) {
-			d.records += changed(old, now)
+		change.ZoneDiff(before, after, func(owner policy.Name, old, now *policy.RRset) {
+			d.records += countChangedRecords(old, now)
 			group := &others
-			if is != nil && now == nil {
+			if after != nil && now == nil {
 				group = &setsGone
 				d.deletes.RecordSets++
 			}
-			add(group, func() api.Edit { return recordEdit(zone, owner, old, now) })
+			add(group, func() api.Edit { return rrsetEdit(zone, owner, old, now) })
 		})
 	}
 	d.edits = append([]api.Edit{}, all...)
@@ -79,7 +79,7 @@ func differences(from, to *policy.State) stateDiff {
 }
 
 // truncationWarnings returns warnings about the numbers of differences and services that a preview leaves out.
-func omissions(edits, services int) (warnings []string) {
+func truncationWarnings(edits, services int) (warnings []string) {
 	if services > 0 {
 		warnings = append(warnings, fmt.Sprintf("%d more services change; their effect on answers was not computed", services))
 	}
@@ -91,7 +91,7 @@ func omissions(edits, services int) (warnings []string) {
 
 // countChangedRecords returns the number of records that differ between two versions of an RRset. It ignores the SOA
 // serial, which follows from other changes.
-func changed(old, now *policy.RRset) int {
+func countChangedRecords(old, now *policy.RRset) int {
 	switch {
 	case old == nil:
 		return len(now.Data)
@@ -99,12 +99,12 @@ func changed(old, now *policy.RRset) int {
 		return len(old.Data)
 	case old.TTL != now.TTL:
 		return max(len(old.Data), len(now.Data))
-	case now.Type == policy.TypeSOA && bytes.Equal(butSerial(old.Data[0]), butSerial(now.Data[0])):
+	case now.Type == policy.TypeSOA && bytes.Equal(withoutSerial(old.Data[0]), withoutSerial(now.Data[0])):
 		return 0
 	}
 	same := 0
 	for _, data := range now.Data {
-		if slices.ContainsFunc(old.Data, func(was []byte) bool { return bytes.Equal(was, data) }) {
+		if slices.ContainsFunc(old.Data, func(before []byte) bool { return bytes.Equal(before, data) }) {
 			same++
 		}
 	}
@@ -112,7 +112,7 @@ func changed(old, now *policy.RRset) int {
 }
 
 // withoutSerial returns SOA RDATA without its serial, which is the first of the five numbers at its end.
-func butSerial(soa []byte) []byte {
+func withoutSerial(soa []byte) []byte {
 	serial := max(len(soa)-20, 0)
 	return slices.Delete(slices.Clone(soa), serial, min(serial+4, len(soa)))
 }

@@ -13,22 +13,22 @@ import (
 // display prepares a stored message for display by replacing token IDs with their names. Never use it on text that
 // users wrote, or on the audit export, which is hashed.
 func (s *server) display(text string) string {
-	return s.withNames(text)
+	return s.replaceTokenIDs(text)
 }
 
 // displayAll returns a copy of texts with display applied to each.
 func (s *server) displayAll(texts []string) []string {
-	shown := make([]string, len(texts))
+	resp := make([]string, len(texts))
 	for i, text := range texts {
-		shown[i] = s.display(text)
+		resp[i] = s.display(text)
 	}
-	return shown
+	return resp
 }
 
 // displayProblem applies display to an error response. Token IDs stay if the caller is not logged in, or is managing
 // tokens.
 func (s *server) displayProblem(c *gin.Context, p *api.Problem) {
-	if callerOf(c).actor == "" || strings.HasPrefix(c.FullPath(), base+"/tokens") {
+	if callerOf(c).actor == "" || strings.HasPrefix(c.FullPath(), basePath+"/tokens") {
 		return
 	}
 	p.Detail = s.display(p.Detail)
@@ -53,7 +53,7 @@ func (s *server) displayWarnings(response any) {
 		warnings = r.Warnings
 	case api.SignalWritten:
 		warnings = r.Warnings
-	case plan:
+	case planResponse:
 		warnings, codes = r.Warnings, r.WarningCodes
 	}
 	copy(warnings, s.displayAll(warnings))

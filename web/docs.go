@@ -29,9 +29,9 @@ func (s *server) GetContract(c *gin.Context) {
 
 // GetDocs serves the API reference as an HTML page.
 func (s *server) GetDocs(c *gin.Context) {
-	page, err := docs()
+	page, err := renderedDocs()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	c.Header("Cache-Control", "no-cache")
@@ -46,8 +46,8 @@ func (s *server) GetDocsStyle(c *gin.Context) {
 }
 
 // renderedDocs returns the HTML of the API reference, which it renders on first use.
-var docs = sync.OnceValues(func() ([]byte, error) {
-	t, err := template.New("docs").Funcs(template.FuncMap{"prose": prose}).Parse(docsPage)
+var renderedDocs = sync.OnceValues(func() ([]byte, error) {
+	t, err := template.New("docs").Funcs(template.FuncMap{"prose": markdownToHTML}).Parse(docsPage)
 	if err != nil {
 		return nil, err
 	}
@@ -56,22 +56,22 @@ var docs = sync.OnceValues(func() ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	err = t.Execute(&b, readContract(entry{Node: root.Content[0]}))
+	err = t.Execute(&b, readContract(specNode{Node: root.Content[0]}))
 	return b.Bytes(), err
 })
 
 // specNode is a value in the OpenAPI document, with its key in the parent object.
-type entry struct {
+type specNode struct {
 	Key string
 	*yaml.Node
 }
 
 // at returns the value at a path of keys, or an empty node if there is none.
-func (e entry) at(keys ...string) entry {
+func (e specNode) at(keys ...string) specNode {
 	for _, key := range keys {
-		i := slices.IndexFunc(e.members(), func(m entry) bool { return m.Key == key })
+		i := slices.IndexFunc(e.members(), func(m specNode) bool { return m.Key == key })
 		if i < 0 {
-			return entry{Node: &yaml.Node{}}
+			return specNode{Node: &yaml.Node{}}
 		}
 		e = e.members()[i]
 	}
@@ -79,27 +79,27 @@ func (e entry) at(keys ...string) entry {
 }
 
 // members returns the key-value pairs of an object, in order.
-func (e entry) members() (list []entry) {
+func (e specNode) members() (list []specNode) {
 	if e.Kind == yaml.MappingNode {
 		for i := 0; i+1 < len(e.Content); i += 2 {
-			list = append(list, entry{e.Content[i].Value, e.Content[i+1]})
+			list = append(list, specNode{e.Content[i].Value, e.Content[i+1]})
 		}
 	}
 	return list
 }
 
 // items returns the elements of an array.
-func (e entry) items() (list []entry) {
+func (e specNode) items() (list []specNode) {
 	if e.Kind == yaml.SequenceNode {
 		for _, n := range e.Content {
-			list = append(list, entry{Node: n})
+			list = append(list, specNode{Node: n})
 		}
 	}
 	return list
 }
 
 // text formats the value on one line, like JSON but without quotes around strings.
-func (e entry) text() string {
+func (e specNode) text() string {
 	switch e.Kind {
 	case yaml.MappingNode:
 		var parts []string
@@ -126,9 +126,9 @@ type (
 	}
 	docsTag struct {
 		Name, Description string
-		Calls             []docsCall
+		Calls             []docsOperation
 	}
-	docsCall struct {
+	docsOperation struct {
 		ID, Method, Path, Summary, Description string
 		Parameters                             []docsField
 		Body, Answers                          []docsField
@@ -145,7 +145,7 @@ type (
 )
 
 // readContract converts the OpenAPI document to the template's data.
-func readContract(doc entry) docsContract {
+func readContract(doc specNode) docsContract {
 	info := doc.at("info")
 	page := docsContract{Title: info.at("title").Value, Summary: info.at("summary").Value, Description: info.at("description").Value}
 	for _, t := range doc.at("tags").items() {
@@ -153,7 +153,7 @@ func readContract(doc entry) docsContract {
 		for _, path := range doc.at("paths").members() {
 			for _, method := range path.members() {
 				if tags := method.at("tags").items(); len(tags) > 0 && tags[0].Value == tag.Name {
-					tag.Calls = append(tag.Calls, readCall(doc, path, method))
+					tag.Calls = append(tag.Calls, readOperation(doc, path, method))
 				}
 			}
 		}
@@ -166,13 +166,13 @@ func readContract(doc entry) docsContract {
 }
 
 // readOperation converts one method of one path to the template's data.
-func readCall(doc, path, method entry) docsCall {
-	call := docsCall{
-		ID: method.at("operationId").Value, Method: strings.ToUpper(method.Key), Path: base + path.Key,
+func readOperation(doc, path, method specNode) docsOperation {
+	call := docsOperation{
+		ID: method.at("operationId").Value, Method: strings.ToUpper(method.Key), Path: basePath + path.Key,
 		Summary: method.at("summary").Value, Description: method.at("description").Value,
 	}
 	for _, p := range append(path.at("parameters").items(), method.at("parameters").items()...) {
-		p = follow(doc, p)
+		p = resolveRef(doc, p)
 		f := readField(p.at("name").Value, p.at("schema"))
 		f.Description, f.Example, f.Required = p.at("description").Value, p.at("example").text(), p.at("required").Value == "true"
 		f.Type += " in " + p.at("in").Value
@@ -182,7 +182,7 @@ func readCall(doc, path, method entry) docsCall {
 		call.Body = append(call.Body, readField(m.Key, m.at("schema")))
 	}
 	for _, status := range method.at("responses").members() {
-		r := follow(doc, status)
+		r := resolveRef(doc, status)
 		for _, m := range r.at("content").members() {
 			f := readField(status.Key+" "+m.Key, m.at("schema"))
 			f.Description = r.at("description").Value
@@ -193,13 +193,13 @@ func readCall(doc, path, method entry) docsCall {
 }
 
 // readSchema converts a named schema and its fields to the template's data.
-func readSchema(s entry) docsSchema {
+func readSchema(s specNode) docsSchema {
 	out := docsSchema{Name: s.Key, Description: s.at("description").Value, Type: readField("", s).Type}
 	if list := s.at("examples").items(); len(list) > 0 {
 		out.Example = list[0].text()
 	}
-	for _, part := range append([]entry{s}, s.at("allOf").items()...) {
-		if ref := refOf(part); ref != "" {
+	for _, part := range append([]specNode{s}, s.at("allOf").items()...) {
+		if ref := refName(part); ref != "" {
 			out.Fields = append(out.Fields, docsField{Name: "…", Ref: ref, Type: ref, Description: "Includes all fields of this schema."})
 		}
 		var required []string
@@ -216,8 +216,8 @@ func readSchema(s entry) docsSchema {
 }
 
 // readField describes the schema s as a table row with its type, limits and example.
-func readField(name string, s entry) docsField {
-	f := docsField{Name: name, Ref: refOf(s), Type: s.at("type").text(), Description: s.at("description").Value}
+func readField(name string, s specNode) docsField {
+	f := docsField{Name: name, Ref: refName(s), Type: s.at("type").text(), Description: s.at("description").Value}
 	switch {
 	case f.Ref != "":
 		f.Type = f.Ref
@@ -249,13 +249,13 @@ func readField(name string, s entry) docsField {
 }
 
 // refName returns the name of the schema that s refers to with $ref, or "".
-func refOf(s entry) string {
+func refName(s specNode) string {
 	ref := s.at("$ref").Value
 	return ref[strings.LastIndexByte(ref, '/')+1:]
 }
 
 // resolveRef returns the part of doc that e refers to with $ref, or else e.
-func follow(doc, e entry) entry {
+func resolveRef(doc, e specNode) specNode {
 	if ref := e.at("$ref").Value; ref != "" {
 		return doc.at(strings.Split(strings.TrimPrefix(ref, "#/"), "/")...)
 	}
@@ -263,7 +263,7 @@ func follow(doc, e entry) entry {
 }
 
 // markdownToHTML escapes a description and converts its `code` and **bold** spans to HTML.
-func prose(text string) template.HTML {
+func markdownToHTML(text string) template.HTML {
 	var b strings.Builder
 	for i, part := range strings.Split(text, "`") {
 		part = template.HTMLEscapeString(part)

@@ -13,9 +13,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func TestTheContractIsServedToEverybody(t *testing.T) {
+func TestOpenAPINeedsNoToken(t *testing.T) {
 	r := newRig(t)
-	got := r.raw("GET", "/api/v1/openapi.json", "").is(200)
+	got := r.callRaw("GET", "/api/v1/openapi.json", "").wantStatus(200)
 	text, err := os.ReadFile("openapi.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -30,14 +30,14 @@ func TestTheContractIsServedToEverybody(t *testing.T) {
 	if mustJSON(t, want) != mustJSON(t, have) {
 		t.Error("web/api/openapi.json is not openapi.yaml any more: go generate ./web/api")
 	}
-	r.raw("POST", "/api/v1/docs", "").is(401)
-	r.call("POST", "/docs", "").refused(405, "method-not-allowed")
+	r.callRaw("POST", "/api/v1/docs", "").wantStatus(401)
+	r.call("POST", "/docs", "").wantProblem(405, "method-not-allowed")
 }
 
 // The reference page lists every operation and schema, has no broken links, and uses nothing that its CSP forbids.
-func TestTheContractCanBeRead(t *testing.T) {
+func TestReferencePage(t *testing.T) {
 	r := newRig(t)
-	page := r.raw("GET", "/api/v1/docs", "").is(200)
+	page := r.callRaw("GET", "/api/v1/docs", "").wantStatus(200)
 	csp := page.header.Get("Content-Security-Policy")
 	if !strings.Contains(csp, "default-src 'none'; style-src 'self'") || strings.Contains(csp, "script") || strings.Contains(csp, "unsafe") {
 		t.Errorf("the policy is %q", csp)
@@ -48,7 +48,7 @@ func TestTheContractCanBeRead(t *testing.T) {
 			t.Errorf("the page has %s in it", no)
 		}
 	}
-	if css := r.raw("GET", "/api/v1/docs/style.css", "").is(200); !strings.HasPrefix(css.header.Get("Content-Type"), "text/css") {
+	if css := r.callRaw("GET", "/api/v1/docs/style.css", "").wantStatus(200); !strings.HasPrefix(css.header.Get("Content-Type"), "text/css") {
 		t.Errorf("the style is %v", css.header)
 	}
 	var doc struct {
@@ -57,7 +57,7 @@ func TestTheContractCanBeRead(t *testing.T) {
 		}
 		Components struct{ Schemas map[string]any }
 	}
-	if err := json.Unmarshal(pathsOnly(t), &doc); err != nil {
+	if err := json.Unmarshal(operationsOnly(t), &doc); err != nil {
 		t.Fatal(err)
 	}
 	ids := map[string]bool{}
@@ -88,7 +88,7 @@ func TestTheContractCanBeRead(t *testing.T) {
 
 // operationsOnly returns the OpenAPI document without the parameters that paths share, so that paths hold only
 // operations.
-func pathsOnly(t *testing.T) []byte {
+func operationsOnly(t *testing.T) []byte {
 	var doc map[string]any
 	if err := json.Unmarshal(api.Document(), &doc); err != nil {
 		t.Fatal(err)
@@ -101,19 +101,19 @@ func pathsOnly(t *testing.T) []byte {
 
 // TestOpenAPIIsFullyDocumented checks that every schema, field and parameter has a description, and that every object
 // schema has a valid example.
-func TestTheContractIsDescribed(t *testing.T) {
+func TestOpenAPIIsFullyDocumented(t *testing.T) {
 	var doc map[string]any
 	if err := json.Unmarshal(api.Document(), &doc); err != nil {
 		t.Fatal(err)
 	}
-	spec, err := contract()
+	spec, err := loadContract()
 	if err != nil {
 		t.Fatal(err)
 	}
 	components := doc["components"].(map[string]any)
 	for name, s := range components["schemas"].(map[string]any) {
 		schema := s.(map[string]any)
-		described(t, name, schema, true)
+		checkDescriptions(t, name, schema, true)
 		examples, _ := schema["examples"].([]any)
 		if schema["type"] == "object" && len(examples) == 0 {
 			t.Errorf("%s has no example", name)
@@ -144,23 +144,23 @@ func TestTheContractIsDescribed(t *testing.T) {
 }
 
 // checkDescriptions checks that the fields of schema s have descriptions, and s itself if required is set.
-func described(t *testing.T, at string, s map[string]any, wanted bool) {
+func checkDescriptions(t *testing.T, at string, s map[string]any, required bool) {
 	text, _ := s["description"].(string)
-	if wanted && s["$ref"] == nil && strings.TrimSpace(text) == "" {
+	if required && s["$ref"] == nil && strings.TrimSpace(text) == "" {
 		t.Errorf("%s has no description", at)
 	}
 	if fields, ok := s["properties"].(map[string]any); ok {
 		for name, f := range fields {
-			described(t, at+"."+name, f.(map[string]any), true)
+			checkDescriptions(t, at+"."+name, f.(map[string]any), true)
 		}
 	}
 	for _, key := range []string{"oneOf", "allOf", "anyOf"} {
 		list, _ := s[key].([]any)
 		for _, one := range list {
-			described(t, at, one.(map[string]any), false)
+			checkDescriptions(t, at, one.(map[string]any), false)
 		}
 	}
 	if items, ok := s["items"].(map[string]any); ok {
-		described(t, at+"[]", items, false)
+		checkDescriptions(t, at+"[]", items, false)
 	}
 }

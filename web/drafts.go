@@ -48,41 +48,41 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	data, err := readJSON(c, policy.MaxDraftSize, &in)
 	var body []byte
 	if err == nil && (in.RollKeys != nil || in.Unsign != nil) {
-		body, err = s.signingDraft(in)
+		body, err = s.encodeSigningDraft(in)
 	} else if err == nil {
-		body, err = in.body(c, data, s.cfg.Node.State())
+		body, err = in.encodeBody(c, data, s.cfg.Node.State())
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, ifMatch, key, sum(data))
+		ch, err = s.newChange(c, ifMatch, key, sha256Sum(data))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	if len(body) > policy.MaxDraftSize { // $GENERATE can make a small request large
-		s.refuse(c, policy.Errorf(policy.Invalid, "the draft is too large (%d bytes); the limit is %s: make the change in parts, or without a draft", len(body), size(policy.MaxDraftSize)))
+		s.writeError(c, policy.Errorf(policy.Invalid, "the draft is too large (%d bytes); the limit is %s: make the change in parts, or without a draft", len(body), formatSize(policy.MaxDraftSize)))
 		return
 	}
 	ch.Body = change.PutDraft{ID: id, Title: in.Title, Body: body}
 	before := s.cfg.Node.State()
-	out, err := s.try(c, ch, len(body))
+	out, err := s.propose(c, ch, len(body))
 	if in.Undo != nil {
-		err = unbatched(err)
+		err = stripBatchDetails(err)
 	}
 	if err != nil {
-		s.refuse(c, document.Locate(data, "", changesRequest{Changes: in.Changes}.place(err, before)))
+		s.writeError(c, document.Locate(data, "", changesRequest{Changes: in.Changes}.relocateProblems(err, before)))
 		return
 	}
-	w := s.settle(c, out)
+	w := s.awaitPublication(c, out)
 	if id == "" {
-		c.Header("Location", base+"/drafts/"+out.Made)
+		c.Header("Location", basePath+"/drafts/"+out.Made)
 	}
-	s.render(c, status, api.DraftWritten{Id: out.Made, Index: w.Index, Replayed: w.Replayed})
+	s.writeJSON(c, status, api.DraftWritten{Id: out.Made, Index: w.Index, Replayed: w.Replayed})
 }
 
 // encodeSigningDraft returns the encoded change of a draft that rolls a zone's keys or unsigns it.
-func (s *server) signingDraft(in draftRequest) ([]byte, error) {
+func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	switch {
 	case in.Changes != nil || in.Rollback != nil || in.Undo != nil || in.Force || in.RollKeys != nil && in.Unsign != nil:
 		return nil, policy.Errorf(policy.Invalid, "a draft with rollKeys or unsign takes nothing else but a title")
@@ -91,7 +91,7 @@ func (s *server) signingDraft(in draftRequest) ([]byte, error) {
 	case in.RollKeys == nil || in.RollKeys.Zone == "":
 		return nil, policy.Errorf(policy.Invalid, "rollKeys and unsign need a zone")
 	}
-	roll, err := s.rollKeys(s.cfg.Node.State(), in.RollKeys.Zone, in.RollKeys.Request)
+	roll, err := s.newRollover(s.cfg.Node.State(), in.RollKeys.Zone, in.RollKeys.Request)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (s *server) signingDraft(in draftRequest) ([]byte, error) {
 }
 
 // encodeBody returns the encoded change of a draft that holds a batch, a rollback or an undo.
-func (in *draftRequest) body(c *gin.Context, data []byte, state *policy.State) ([]byte, error) {
+func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.State) ([]byte, error) {
 	if in.Undo != nil && in.Rollback == nil && in.Changes == nil {
 		batch, err := change.Inverse(state, *in.Undo, in.Force)
 		if err != nil {
@@ -133,12 +133,12 @@ func (s *server) ListDrafts(c *gin.Context) {
 		list.Items = append(list.Items, s.renderDraft(v))
 	}
 	slices.SortFunc(list.Items, func(a, b api.Draft) int { return b.CreatedAt.Compare(a.CreatedAt) })
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // draftResponse is the response of GetDraft. It encodes as an api.DraftShown.
-type draftShown struct {
+type draftResponse struct {
 	api.DraftShown
 	Effects []snapshot.Effect `json:"effects"`
 }
@@ -148,36 +148,36 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 	state := s.cfg.Node.State()
 	v, ok := state.Drafts.Get(id)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is no draft %q", id))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is no draft %q", id))
 		return
 	}
-	shown := draftShown{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
+	resp := draftResponse{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
 	if v.Closed == "" {
-		shown.Conditions = s.conditions(state, v)
-		next, _, err := s.would(change.Change{Actor: v.Author, Body: change.PublishDraft{ID: id}})
+		resp.Conditions = s.canaryConditions(state, v)
+		next, _, err := s.dryRun(change.Change{Actor: v.Author, Body: change.PublishDraft{ID: id}})
 		if err == nil {
-			shown.Fits = true
+			resp.Fits = true
 		} else if p, known := problemOf(err); known {
-			shown.Problem, shown.Code = s.display(p.Detail), p.Code
+			resp.Problem, resp.Code = s.display(p.Detail), p.Code
 			next, _ = change.Drafted(state, v) // preview it as if it had been approved
 		}
 		if next != nil {
-			err = s.look(&shown, state, next)
+			err = s.addDraftPreview(&resp, state, next)
 			if err != nil {
-				s.refuse(c, err)
+				s.writeError(c, err)
 				return
 			}
 		}
 	}
-	read(c, state, v.Version)
-	s.render(c, http.StatusOK, shown)
+	setVersionHeaders(c, state, v.Version)
+	s.writeJSON(c, http.StatusOK, resp)
 }
 
 // addDraftPreview adds to resp the differences between state and next, the state after the draft, and their effects on
 // answers and health.
-func (s *server) look(shown *draftShown, state, next *policy.State) error {
-	d := differences(state, next)
-	shown.Changes, shown.More, shown.Records = append(d.edits, signingEdits(state, next)...), d.more, d.records
+func (s *server) addDraftPreview(resp *draftResponse, state, next *policy.State) error {
+	d := diffStates(state, next)
+	resp.Changes, resp.More, resp.Records = append(d.edits, signingEdits(state, next)...), d.more, d.records
 	draft, err := s.cfg.Node.Draft(next)
 	if err != nil {
 		return err
@@ -187,20 +187,20 @@ func (s *server) look(shown *draftShown, state, next *policy.State) error {
 		return err
 	}
 	effects, more := draft.EffectsFrom(now)
-	shown.Warnings = append(shown.Warnings, omissions(d.more, more)...)
-	shown.Effects = append(shown.Effects, effects...)
-	shown.Warnings = append(shown.Warnings, change.OverrideWarnings(state, next)...)
-	shown.Health = besides(now, draft)
+	resp.Warnings = append(resp.Warnings, truncationWarnings(d.more, more)...)
+	resp.Effects = append(resp.Effects, effects...)
+	resp.Warnings = append(resp.Warnings, change.OverrideWarnings(state, next)...)
+	resp.Health = compareHealth(now, draft)
 	return nil
 }
 
 // maxDraftHealth limits the services whose health is compared with and without a draft.
-const maxBesides = 100
+const maxDraftHealth = 100
 
 // compareHealth returns the endpoint health of each service that a draft changes, with and without the draft.
-func besides(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
+func compareHealth(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
 	for _, id := range draft.Differing(now) {
-		if len(list) == maxBesides {
+		if len(list) == maxDraftHealth {
 			break
 		}
 		h := api.DraftHealth{Service: id}
@@ -213,7 +213,7 @@ func besides(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
 }
 
 // canaryConditions evaluates the abort conditions of a draft's running canary.
-func (s *server) conditions(state *policy.State, v policy.Draft) (list []api.ConditionState) {
+func (s *server) canaryConditions(state *policy.State, v policy.Draft) (list []api.ConditionState) {
 	if v.Canary == nil || v.Canary.State != policy.CanaryRunning {
 		return nil
 	}
@@ -229,17 +229,17 @@ func (s *server) conditions(state *policy.State, v policy.Draft) (list []api.Con
 
 // WithdrawDraft closes a draft without publishing it.
 func (s *server) WithdrawDraft(c *gin.Context, id api.DraftPath, params api.WithdrawDraftParams) {
-	s.onDraft(c, "", params.IdempotencyKey, nil, change.CloseDraft{ID: id})
+	s.proposeDraftChange(c, "", params.IdempotencyKey, nil, change.CloseDraft{ID: id})
 }
 
 // PublishDraft applies the change that a draft holds.
 func (s *server) PublishDraft(c *gin.Context, id api.DraftPath, params api.PublishDraftParams) {
-	s.onDraft(c, params.IfMatch, params.IdempotencyKey, nil, change.PublishDraft{ID: id})
+	s.proposeDraftChange(c, params.IfMatch, params.IdempotencyKey, nil, change.PublishDraft{ID: id})
 }
 
 // EndCanary stops serving a draft on its canary nodes.
 func (s *server) EndCanary(c *gin.Context, id api.DraftPath, params api.EndCanaryParams) {
-	s.onDraft(c, "", params.IdempotencyKey, nil, change.EndCanary{ID: id})
+	s.proposeDraftChange(c, "", params.IdempotencyKey, nil, change.EndCanary{ID: id})
 }
 
 // ReviewDraft approves or rejects a draft.
@@ -248,15 +248,15 @@ func (s *server) ReviewDraft(c *gin.Context, id api.DraftPath, params api.Review
 		Verdict string `json:"verdict"`
 		Comment string `json:"comment"`
 	}
-	data, err := readJSON(c, maxSmall, &in)
+	data, err := readJSON(c, maxSmallBody, &in)
 	if err == nil && in.Verdict != "approve" && in.Verdict != "reject" {
 		err = policy.Errorf(policy.Invalid, "verdict must be approve or reject, not %q", in.Verdict)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.onDraft(c, params.IfMatch, params.IdempotencyKey, data, change.ReviewDraft{ID: id, Approve: in.Verdict == "approve", Comment: in.Comment})
+	s.proposeDraftChange(c, params.IfMatch, params.IdempotencyKey, data, change.ReviewDraft{ID: id, Approve: in.Verdict == "approve", Comment: in.Comment})
 }
 
 // StartCanary starts serving a draft on some nodes.
@@ -267,44 +267,44 @@ func (s *server) StartCanary(c *gin.Context, id api.DraftPath, params api.StartC
 		Hold      bool            `json:"hold"`
 		AbortWhen []string        `json:"abortWhen"`
 	}
-	data, err := readJSON(c, maxSmall, &in)
+	data, err := readJSON(c, maxSmallBody, &in)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.onDraft(c, params.IfMatch, params.IdempotencyKey, data, change.StartCanary{ID: id, Nodes: in.Nodes, For: in.For, Hold: in.Hold, AbortWhen: in.AbortWhen})
+	s.proposeDraftChange(c, params.IfMatch, params.IdempotencyKey, data, change.StartCanary{ID: id, Nodes: in.Nodes, For: in.For, Hold: in.Hold, AbortWhen: in.AbortWhen})
 }
 
 // proposeDraftChange proposes an action on a draft and responds. data is the request body, if any.
-func (s *server) onDraft(c *gin.Context, ifMatch, key string, data []byte, body change.Body) {
-	ch, err := s.envelope(c, ifMatch, key, sum(data))
+func (s *server) proposeDraftChange(c *gin.Context, ifMatch, key string, data []byte, body change.Body) {
+	ch, err := s.newChange(c, ifMatch, key, sha256Sum(data))
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = body
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 func (s *server) renderDraft(v policy.Draft) api.Draft {
-	shown := api.Draft{
+	resp := api.Draft{
 		Id: v.ID, Title: v.Title, Author: v.Author, AuthorName: s.actorName(v.Author), CreatedAt: clockTime(v.CreatedAt), Base: v.Base, Version: v.Version, State: "open",
 		ClosedAt: clockTime(v.ClosedAt), Revision: v.Revision, Reviews: []api.Review{},
 	}
 	if v.Closed != "" {
-		shown.State = api.DraftState(v.Closed)
+		resp.State = api.DraftState(v.Closed)
 	}
 	for _, r := range v.Reviews {
-		shown.Reviews = append(shown.Reviews, api.Review{Actor: r.Actor, ActorName: s.actorName(r.Actor), At: clockTime(r.At), Approve: r.Approve, Comment: r.Comment})
+		resp.Reviews = append(resp.Reviews, api.Review{Actor: r.Actor, ActorName: s.actorName(r.Actor), At: clockTime(r.At), Approve: r.Approve, Comment: r.Comment})
 	}
 	if k := v.Canary; k != nil {
-		shown.Canary = &api.Canary{
+		resp.Canary = &api.Canary{
 			Nodes: k.Nodes, Actor: k.Actor, ActorName: s.actorName(k.Actor),
 			StartedAt: clockTime(k.StartedAt), EndsAt: clockTime(k.EndsAt), Hold: k.Hold, AbortWhen: k.AbortWhen,
 			State: api.CanaryState(k.State), Problem: s.display(k.Problem), Code: k.Why.GetCode(),
 		}
 	}
-	return shown
+	return resp
 }
 
 // clockTime converts a reading of the state's clock to a time. It returns the zero time for 0.

@@ -17,53 +17,53 @@ import (
 // StartDrill starts a run of a drill plan.
 func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 	var in api.DrillStart
-	data, err := readJSON(c, maxSmall, &in)
+	data, err := readJSON(c, maxSmallBody, &in)
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, "", params.IdempotencyKey, sum(data))
+		ch, err = s.newChange(c, "", params.IdempotencyKey, sha256Sum(data))
 	}
 	if err == nil {
-		err = checkLength(ch.Reason)
+		err = validateDrillReason(ch.Reason)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.StartDrill{Plan: in.Plan, Practice: in.Practice}
-	out, ok := s.propose(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch, 0)
 	if !ok {
 		return
 	}
-	c.Header("Location", base+"/drills/"+out.Made)
-	s.render(c, http.StatusCreated, api.DraftWritten{Id: out.Made, Index: out.Index, Replayed: out.Replayed})
+	c.Header("Location", basePath+"/drills/"+out.Made)
+	s.writeJSON(c, http.StatusCreated, api.DraftWritten{Id: out.Made, Index: out.Index, Replayed: out.Replayed})
 }
 
 // AbortDrill ends a running drill early.
 func (s *server) AbortDrill(c *gin.Context, id api.DrillPath, params api.AbortDrillParams) {
-	s.onDrill(c, params.IdempotencyKey, change.AbortDrill{ID: id})
+	s.proposeDrillChange(c, params.IdempotencyKey, change.AbortDrill{ID: id})
 }
 
 // ApproveDrill approves the step at which a drill is waiting.
 func (s *server) ApproveDrill(c *gin.Context, id api.DrillPath, params api.ApproveDrillParams) {
-	s.onDrill(c, params.IdempotencyKey, change.ApproveDrill{ID: id})
+	s.proposeDrillChange(c, params.IdempotencyKey, change.ApproveDrill{ID: id})
 }
 
 // proposeDrillChange proposes an action on a running drill and responds.
-func (s *server) onDrill(c *gin.Context, key string, body change.Body) {
-	ch, err := s.envelope(c, "", key, nil)
+func (s *server) proposeDrillChange(c *gin.Context, key string, body change.Body) {
+	ch, err := s.newChange(c, "", key, nil)
 	if err == nil {
-		err = checkLength(ch.Reason)
+		err = validateDrillReason(ch.Reason)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = body
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // validateDrillReason returns an error if the optional reason is too long.
-func checkLength(reason string) error {
+func validateDrillReason(reason string) error {
 	if len(reason) > maxReason {
 		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
 	}
@@ -71,7 +71,7 @@ func checkLength(reason string) error {
 }
 
 // drillResponse is one run of a drill. It encodes as an api.Drill.
-type drillShown struct {
+type drillResponse struct {
 	api.Drill
 	Plan policy.DrillPlan `json:"plan"`
 }
@@ -87,13 +87,13 @@ func (s *server) ListDrills(c *gin.Context) {
 		return cmp.Or(cmp.Compare(b.CreatedAt, a.CreatedAt), strings.Compare(b.ID, a.ID))
 	})
 	list := struct {
-		Items []drillShown `json:"items"`
-	}{[]drillShown{}}
+		Items []drillResponse `json:"items"`
+	}{[]drillResponse{}}
 	for i := range all {
 		list.Items = append(list.Items, s.renderDrill(&all[i]))
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // GetDrill responds with one drill run.
@@ -101,11 +101,11 @@ func (s *server) GetDrill(c *gin.Context, id api.DrillPath) {
 	state := s.cfg.Node.State()
 	r, ok := state.Drills.Get(id)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is no drill %q", id))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is no drill %q", id))
 		return
 	}
-	read(c, state, r.Seq)
-	s.render(c, http.StatusOK, s.renderDrill(&r))
+	setVersionHeaders(c, state, r.Seq)
+	s.writeJSON(c, http.StatusOK, s.renderDrill(&r))
 }
 
 // PreflightDrill runs a drill plan's preflight checks without starting it.
@@ -113,17 +113,17 @@ func (s *server) PreflightDrill(c *gin.Context, name string) {
 	state := s.cfg.Node.State()
 	o, ok := state.DrillPlans.Get(name)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is no drill plan %q", name))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is no drill plan %q", name))
 		return
 	}
 	out := api.Preflight{Plan: name, Steps: s.renderSteps(o.Spec.Compile())}
 	checks := s.cfg.Node.Preflight(c.Request.Context(), &o.Spec)
 	out.Ok, out.Checks = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail }), s.renderChecks(checks)
-	s.render(c, http.StatusOK, out)
+	s.writeJSON(c, http.StatusOK, out)
 }
 
-func (s *server) renderDrill(r *policy.Drill) drillShown {
-	v := drillShown{Plan: r.Plan, Drill: api.Drill{
+func (s *server) renderDrill(r *policy.Drill) drillResponse {
+	v := drillResponse{Plan: r.Plan, Drill: api.Drill{
 		Id: r.ID, Actor: r.Actor, ActorName: s.actorName(r.Actor), Reason: r.Reason, Due: clockTime(r.Due), Practice: r.Practice,
 		Phase: api.DrillPhase(r.Phase), Over: r.Over(), Code: r.Code, Problem: s.display(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
 		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline),
@@ -153,7 +153,7 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 }
 
 // withDuration appends " over d" to text, unless d is zero.
-func over(text string, d policy.Duration) string {
+func withDuration(text string, d policy.Duration) string {
 	if d == 0 {
 		return text
 	}
@@ -168,7 +168,7 @@ func stepText(st *policy.DrillStepRun) string {
 	case policy.StepLowerTTL:
 		return strings.Join(st.LowerTTL, ", ")
 	case policy.StepDrain:
-		return over(strings.Join(st.Drain, ", "), st.Takes())
+		return withDuration(strings.Join(st.Drain, ", "), st.Takes())
 	case policy.StepForceDown:
 		return strings.Join(st.ForceDown, ", ")
 	case policy.StepVantage:
@@ -176,7 +176,7 @@ func stepText(st *policy.DrillStepRun) string {
 	case policy.StepSilence:
 		return st.SilenceNode
 	case policy.StepRestore:
-		return over(st.Restore, st.Over)
+		return withDuration(st.Restore, st.Over)
 	case policy.StepWebhook:
 		return st.Webhook.URL
 	case policy.StepWaitFor:

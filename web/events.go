@@ -16,31 +16,31 @@ import (
 )
 
 const (
-	maxStreams  = 4096             // event streams open at once
-	heartbeat   = 15 * time.Second // on an idle stream, to keep proxies from closing it and to detect dead clients
-	streamWrite = 10 * time.Second // how long a client may stop reading
+	maxStreams         = 4096             // event streams open at once
+	heartbeatInterval  = 15 * time.Second // on an idle stream, to keep proxies from closing it and to detect dead clients
+	streamWriteTimeout = 10 * time.Second // how long a client may stop reading
 )
 
 // StreamEvents streams events as they happen, as server-sent events (HTML standard).
 func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 	if s.streams.Add(1) > maxStreams {
 		s.streams.Add(-1)
-		s.refuse(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d event streams; use another node", maxStreams))
+		s.writeError(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d event streams; use another node", maxStreams))
 		return
 	}
 	defer s.streams.Add(-1)
 	ctx, cancel := context.WithCancel(c.Request.Context())
 	defer cancel()
 	events := s.cfg.Node.Events(ctx, 0)
-	seen := readEventID(params.LastEventID)
-	w := stream{c.Writer, http.NewResponseController(c.Writer)}
+	seen := parseEventID(params.LastEventID)
+	w := flushWriter{c.Writer, http.NewResponseController(c.Writer)}
 	c.Header("Content-Type", "text/event-stream")
 	c.Header("X-Accel-Buffering", "no") // otherwise nginx buffers the events
 	c.Status(http.StatusOK)
 	if w.write("retry: 1000\n\n") != nil {
 		return
 	}
-	tick := time.NewTicker(heartbeat)
+	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
 	for {
 		var text string
@@ -54,18 +54,18 @@ func (s *server) StreamEvents(c *gin.Context, params api.StreamEventsParams) {
 			if seen.covers(ev) {
 				continue
 			}
-			if gap := seen.gap(ev); gap != "" {
+			if gap := seen.gapEvent(ev); gap != "" {
 				if w.write(gap) != nil {
 					return
 				}
 			}
 			seen = eventID{}
-			ev.Text = s.withNames(ev.Text)
-			text = fmt.Sprintf("id: %s:%d\nevent: %s\ndata: %s\n\n", ev.Node, ev.Seq, ev.Type, line(ev))
+			ev.Text = s.replaceTokenIDs(ev.Text)
+			text = fmt.Sprintf("id: %s:%d\nevent: %s\ndata: %s\n\n", ev.Node, ev.Seq, ev.Type, compactJSON(ev))
 		case <-tick.C:
 			text = ": nothing new\n\n"
 		}
-		if !s.still(callerOf(c)) {
+		if !s.credentialValid(callerOf(c)) {
 			return // the credential was revoked or has expired
 		}
 		if w.write(text) != nil {
@@ -82,7 +82,7 @@ type eventID struct {
 
 // parseEventID parses a Last-Event-ID header. A missing or malformed one yields the zero ID, which precedes every
 // event.
-func readEventID(text string) eventID {
+func parseEventID(text string) eventID {
 	i := strings.LastIndexByte(text, ':')
 	if i < 0 {
 		return eventID{}
@@ -100,25 +100,25 @@ func (id eventID) covers(ev policy.Event) bool { return ev.Node == id.node && ev
 
 // gapEvent returns the encoded "gap" event for a client that would miss events between id and next, or "" if none are
 // missing.
-func (id eventID) gap(next policy.Event) string {
+func (id eventID) gapEvent(next policy.Event) string {
 	if id.node == "" || id.node == next.Node && next.Seq <= id.seq+1 {
 		return ""
 	}
-	told := policy.Event{Seq: next.Seq - 1, Type: "gap", At: next.At, Node: next.Node,
+	ev := policy.Event{Seq: next.Seq - 1, Type: "gap", At: next.At, Node: next.Node,
 		Text: fmt.Sprintf("this node no longer has the events between %s:%d and %s:%d; reload the current state", id.node, id.seq, next.Node, next.Seq)}
-	return fmt.Sprintf("id: %s:%d\nevent: gap\ndata: %s\n\n", told.Node, told.Seq, line(told))
+	return fmt.Sprintf("id: %s:%d\nevent: gap\ndata: %s\n\n", ev.Node, ev.Seq, compactJSON(ev))
 }
 
 // flushWriter writes parts of a response and flushes each at once.
-type stream struct {
+type flushWriter struct {
 	w  io.Writer
 	rc *http.ResponseController
 }
 
-func (s stream) write(text string) error {
-	_ = s.rc.SetWriteDeadline(time.Now().Add(streamWrite)) // fails only for a test's ResponseRecorder
-	if _, err := io.WriteString(s.w, text); err != nil {
+func (f flushWriter) write(text string) error {
+	_ = f.rc.SetWriteDeadline(time.Now().Add(streamWriteTimeout)) // fails only for a test's ResponseRecorder
+	if _, err := io.WriteString(f.w, text); err != nil {
 		return err
 	}
-	return s.rc.Flush()
+	return f.rc.Flush()
 }

@@ -22,8 +22,8 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 			services[doc.Services[i].ID()] = &doc.Services[i]
 		}
 	}
-	before := newExpansion(state.Template)
-	after := newExpansion(func(name string) *policy.Steering {
+	before := newExpansionCounter(state.Template)
+	after := newExpansionCounter(func(name string) *policy.Steering {
 		if t := templates[name]; t != nil {
 			return t
 		}
@@ -50,22 +50,22 @@ func checkExpansion(state *policy.State, docs ...*policy.Config) error {
 }
 
 // expansionCounter counts the branches that services get from templates. Identically steered services count once.
-type expansion struct {
+type expansionCounter struct {
 	find      func(name string) *policy.Steering
 	templates map[string]int64
 	seen      map[string]bool
 	total     int64
 }
 
-func newExpansion(find func(string) *policy.Steering) *expansion {
-	return &expansion{find: find, templates: map[string]int64{}, seen: map[string]bool{}}
+func newExpansionCounter(find func(string) *policy.Steering) *expansionCounter {
+	return &expansionCounter{find: find, templates: map[string]int64{}, seen: map[string]bool{}}
 }
 
 // add adds the template branches of s to the total, unless an identical service has been counted.
-func (e *expansion) add(s *policy.Service) {
-	n := e.branches(&s.Steer, 0)
+func (e *expansionCounter) add(s *policy.Service) {
+	n := e.countBranches(&s.Steer, 0)
 	if s.LastResort != nil {
-		n += e.branches(&s.LastResort.Steering, 0)
+		n += e.countBranches(&s.LastResort.Steering, 0)
 	}
 	if n == 0 {
 		return
@@ -79,27 +79,27 @@ func (e *expansion) add(s *policy.Service) {
 }
 
 // countBranches returns the weight of a steering tree: own for each of its own branches, and 1 for each in a template.
-func (e *expansion) branches(s *policy.Steering, own int64) int64 {
+func (e *expansionCounter) countBranches(s *policy.Steering, own int64) int64 {
 	n := own
 	if s.Template != "" {
-		n += e.template(s.Template)
+		n += e.countTemplate(s.Template)
 	}
 	_, children := s.Kind()
 	for i := range children {
-		n += e.branches(&children[i].Steering, own)
+		n += e.countBranches(&children[i].Steering, own)
 	}
 	if s.LastResort != nil {
-		n += e.branches(&s.LastResort.Steering, own)
+		n += e.countBranches(&s.LastResort.Steering, own)
 	}
 	return n
 }
 
 // countTemplate returns the number of branches that a template expands to, at most maxExpansion. It caches the result.
-func (e *expansion) template(name string) int64 {
+func (e *expansionCounter) countTemplate(name string) int64 {
 	n, known := e.templates[name]
 	if t := e.find(name); !known && t != nil {
 		e.templates[name] = 0 // validation reports a cycle
-		n = min(e.branches(t, 1), maxExpansion)
+		n = min(e.countBranches(t, 1), maxExpansion)
 		e.templates[name] = n
 	}
 	return n

@@ -36,26 +36,26 @@ func explainDNSSEC(state *policy.State, x *snapshot.Explanation, typ uint16, now
 		return nil
 	}
 	var zone signingStatus
-	zone.add(signing)
+	zone.addSigning(signing)
 	status := rollover.Describe(signing)
 	out := &api.ExplainedDnssec{State: status.State, Waiting: status.WaitText(), Denial: zone.Denial, Keys: zone.Keys, Parent: zone.Parent}
 
-	owner, what := x.Owner, "the answer"
+	owner, subject := x.Owner, "the answer"
 	switch {
 	case x.Result == "nxdomain" || x.Result == "nodata":
-		owner, what, typ = z.Name, "the SOA record and the denial", policy.TypeSOA
+		owner, subject, typ = z.Name, "the SOA record and the denial", policy.TypeSOA
 	case len(x.Distribution) == 0:
-		what = fmt.Sprintf("the DNAME, the DS or its denial at %s", owner)
+		subject = fmt.Sprintf("the DNAME, the DS or its denial at %s", owner)
 	}
 	w := dnskey.WindowAt(owner, time.Duration(signing.Validity), now)
 	out.ValidFrom, out.RenewsAt, out.ValidUntil = time.Unix(w.Inception, 0).UTC(), time.Unix(w.Renew, 0).UTC(), time.Unix(w.Expiration, 0).UTC()
-	out.Chain = chainOfTrust(zone.Keys, status, what, dnskey.KeySet(z.Name, owner, typ))
+	out.Chain = chainOfTrust(zone.Keys, status, subject, dnskey.KeySet(z.Name, owner, typ))
 	return out
 }
 
 // chainOfTrust describes the links from the parent's DS record down to the signed data, which subject names. keySet
 // tells whether that data is signed by the KSKs.
-func chainOfTrust(keys []api.ZoneKey, status rollover.Status, what string, keySet bool) []string {
+func chainOfTrust(keys []api.ZoneKey, status rollover.Status, subject string, keySet bool) []string {
 	var trusted, signKeys, signAnswer []string
 	for _, k := range keys {
 		if k.DsAtParent {
@@ -65,7 +65,7 @@ func chainOfTrust(keys []api.ZoneKey, status rollover.Status, what string, keySe
 			signKeys = append(signKeys, fmt.Sprintf("key %d signs the DNSKEY set", k.Tag))
 		}
 		if keySet && k.SignsKeys || !keySet && k.SignsZone {
-			signAnswer = append(signAnswer, fmt.Sprintf("key %d signs %s", k.Tag, what))
+			signAnswer = append(signAnswer, fmt.Sprintf("key %d signs %s", k.Tag, subject))
 		}
 	}
 	switch {

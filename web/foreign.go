@@ -11,8 +11,8 @@ import (
 
 // foreignNameserverWarnings warns if none of a zone's nameservers is inside the zone or used by another zone here. Such
 // NS records probably came with the zone file from the previous provider.
-func foreignServers(state *policy.State, z *policy.Zone) []string {
-	own := serversOf(z)
+func foreignNameserverWarnings(state *policy.State, z *policy.Zone) []string {
+	own := nameserversOf(z)
 	if len(own) == 0 {
 		return nil
 	}
@@ -29,7 +29,7 @@ func foreignServers(state *policy.State, z *policy.Zone) []string {
 			continue
 		}
 		others = true
-		for n := range serversOf(other) {
+		for n := range nameserversOf(other) {
 			if own[n] {
 				return nil
 			}
@@ -43,7 +43,7 @@ func foreignServers(state *policy.State, z *policy.Zone) []string {
 }
 
 // nameserversOf returns the targets of the NS records at a zone's apex.
-func serversOf(z *policy.Zone) map[policy.Name]bool {
+func nameserversOf(z *policy.Zone) map[policy.Name]bool {
 	list := map[policy.Name]bool{}
 	if o := z.Owner(z.Name); o != nil {
 		if set := o.Find(policy.TypeNS); set != nil {

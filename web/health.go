@@ -39,7 +39,7 @@ func newHealthFilter(p api.ListHealthParams) (f healthFilter, err error) {
 }
 
 // matches reports whether h passes every filter except f.states, which does not apply to the counts.
-func (f healthFilter) takes(h *policy.EndpointHealth) bool {
+func (f healthFilter) matches(h *policy.EndpointHealth) bool {
 	switch {
 	case f.pools != nil && !slices.Contains(f.pools, h.Pool),
 		f.region != "" && f.region != h.Region,
@@ -58,7 +58,7 @@ func (f healthFilter) takes(h *policy.EndpointHealth) bool {
 }
 
 // healthPage is the response of ListHealth. It encodes as an api.HealthList.
-type healthShown struct {
+type healthPage struct {
 	Items  []policy.EndpointHealth `json:"items"`
 	Counts api.HealthCounts        `json:"counts"`
 	Next   string                  `json:"next,omitempty"`
@@ -70,7 +70,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 	f, err := newHealthFilter(params)
 	paged := params.Limit != 0
 	if err == nil {
-		_, err = pageOf(params.Limit, 0)
+		_, err = pageLimit(params.Limit, 0)
 	}
 	after := strings.TrimPrefix(params.After, "endpoint/")
 	pool, name, ok := strings.Cut(after, "/")
@@ -78,41 +78,41 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		err = policy.Errorf(badRequest, "after must be the next value from the previous page, such as endpoint/web-us-east/a, not %q", params.After)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	if known, ok := s.cfg.Node.State().Pools.Get(pool); after != "" && (!ok || !slices.ContainsFunc(known.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == name })) {
-		s.refuse(c, policy.Errorf(policy.NotFound, "endpoint %q no longer exists; start again from the first page", after))
+		s.writeError(c, policy.Errorf(policy.NotFound, "endpoint %q no longer exists; start again from the first page", after))
 		return
 	}
-	shown, begun, last := healthShown{}, after == "", ""
+	resp, pastCursor, last := healthPage{}, after == "", ""
 	list := s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
-		here := begun
-		begun = begun || h.Endpoint == policy.EndpointID(pool, name)
-		if !f.takes(h) {
+		inPage := pastCursor
+		pastCursor = pastCursor || h.Endpoint == policy.EndpointID(pool, name)
+		if !f.matches(h) {
 			return false
 		}
-		*countOf(&shown.Counts, h.State)++
+		*counterFor(&resp.Counts, h.State)++
 		switch {
-		case !here, f.states != nil && !slices.Contains(f.states, h.State), shown.Next != "":
+		case !inPage, f.states != nil && !slices.Contains(f.states, h.State), resp.Next != "":
 			return false
 		case paged && params.Limit == 0:
-			shown.Next = last
+			resp.Next = last
 			return false
 		}
 		params.Limit--
 		last = h.Endpoint
 		return true
 	})
-	if shown.Items = list; list == nil {
-		shown.Items = []policy.EndpointHealth{}
+	if resp.Items = list; list == nil {
+		resp.Items = []policy.EndpointHealth{}
 	}
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
-	s.render(c, http.StatusOK, shown)
+	s.writeJSON(c, http.StatusOK, resp)
 }
 
 // counterFor returns the field of n that counts endpoints in the given state.
-func countOf(n *api.HealthCounts, state string) *int {
+func counterFor(n *api.HealthCounts, state string) *int {
 	switch state {
 	case "up":
 		return &n.Up
@@ -140,7 +140,7 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 			list = append(list, api.PoolHealth{Pool: h.Pool, Region: h.Region})
 		}
 		p := &list[at]
-		*countOf(&p.Counts, h.State)++
+		*counterFor(&p.Counts, h.State)++
 		if h.State == "unknown" && len(h.Checks) == 0 {
 			p.Unchecked++
 		}
@@ -150,15 +150,15 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 		return false
 	})
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
-	s.render(c, http.StatusOK, api.PoolHealthList{Items: list})
+	s.writeJSON(c, http.StatusOK, api.PoolHealthList{Items: list})
 }
 
 // ListCertificates responds with the certificates that endpoints presented to this node's probes, earliest expiry
 // first.
 func (s *server) ListCertificates(c *gin.Context, params api.ListCertificatesParams) {
-	limit, err := pageOf(params.Limit, maxPage)
+	limit, err := pageLimit(params.Limit, maxPageSize)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	list := s.cfg.Node.Certificates()
@@ -167,11 +167,11 @@ func (s *server) ListCertificates(c *gin.Context, params api.ListCertificatesPar
 	if list = list[:len(list)-more]; list == nil {
 		list = []policy.SeenCertificate{}
 	}
-	s.render(c, http.StatusOK, certificatesShown{Items: list, More: more})
+	s.writeJSON(c, http.StatusOK, certificateList{Items: list, More: more})
 }
 
 // certificateList is the response of ListCertificates. It encodes as an api.CertificateList.
-type certificatesShown struct {
+type certificateList struct {
 	Items []policy.SeenCertificate `json:"items"`
 	More  int                      `json:"more,omitempty"`
 }
@@ -180,33 +180,33 @@ type certificatesShown struct {
 func (s *server) GetHealth(c *gin.Context, _ string) {
 	h, err := s.cfg.Node.Evidence(c.Request.Context(), c.Param("endpoint"))
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	for i := range h.Checks {
 		h.Checks[i].History = policy.ExactEdges(h.Checks[i].History)
 	}
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
-	s.render(c, http.StatusOK, h)
+	s.writeJSON(c, http.StatusOK, h)
 }
 
 // ProbeEndpoint probes an endpoint now and responds with the result. It changes no state, so it waits only for the
 // probe.
 func (s *server) ProbeEndpoint(c *gin.Context, _ string) {
 	var in api.ProbeRequest
-	if _, err := readJSON(c, maxSmall, &in); err != nil {
-		s.refuse(c, err)
+	if _, err := readJSON(c, maxSmallBody, &in); err != nil {
+		s.writeError(c, err)
 		return
 	}
-	if !s.within(c, "endpoint/"+strings.TrimPrefix(c.Param("endpoint"), "endpoint/")) {
+	if !s.requireScope(c, "endpoint/"+strings.TrimPrefix(c.Param("endpoint"), "endpoint/")) {
 		return
 	}
 	r, err := s.cfg.Node.Probe(c.Request.Context(), c.Param("endpoint"), in.Vantage, in.Monitor)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, r)
+	s.writeJSON(c, http.StatusOK, r)
 }
 
 // GetHealthHistory responds with an endpoint's health over a time range, by default the last 24 hours.
@@ -221,25 +221,25 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 	}
 	if params.Step != "" {
 		if err := q.Step.UnmarshalText([]byte(params.Step)); err != nil || q.Step < policy.HistoryFinest || q.Step > policy.HistorySpan {
-			s.refuse(c, policy.Errorf(badRequest, "step must be a duration from 10s to 90d, such as 1m, not %q", params.Step))
+			s.writeError(c, policy.Errorf(badRequest, "step must be a duration from 10s to 90d, such as 1m, not %q", params.Step))
 			return
 		}
 	}
 	switch {
 	case !q.From.Before(q.To):
-		s.refuse(c, policy.Errorf(badRequest, "from (%s) must be before to (%s)", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
+		s.writeError(c, policy.Errorf(badRequest, "from (%s) must be before to (%s)", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
 		return
 	case q.From.Before(now.Add(-time.Duration(policy.HistorySpan))) || q.To.After(now.Add(time.Minute)):
-		s.refuse(c, policy.Errorf(badRequest, "history covers the last 90 days; %s to %s is outside that range", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
+		s.writeError(c, policy.Errorf(badRequest, "history covers the last 90 days; %s to %s is outside that range", q.From.UTC().Format(time.RFC3339), q.To.UTC().Format(time.RFC3339)))
 		return
 	}
 	h, err := s.cfg.Node.History(c.Request.Context(), q)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	for i := range h.Checks {
 		h.Checks[i].Changes = policy.ExactEdges(h.Checks[i].Changes)
 	}
-	s.render(c, http.StatusOK, h)
+	s.writeJSON(c, http.StatusOK, h)
 }

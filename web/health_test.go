@@ -11,24 +11,24 @@ import (
 )
 
 // newHealthRig returns a rig with an extra pool of five endpoints in two regions. One is down and one is drained.
-func crowded(t *testing.T) *rig {
-	r := loaded(t)
+func newHealthRig(t *testing.T) *rig {
+	r := newLoadedRig(t)
 	var endpoints []string
 	for i := range 5 {
 		endpoints = append(endpoints, fmt.Sprintf(`{"name":"e%d","address":"192.0.2.%d","region":"%s"}`, i, 100+i, []string{"us-east", "eu-central"}[i/3]))
 	}
-	r.call("PUT", "/pools/many", `{"name":"many","region":"us-east","monitor":"web","endpoints":[`+strings.Join(endpoints, ",")+`]}`, "Content-Type", "application/json").is(201)
+	r.call("PUT", "/pools/many", `{"name":"many","region":"us-east","monitor":"web","endpoints":[`+strings.Join(endpoints, ",")+`]}`, "Content-Type", "application/json").wantStatus(201)
 	for i := range 4 {
 		r.node.Verdict(fmt.Sprintf("many/e%d@web", i), []policy.Status{policy.Up, policy.Down, policy.Up, policy.Up}[i])
 	}
-	r.call("POST", "/controls", `{"target":"endpoint/many/e3","action":"drain","reason":"r"}`, "Content-Type", "application/json").is(201)
+	r.call("POST", "/controls", `{"target":"endpoint/many/e3","action":"drain","reason":"r"}`, "Content-Type", "application/json").wantStatus(201)
 	return r
 }
 
 // listHealth requests /health with a query, and returns the listed endpoints, separated by spaces, and the response.
-func healthAt(r *rig, query string) (ids string, list api.HealthList) {
+func listHealth(r *rig, query string) (ids string, list api.HealthList) {
 	r.t.Helper()
-	list = into[api.HealthList](r.call("GET", "/health"+query, "").is(200))
+	list = decode[api.HealthList](r.call("GET", "/health"+query, "").wantStatus(200))
 	var names []string
 	for _, h := range list.Items {
 		names = append(names, strings.TrimPrefix(h.Endpoint, "endpoint/"))
@@ -40,7 +40,7 @@ func healthAt(r *rig, query string) (ids string, list api.HealthList) {
 }
 
 func TestHealthIsFiltered(t *testing.T) {
-	r := crowded(t)
+	r := newHealthRig(t)
 	for query, want := range map[string]string{
 		"?pool=many":                      "many/e0 many/e1 many/e2 many/e3 many/e4",
 		"?pool=many&state=down":           "many/e1",
@@ -51,22 +51,22 @@ func TestHealthIsFiltered(t *testing.T) {
 		"?pool=many&monitor=web&region=x": "",
 		"?pool=many&monitor=x":            "",
 	} {
-		if got, _ := healthAt(r, query); got != want {
+		if got, _ := listHealth(r, query); got != want {
 			t.Errorf("%s: %q, want %q", query, got, want)
 		}
 	}
-	if _, list := healthAt(r, "?pool=many&state=down&limit=1"); list.Counts != (api.HealthCounts{Up: 2, Down: 1, Drained: 1, Unknown: 1}) || list.Next != "" {
+	if _, list := listHealth(r, "?pool=many&state=down&limit=1"); list.Counts != (api.HealthCounts{Up: 2, Down: 1, Drained: 1, Unknown: 1}) || list.Next != "" {
 		t.Errorf("of all states there are %+v, next %q", list.Counts, list.Next)
 	}
 }
 
-func TestHealthComesPageByPage(t *testing.T) {
-	r := crowded(t)
-	whole, _ := healthAt(r, "")
+func TestHealthPagination(t *testing.T) {
+	r := newHealthRig(t)
+	whole, _ := listHealth(r, "")
 	for limit := 1; limit <= 9; limit++ {
 		var got []string
 		for after, pages := "", 0; ; pages++ {
-			ids, list := healthAt(r, fmt.Sprintf("?limit=%d&after=%s", limit, after))
+			ids, list := listHealth(r, fmt.Sprintf("?limit=%d&after=%s", limit, after))
 			got = append(got, ids)
 			if n := len(list.Items); n > limit || n == 0 {
 				t.Fatalf("%d endpoints on a page of %d", n, limit)
@@ -79,38 +79,38 @@ func TestHealthComesPageByPage(t *testing.T) {
 			t.Errorf("pages of %d: %v, want %s", limit, got, whole)
 		}
 	}
-	if ids, list := healthAt(r, "?pool=many&limit=2&after=endpoint/many/e2"); ids != "many/e3 many/e4" || list.Next != "" || list.Counts.Up != 2 {
+	if ids, list := listHealth(r, "?pool=many&limit=2&after=endpoint/many/e2"); ids != "many/e3 many/e4" || list.Next != "" || list.Counts.Up != 2 {
 		t.Errorf("the last page has %s, next %q, %+v", ids, list.Next, list.Counts)
 	}
 }
 
 // Clients generated from openapi.yaml send a limit of 0 when they set none.
-func TestAListWithoutALimit(t *testing.T) {
-	r := crowded(t)
+func TestZeroLimitMeansDefault(t *testing.T) {
+	r := newHealthRig(t)
 	for path, want := range map[string]int{"/health?pool=many&limit=0": 5, "/zones/example.com/rrsets?limit=0": 1, "/latency?limit=0": 0, "/audit?limit=0": 1} {
-		if list := into[struct{ Items []any }](r.call("GET", path, "").is(200)); len(list.Items) < want {
+		if list := decode[struct{ Items []any }](r.call("GET", path, "").wantStatus(200)); len(list.Items) < want {
 			t.Errorf("%s gives %d", path, len(list.Items))
 		}
 	}
 }
 
-func TestHealthIsAskedForWrongly(t *testing.T) {
-	r := crowded(t)
-	r.quiet = true
+func TestHealthRejectsBadParameters(t *testing.T) {
+	r := newHealthRig(t)
+	r.unchecked = true
 	for query, says := range map[string]string{
 		"?state=sick": `"sick"`, "?limit=-1": "1 to 1000", "?limit=1001": "1 to 1000", "?after=many": "endpoint/web-us-east/a", "?limit=x": "limit",
 	} {
-		if p := r.call("GET", "/health"+query, "").refused(400, "bad-request"); !strings.Contains(p.Detail, says) {
+		if p := r.call("GET", "/health"+query, "").wantProblem(400, "bad-request"); !strings.Contains(p.Detail, says) {
 			t.Errorf("%s: %s", query, p.Detail)
 		}
 	}
-	r.call("GET", "/health?after=endpoint/many/gone", "").refused(404, "not-found")
+	r.call("GET", "/health?after=endpoint/many/gone", "").wantProblem(404, "not-found")
 }
 
-func TestHealthOfPools(t *testing.T) {
-	r := crowded(t)
+func TestPoolHealth(t *testing.T) {
+	r := newHealthRig(t)
 	var many []api.PoolHealth
-	for _, p := range into[api.PoolHealthList](r.call("GET", "/pool-health", "").is(200)).Items {
+	for _, p := range decode[api.PoolHealthList](r.call("GET", "/pool-health", "").wantStatus(200)).Items {
 		if p.Pool == "many" {
 			many = append(many, p)
 		}
@@ -119,21 +119,21 @@ func TestHealthOfPools(t *testing.T) {
 		many[1].Region != "eu-central" || many[1].Counts != (api.HealthCounts{Drained: 1, Unknown: 1}) || many[1].Unchecked != 0 {
 		t.Errorf("%+v", many)
 	}
-	r.call("PUT", "/pools/bare", `{"name":"bare","endpoints":[{"name":"a","address":"192.0.2.200"}]}`, "Content-Type", "application/json").is(201)
-	if p := into[api.PoolHealthList](r.call("GET", "/pool-health", "").is(200)).Items[0]; p.Pool != "bare" || p.Unchecked != 1 || p.Region != "" {
+	r.call("PUT", "/pools/bare", `{"name":"bare","endpoints":[{"name":"a","address":"192.0.2.200"}]}`, "Content-Type", "application/json").wantStatus(201)
+	if p := decode[api.PoolHealthList](r.call("GET", "/pool-health", "").wantStatus(200)).Items[0]; p.Pool != "bare" || p.Unchecked != 1 || p.Region != "" {
 		t.Errorf("what nothing checks: %+v", p)
 	}
 }
 
 func TestCertificates(t *testing.T) {
-	r := loaded(t)
-	all := into[api.CertificateList](r.call("GET", "/certificates", "").is(200))
+	r := newLoadedRig(t)
+	all := decode[api.CertificateList](r.call("GET", "/certificates", "").wantStatus(200))
 	if len(all.Items) < 3 || all.More != 0 || !slices.IsSortedFunc(all.Items, func(a, b api.SeenCertificate) int { return a.Expires.Compare(b.Expires) }) {
 		t.Fatalf("not what ends soonest first: %+v", all)
 	}
-	two := into[api.CertificateList](r.call("GET", "/certificates?limit=2", "").is(200))
+	two := decode[api.CertificateList](r.call("GET", "/certificates?limit=2", "").wantStatus(200))
 	if !slices.Equal(two.Items, all.Items[:2]) || two.More != len(all.Items)-2 {
 		t.Errorf("the first two are %+v", two)
 	}
-	r.call("GET", "/certificates?limit=-1", "").is(400)
+	r.call("GET", "/certificates?limit=-1", "").wantStatus(400)
 }

@@ -20,60 +20,60 @@ const (
 )
 
 // rateLimiter keeps a token bucket for each of a bounded number of keys.
-type limiter struct {
+type rateLimiter struct {
 	rate, burst float64
 	now         func() time.Time
 
 	mu      sync.Mutex
-	buckets map[string]bucket
+	buckets map[string]tokenBucket
 }
 
-type bucket struct {
-	level float64 // tokens available at the time at
-	at    time.Time
+type tokenBucket struct {
+	tokens float64 // tokens available at the time at
+	at     time.Time
 }
 
-func newLimiter(rate, burst float64, now func() time.Time) *limiter {
-	return &limiter{rate: rate, burst: burst, now: now, buckets: map[string]bucket{}}
+func newRateLimiter(rate, burst float64, now func() time.Time) *rateLimiter {
+	return &rateLimiter{rate: rate, burst: burst, now: now, buckets: map[string]tokenBucket{}}
 }
 
 // allow takes a token from key's bucket and reports whether there was one.
-func (l *limiter) allow(key string) bool {
+func (l *rateLimiter) allow(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
 	b, ok := l.buckets[key]
 	if !ok {
-		l.makeRoom(now)
-		b = bucket{l.burst, now}
+		l.evict(now)
+		b = tokenBucket{l.burst, now}
 	}
-	b.level = min(l.burst, b.level+now.Sub(b.at).Seconds()*l.rate)
+	b.tokens = min(l.burst, b.tokens+now.Sub(b.at).Seconds()*l.rate)
 	b.at = now
-	allowed := b.level >= 1
+	allowed := b.tokens >= 1
 	if allowed {
-		b.level--
+		b.tokens--
 	}
 	l.buckets[key] = b
 	return allowed
 }
 
 // refund returns a token to key's bucket, for an attempt that should not count.
-func (l *limiter) giveBack(key string) {
+func (l *rateLimiter) refund(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if b, ok := l.buckets[key]; ok {
-		b.level = min(l.burst, b.level+1)
+		b.tokens = min(l.burst, b.tokens+1)
 		l.buckets[key] = b
 	}
 }
 
 // evict frees space if the bucket table is full. It drops full buckets, which equal new ones, and then arbitrary ones.
-func (l *limiter) makeRoom(now time.Time) {
+func (l *rateLimiter) evict(now time.Time) {
 	if len(l.buckets) < maxBuckets {
 		return
 	}
 	for key, b := range l.buckets {
-		if b.level+now.Sub(b.at).Seconds()*l.rate >= l.burst {
+		if b.tokens+now.Sub(b.at).Seconds()*l.rate >= l.burst {
 			delete(l.buckets, key)
 		}
 	}
@@ -91,20 +91,20 @@ type refusalLog struct {
 	log     *slog.Logger
 	local   Local
 	now     func() time.Time
-	lines   *limiter
+	limiter *rateLimiter
 	mu      sync.Mutex
 	skipped int
 }
 
 func newRefusalLog(log *slog.Logger, now func() time.Time, local Local) *refusalLog {
-	return &refusalLog{log: log, local: local, now: now, lines: newLimiter(1, 20, now)}
+	return &refusalLog{log: log, local: local, now: now, limiter: newRateLimiter(1, 20, now)}
 }
 
 // record logs a rejected request, or only counts it if the rate limit is exceeded.
-func (l *refusalLog) note(r *http.Request, actor string, refusal *policy.Error) {
+func (l *refusalLog) record(r *http.Request, actor string, refusal *policy.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.lines.allow("") {
+	if !l.limiter.allow("") {
 		l.skipped++
 		return
 	}

@@ -30,26 +30,26 @@ type Local interface {
 }
 
 // noLocal implements Local for a node without break-glass access or a local audit log.
-type nobodyLocal struct{}
+type noLocal struct{}
 
-func (nobodyLocal) Node() string               { return "" }
-func (nobodyLocal) Is(string) bool             { return false }
-func (nobodyLocal) Controls() []policy.Control { return nil }
-func (nobodyLocal) Drain(_ context.Context, c policy.Control, _ policy.Duration) (policy.Control, error) {
+func (noLocal) Node() string               { return "" }
+func (noLocal) Is(string) bool             { return false }
+func (noLocal) Controls() []policy.Control { return nil }
+func (noLocal) Drain(_ context.Context, c policy.Control, _ policy.Duration) (policy.Control, error) {
 	return c, policy.Errorf(policy.Unsupported, "break-glass access is not available on this node")
 }
-func (nobodyLocal) Lift(_ context.Context, id string) error {
+func (noLocal) Lift(_ context.Context, id string) error {
 	return policy.Errorf(policy.NotFound, "there is no control %q", id)
 }
-func (nobodyLocal) Note(policy.Act) error       { return nil }
-func (nobodyLocal) Acts() ([]policy.Act, error) { return nil, nil }
+func (noLocal) Note(policy.Act) error       { return nil }
+func (noLocal) Acts() ([]policy.Act, error) { return nil, nil }
 
 // breakGlassRoutes lists the writes that the break-glass token may make.
-var glassCalls = map[string]bool{"POST /controls": true, "DELETE /controls/:id": true}
+var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls/:id": true}
 
 // auditBreakGlass records a use of the break-glass token. A failure is only logged, because a full disk must not block
 // the action.
-func (s *server) note(c *gin.Context, text string) {
+func (s *server) auditBreakGlass(c *gin.Context, text string) {
 	err := s.cfg.Local.Note(policy.Act{At: s.cfg.Now().UTC(), Kind: policy.ActBreakGlass, Actor: c.GetString(actorKey),
 		Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: text})
 	s.cfg.Log.Warn("break-glass", "call", routeOf(c), "text", text, "peer", c.Request.RemoteAddr)
@@ -61,21 +61,21 @@ func (s *server) note(c *gin.Context, text string) {
 // drainLocally handles CreateControl for the break-glass token, by creating a drain on this node only.
 func (s *server) drainLocally(c *gin.Context, in controlRequest) {
 	if in.Action != policy.Drain || in.StartsIn != 0 || in.Share != nil || in.Ramp != nil {
-		s.refuse(c, policy.Errorf(policy.Invalid, "the break-glass token can only create immediate drains"))
+		s.writeError(c, policy.Errorf(policy.Invalid, "the break-glass token can only create immediate drains"))
 		return
 	}
-	s.note(c, "drain of "+in.Target+": "+in.Reason)
+	s.auditBreakGlass(c, "drain of "+in.Target+": "+in.Reason)
 	made, err := s.cfg.Local.Drain(c.Request.Context(), policy.Control{Target: in.Target, Reason: in.Reason, GiveWay: in.GiveWay, Actor: c.GetString(actorKey)}, in.ExpiresIn)
 	if err != nil {
-		s.note(c, "refused: "+err.Error())
-		s.refuse(c, err)
+		s.auditBreakGlass(c, "refused: "+err.Error())
+		s.writeError(c, err)
 		return
 	}
 	v := s.renderControl(made, policy.Window{})
 	state := s.cfg.Node.State()
 	s.addOutages(&v, state)
-	c.Header("Location", base+"/controls/"+made.ID)
-	s.render(c, http.StatusCreated, api.ControlCreated{
+	c.Header("Location", basePath+"/controls/"+made.ID)
+	s.writeJSON(c, http.StatusCreated, api.ControlCreated{
 		Id: v.Id, Target: v.Target, Action: v.Action, Reason: v.Reason, Actor: v.Actor, CreatedAt: v.CreatedAt, ExpiresAt: v.ExpiresAt, Local: true,
 		Phase: api.ControlCreatedPhase(v.Phase), Window: v.Window, Revision: state.Revision, Index: state.Index,
 		GiveWay: v.GiveWay, Outages: v.Outages, GaveWay: v.GaveWay,
@@ -97,24 +97,24 @@ func (s *server) localControl(id string) (policy.Control, bool) {
 // use it.
 func (s *server) liftLocally(c *gin.Context, v policy.Control) {
 	for _, object := range s.cfg.Node.State().Touched(v.Target) {
-		if !s.within(c, object) {
+		if !s.requireScope(c, object) {
 			return
 		}
 	}
-	s.note(c, "lift of "+v.ID+", the drain of "+v.Target)
+	s.auditBreakGlass(c, "lift of "+v.ID+", the drain of "+v.Target)
 	if err := s.cfg.Local.Lift(c.Request.Context(), v.ID); err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
-	s.render(c, http.StatusOK, api.WriteResult{Revision: state.Revision, Index: state.Index, Warnings: []string{}, Nodes: []api.Publication{}, Unpublished: []string{}})
+	s.writeJSON(c, http.StatusOK, api.WriteResult{Revision: state.Revision, Index: state.Index, Warnings: []string{}, Nodes: []api.Publication{}, Unpublished: []string{}})
 }
 
 // ListNodeAudit responds with this node's local audit log.
 func (s *server) ListNodeAudit(c *gin.Context) {
 	acts, err := s.cfg.Local.Acts()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	list := api.NodeAudit{Items: []api.NodeAct{}}
@@ -124,5 +124,5 @@ func (s *server) ListNodeAudit(c *gin.Context) {
 			Call: a.Call, Peer: a.Peer, Text: a.Text, Missed: a.Missed,
 		})
 	}
-	s.render(c, http.StatusOK, list)
+	s.writeJSON(c, http.StatusOK, list)
 }

@@ -18,15 +18,15 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-const annas = "correct horse battery"
+const annaPassword = "correct horse battery"
 
 // newServerWithUser returns a server with the user anna, an editor of one zone.
-func withAnna(t *testing.T) *server {
+func newServerWithUser(t *testing.T) *server {
 	t.Helper()
-	s := testServer()
+	s := newTestServer()
 	registry := s.cfg.Registry
 	s.cfg.Registry = nil
-	w := as(s, webtest.Token, "POST", "/users", `{"name":"anna","role":"editor","scopes":["zone/example.com"],"password":"`+annas+`"}`)
+	w := callAs(s, webtest.Token, "POST", "/users", `{"name":"anna","role":"editor","scopes":["zone/example.com"],"password":"`+annaPassword+`"}`)
 	if w.Code != http.StatusCreated {
 		t.Fatal(w.Body)
 	}
@@ -34,14 +34,14 @@ func withAnna(t *testing.T) *server {
 	return s
 }
 
-func TestASession(t *testing.T) {
-	s := withAnna(t)
+func TestSessionLifecycle(t *testing.T) {
+	s := newServerWithUser(t)
 	node := s.cfg.Node.(*webtest.Node)
 	b := newBrowser(t, s)
-	b.wants(401, "GET", "/session", "")
-	w := b.logIn("anna", annas)
-	var shown api.Session
-	if w.Code != 201 || json.Unmarshal(w.Body.Bytes(), &shown) != nil || shown.Actor != "user/anna" || shown.Role != "editor" || len(shown.Scopes) != 1 || shown.ExpiresAt.Sub(shown.IdleUntil) != 11*time.Hour {
+	b.expect(401, "GET", "/session", "")
+	w := b.logIn("anna", annaPassword)
+	var resp api.Session
+	if w.Code != 201 || json.Unmarshal(w.Body.Bytes(), &resp) != nil || resp.Actor != "user/anna" || resp.Role != "editor" || len(resp.Scopes) != 1 || resp.ExpiresAt.Sub(resp.IdleUntil) != 11*time.Hour {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
 	k := b.cookies["meridian"]
@@ -49,96 +49,96 @@ func TestASession(t *testing.T) {
 		t.Fatalf("%+v", b.cookies)
 	}
 	applied := node.Applied()
-	b.wants(200, "GET", "/regions", "")
-	b.wants(200, "GET", "/session", "")
-	b.wants(403, "GET", "/tokens", "")
-	b.wants(403, "DELETE", "/zones/example.org", "") // the zone does not exist, but the scopes are checked first
+	b.expect(200, "GET", "/regions", "")
+	b.expect(200, "GET", "/session", "")
+	b.expect(403, "GET", "/tokens", "")
+	b.expect(403, "DELETE", "/zones/example.org", "") // the zone does not exist, but the scopes are checked first
 	if got := node.Applied(); got != applied {
 		t.Errorf("%d writes for requests that read", got-applied)
 	}
 	// Another node accepts the session too, and uses the user's current role.
 	other := newBrowser(t, newServer(Config{Node: node, Log: s.cfg.Log, Now: s.cfg.Now}))
 	other.cookies = b.cookies
-	other.wants(200, "GET", "/session", "")
-	if w := as(s, webtest.Token, "PATCH", "/users/anna", `{"role":"viewer"}`); w.Code != 200 {
+	other.expect(200, "GET", "/session", "")
+	if w := callAs(s, webtest.Token, "PATCH", "/users/anna", `{"role":"viewer"}`); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
-	if w := other.wants(200, "GET", "/session", ""); strings.Contains(w.Body.String(), "scopes") || !strings.Contains(w.Body.String(), "viewer") {
+	if w := other.expect(200, "GET", "/session", ""); strings.Contains(w.Body.String(), "scopes") || !strings.Contains(w.Body.String(), "viewer") {
 		t.Errorf("%s", w.Body)
 	}
 	// A cookie does not work as a token, nor a token as a cookie.
-	if w := as(s, k.Value, "GET", "/session", ""); w.Code != 401 {
+	if w := callAs(s, k.Value, "GET", "/session", ""); w.Code != 401 {
 		t.Errorf("the cookie as a token: %d", w.Code)
 	}
-	b.wants(200, "DELETE", "/session", "")
+	b.expect(200, "DELETE", "/session", "")
 	if len(b.cookies) != 0 {
 		t.Errorf("after logging out: %v", b.cookies)
 	}
 	other.cookies = map[string]*http.Cookie{"meridian": k}
-	other.wants(401, "GET", "/session", "")
+	other.expect(401, "GET", "/session", "")
 	other.cookies = map[string]*http.Cookie{"meridian": {Name: "meridian", Value: webtest.Token}}
-	other.wants(401, "GET", "/session", "")
+	other.expect(401, "GET", "/session", "")
 }
 
 // TestSessionEnds checks each event that must end a session at once.
-func TestWhatEndsASession(t *testing.T) {
+func TestSessionEnds(t *testing.T) {
 	for name, end := range map[string]func(t *testing.T, s *server, b *browser){
 		"idle": func(t *testing.T, s *server, b *browser) {
 			s.cfg.Now = func() time.Time { return time.Unix(0, s.cfg.Node.State().Clock).Add(time.Hour + time.Second) }
 		},
 		"disabled": func(t *testing.T, s *server, b *browser) {
-			as(s, webtest.Token, "PATCH", "/users/anna", `{"disabled":true}`)
+			callAs(s, webtest.Token, "PATCH", "/users/anna", `{"disabled":true}`)
 		},
-		"removed": func(t *testing.T, s *server, b *browser) { as(s, webtest.Token, "DELETE", "/users/anna", "") },
+		"removed": func(t *testing.T, s *server, b *browser) { callAs(s, webtest.Token, "DELETE", "/users/anna", "") },
 		"another password": func(t *testing.T, s *server, b *browser) {
-			as(s, webtest.Token, "PATCH", "/users/anna", `{"password":"another password"}`)
+			callAs(s, webtest.Token, "PATCH", "/users/anna", `{"password":"another password"}`)
 		},
 		"eleven others": func(t *testing.T, s *server, b *browser) {
 			for range policy.MaxSessionsEach {
-				newBrowser(t, s).logIn("anna", annas)
+				newBrowser(t, s).logIn("anna", annaPassword)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := withAnna(t)
+			s := newServerWithUser(t)
 			b := newBrowser(t, s)
-			if w := b.logIn("anna", annas); w.Code != 201 {
+			if w := b.logIn("anna", annaPassword); w.Code != 201 {
 				t.Fatal(w.Body)
 			}
-			b.wants(200, "GET", "/session", "")
+			b.expect(200, "GET", "/session", "")
 			end(t, s, b)
-			b.wants(401, "GET", "/session", "")
+			b.expect(401, "GET", "/session", "")
 		})
 	}
 	t.Run("twelve hours", func(t *testing.T) {
-		s := withAnna(t)
+		s := newServerWithUser(t)
 		b := newBrowser(t, s)
-		b.logIn("anna", annas)
+		b.logIn("anna", annaPassword)
 		start := time.Unix(0, s.cfg.Node.State().Clock)
 		now := start
 		s.cfg.Now = func() time.Time { return now }
 		for now.Sub(start) < 12*time.Hour-time.Minute { // in constant use
-			b.wants(200, "GET", "/session", "")
+			b.expect(200, "GET", "/session", "")
 			now = now.Add(30 * time.Minute)
 		}
-		b.wants(401, "GET", "/session", "")
+		b.expect(401, "GET", "/session", "")
 	})
 }
 
 // The first admin logs in to the UI with a token. Revoking the token ends the session.
-func TestATokensSession(t *testing.T) {
-	s := withAnna(t)
-	grant(t, s, "second", policy.RoleAdmin, 0)
-	grant(t, s, "joiner", policy.RoleNode, 0)
+func TestTokenSession(t *testing.T) {
+	s := newServerWithUser(t)
+	grantToken(t, s, "second", policy.RoleAdmin, 0)
+	grantToken(t, s, "joiner", policy.RoleNode, 0)
 	b := newBrowser(t, s)
-	if w := b.wants(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`); strings.Contains(w.Body.String()+w.Header().Get("Set-Cookie"), webtest.Token) {
+	if w := b.expect(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`); strings.Contains(w.Body.String()+w.Header().Get("Set-Cookie"), webtest.Token) {
 		t.Error("the token is shown, or in the cookie")
 	}
-	b.wants(200, "GET", "/tokens", "")
-	if w := as(s, "second", "DELETE", "/tokens/testtoke", ""); w.Code != 200 {
+	b.expect(200, "GET", "/tokens", "")
+	if w := callAs(s, "second", "DELETE", "/tokens/testtoke", ""); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
-	b.wants(401, "GET", "/tokens", "")
+	b.expect(401, "GET", "/tokens", "")
 	for _, bad := range []string{webtest.Token, "", "joiner"} {
 		if w := newBrowser(t, s).do("POST", "/session/token", `{"token":"`+bad+`"}`); w.Code != 401 && w.Code != 403 {
 			t.Errorf("%q: %d", bad, w.Code)
@@ -147,16 +147,16 @@ func TestATokensSession(t *testing.T) {
 }
 
 // TestCrossSiteRequestsAndCookieSecurity checks that requests caused by another site's page are rejected (S-14).
-func TestOfPagesElsewhere(t *testing.T) {
-	s := withAnna(t)
+func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
+	s := newServerWithUser(t)
 	b := newBrowser(t, s)
-	b.logIn("anna", annas)
+	b.logIn("anna", annaPassword)
 	for _, c := range [][]string{{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Sec-Fetch-Site", "", "Origin", "https://evil.example"}} {
-		b.wants(403, "DELETE", "/session", "", c...)
-		b.wants(403, "PUT", "/session/password", `{"old":"`+annas+`","new":"another password"}`, c...)
-		newBrowser(t, s).wants(403, "POST", "/session", `{"user":"anna","password":"`+annas+`"}`, c...)
+		b.expect(403, "DELETE", "/session", "", c...)
+		b.expect(403, "PUT", "/session/password", `{"old":"`+annaPassword+`","new":"another password"}`, c...)
+		newBrowser(t, s).expect(403, "POST", "/session", `{"user":"anna","password":"`+annaPassword+`"}`, c...)
 	}
-	b.wants(200, "GET", "/session", "")
+	b.expect(200, "GET", "/session", "")
 	// Over TLS or from another machine, only the Secure cookie with the __Host- prefix is accepted.
 	for _, c := range []struct {
 		peer, host string
@@ -169,132 +169,132 @@ func TestOfPagesElsewhere(t *testing.T) {
 	} {
 		b := newBrowser(t, s)
 		b.peer, b.host, b.tls = c.peer, c.host, c.tls
-		b.logIn("anna", annas)
+		b.logIn("anna", annaPassword)
 		k := b.cookies[c.name]
 		if k == nil || len(b.cookies) != 1 || k.Secure != (c.name != "meridian") {
 			t.Errorf("%+v: %v", c, b.cookies)
 			continue
 		}
-		b.wants(200, "GET", "/session", "")
+		b.expect(200, "GET", "/session", "")
 		other := *k
 		other.Name = map[bool]string{true: "__Host-meridian", false: "meridian"}[c.name == "meridian"]
 		b.cookies = map[string]*http.Cookie{other.Name: &other}
-		b.wants(401, "GET", "/session", "")
+		b.expect(401, "GET", "/session", "")
 	}
 }
 
 // TestPasswordGuessingIsLimited checks that all failed logins get the same response and are soon rate-limited, and that
 // guesses from another address do not lock the user out (S-11).
-func TestWhoGuessesPasswords(t *testing.T) {
-	s := withAnna(t)
+func TestPasswordGuessingIsLimited(t *testing.T) {
+	s := newServerWithUser(t)
 	now := webtest.Start
 	s.cfg.Now = func() time.Time { return now }
-	s.logins = newLogins(prometheus.NewRegistry(), s.cfg.Now)
-	as(s, webtest.Token, "POST", "/users", `{"name":"gone","role":"viewer","disabled":true,"password":"`+annas+`"}`)
+	s.logins = newLoginState(prometheus.NewRegistry(), s.cfg.Now)
+	callAs(s, webtest.Token, "POST", "/users", `{"name":"gone","role":"viewer","disabled":true,"password":"`+annaPassword+`"}`)
 	attacker, anna := newBrowser(t, s), newBrowser(t, s)
 	attacker.peer = "203.0.113.9:99"
-	var said string
-	for _, c := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", strings.Repeat("x", 5000)}, {"nobody", annas}, {"gone", annas}, {"no such name!", annas}, {"", ""}} {
+	var lastBody string
+	for _, c := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", strings.Repeat("x", 5000)}, {"nobody", annaPassword}, {"gone", annaPassword}, {"no such name!", annaPassword}, {"", ""}} {
 		w := attacker.logIn(c[0], c[1])
-		if w.Code != 401 || said != "" && said != w.Body.String() || len(attacker.cookies) > 0 {
+		if w.Code != 401 || lastBody != "" && lastBody != w.Body.String() || len(attacker.cookies) > 0 {
 			t.Errorf("%q: %d %s", c, w.Code, w.Body)
 		}
-		said = w.Body.String()
+		lastBody = w.Body.String()
 	}
 	attacker.logIn("anna", "wrong")
 	attacker.logIn("anna", "wrong")
 	attacker.peer = "203.0.113.9:100"
-	for _, password := range []string{"wrong", annas} {
+	for _, password := range []string{"wrong", annaPassword} {
 		if w := attacker.logIn("anna", password); w.Code != 429 || w.Header().Get("Retry-After") == "" {
 			t.Errorf("one guess too many: %d", w.Code)
 		}
 	}
-	if w := anna.logIn("anna", annas); w.Code != 201 {
+	if w := anna.logIn("anna", annaPassword); w.Code != 201 {
 		t.Errorf("she is kept out by who guesses elsewhere: %d %s", w.Code, w.Body)
 	}
 	for range 2 * guessesBurst { // successful logins do not count
-		if w := newBrowser(t, s).logIn("anna", annas); w.Code != 201 {
+		if w := newBrowser(t, s).logIn("anna", annaPassword); w.Code != 201 {
 			t.Fatal(w.Code)
 		}
 	}
 	now = now.Add(time.Minute)
-	if w := attacker.logIn("anna", annas); w.Code != 201 {
+	if w := attacker.logIn("anna", annaPassword); w.Code != 201 {
 		t.Errorf("after a minute: %d", w.Code)
 	}
 	for outcome, want := range map[string]float64{"ok": 2 + 2*guessesBurst, "refused": 9, "limited": 2} {
-		if got := testutil.ToFloat64(s.logins.count.WithLabelValues("password", outcome)); got != want {
+		if got := testutil.ToFloat64(s.logins.attempts.WithLabelValues("password", outcome)); got != want {
 			t.Errorf("%s: counted %v, want %v", outcome, got, want)
 		}
 	}
 }
 
 // TestPasswordHasher checks, among other things, that a login costs the same for unknown and known users.
-func TestOneHashForWhomeverThereIsNot(t *testing.T) {
-	h := newHasher()
+func TestPasswordHasher(t *testing.T) {
+	h := newPasswordHasher()
 	if ok, err := h.matches(t.Context(), "", "nobody's"); ok || err != nil {
 		t.Errorf("%v %v: the hash of nobody lets somebody in", ok, err)
 	}
-	real, err := h.hash(t.Context(), annas)
+	real, err := h.hash(t.Context(), annaPassword)
 	if err != nil {
 		t.Fatal(err)
 	}
 	cost := func(phc string) string { return strings.Join(strings.Split(phc, "$")[:4], "$") }
-	if cost(real) != "$argon2id$v=19$m=19456,t=2,p=1" || cost(h.none) != cost(real) {
-		t.Errorf("%s and %s", cost(real), cost(h.none))
+	if cost(real) != "$argon2id$v=19$m=19456,t=2,p=1" || cost(h.dummyHash) != cost(real) {
+		t.Errorf("%s and %s", cost(real), cost(h.dummyHash))
 	}
-	if ok, _ := h.matches(t.Context(), real, annas); !ok {
+	if ok, _ := h.matches(t.Context(), real, annaPassword); !ok {
 		t.Error("the right password")
 	}
-	if ok, _ := h.matches(t.Context(), real, annas+"x"); ok {
+	if ok, _ := h.matches(t.Context(), real, annaPassword+"x"); ok {
 		t.Error("the wrong password")
 	}
 	for _, damaged := range []string{"x", "$argon2i$v=19$m=1,t=1,p=1$c2FsdA$c3Vt", strings.Replace(real, "m=19456", "m=999999999", 1), strings.Replace(real, "p=1", "p=0", 1), real[:len(real)-30]} {
-		if ok, err := h.matches(t.Context(), damaged, annas); ok || err == nil {
+		if ok, err := h.matches(t.Context(), damaged, annaPassword); ok || err == nil {
 			t.Errorf("%s: %v %v", damaged, ok, err)
 		}
 	}
-	for range hashesAtOnce {
+	for range maxConcurrentHashes {
 		h.slots <- struct{}{}
 	}
-	if _, err := h.hash(t.Context(), annas); policy.KindOf(err) != policy.TooMany {
+	if _, err := h.hash(t.Context(), annaPassword); policy.KindOf(err) != policy.TooMany {
 		t.Errorf("with all slots taken: %v", err)
 	}
 }
 
-func TestOnesOwnPassword(t *testing.T) {
-	s := withAnna(t)
+func TestChangeOwnPassword(t *testing.T) {
+	s := newServerWithUser(t)
 	b, elsewhere := newBrowser(t, s), newBrowser(t, s)
-	b.logIn("anna", annas)
-	elsewhere.logIn("anna", annas)
-	b.wants(422, "PUT", "/session/password", `{"old":"`+annas+`","new":"short"}`)
-	b.wants(401, "PUT", "/session/password", `{"old":"wrong","new":"another password"}`)
-	b.wants(200, "PUT", "/session/password", `{"old":"`+annas+`","new":"another password"}`)
-	b.wants(200, "GET", "/session", "")
-	elsewhere.wants(401, "GET", "/session", "")
-	if w := elsewhere.logIn("anna", annas); w.Code != 401 {
+	b.logIn("anna", annaPassword)
+	elsewhere.logIn("anna", annaPassword)
+	b.expect(422, "PUT", "/session/password", `{"old":"`+annaPassword+`","new":"short"}`)
+	b.expect(401, "PUT", "/session/password", `{"old":"wrong","new":"another password"}`)
+	b.expect(200, "PUT", "/session/password", `{"old":"`+annaPassword+`","new":"another password"}`)
+	b.expect(200, "GET", "/session", "")
+	elsewhere.expect(401, "GET", "/session", "")
+	if w := elsewhere.logIn("anna", annaPassword); w.Code != 401 {
 		t.Errorf("with the old password: %d", w.Code)
 	}
 	if w := elsewhere.logIn("anna", "another password"); w.Code != 201 {
 		t.Errorf("with the new one: %d", w.Code)
 	}
-	if w := as(s, webtest.Token, "PUT", "/session/password", `{"old":"`+annas+`","new":"another password"}`); w.Code != 409 {
+	if w := callAs(s, webtest.Token, "PUT", "/session/password", `{"old":"`+annaPassword+`","new":"another password"}`); w.Code != 409 {
 		t.Errorf("a token's: %d %s", w.Code, w.Body)
 	}
 }
 
 func TestUsers(t *testing.T) {
-	s := withAnna(t)
+	s := newServerWithUser(t)
 	for body, want := range map[string]string{
-		`{"name":"anna","role":"viewer","password":"` + annas + `"}`:                  "already exists",
-		`{"name":"b","role":"viewer","password":"elevenchars"}`:                       "at least 12",
-		`{"name":"b","role":"viewer"}`:                                                "at least 12",
-		`{"name":"b","role":"node","password":"` + annas + `"}`:                       "choose another role",
-		`{"name":"b","role":"admin","scopes":["zone/*"],"password":"` + annas + `"}`:  "only to operators and editors",
-		`{"name":"b c","role":"admin","password":"` + annas + `"}`:                    "letters, digits",
-		`{"name":"b","role":"viewer","hash":"x","password":"` + annas + `"}`:          "hash",
-		`{"name":"b","role":"viewer","password":"` + strings.Repeat("x", 1025) + `"}`: "the limit is 1024",
+		`{"name":"anna","role":"viewer","password":"` + annaPassword + `"}`:                 "already exists",
+		`{"name":"b","role":"viewer","password":"elevenchars"}`:                             "at least 12",
+		`{"name":"b","role":"viewer"}`:                                                      "at least 12",
+		`{"name":"b","role":"node","password":"` + annaPassword + `"}`:                      "choose another role",
+		`{"name":"b","role":"admin","scopes":["zone/*"],"password":"` + annaPassword + `"}`: "only to operators and editors",
+		`{"name":"b c","role":"admin","password":"` + annaPassword + `"}`:                   "letters, digits",
+		`{"name":"b","role":"viewer","hash":"x","password":"` + annaPassword + `"}`:         "hash",
+		`{"name":"b","role":"viewer","password":"` + strings.Repeat("x", 1025) + `"}`:       "the limit is 1024",
 	} {
-		if w := as(s, webtest.Token, "POST", "/users", body); w.Code < 400 || w.Code >= 500 || !strings.Contains(w.Body.String(), want) {
+		if w := callAs(s, webtest.Token, "POST", "/users", body); w.Code < 400 || w.Code >= 500 || !strings.Contains(w.Body.String(), want) {
 			t.Errorf("%.80s: %d %s, want %q", body, w.Code, w.Body, want)
 		}
 	}
@@ -302,33 +302,33 @@ func TestUsers(t *testing.T) {
 		body string
 		want int
 	}{{`{"scopes":["zone/*"]}`, 422}, {`{"name":"bert"}`, 422}, {`{"disabled":true}`, 200}, {`{"disabled":false}`, 200}} {
-		if w := as(s, webtest.Token, "PATCH", "/users/anna", c.body); w.Code != c.want {
+		if w := callAs(s, webtest.Token, "PATCH", "/users/anna", c.body); w.Code != c.want {
 			t.Errorf("%s: %d %s", c.body, w.Code, w.Body)
 		}
 	}
-	newBrowser(t, s).logIn("anna", annas)
-	w := as(s, webtest.Token, "GET", "/users", "")
+	newBrowser(t, s).logIn("anna", annaPassword)
+	w := callAs(s, webtest.Token, "GET", "/users", "")
 	if !strings.Contains(w.Body.String(), `"sessions": 1`) || !strings.Contains(w.Body.String(), `"createdBy": "testtoke"`) || strings.Contains(w.Body.String(), `assword":`) {
 		t.Errorf("%s", w.Body)
 	}
-	if w := as(s, webtest.Token, "DELETE", "/users/nobody", ""); w.Code != 404 {
+	if w := callAs(s, webtest.Token, "DELETE", "/users/nobody", ""); w.Code != 404 {
 		t.Errorf("%d", w.Code)
 	}
 }
 
 // TestCredentialsAreNotStoredOrLogged uses known passwords, cookies and tokens, and searches the state and the log for
 // them (S-19).
-func TestNothingOfACredentialIsKept(t *testing.T) {
+func TestCredentialsAreNotStoredOrLogged(t *testing.T) {
 	var log bytes.Buffer
-	s := withAnna(t)
+	s := newServerWithUser(t)
 	s.cfg.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	s.refusals = newRefusalLog(s.cfg.Log, s.cfg.Now, s.cfg.Local)
 	b := newBrowser(t, s)
 	b.logIn("anna", "the wrong canary")
-	if w := b.logIn("anna", annas); w.Code != 201 {
+	if w := b.logIn("anna", annaPassword); w.Code != 201 {
 		t.Fatal(w.Body)
 	}
-	b.wants(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`)
+	b.expect(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`)
 	phc := ""
 	if u, ok := s.cfg.Node.State().Users.Get("anna"); ok {
 		clear, err := s.cfg.Node.Open("user/anna", u.Password)
@@ -344,7 +344,7 @@ func TestNothingOfACredentialIsKept(t *testing.T) {
 	if !strings.Contains(log.String(), "/session") || !strings.HasPrefix(phc, "$argon2id$") {
 		t.Fatalf("the search is broken: %q, %s", phc, log.String())
 	}
-	for what, canary := range map[string]string{"a password": annas, "a wrong password": "the wrong canary", "a token": webtest.Token, "a cookie": b.cookies["meridian"].Value, "a hash": phc, "a salt": strings.Split(phc, "$")[4]} {
+	for what, canary := range map[string]string{"a password": annaPassword, "a wrong password": "the wrong canary", "a token": webtest.Token, "a cookie": b.cookies["meridian"].Value, "a hash": phc, "a salt": strings.Split(phc, "$")[4]} {
 		if strings.Contains(state.String(), canary) {
 			t.Errorf("%s is in the state", what)
 		}
@@ -355,10 +355,10 @@ func TestNothingOfACredentialIsKept(t *testing.T) {
 }
 
 // A session's last use is written to the state once in ten minutes, however often it is used.
-func TestUseIsWrittenNowAndThen(t *testing.T) {
-	s := withAnna(t)
+func TestSessionActivityWritesAreThrottled(t *testing.T) {
+	s := newServerWithUser(t)
 	b := newBrowser(t, s)
-	b.logIn("anna", annas)
+	b.logIn("anna", annaPassword)
 	id := sessionID(b.cookies["meridian"].Value)
 	seen := func() int64 { v, _ := s.cfg.Node.State().Sessions.Get(id); return v.SeenAt }
 	first, applied := seen(), s.cfg.Node.(*webtest.Node).Applied()
@@ -366,13 +366,13 @@ func TestUseIsWrittenNowAndThen(t *testing.T) {
 	s.cfg.Now = func() time.Time { return now }
 	for range 9 {
 		now = now.Add(time.Minute)
-		b.wants(200, "GET", "/session", "")
+		b.expect(200, "GET", "/session", "")
 	}
 	if got := s.cfg.Node.(*webtest.Node).Applied(); got != applied {
 		t.Errorf("%d writes within ten minutes", got-applied)
 	}
 	now = now.Add(2 * time.Minute)
-	b.wants(200, "GET", "/session", "")
+	b.expect(200, "GET", "/session", "")
 	for deadline := time.Now().Add(10 * time.Second); seen() == first; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("it is never written")

@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	maxMeasured = 4 << 20 // bytes in a body of latencies or loads
-	maxPageRTTs = 10_000  // round-trip times after which a page of latencies ends
-	maxBeacon   = policy.MaxLatencyRegions
+	maxFeedBody           = 4 << 20 // bytes in a body of latencies or loads
+	maxPageRTTs           = 10_000  // round-trip times after which a page of latencies ends
+	maxBeaconMeasurements = policy.MaxLatencyRegions
 )
 
 // latencyPut is the body of PUT /latency. Unlike api.LatencyPut, it distinguishes missing fields from zero.
@@ -64,9 +64,9 @@ func (m measurement) subject() string {
 // PutLatency stores or deletes measured round-trip times.
 func (s *server) PutLatency(c *gin.Context, params api.PutLatencyParams) {
 	var in latencyPut
-	data, err := readJSON(c, maxMeasured, &in)
-	if err = cmp.Or(err, checkMeasuredCount(data, "/measurements", len(in.Measurements))); err != nil {
-		s.refuse(c, err)
+	data, err := readJSON(c, maxFeedBody, &in)
+	if err = cmp.Or(err, checkFeedLength(data, "/measurements", len(in.Measurements))); err != nil {
+		s.writeError(c, err)
 		return
 	}
 	b := change.PutLatency{MaxAge: in.MaxAge, Measurements: make([]change.Measurement, len(in.Measurements))}
@@ -80,22 +80,22 @@ func (s *server) PutLatency(c *gin.Context, params api.PutLatencyParams) {
 		}
 		b.Measurements[i] = out
 	}
-	s.putMeasured(c, params.IdempotencyKey, data, b)
+	s.proposeFeed(c, params.IdempotencyKey, data, b)
 }
 
 // PutLoad stores the reported loads of pools, services or regions.
 func (s *server) PutLoad(c *gin.Context, params api.PutLoadParams) {
 	var b change.PutLoad
-	data, err := readJSON(c, maxMeasured, &b)
-	if err = cmp.Or(err, checkMeasuredCount(data, "/loads", len(b.Loads))); err != nil {
-		s.refuse(c, err)
+	data, err := readJSON(c, maxFeedBody, &b)
+	if err = cmp.Or(err, checkFeedLength(data, "/loads", len(b.Loads))); err != nil {
+		s.writeError(c, err)
 		return
 	}
-	s.putMeasured(c, params.IdempotencyKey, data, b)
+	s.proposeFeed(c, params.IdempotencyKey, data, b)
 }
 
-// checkMeasuredCount keeps an overlong list out of the log, where every node would check each of its items.
-func checkMeasuredCount(data []byte, at string, n int) error {
+// checkFeedLength keeps an overlong list out of the log, where every node would check each of its items.
+func checkFeedLength(data []byte, at string, n int) error {
 	var p policy.Problems
 	if n > change.MaxMeasured {
 		p.Add(at, "the list is too long (%d items); the limit is %d per request", n, change.MaxMeasured)
@@ -104,38 +104,38 @@ func checkMeasuredCount(data []byte, at string, n int) error {
 }
 
 // proposeFeed proposes latencies or loads and responds. Validation errors are located in data, the request body.
-func (s *server) putMeasured(c *gin.Context, key string, data []byte, b change.Body) {
-	ch, err := s.envelope(c, "", key, sum(data))
+func (s *server) proposeFeed(c *gin.Context, key string, data []byte, b change.Body) {
+	ch, err := s.newChange(c, "", key, sha256Sum(data))
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = b
-	out, err := s.try(c, ch, len(data))
+	out, err := s.propose(c, ch, len(data))
 	if err != nil {
-		s.refuse(c, document.Locate(data, "", err))
+		s.writeError(c, document.Locate(data, "", err))
 		return
 	}
-	s.render(c, http.StatusOK, s.settle(c, out))
+	s.writeJSON(c, http.StatusOK, s.awaitPublication(c, out))
 }
 
 // pageLimit validates a limit parameter and returns the page size. It returns fallback for 0, which generated clients
 // send when they set no limit.
-func pageOf(asked, usual int) (int, error) {
+func pageLimit(limit, fallback int) (int, error) {
 	switch {
-	case asked == 0:
-		return usual, nil
-	case asked < 0 || asked > maxPage:
-		return 0, policy.Errorf(badRequest, "limit must be from 1 to %d, not %d", maxPage, asked)
+	case limit == 0:
+		return fallback, nil
+	case limit < 0 || limit > maxPageSize:
+		return 0, policy.Errorf(badRequest, "limit must be from 1 to %d, not %d", maxPageSize, limit)
 	}
-	return asked, nil
+	return limit, nil
 }
 
 // ListLatency responds with a page of stored round-trip times.
 func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
-	limit, err := pageOf(params.Limit, defaultPage)
+	limit, err := pageLimit(params.Limit, defaultPageSize)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	var start, only string
@@ -143,7 +143,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 		if text := c.Query(name); text != "" {
 			subject, err := policy.ParseSubject(text)
 			if err != nil {
-				s.refuse(c, policy.Errorf(badRequest, "invalid %s parameter: %v", name, err))
+				s.writeError(c, policy.Errorf(badRequest, "invalid %s parameter: %v", name, err))
 				return
 			}
 			*to = subject.String()
@@ -167,14 +167,14 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 		return true
 	})
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-	s.render(c, http.StatusOK, page)
+	s.writeJSON(c, http.StatusOK, page)
 }
 
 func renderLatency(l policy.Latency, now time.Time) api.Latency {
 	out := api.Latency{Subject: l.Subject, Regions: make([]api.RoundTrip, 0, len(l.Regions))}
 	for _, r := range l.Regions {
 		out.Regions = append(out.Regions, api.RoundTrip{
-			Region: r.Region, Ms: r.Ms, Samples: r.Samples, At: time.Unix(0, r.At).UTC(), ExpiresAt: time.Unix(0, r.Due()).UTC(), Age: age(r.At, now),
+			Region: r.Region, Ms: r.Ms, Samples: r.Samples, At: time.Unix(0, r.At).UTC(), ExpiresAt: time.Unix(0, r.Due()).UTC(), Age: formatAge(r.At, now),
 		})
 	}
 	return out
@@ -182,7 +182,7 @@ func renderLatency(l policy.Latency, now time.Time) api.Latency {
 
 // formatAge returns the time since at, a reading of the state's clock, in whole seconds. It is never negative, although
 // that clock may be ahead of this node's.
-func age(at int64, now time.Time) string {
+func formatAge(at int64, now time.Time) string {
 	return max(0, now.Sub(time.Unix(0, at))).Truncate(time.Second).String()
 }
 
@@ -191,35 +191,35 @@ func (s *server) ListLoad(c *gin.Context) {
 	list := api.LoadList{Items: make([]api.Load, 0, state.Loads.Len())}
 	for _, l := range state.Loads.All {
 		list.Items = append(list.Items, api.Load{
-			Target: l.Target, Value: l.Value, At: time.Unix(0, l.At).UTC(), ExpiresAt: time.Unix(0, l.Due()).UTC(), Age: age(l.At, now),
+			Target: l.Target, Value: l.Value, At: time.Unix(0, l.At).UTC(), ExpiresAt: time.Unix(0, l.Due()).UTC(), Age: formatAge(l.At, now),
 		})
 	}
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-	s.render(c, http.StatusOK, list)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // PostBeacon accepts the round-trip times that one client has measured. It returns at once: the node aggregates beacons
 // and later proposes the values that have changed.
 func (s *server) PostBeacon(c *gin.Context) {
 	var in api.Beacon
-	data, err := readJSON(c, maxSmall, &in)
+	data, err := readJSON(c, maxSmallBody, &in)
 	state := s.cfg.Node.State()
 	if err == nil {
 		err = change.Proposable(state, change.PutLatency{})
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	for _, m := range in.Measurements {
-		if !s.within(c, "region/"+m.Region) {
+		if !s.requireScope(c, "region/"+m.Region) {
 			return
 		}
 	}
 	var p policy.Problems
 	from := beaconClient(in.Client, c.Request, &p)
-	if n := len(in.Measurements); n < 1 || n > maxBeacon {
-		p.Add("/measurements", "found %d measurements; send 1 to %d", n, maxBeacon)
+	if n := len(in.Measurements); n < 1 || n > maxBeaconMeasurements {
+		p.Add("/measurements", "found %d measurements; send 1 to %d", n, maxBeaconMeasurements)
 	}
 	var rtts []policy.RTT
 	for i, m := range in.Measurements {
@@ -233,32 +233,32 @@ func (s *server) PostBeacon(c *gin.Context) {
 		rtts = append(rtts, policy.RTT{Region: m.Region, Ms: m.Ms})
 	}
 	if err := p.Err("the beacon is not valid; nothing was recorded"); err != nil {
-		s.refuse(c, document.Locate(data, "", err))
+		s.writeError(c, document.Locate(data, "", err))
 		return
 	}
 	s.cfg.Node.Beacon(from, rtts)
-	s.render(c, http.StatusAccepted, api.BeaconTaken{Client: from.String(), Measurements: len(rtts)})
+	s.writeJSON(c, http.StatusAccepted, api.BeaconTaken{Client: from.String(), Measurements: len(rtts)})
 }
 
 // beaconClient returns the client address that a beacon applies to: text, or else the request's source. It rejects
 // unroutable addresses, including loopback. Those belong to a proxy or to a network that no resolver queries from, so
 // the beacon would be attributed to the wrong clients.
 func beaconClient(text string, r *http.Request, p *policy.Problems) netip.Addr {
-	whose := "the client"
+	source := "the client"
 	if text == "" {
 		ap, err := netip.ParseAddrPort(r.RemoteAddr)
 		if err != nil {
 			p.Add("/client", "the client's address is missing")
 			return netip.Addr{}
 		}
-		text, whose = ap.Addr().WithZone("").Unmap().String(), "the request's source address"
+		text, source = ap.Addr().WithZone("").Unmap().String(), "the request's source address"
 	}
 	a, err := netip.ParseAddr(text)
 	switch {
 	case err != nil || a.Zone() != "":
 		p.Add("/client", "%q is not an IP address, such as 91.10.3.77 or 2a02:8100::1", text)
 	case geo.Unroutable(a, a.BitLen()):
-		p.Add("/client", "%s, %s, is not publicly routable; send the client's public address, or set latencies for private networks with PUT %s/latency", whose, a, base)
+		p.Add("/client", "%s, %s, is not publicly routable; send the client's public address, or set latencies for private networks with PUT %s/latency", source, a, basePath)
 	}
 	return a
 }

@@ -14,19 +14,19 @@ import (
 
 // Media types of request and response bodies.
 const (
-	mediaJSON = "application/json"
-	mediaYAML = "application/yaml"
-	mediaZone = "text/dns"
-	mediaText = "text/plain"
-	mediaMark = "text/markdown"
-	mediaHTML = "text/html"
+	mediaJSON     = "application/json"
+	mediaYAML     = "application/yaml"
+	mediaZone     = "text/dns"
+	mediaText     = "text/plain"
+	mediaMarkdown = "text/markdown"
+	mediaHTML     = "text/html"
 )
 
 // mediaAliases maps other names of a media type to its canonical name.
-var aliases = map[string]string{"application/x-yaml": mediaYAML, "text/yaml": mediaYAML, "text/x-yaml": mediaYAML}
+var mediaAliases = map[string]string{"application/x-yaml": mediaYAML, "text/yaml": mediaYAML, "text/x-yaml": mediaYAML}
 
 func canonicalMedia(t string) string {
-	if c, ok := aliases[t]; ok {
+	if c, ok := mediaAliases[t]; ok {
 		return c
 	}
 	return t
@@ -34,7 +34,7 @@ func canonicalMedia(t string) string {
 
 // negotiate returns the offered media type that the Accept header prefers, or the first of equally good ones (RFC 9110
 // section 12.5.1). If none is acceptable, it responds with 406 and returns false.
-func (s *server) accept(c *gin.Context, offers ...string) (string, bool) {
+func (s *server) negotiate(c *gin.Context, offers ...string) (string, bool) {
 	c.Writer.Header().Add("Vary", "Accept")
 	header := strings.Join(c.Request.Header.Values("Accept"), ",")
 	if strings.TrimSpace(header) == "" {
@@ -42,12 +42,12 @@ func (s *server) accept(c *gin.Context, offers ...string) (string, bool) {
 	}
 	best, most := "", 0.0
 	for _, offer := range offers {
-		if q := quality(header, offer); q > most {
+		if q := acceptQuality(header, offer); q > most {
 			best, most = offer, q
 		}
 	}
 	if best == "" {
-		s.refuse(c, policy.Errorf(notAcceptable, "this resource is available as %s, but the Accept header asks for %q", strings.Join(offers, " or "), header))
+		s.writeError(c, policy.Errorf(notAcceptable, "this resource is available as %s, but the Accept header asks for %q", strings.Join(offers, " or "), header))
 		return "", false
 	}
 	return best, true
@@ -55,7 +55,7 @@ func (s *server) accept(c *gin.Context, offers ...string) (string, bool) {
 
 // acceptQuality returns the quality, from 0 to 1, that an Accept header gives a media type. The most specific range
 // decides.
-func quality(header, offer string) float64 {
+func acceptQuality(header, offer string) float64 {
 	q, specific := 0.0, -1
 	major, _, _ := strings.Cut(offer, "/")
 	for part := range strings.SplitSeq(header, ",") {
@@ -80,12 +80,12 @@ func quality(header, offer string) float64 {
 
 // contentType returns the media type of a request's body. It fails unless the type is one of allowed and the body is
 // uncompressed UTF-8.
-func contentType(r *http.Request, taken ...string) (string, error) {
+func contentType(r *http.Request, allowed ...string) (string, error) {
 	header := r.Header.Get("Content-Type")
 	t, params, err := mime.ParseMediaType(header)
 	t = canonicalMedia(t)
-	if err != nil || !slices.Contains(taken, t) {
-		return "", policy.Errorf(unsupportedMedia, "Content-Type must be %s, not %q (curl: -H 'Content-Type: %s')", strings.Join(taken, " or "), header, taken[0])
+	if err != nil || !slices.Contains(allowed, t) {
+		return "", policy.Errorf(unsupportedMedia, "Content-Type must be %s, not %q (curl: -H 'Content-Type: %s')", strings.Join(allowed, " or "), header, allowed[0])
 	}
 	if cs, ok := params["charset"]; ok && !strings.EqualFold(cs, "utf-8") && !strings.EqualFold(cs, "us-ascii") {
 		return "", policy.Errorf(unsupportedMedia, "the body must be UTF-8, not %q", cs)

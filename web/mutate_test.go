@@ -23,7 +23,7 @@ type mutation struct {
 }
 
 // badValues lists the values that are substituted for each value of a body.
-var wrong = []struct {
+var badValues = []struct {
 	what string
 	json string
 }{
@@ -39,7 +39,7 @@ func mutations(body string) (list []mutation) {
 		panic(err)
 	}
 	whole := func(at string, put func(raw json.RawMessage) any) {
-		for _, w := range wrong {
+		for _, w := range badValues {
 			text, err := json.Marshal(put(json.RawMessage(w.json)))
 			if err != nil {
 				panic(err)
@@ -62,7 +62,7 @@ func mutations(body string) (list []mutation) {
 					other[key] = in
 					return put(other)
 				})
-				text, _ := json.Marshal(put(json.RawMessage(twice(v, key))))
+				text, _ := json.Marshal(put(json.RawMessage(withDuplicateKey(v, key))))
 				list = append(list, mutation{"twice the key " + at + "/" + key, string(text)})
 			}
 		case []any:
@@ -90,7 +90,7 @@ func mutations(body string) (list []mutation) {
 }
 
 // withDuplicateKey encodes v as JSON in which key appears twice.
-func twice(v map[string]any, key string) string {
+func withDuplicateKey(v map[string]any, key string) string {
 	text, _ := json.Marshal(v)
 	value, _ := json.Marshal(v[key])
 	name, _ := json.Marshal(key)
@@ -100,24 +100,24 @@ func twice(v map[string]any, key string) string {
 // TestMutatedBodiesAreRefused sends every mutation of its example to each operation that takes JSON. A body that
 // violates the schema must get a 4xx response that locates the error. No response may be a 5xx, and a rejected request
 // must not change the state.
-func TestWrongBodiesAreRefused(t *testing.T) {
-	operations(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
+func TestMutatedBodiesAreRefused(t *testing.T) {
+	forEachOperation(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
 		if op.RequestBody == nil || op.RequestBody.Value.Content.Get(asJSON) == nil {
 			return
 		}
 		schema := op.RequestBody.Value.Content.Get(asJSON).Schema.Value
-		r := ex.ready(t)
+		r := ex.setUp(t)
 		begin := r.node.State()
 		for _, m := range mutations(ex.body) {
 			before := r.node.State()
-			res := r.plain(method, ex.path, m.body)
+			res := r.sendUnchecked(method, ex.path, m.body)
 			if res.status >= 500 {
 				t.Errorf("%s: %d\n%s", m.what, res.status, res.body)
 				continue
 			}
 			if res.status < 400 {
 				omitted := m.body == "" && !op.RequestBody.Value.Required
-				if err := allowed(schema, m.body); err != nil && !omitted {
+				if err := validateBody(schema, m.body); err != nil && !omitted {
 					t.Errorf("%s was taken, and the contract does not allow it: %v", m.what, err)
 				}
 				r.node.Return(begin)
@@ -145,34 +145,34 @@ func TestWrongBodiesAreRefused(t *testing.T) {
 }
 
 // sendUnchecked sends a JSON request without validating it against openapi.yaml, for deliberately invalid bodies.
-func (r *rig) plain(method, path, body string) answer {
+func (r *rig) sendUnchecked(method, path, body string) response {
 	r.t.Helper()
-	r.quiet = true
-	defer func() { r.quiet = false }()
+	r.unchecked = true
+	defer func() { r.unchecked = false }()
 	return r.call(method, path, body, "Content-Type", asJSON)
 }
 
 // validateBody validates a JSON body against a schema.
-func allowed(schema *openapi3.Schema, body string) error {
+func validateBody(schema *openapi3.Schema, body string) error {
 	var v any
 	dec := json.NewDecoder(bytes.NewReader([]byte(body)))
 	if err := dec.Decode(&v); err != nil {
 		return err
 	}
-	return schema.VisitJSON(said(v), openapi3.EnableJSONSchema2020())
+	return schema.VisitJSON(dropEmptyFields(v), openapi3.EnableJSONSchema2020())
 }
 
 // dropEmptyFields deletes the keys whose values count as absent, null and "", and returns v.
-func said(v any) any {
+func dropEmptyFields(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		maps.DeleteFunc(v, func(_ string, in any) bool { return in == nil || in == "" })
 		for key := range v {
-			v[key] = said(v[key])
+			v[key] = dropEmptyFields(v[key])
 		}
 	case []any:
 		for i := range v {
-			v[i] = said(v[i])
+			v[i] = dropEmptyFields(v[i])
 		}
 	}
 	return v
@@ -180,7 +180,7 @@ func said(v any) any {
 
 // FuzzAPIJSON sends arbitrary bodies to every operation that takes one.
 func FuzzAPIJSON(f *testing.F) {
-	doc, err := contract()
+	doc, err := loadContract()
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -207,7 +207,7 @@ func FuzzAPIJSON(f *testing.F) {
 		c := calls[int(n)%len(calls)]
 		r := &rig{t: t, node: node}
 		if node == nil {
-			r = loaded(t)
+			r = newLoadedRig(t)
 			node = r.node
 		} else {
 			r.serve()
@@ -218,7 +218,7 @@ func FuzzAPIJSON(f *testing.F) {
 				node = nil
 			}
 		}()
-		if a := r.plain(c.method, c.path, body); a.status >= 500 && a.status != http.StatusServiceUnavailable {
+		if a := r.sendUnchecked(c.method, c.path, body); a.status >= 500 && a.status != http.StatusServiceUnavailable {
 			t.Errorf("%s %s with %q: %d %s", c.method, c.path, body, a.status, a.body)
 		}
 	})

@@ -43,7 +43,7 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 	}
 	state.Audit.From(policy.AuditKey(r.seq+1), func(_ string, record policy.AuditRecord) bool {
 		if bytes.Contains(record.Entry, []byte(`"token/`)) {
-			r.read(record)
+			r.addRecord(record)
 		}
 		return true
 	})
@@ -53,7 +53,7 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 }
 
 // addRecord indexes the tokens that an audit record deletes.
-func (r *revokedTokens) read(record policy.AuditRecord) {
+func (r *revokedTokens) addRecord(record policy.AuditRecord) {
 	entry, err := record.Decode()
 	if err != nil {
 		return // GET /audit reports damaged entries
@@ -81,12 +81,12 @@ func (s *server) actorName(actor string) string {
 // displayName returns the name of a token, or else the actor unchanged.
 func (s *server) displayName(actor string) string { return cmp.Or(s.actorName(actor), actor) }
 
-// tokenID matches a token ID that stands as a word. IDs in paths and in quotes do not match.
-var tokenID = regexp.MustCompile(`(?:^|[ (])[0-9a-f]{8}\b`)
+// tokenIDPattern matches a token ID that stands as a word. IDs in paths and in quotes do not match.
+var tokenIDPattern = regexp.MustCompile(`(?:^|[ (])[0-9a-f]{8}\b`)
 
 // replaceTokenIDs replaces the token IDs in a message with the tokens' names.
-func (s *server) withNames(text string) string {
-	return tokenID.ReplaceAllStringFunc(text, func(match string) string {
+func (s *server) replaceTokenIDs(text string) string {
+	return tokenIDPattern.ReplaceAllStringFunc(text, func(match string) string {
 		id := strings.TrimLeft(match, " (")
 		return strings.TrimSuffix(match, id) + s.displayName(id)
 	})

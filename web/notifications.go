@@ -10,20 +10,20 @@ import (
 func (s *server) ListNotifications(c *gin.Context) {
 	n, err := s.cfg.Node.Notifications(c.Request.Context())
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Receivers})
+	s.writeJSON(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Receivers})
 }
 
 // ListDeliveries responds with the log of notification deliveries.
 func (s *server) ListDeliveries(c *gin.Context) {
 	n, err := s.cfg.Node.Notifications(c.Request.Context())
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Deliveries})
+	s.writeJSON(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Deliveries})
 }
 
 // TestNotification sends a test notification and responds with the delivery's result. A failed delivery is not an HTTP
@@ -31,8 +31,8 @@ func (s *server) ListDeliveries(c *gin.Context) {
 func (s *server) TestNotification(c *gin.Context, _ string) {
 	d, err := s.cfg.Node.TestNotification(c.Request.Context(), c.Param("name"))
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, d)
+	s.writeJSON(c, http.StatusOK, d)
 }

@@ -7,28 +7,28 @@ import (
 )
 
 // An object is read, changed and put back with its own revision as the precondition (I-03).
-func TestOneObjectIsPut(t *testing.T) {
-	r := loaded(t)
-	pool := r.call("GET", "/pools/web-eu", "").is(200)
+func TestPutObjectPreconditions(t *testing.T) {
+	r := newLoadedRig(t)
+	pool := r.call("GET", "/pools/web-eu", "").wantStatus(200)
 	tag := pool.header.Get("ETag")
-	r.send("PUT", "/regions/ap-southeast", `{"name":"ap-southeast","place":{"iata":"SIN"}}`, "If-None-Match", "*").is(201)
-	if got := r.call("GET", "/regions/ap-southeast", ""); !strings.Contains(string(got.is(200).body), `"name": "ap-southeast"`) {
+	r.send("PUT", "/regions/ap-southeast", `{"name":"ap-southeast","place":{"iata":"SIN"}}`, "If-None-Match", "*").wantStatus(201)
+	if got := r.call("GET", "/regions/ap-southeast", ""); !strings.Contains(string(got.wantStatus(200).body), `"name": "ap-southeast"`) {
 		t.Errorf("the region has no name: %s", got.body)
 	}
 	changed := strings.Replace(string(pool.body), `198.51.100.1`, `198.51.100.7`, 1)
-	w := r.send("PUT", "/pools/web-eu", changed, "If-Match", tag).is(200) // succeeds although the configuration has a later revision
-	r.send("PUT", "/pools/web-eu", string(pool.body), "If-Match", tag).refused(412, "stale")
-	if got := r.call("GET", "/pools/web-eu", "").is(200); got.header.Get("ETag") != w.header.Get("ETag") || string(got.body) != changed {
+	w := r.send("PUT", "/pools/web-eu", changed, "If-Match", tag).wantStatus(200) // succeeds although the configuration has a later revision
+	r.send("PUT", "/pools/web-eu", string(pool.body), "If-Match", tag).wantProblem(412, "stale")
+	if got := r.call("GET", "/pools/web-eu", "").wantStatus(200); got.header.Get("ETag") != w.header.Get("ETag") || string(got.body) != changed {
 		t.Errorf("what was put is not what is read: %s", got.body)
 	}
-	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", "*").refused(412, "stale")
-	r.send("PUT", "/pools/web-eu", changed, "If-Match", "0").refused(412, "stale")
-	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", tag).refused(400, "bad-request")
-	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", "*", "If-Match", tag).refused(400, "bad-request")
+	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", "*").wantProblem(412, "stale")
+	r.send("PUT", "/pools/web-eu", changed, "If-Match", "0").wantProblem(412, "stale")
+	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", tag).wantProblem(400, "bad-request")
+	r.send("PUT", "/pools/web-eu", changed, "If-None-Match", "*", "If-Match", tag).wantProblem(400, "bad-request")
 }
 
 func TestObjectsOfEveryKindArePutAndDeleted(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	for _, c := range []struct{ path, body string }{
 		{"/regions/sa-east", `{"name":"sa-east","provider":"aws"}`},
 		{"/providers/aws", `{"name":"aws","downWhen":"50%"}`},
@@ -40,18 +40,18 @@ func TestObjectsOfEveryKindArePutAndDeleted(t *testing.T) {
 		{"/places/192.0.2.0%2F24", `{"cidr":"192.0.2.0/24","country":"DE"}`},
 		{"/places/as64500", `{"asn":64500,"place":{"iata":"SIN"}}`},
 	} {
-		r.send("PUT", c.path, c.body).is(201)
-		got := r.call("GET", c.path, "").is(200)
-		r.send("PUT", c.path, string(got.body), "If-Match", got.header.Get("ETag")).is(200)
-		r.call("DELETE", c.path, "", "If-Match", `"1"`).refused(412, "stale")
-		r.call("DELETE", c.path, "", "If-Match", got.header.Get("ETag")).is(200)
-		r.call("GET", c.path, "").refused(404, "not-found")
-		r.call("DELETE", c.path, "").refused(404, "not-found")
+		r.send("PUT", c.path, c.body).wantStatus(201)
+		got := r.call("GET", c.path, "").wantStatus(200)
+		r.send("PUT", c.path, string(got.body), "If-Match", got.header.Get("ETag")).wantStatus(200)
+		r.call("DELETE", c.path, "", "If-Match", `"1"`).wantProblem(412, "stale")
+		r.call("DELETE", c.path, "", "If-Match", got.header.Get("ETag")).wantStatus(200)
+		r.call("GET", c.path, "").wantProblem(404, "not-found")
+		r.call("DELETE", c.path, "").wantProblem(404, "not-found")
 	}
 }
 
-func TestObjectsAreRefused(t *testing.T) {
-	r := loaded(t)
+func TestInvalidObjectsAreRefused(t *testing.T) {
+	r := newLoadedRig(t)
 	before := r.node.State().Config()
 	for _, c := range []struct{ path, body, pointer, text string }{
 		{"/pools/web-eu", `{"name":"web-eu","region":"mars","endpoints":[]}`, "/region", "mars"},
@@ -63,7 +63,7 @@ func TestObjectsAreRefused(t *testing.T) {
 		{"/services/www.example.com", `{"name":"www.example.com","ttl":30,"steer":{"pool":"gone"}}`, "/steer/pool", "gone"},
 		{"/places/192.0.2.0%2F24", `{"country":"DE"}`, "/name", "the body"},
 	} {
-		p := r.send("PUT", c.path, c.body).refused(422, "invalid")
+		p := r.send("PUT", c.path, c.body).wantProblem(422, "invalid")
 		if len(p.Problems) == 0 || p.Problems[0].Pointer != c.pointer || !strings.Contains(p.Problems[0].Message, c.text) {
 			t.Errorf("%s %s: %+v", c.path, c.body, p.Problems)
 		}
@@ -74,7 +74,7 @@ func TestObjectsAreRefused(t *testing.T) {
 	for path, by := range map[string]string{
 		"/pools/web-eu": "service/www.example.com", "/regions/us-east": "pool/web-us-east", "/monitors/web": "pool/web-eu, pool/web-us-east",
 	} {
-		if p := r.call("DELETE", path, "").refused(409, "conflict"); !strings.Contains(p.Detail, by) {
+		if p := r.call("DELETE", path, "").wantProblem(409, "conflict"); !strings.Contains(p.Detail, by) {
 			t.Errorf("%s: %s", path, p.Detail)
 		}
 	}
@@ -92,14 +92,14 @@ func mustJSON(t *testing.T, v any) string {
 	return string(b)
 }
 
-func TestObjectsAreParts(t *testing.T) {
-	r := loaded(t)
-	post := func(body string) answer { return r.call("POST", "/changes", body, "Content-Type", asJSON) }
+func TestObjectsInBatches(t *testing.T) {
+	r := newLoadedRig(t)
+	post := func(body string) response { return r.call("POST", "/changes", body, "Content-Type", asJSON) }
 	tag := strings.Trim(r.call("GET", "/pools/web-eu", "").header.Get("ETag"), `"`)
 	post(`{"changes":[{"ifMatch":0,"putObject":{"region":{"name":"sa"}}},{"ifMatch":0,"putObject":{"pool":{"name":"sa","region":"sa","endpoints":[{"name":"a","address":"192.0.2.77"}]}}},
-	  {"ifMatch":` + tag + `,"putObject":{"pool":{"name":"web-eu","region":"sa","monitor":"web","endpoints":[{"name":"a","address":"198.51.100.1"}]}}}]}`).is(200)
-	post(`{"changes":[{"ifMatch":`+tag+`,"deleteObject":{"object":"pool/web-eu"}}]}`).refused(412, "stale")
-	p := post(`{"changes":[{"deleteObject":{"object":"pool/sa"}},{"putObject":{"pool":{"name":"web-eu","region":"mars","endpoints":[]}}}]}`).refused(422, "invalid")
+	  {"ifMatch":` + tag + `,"putObject":{"pool":{"name":"web-eu","region":"sa","monitor":"web","endpoints":[{"name":"a","address":"198.51.100.1"}]}}}]}`).wantStatus(200)
+	post(`{"changes":[{"ifMatch":`+tag+`,"deleteObject":{"object":"pool/web-eu"}}]}`).wantProblem(412, "stale")
+	p := post(`{"changes":[{"deleteObject":{"object":"pool/sa"}},{"putObject":{"pool":{"name":"web-eu","region":"mars","endpoints":[]}}}]}`).wantProblem(422, "invalid")
 	if len(p.Problems) == 0 || p.Problems[0].Pointer != "/changes/1/putObject/pool/region" || p.Problems[0].Line == 0 {
 		t.Errorf("%+v", p.Problems)
 	}
@@ -109,16 +109,16 @@ func TestObjectsAreParts(t *testing.T) {
 		`{"changes":[{"putObject":{"pool":{"name":"x","endpoints":[{"name":"a","address":"192.0.2.1","records":{"TXT":["\"open"]}}]}}}]}`:                           "/changes/0/putObject/pool/endpoints/0/records/TXT/0",
 		`{"changes":[{"config":{"merge":true,"document":{"pools":[{"name":"x","endpoints":[{"name":"a","address":"192.0.2.1","records":{"TXT":["\"open"]}}]}]}}}]}`: "/changes/0/config/document/pools/0/endpoints/0/records/TXT/0",
 	} {
-		if p := post(body).refused(422, "invalid"); p.Problems[0].Pointer != pointer {
+		if p := post(body).wantProblem(422, "invalid"); p.Problems[0].Pointer != pointer {
 			t.Errorf("%s: %+v", body, p.Problems)
 		}
 	}
-	post(`{"changes":[{"deleteObject":{"object":"region/sa"}}]}`).refused(409, "conflict")
+	post(`{"changes":[{"deleteObject":{"object":"region/sa"}}]}`).wantProblem(409, "conflict")
 }
 
 // A credential in a URL is rejected before it reaches the Raft log, where it would stay.
 func TestACredentialInAURLIsNotLogged(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	before := r.node.Applied()
 	const hook = `{"name":"ops","webhook":{"url":"https://user:CANARY@alerts.example.com/x"}}`
 	for _, c := range []struct{ method, path, body, media, pointer string }{
@@ -128,7 +128,7 @@ func TestACredentialInAURLIsNotLogged(t *testing.T) {
 		{"POST", "/changes", `{"changes":[{"putObject":{"notification":` + hook + `}}]}`, "application/json", "/changes/0/putObject/notification/webhook/url"},
 		{"POST", "/drafts", `{"title":"t","changes":[{"config":{"merge":true,"document":{"notifications":[` + hook + `]}}}]}`, "application/json", "/changes/0/config/document/notifications/0/webhook/url"},
 	} {
-		p := r.call(c.method, c.path, c.body, "Content-Type", c.media).refused(422, "invalid")
+		p := r.call(c.method, c.path, c.body, "Content-Type", c.media).wantProblem(422, "invalid")
 		if len(p.Problems) == 0 || p.Problems[0].Pointer != c.pointer {
 			t.Errorf("%s %s: %+v, want %s", c.method, c.path, p.Problems, c.pointer)
 		}

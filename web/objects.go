@@ -16,17 +16,17 @@ import (
 )
 
 // objectRoutes handles the list, GET, PUT and DELETE routes of one kind of configuration object.
-type objects struct {
+type objectRoutes struct {
 	s    *server
 	kind policy.ObjectKind
 }
 
 // registerObjectRoutes adds the routes of every kind of object. All kinds share the same handlers, so the generated
 // interface omits them.
-func (s *server) routeObjects(e *gin.Engine) {
+func (s *server) registerObjectRoutes(e *gin.Engine) {
 	for _, kind := range policy.ObjectKinds {
-		o := objects{s, kind}
-		list := base + "/" + kind.Path
+		o := objectRoutes{s, kind}
+		list := basePath + "/" + kind.Path
 		if kind.Name != "notification" { // ListNotifications serves this list, with delivery status
 			e.GET(list, o.list)
 		}
@@ -43,7 +43,7 @@ func (s *server) routeObjects(e *gin.Engine) {
 func deletable(k policy.ObjectKind) bool { return k.Name != "reviewRule" }
 
 // isObjectPath reports whether a route pattern, such as "/pools/:name", addresses a single configuration object.
-func isObject(path string) bool {
+func isObjectPath(path string) bool {
 	for _, k := range policy.ObjectKinds {
 		if path == "/"+k.Path+"/:name" {
 			return true
@@ -52,45 +52,45 @@ func isObject(path string) bool {
 	return false
 }
 
-func (o objects) list(c *gin.Context) {
+func (o objectRoutes) list(c *gin.Context) {
 	state := o.s.cfg.Node.State()
 	items := make([]any, 0, o.kind.Len(state))
 	for name := range o.kind.Keys(state) {
 		v, _, _ := o.kind.Get(state, name)
 		items = append(items, v)
 	}
-	o.show(c, state, state.ConfigRevision, map[string]any{"items": items})
+	o.respond(c, state, state.ConfigRevision, map[string]any{"items": items})
 }
 
-func (o objects) get(c *gin.Context) {
+func (o objectRoutes) get(c *gin.Context) {
 	state := o.s.cfg.Node.State()
 	v, rev, ok := o.kind.Get(state, o.kind.Plain(c.Param("name")))
 	if !ok {
-		o.s.refuse(c, policy.Errorf(policy.NotFound, "there is no %s %q", o.kind.Text, c.Param("name")))
+		o.s.writeError(c, policy.Errorf(policy.NotFound, "there is no %s %q", o.kind.Text, c.Param("name")))
 		return
 	}
-	o.show(c, state, rev, v)
+	o.respond(c, state, rev, v)
 }
 
 // respond writes v as JSON in the configuration document's format, with rev as its ETag.
-func (o objects) show(c *gin.Context, state *policy.State, rev uint64, v any) {
+func (o objectRoutes) respond(c *gin.Context, state *policy.State, rev uint64, v any) {
 	text, err := document.EncodeValue(v, document.JSON)
 	if err != nil {
-		o.s.refuse(c, err)
+		o.s.writeError(c, err)
 		return
 	}
-	read(c, state, rev)
+	setVersionHeaders(c, state, rev)
 	c.Data(http.StatusOK, mediaJSON, text)
 }
 
-func (o objects) put(c *gin.Context) {
+func (o objectRoutes) put(c *gin.Context) {
 	on, err := readObjectParams(c)
 	if err != nil {
-		o.s.refuse(c, err)
+		o.s.writeError(c, err)
 		return
 	}
 	name, v := o.kind.Plain(c.Param("name")), o.kind.New()
-	data, err := readJSON(c, maxObject, v)
+	data, err := readJSON(c, maxObjectBody, v)
 	var doc policy.Config
 	if err == nil {
 		if got := o.kind.NameOf(v); got != name {
@@ -100,13 +100,13 @@ func (o objects) put(c *gin.Context) {
 		o.kind.Add(&doc, v)
 	}
 	if err == nil {
-		err = o.alone(document.CheckObjects(&doc))
+		err = o.trimPointers(document.CheckObjects(&doc))
 	}
 	if err == nil {
 		err = checkExpansion(o.s.cfg.Node.State(), &doc)
 	}
 	if err == nil {
-		err = o.alone(screen(&doc, o.s.cfg.Node.State().Config))
+		err = o.trimPointers(precheckMerge(&doc, o.s.cfg.Node.State().Config))
 	}
 	switch on.ifNoneMatch {
 	case "", "*":
@@ -121,35 +121,35 @@ func (o objects) put(c *gin.Context) {
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = o.s.envelope(c, on.ifMatch, on.key, sum(data))
+		ch, err = o.s.newChange(c, on.ifMatch, on.key, sha256Sum(data))
 	}
 	if err != nil {
-		o.s.refuse(c, document.Locate(data, "", err))
+		o.s.writeError(c, document.Locate(data, "", err))
 		return
 	}
 	status := http.StatusOK
-	if _, _, there := o.kind.Get(o.s.cfg.Node.State(), name); !there {
+	if _, _, found := o.kind.Get(o.s.cfg.Node.State(), name); !found {
 		status = http.StatusCreated
 	}
 	ch.Body = change.PutObject{Config: doc, Force: on.force}
-	out, err := o.s.try(c, ch, len(data))
+	out, err := o.s.propose(c, ch, len(data))
 	if err != nil {
-		o.s.refuse(c, document.Locate(data, "", err))
+		o.s.writeError(c, document.Locate(data, "", err))
 		return
 	}
-	r := o.s.settle(c, out)
+	r := o.s.awaitPublication(c, out)
 	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // no other object's warnings can have changed
 		r.Warnings = append(r.Warnings, snap.ServiceWarnings(name)...)
 	} else if err == nil && o.kind.ID == "pool" {
 		r.Warnings = append(r.Warnings, snap.PoolWarnings(name)...)
 	} else if !slices.Contains([]string{"secondary-zone", "zone-transfer", "signing-policy"}, o.kind.ID) { // these change no steering
-		r.Warnings = append(r.Warnings, o.s.warnings()...)
+		r.Warnings = append(r.Warnings, o.s.snapshotWarnings()...)
 	}
-	o.s.render(c, status, r)
+	o.s.writeJSON(c, status, r)
 }
 
 // trimPointers rewrites pointers into a one-object document as pointers into that object.
-func (o objects) alone(err error) error {
+func (o objectRoutes) trimPointers(err error) error {
 	var refusal *policy.Error
 	if errors.As(err, &refusal) {
 		for i := range refusal.Problems {
@@ -159,18 +159,18 @@ func (o objects) alone(err error) error {
 	return err
 }
 
-func (o objects) delete(c *gin.Context) {
+func (o objectRoutes) delete(c *gin.Context) {
 	on, err := readObjectParams(c)
 	var ch change.Change
 	if err == nil {
-		ch, err = o.s.envelope(c, on.ifMatch, on.key, nil)
+		ch, err = o.s.newChange(c, on.ifMatch, on.key, nil)
 	}
 	if err != nil {
-		o.s.refuse(c, err)
+		o.s.writeError(c, err)
 		return
 	}
 	ch.Body = change.DeleteObject{Object: o.kind.Name + "/" + o.kind.Plain(c.Param("name")), Force: on.force}
-	o.s.put(c, http.StatusOK, ch, 0)
+	o.s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // objectParams are the parameters of a PUT or DELETE of an object.
@@ -180,13 +180,13 @@ type objectParams struct {
 }
 
 func readObjectParams(c *gin.Context) (on objectParams, err error) {
-	if on.ifMatch, err = header(c, "If-Match"); err != nil {
+	if on.ifMatch, err = singleHeader(c, "If-Match"); err != nil {
 		return on, err
 	}
-	if on.ifNoneMatch, err = header(c, "If-None-Match"); err != nil {
+	if on.ifNoneMatch, err = singleHeader(c, "If-None-Match"); err != nil {
 		return on, err
 	}
-	if on.key, err = header(c, "Idempotency-Key"); err != nil {
+	if on.key, err = singleHeader(c, "Idempotency-Key"); err != nil {
 		return on, err
 	}
 	if text, ok := c.GetQuery("force"); ok {
@@ -199,7 +199,7 @@ func readObjectParams(c *gin.Context) (on objectParams, err error) {
 
 // singleHeader returns the value of a header that may appear only once. Its error has the same wording as that of the
 // generated routes.
-func header(c *gin.Context, name string) (string, error) {
+func singleHeader(c *gin.Context, name string) (string, error) {
 	if n := len(c.Request.Header.Values(name)); n > 1 {
 		return "", policy.Errorf(badRequest, "Expected one value for %s, got %d", name, n)
 	}

@@ -27,29 +27,29 @@ import (
 )
 
 const (
-	flowLife     = 10 * time.Minute // from the redirect to the provider until the callback
-	flowName     = "oidc-flow"      // the name under which flows are sealed
-	providerLife = time.Hour        // how long the provider's discovery document is cached
-	maxAnswer    = 1 << 20          // bytes in a response from the provider
-	maxReplays   = 10_000
+	flowTimeout         = 10 * time.Minute // from the redirect to the provider until the callback
+	flowSealName        = "oidc-flow"      // the name under which flows are sealed
+	providerCacheTTL    = time.Hour        // how long the provider's discovery document is cached
+	maxProviderResponse = 1 << 20          // bytes in a response from the provider
+	maxUsedStates       = 10_000
 )
 
 // oidcFlow is an OIDC login in progress. The browser keeps it in a cookie, encrypted with the cluster's key, so that
 // any node can complete it.
-type flow struct {
+type oidcFlow struct {
 	State, Nonce, Verifier string
 	Expires                int64
 }
 
 // replayGuard remembers used OIDC state values until they expire.
-type replays struct {
+type replayGuard struct {
 	mu   sync.Mutex
 	used map[string]int64
 }
 
 // use marks state as used and reports whether this is its first use on this node. It also fails if too many states are
 // stored.
-func (r *replays) use(state string, expires, now int64) bool {
+func (r *replayGuard) use(state string, expires, now int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.used == nil {
@@ -60,7 +60,7 @@ func (r *replays) use(state string, expires, now int64) bool {
 			delete(r.used, k)
 		}
 	}
-	if _, again := r.used[state]; again || len(r.used) >= maxReplays {
+	if _, again := r.used[state]; again || len(r.used) >= maxUsedStates {
 		return false
 	}
 	r.used[state] = expires
@@ -68,24 +68,24 @@ func (r *replays) use(state string, expires, now int64) bool {
 }
 
 // oidcCache caches the provider's discovery document and the OAuth 2 client.
-type oidcProviders struct {
-	mu       sync.Mutex
-	of       *policy.OIDC
-	at       time.Time
-	provider *oidc.Provider
-	client   *oauth2.Config // remembers how the provider expects the client secret
+type oidcCache struct {
+	mu        sync.Mutex
+	cfg       *policy.OIDC
+	fetchedAt time.Time
+	provider  *oidc.Provider
+	client    *oauth2.Config // remembers how the provider expects the client secret
 }
 
 // limitedTransport fails responses that exceed maxProviderResponse after decompression.
-type bounded struct{ http.RoundTripper }
+type limitedTransport struct{ http.RoundTripper }
 
-func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
-	res, err := b.RoundTripper.RoundTrip(r)
+func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	res, err := t.RoundTripper.RoundTrip(r)
 	if err == nil {
 		defer res.Body.Close()
 		var body []byte
-		if body, err = io.ReadAll(io.LimitReader(res.Body, maxAnswer+1)); len(body) > maxAnswer {
-			err = errLongAnswer
+		if body, err = io.ReadAll(io.LimitReader(res.Body, maxProviderResponse+1)); len(body) > maxProviderResponse {
+			err = errResponseTooLarge
 		}
 		res.Body = io.NopCloser(bytes.NewReader(body))
 	}
@@ -95,21 +95,21 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	return res, nil
 }
 
-var errLongAnswer = errors.New("its response is over the limit of " + size(maxAnswer))
+var errResponseTooLarge = errors.New("its response is over the limit of " + formatSize(maxProviderResponse))
 
 // providerClient makes requests to the OIDC provider. It times out after 10 seconds, uses no proxy and follows no
 // redirects.
 var providerClient = &http.Client{
 	Timeout:       10 * time.Second,
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	Transport:     bounded{&http.Transport{TLSHandshakeTimeout: 5 * time.Second, ResponseHeaderTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute}},
+	Transport:     limitedTransport{&http.Transport{TLSHandshakeTimeout: 5 * time.Second, ResponseHeaderTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute}},
 }
 
 // getProvider returns the cached provider for cfg, or fetches its discovery document.
-func (p *oidcProviders) get(cfg *policy.OIDC, now time.Time) (*oidc.Provider, error) {
+func (p *oidcCache) getProvider(cfg *policy.OIDC, now time.Time) (*oidc.Provider, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.provider != nil && p.of == cfg && now.Sub(p.at) < providerLife {
+	if p.provider != nil && p.cfg == cfg && now.Sub(p.fetchedAt) < providerCacheTTL {
 		return p.provider, nil
 	}
 	// The library keeps this context to fetch the provider's keys later.
@@ -117,30 +117,30 @@ func (p *oidcProviders) get(cfg *policy.OIDC, now time.Time) (*oidc.Provider, er
 	if err != nil {
 		return nil, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
 	}
-	p.of, p.at, p.provider = cfg, now, provider
+	p.cfg, p.fetchedAt, p.provider = cfg, now, provider
 	return provider, nil
 }
 
 // getClient returns the OAuth 2 client, reusing it while its settings are unchanged. If the provider does not advertise
 // how to send the secret, a new client tries both ways, and the first try may use up an authorization code.
-func (p *oidcProviders) clientOf(cfg *policy.OIDC, provider *oidc.Provider, secret string) *oauth2.Config {
+func (p *oidcCache) getClient(cfg *policy.OIDC, provider *oidc.Provider, secret string) *oauth2.Config {
 	scopes := cfg.Scopes
 	if len(scopes) == 0 {
 		scopes = []string{oidc.ScopeOpenID, "email", "profile"}
 	} else if !slices.Contains(scopes, oidc.ScopeOpenID) {
 		scopes = append([]string{oidc.ScopeOpenID}, scopes...)
 	}
-	at := provider.Endpoint()
-	var says struct {
+	endpoint := provider.Endpoint()
+	var metadata struct {
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
 	}
-	if err := provider.Claims(&says); err == nil && slices.Contains(says.Methods, "client_secret_post") && !slices.Contains(says.Methods, "client_secret_basic") {
-		at.AuthStyle = oauth2.AuthStyleInParams
+	if err := provider.Claims(&metadata); err == nil && slices.Contains(metadata.Methods, "client_secret_post") && !slices.Contains(metadata.Methods, "client_secret_basic") {
+		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c := p.client; c == nil || c.ClientID != cfg.ClientID || c.ClientSecret != secret || c.Endpoint != at || c.RedirectURL != cfg.RedirectURL || !slices.Equal(c.Scopes, scopes) {
-		p.client = &oauth2.Config{ClientID: cfg.ClientID, ClientSecret: secret, Endpoint: at, RedirectURL: cfg.RedirectURL, Scopes: scopes}
+	if c := p.client; c == nil || c.ClientID != cfg.ClientID || c.ClientSecret != secret || c.Endpoint != endpoint || c.RedirectURL != cfg.RedirectURL || !slices.Equal(c.Scopes, scopes) {
+		p.client = &oauth2.Config{ClientID: cfg.ClientID, ClientSecret: secret, Endpoint: endpoint, RedirectURL: cfg.RedirectURL, Scopes: scopes}
 	}
 	return p.client
 }
@@ -150,7 +150,7 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 	state := s.cfg.Node.State()
 	cfg := state.Cluster.OIDC
 	if cfg == nil {
-		return nil, nil, nil, policy.Errorf(policy.NotFound, "OIDC log-in is not configured; an admin can set it up (PUT %s/access/oidc)", base)
+		return nil, nil, nil, policy.Errorf(policy.NotFound, "OIDC log-in is not configured; an admin can set it up (PUT %s/access/oidc)", basePath)
 	}
 	secret := ""
 	if ref := cfg.ClientSecret; ref != nil {
@@ -161,17 +161,17 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 		}
 		secret = string(clear)
 	}
-	provider, err := s.logins.oidc.get(cfg, s.cfg.Now())
+	provider, err := s.logins.oidc.getProvider(cfg, s.cfg.Now())
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	return cfg, provider, s.logins.oidc.clientOf(cfg, provider, secret), nil
+	return cfg, provider, s.logins.oidc.getClient(cfg, provider, secret), nil
 }
 
 // setFlowCookie stores a login in progress in the browser, or deletes it if value is empty. The cookie must accompany a
 // redirect from the provider's site, so it is SameSite=Lax, unlike the session cookie.
-func flowCookie(c *gin.Context, value string, age time.Duration) {
-	name, secure := cookieName(c.Request)
+func setFlowCookie(c *gin.Context, value string, age time.Duration) {
+	name, secure := sessionCookieName(c.Request)
 	k := &http.Cookie{Name: name + "-login", Value: value, Path: "/", Secure: secure, HttpOnly: true, SameSite: http.SameSiteLaxMode, MaxAge: int(age / time.Second)}
 	if value == "" {
 		k.MaxAge = -1
@@ -181,43 +181,43 @@ func flowCookie(c *gin.Context, value string, age time.Duration) {
 
 // BeginOIDC starts an OIDC login by redirecting the browser to the provider.
 func (s *server) BeginOIDC(c *gin.Context) {
-	if !s.logins.account.allow("oidc\x00" + peer(c.Request)) {
-		s.refuse(c, policy.Errorf(policy.TooMany, "too many log-ins from this address; retry shortly"))
+	if !s.logins.account.allow("oidc\x00" + rateLimitKey(c.Request)) {
+		s.writeError(c, policy.Errorf(policy.TooMany, "too many log-ins from this address; retry shortly"))
 		return
 	}
 	_, _, client, err := s.oidcClient()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	f := flow{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Expires: s.cfg.Now().Add(flowLife).UnixNano()}
+	f := oidcFlow{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Expires: s.cfg.Now().Add(flowTimeout).UnixNano()}
 	data, err := json.Marshal(f)
 	var sealed []byte
 	if err == nil {
-		sealed, err = s.cfg.Node.Seal(flowName, data)
+		sealed, err = s.cfg.Node.Seal(flowSealName, data)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	flowCookie(c, base64.RawURLEncoding.EncodeToString(sealed), flowLife)
+	setFlowCookie(c, base64.RawURLEncoding.EncodeToString(sealed), flowTimeout)
 	c.Redirect(http.StatusFound, client.AuthCodeURL(f.State, oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)))
 }
 
 // consumeFlow reads and verifies the login in progress that a callback belongs to. It succeeds only once for each
 // login.
-func (s *server) readFlow(c *gin.Context, state string) (f flow, err error) {
-	const again = "start again at " + base + "/auth/oidc/login"
-	name, _ := cookieName(c.Request)
+func (s *server) consumeFlow(c *gin.Context, state string) (f oidcFlow, err error) {
+	const again = "start again at " + basePath + "/auth/oidc/login"
+	name, _ := sessionCookieName(c.Request)
 	k, err := c.Request.Cookie(name + "-login")
 	if err != nil {
 		return f, policy.Errorf(unauthenticated, "this browser has no log-in in progress: %s", again)
 	}
-	flowCookie(c, "", 0)
+	setFlowCookie(c, "", 0)
 	sealed, err := base64.RawURLEncoding.DecodeString(k.Value)
 	var data []byte
 	if err == nil {
-		data, err = s.cfg.Node.Open(flowName, sealed)
+		data, err = s.cfg.Node.Open(flowSealName, sealed)
 	}
 	if err == nil {
 		err = json.Unmarshal(data, &f)
@@ -227,7 +227,7 @@ func (s *server) readFlow(c *gin.Context, state string) (f flow, err error) {
 	case err != nil:
 		return f, policy.Errorf(unauthenticated, "this log-in was not started on this cluster: %s", again)
 	case f.Expires <= now:
-		return f, policy.Errorf(unauthenticated, "the log-in took more than %v: %s", flowLife, again)
+		return f, policy.Errorf(unauthenticated, "the log-in took more than %v: %s", flowTimeout, again)
 	case subtle.ConstantTimeCompare([]byte(f.State), []byte(state)) != 1:
 		return f, policy.Errorf(unauthenticated, "the provider's response belongs to another log-in (state): %s", again)
 	case !s.logins.replay.use(f.State, f.Expires, now):
@@ -238,23 +238,23 @@ func (s *server) readFlow(c *gin.Context, state string) (f flow, err error) {
 
 // EndOIDC handles the provider's callback and creates a session.
 func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
-	defer s.logins.outcome(c, "oidc")
-	f, err := s.readFlow(c, params.State)
+	defer s.logins.countOutcome(c, "oidc")
+	f, err := s.consumeFlow(c, params.State)
 	if err == nil && (params.Error != "" || params.Code == "") {
 		err = policy.Errorf(unauthenticated, "the provider rejected the log-in: %.200q", params.Error)
 	}
 	var session policy.Session
 	if err == nil {
-		session, err = s.whoLogsIn(c.Request.Context(), f, params.Code)
+		session, err = s.exchangeCode(c.Request.Context(), f, params.Code)
 	}
 	var refusal *policy.Error
 	switch {
 	case errors.As(err, &refusal) && (refusal.Kind == unauthenticated || refusal.Kind == forbidden):
-		s.deny(c, refusal)
+		s.denyAccess(c, refusal)
 	case err != nil:
-		s.refuse(c, err)
+		s.writeError(c, err)
 	default:
-		if _, ok := s.begin(c, session); ok {
+		if _, ok := s.createSession(c, session); ok {
 			c.Redirect(http.StatusFound, "/")
 		}
 	}
@@ -262,7 +262,7 @@ func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 
 // exchangeCode exchanges an authorization code, verifies the ID token, and returns a session with the role that its
 // claims map to.
-func (s *server) whoLogsIn(ctx context.Context, f flow, code string) (session policy.Session, err error) {
+func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (session policy.Session, err error) {
 	cfg, provider, client, err := s.oidcClient()
 	if err != nil {
 		return session, err
@@ -272,8 +272,8 @@ func (s *server) whoLogsIn(ctx context.Context, f flow, code string) (session po
 	switch {
 	case errors.As(err, &refused):
 		return session, policy.Errorf(unauthenticated, "the provider rejected the authorization code: %.200s", refused.ErrorCode)
-	case errors.Is(err, errLongAnswer):
-		return session, policy.Errorf(policy.Unavailable, "cannot use the OIDC provider %s: %v; log in with a password or a token instead", cfg.Issuer, errLongAnswer)
+	case errors.Is(err, errResponseTooLarge):
+		return session, policy.Errorf(policy.Unavailable, "cannot use the OIDC provider %s: %v; log in with a password or a token instead", cfg.Issuer, errResponseTooLarge)
 	case err != nil:
 		return session, policy.Errorf(policy.Unavailable, "cannot reach the OIDC provider %s; log in with a password or a token instead", cfg.Issuer)
 	}
@@ -290,15 +290,15 @@ func (s *server) whoLogsIn(ctx context.Context, f flow, code string) (session po
 		return session, policy.Errorf(unauthenticated, "the provider's ID token cannot be read")
 	}
 	claim := cmp.Or(cfg.GroupsClaim, "groups")
-	missing := s.complete(ctx, provider, got, id.Subject, claims, "email", claim)
-	email, why := emailOf(cfg, claims)
+	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", claim)
+	email, advice := verifiedEmail(cfg, claims)
 	_, domain, _ := strings.Cut(email, "@")
 	if len(cfg.Domains) > 0 && !slices.ContainsFunc(cfg.Domains, func(d string) bool { return email != "" && strings.EqualFold(d, domain) }) {
-		return session, policy.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), why, missing)
+		return session, policy.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
 	}
-	role, ok := cfg.Match(email, texts(claims[claim]))
+	role, ok := cfg.Match(email, claimStrings(claims[claim]))
 	if !ok {
-		return session, policy.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; ask an admin to add one to the OIDC settings%s%s", claim, why, missing)
+		return session, policy.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; ask an admin to add one to the OIDC settings%s%s", claim, advice, missing)
 	}
 	session = policy.Session{Subject: email, Role: role.Role, Scopes: role.Limits}
 	if email == "" {
@@ -316,7 +316,7 @@ func (s *server) whoLogsIn(ctx context.Context, f flow, code string) (session po
 //
 // A failure does not block a user who needs no more claims. The result describes it, for the error shown to a user who
 // does.
-func (s *server) complete(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims map[string]any, wanted ...string) (missing string) {
+func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims map[string]any, wanted ...string) (missing string) {
 	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims[name] == nil }) {
 		return ""
 	}
@@ -350,21 +350,21 @@ func (s *server) complete(ctx context.Context, provider *oidc.Provider, token *o
 
 // verifiedEmail returns the user's email address if the provider has verified it, since users may be able to enter any
 // address. If the provider does not report verification, advice tells an admin how to accept the address.
-func emailOf(cfg *policy.OIDC, claims map[string]any) (email, why string) {
+func verifiedEmail(cfg *policy.OIDC, claims map[string]any) (email, advice string) {
 	email, _ = claims["email"].(string)
-	said, there := claims["email_verified"]
-	verified, _ := said.(bool)
+	claim, found := claims["email_verified"]
+	verified, _ := claim.(bool)
 	switch {
-	case email == "" || verified || !there && cfg.TrustEmail:
+	case email == "" || verified || !found && cfg.TrustEmail:
 		return email, ""
-	case !there:
+	case !found:
 		return "", "; the provider does not report whether your address is verified (email_verified): if users cannot choose their own address there, an admin can set trustEmail: true"
 	}
 	return "", ""
 }
 
 // claimStrings returns the values of a claim that is a string or a list of strings.
-func texts(v any) (list []string) {
+func claimStrings(v any) (list []string) {
 	switch v := v.(type) {
 	case string:
 		return []string{v}
@@ -382,17 +382,17 @@ func texts(v any) (list []string) {
 func (s *server) GetOIDC(c *gin.Context) {
 	state := s.cfg.Node.State()
 	if state.Cluster.OIDC == nil {
-		s.refuse(c, policy.Errorf(policy.NotFound, "OIDC log-in is not configured"))
+		s.writeError(c, policy.Errorf(policy.NotFound, "OIDC log-in is not configured"))
 		return
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, state.Cluster.OIDC)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, state.Cluster.OIDC)
 }
 
 // PutOIDC replaces the OIDC settings.
 func (s *server) PutOIDC(c *gin.Context, params api.PutOIDCParams) {
 	var in policy.OIDC
-	data, media, err := readBody(c, maxSmall, mediaYAML, mediaJSON)
+	data, media, err := readBody(c, maxSmallBody, mediaYAML, mediaJSON)
 	if err == nil && media == mediaJSON {
 		err = checkJSON(data)
 	}
@@ -402,25 +402,25 @@ func (s *server) PutOIDC(c *gin.Context, params api.PutOIDCParams) {
 	if err == nil {
 		err = in.Check() // check now: encoding the change turns an empty list into nil
 	}
-	s.changeOIDC(c, params.IfMatch, params.IdempotencyKey, data, &in, err)
+	s.proposeOIDC(c, params.IfMatch, params.IdempotencyKey, data, &in, err)
 }
 
 // DeleteOIDC turns off OIDC login.
 func (s *server) DeleteOIDC(c *gin.Context, params api.DeleteOIDCParams) {
-	s.changeOIDC(c, params.IfMatch, params.IdempotencyKey, nil, nil, nil)
+	s.proposeOIDC(c, params.IfMatch, params.IdempotencyKey, nil, nil, nil)
 }
 
 // proposeOIDC proposes the settings to, or their removal if to is nil, and responds. If err is not nil, it responds
 // with that instead.
-func (s *server) changeOIDC(c *gin.Context, ifMatch, key string, data []byte, to *policy.OIDC, err error) {
+func (s *server) proposeOIDC(c *gin.Context, ifMatch, key string, data []byte, to *policy.OIDC, err error) {
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, ifMatch, key, sum(data))
+		ch, err = s.newChange(c, ifMatch, key, sha256Sum(data))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.PutOIDC{OIDC: to}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

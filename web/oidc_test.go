@@ -24,20 +24,20 @@ import (
 )
 
 // mockProvider is an OpenID Connect provider that serves real HTTP and signs with RS256.
-type provider struct {
+type mockProvider struct {
 	t      *testing.T
 	key    *rsa.PrivateKey
 	server *httptest.Server
 
-	mu     sync.Mutex
-	claims map[string]any                     // override the ID token's valid claims
-	sign   func(header, claims []byte) string // signs the ID token; nil uses key
-	info   map[string]any                     // the UserInfo response; nil for no such endpoint
-	says   map[string]any                     // extra fields of the discovery document
-	wants  string                             // how the client secret must be sent: "post", "basic", or "" for either
-	codes  map[string]url.Values              // the authorization request of each code
-	asked  int
-	wrong  int // token requests that sent the secret the wrong way
+	mu             sync.Mutex
+	claims         map[string]any                     // override the ID token's valid claims
+	sign           func(header, claims []byte) string // signs the ID token; nil uses key
+	info           map[string]any                     // the UserInfo response; nil for no such endpoint
+	discovery      map[string]any                     // extra fields of the discovery document
+	authStyle      string                             // how the client secret must be sent: "post", "basic", or "" for either
+	codes          map[string]url.Values              // the authorization request of each code
+	discoveries    int
+	wrongAuthStyle int // token requests that sent the secret the wrong way
 }
 
 var providerKey = sync.OnceValue(func() *rsa.PrivateKey {
@@ -50,8 +50,8 @@ var providerKey = sync.OnceValue(func() *rsa.PrivateKey {
 
 func b64(b []byte) string { return base64.RawURLEncoding.EncodeToString(b) }
 
-func newProvider(t *testing.T) *provider {
-	p := &provider{t: t, key: providerKey(), claims: map[string]any{}, codes: map[string]url.Values{}}
+func newMockProvider(t *testing.T) *mockProvider {
+	p := &mockProvider{t: t, key: providerKey(), claims: map[string]any{}, codes: map[string]url.Values{}}
 	mux := http.NewServeMux()
 	p.server = httptest.NewServer(mux)
 	t.Cleanup(p.server.Close)
@@ -61,14 +61,14 @@ func newProvider(t *testing.T) *provider {
 	}
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
 		p.mu.Lock()
-		p.asked++
+		p.discoveries++
 		p.mu.Unlock()
 		of := map[string]any{"issuer": p.server.URL, "authorization_endpoint": p.server.URL + "/authorize", "token_endpoint": p.server.URL + "/token", "jwks_uri": p.server.URL + "/keys",
 			"id_token_signing_alg_values_supported": []string{"RS256"}}
 		if p.info != nil {
 			of["userinfo_endpoint"] = p.server.URL + "/userinfo"
 		}
-		maps.Copy(of, p.says)
+		maps.Copy(of, p.discovery)
 		answer(w, of)
 	})
 	mux.HandleFunc("GET /userinfo", func(w http.ResponseWriter, r *http.Request) {
@@ -97,8 +97,8 @@ func newProvider(t *testing.T) *provider {
 		sum := sha256.Sum256([]byte(r.Form.Get("code_verifier")))
 		id, secret, _ := r.BasicAuth()
 		secret, _ = url.QueryUnescape(secret) // RFC 6749 section 2.3.1
-		if p.wants == "post" && secret != "" || p.wants == "basic" && secret == "" {
-			p.wrong++
+		if p.authStyle == "post" && secret != "" || p.authStyle == "basic" && secret == "" {
+			p.wrongAuthStyle++
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(http.StatusUnauthorized)
 			answer(w, map[string]string{"error": "invalid_client"})
@@ -122,17 +122,19 @@ func newProvider(t *testing.T) *provider {
 		body, _ := json.Marshal(claims)
 		sign := p.sign
 		if sign == nil {
-			sign = p.signed
+			sign = p.signToken
 		}
 		answer(w, map[string]any{"access_token": "x", "token_type": "Bearer", "id_token": sign([]byte(`{"alg":"RS256","kid":"k1"}`), body)})
 	})
 	return p
 }
 
-func (p *provider) signed(header, claims []byte) string { return signedBy(p.t, p.key, header, claims) }
+func (p *mockProvider) signToken(header, claims []byte) string {
+	return signJWT(p.t, p.key, header, claims)
+}
 
 // signJWT returns a JWT signed with RS256.
-func signedBy(t *testing.T, key *rsa.PrivateKey, header, claims []byte) string {
+func signJWT(t *testing.T, key *rsa.PrivateKey, header, claims []byte) string {
 	text := b64(header) + "." + b64(claims)
 	sum := sha256.Sum256([]byte(text))
 	sig, err := rsa.SignPKCS1v15(rand.Reader, key, crypto.SHA256, sum[:])
@@ -143,14 +145,14 @@ func signedBy(t *testing.T, key *rsa.PrivateKey, header, claims []byte) string {
 }
 
 // newServerWithOIDC returns a server that uses p for OIDC logins.
-func withOIDC(t *testing.T, p *provider) *server {
+func newServerWithOIDC(t *testing.T, p *mockProvider) *server {
 	t.Helper()
-	s := testServer()
+	s := newTestServer()
 	s.cfg.Registry = nil
-	if w := as(s, webtest.Token, "PUT", "/secrets/oidc", `{"value":"the client's secret"}`); w.Code != 201 {
+	if w := callAs(s, webtest.Token, "PUT", "/secrets/oidc", `{"value":"the client's secret"}`); w.Code != 201 {
 		t.Fatal(w.Body)
 	}
-	if w := as(s, webtest.Token, "PUT", "/access/oidc", `{"issuer":"`+p.server.URL+`","clientID":"meridian","clientSecret":{"secret":"oidc"},"redirectURL":"http://127.0.0.1:8080/api/v1/auth/oidc/callback",
+	if w := callAs(s, webtest.Token, "PUT", "/access/oidc", `{"issuer":"`+p.server.URL+`","clientID":"meridian","clientSecret":{"secret":"oidc"},"redirectURL":"http://127.0.0.1:8080/api/v1/auth/oidc/callback",
 		"domains":["example.com"],"roles":[{"email":"boss@example.com","role":"admin"},{"group":"dns-team","role":"editor","limits":["zone/example.com"]}]}`); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
@@ -159,16 +161,16 @@ func withOIDC(t *testing.T, p *provider) *server {
 
 // authorizeAtProvider starts a login, follows the redirect to the provider, and returns the callback's URL without
 // basePath.
-func (b *browser) toCallback() string {
+func (b *browser) authorizeAtProvider() string {
 	b.t.Helper()
-	to := b.wants(302, "GET", "/auth/oidc/login", "").Header().Get("Location")
+	to := b.expect(302, "GET", "/auth/oidc/login", "").Header().Get("Location")
 	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	res, err := client.Get(to)
 	if err != nil {
 		b.t.Fatal(err)
 	}
 	res.Body.Close()
-	_, path, ok := strings.Cut(res.Header.Get("Location"), base)
+	_, path, ok := strings.Cut(res.Header.Get("Location"), basePath)
 	if !ok {
 		b.t.Fatal(res.Header)
 	}
@@ -176,13 +178,13 @@ func (b *browser) toCallback() string {
 }
 
 // crossSiteHeaders are the headers that a browser sends after a redirect from the provider's site.
-var away = []string{"Sec-Fetch-Site", "cross-site", "Sec-Fetch-Mode", "navigate"}
+var crossSiteHeaders = []string{"Sec-Fetch-Site", "cross-site", "Sec-Fetch-Mode", "navigate"}
 
-func TestLogInByOIDC(t *testing.T) {
-	p := newProvider(t)
-	s := withOIDC(t, p)
+func TestOIDCLogin(t *testing.T) {
+	p := newMockProvider(t)
+	s := newServerWithOIDC(t, p)
 	b := newBrowser(t, s)
-	callback := b.toCallback()
+	callback := b.authorizeAtProvider()
 	if k := b.cookies["meridian-login"]; k == nil || !k.HttpOnly || k.SameSite != http.SameSiteLaxMode || k.MaxAge != 600 {
 		t.Fatalf("%v", b.cookies)
 	}
@@ -190,40 +192,40 @@ func TestLogInByOIDC(t *testing.T) {
 	other := newBrowser(t, newServer(Config{Node: s.cfg.Node, Log: s.cfg.Log, Now: s.cfg.Now}))
 	other.cookies = b.cookies
 	flow := *b.cookies["meridian-login"]
-	w := other.wants(302, "GET", callback, "", away...)
+	w := other.expect(302, "GET", callback, "", crossSiteHeaders...)
 	if k := other.cookies["meridian"]; w.Header().Get("Location") != "/" || k == nil || k.SameSite != http.SameSiteStrictMode || other.cookies["meridian-login"] != nil {
 		t.Fatalf("%v %v", w.Header(), other.cookies)
 	}
-	if w := other.wants(200, "GET", "/session", ""); !strings.Contains(w.Body.String(), `"actor": "oidc/anna@example.com"`) || !strings.Contains(w.Body.String(), "zone/example.com") {
+	if w := other.expect(200, "GET", "/session", ""); !strings.Contains(w.Body.String(), `"actor": "oidc/anna@example.com"`) || !strings.Contains(w.Body.String(), "zone/example.com") {
 		t.Errorf("%s", w.Body)
 	}
-	other.wants(403, "DELETE", "/zones/example.org", "")
-	other.wants(403, "GET", "/users", "")
-	other.wants(409, "PUT", "/session/password", `{"old":"x","new":"another password"}`)
+	other.expect(403, "DELETE", "/zones/example.org", "")
+	other.expect(403, "GET", "/users", "")
+	other.expect(409, "PUT", "/session/password", `{"old":"x","new":"another password"}`)
 
 	other.cookies["meridian-login"] = &flow
-	if w := other.wants(401, "GET", callback, "", away...); !strings.Contains(w.Body.String(), "already been used") {
+	if w := other.expect(401, "GET", callback, "", crossSiteHeaders...); !strings.Contains(w.Body.String(), "already been used") {
 		t.Errorf("a state that comes again: %s", w.Body)
 	}
-	other.wants(200, "GET", "/session", "") // the replay does not affect the session
+	other.expect(200, "GET", "/session", "") // the replay does not affect the session
 
 	var state bytes.Buffer
 	if err := change.WriteState(&state, s.cfg.Node.State()); err != nil || strings.Contains(state.String(), "the client's secret") || strings.Contains(state.String(), other.cookies["meridian"].Value) {
 		t.Errorf("a credential is in the state (%v)", err)
 	}
-	if w := as(s, webtest.Token, "DELETE", "/secrets/oidc", ""); w.Code != 409 {
+	if w := callAs(s, webtest.Token, "DELETE", "/secrets/oidc", ""); w.Code != 409 {
 		t.Errorf("the secret that is used: %d", w.Code)
 	}
 	// Changing the OIDC settings ends the sessions created under the old ones.
-	if w := as(s, webtest.Token, "DELETE", "/access/oidc", ""); w.Code != 200 {
+	if w := callAs(s, webtest.Token, "DELETE", "/access/oidc", ""); w.Code != 200 {
 		t.Fatal(w.Body)
 	}
-	other.wants(401, "GET", "/session", "")
-	b.wants(404, "GET", "/auth/oidc/login", "")
+	other.expect(401, "GET", "/session", "")
+	b.expect(404, "GET", "/auth/oidc/login", "")
 }
 
 // TestOIDCRejectsInvalidLogins introduces one defect at a time into a login.
-func TestWhomOIDCLetsNotIn(t *testing.T) {
+func TestOIDCRejectsInvalidLogins(t *testing.T) {
 	stranger, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -241,7 +243,7 @@ func TestWhomOIDCLetsNotIn(t *testing.T) {
 		"audience":                        {claims: map[string]any{"aud": "another"}, want: 401, says: "audience"},
 		"expired":                         {claims: map[string]any{"exp": webtest.Start.Add(-time.Minute).Unix()}, want: 401, says: "expired"},
 		"issuer":                          {claims: map[string]any{"iss": "https://evil.example"}, want: 401, says: "different provider"},
-		"another's key":                   {sign: func(h, b []byte) string { return signedBy(t, stranger, h, b) }, want: 401, says: "signature"},
+		"another's key":                   {sign: func(h, b []byte) string { return signJWT(t, stranger, h, b) }, want: 401, says: "signature"},
 		"no signature":                    {sign: func(_, b []byte) string { return b64([]byte(`{"alg":"none"}`)) + "." + b64(b) + "." }, want: 401, says: "not valid"},
 		"no token":                        {sign: func(_, _ []byte) string { return "" }, want: 401, says: "not valid"},
 		"no group":                        {claims: map[string]any{"groups": []string{"staff"}}, want: 403, says: "none of your groups"},
@@ -257,7 +259,7 @@ func TestWhomOIDCLetsNotIn(t *testing.T) {
 		"no cookie":                       {break_: func(_ *server, b *browser, u string) string { clear(b.cookies); return u }, want: 401, says: "no log-in in progress"},
 		"another browser's code and state": {break_: func(s *server, b *browser, u string) string {
 			o := newBrowser(t, s)
-			o.toCallback()
+			o.authorizeAtProvider()
 			b.cookies = o.cookies
 			return u
 		}, want: 401, says: "another log-in"},
@@ -271,15 +273,15 @@ func TestWhomOIDCLetsNotIn(t *testing.T) {
 		}, want: 401, says: "more than 10m"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProvider(t)
+			p := newMockProvider(t)
 			p.claims, p.sign = c.claims, c.sign
-			s := withOIDC(t, p)
+			s := newServerWithOIDC(t, p)
 			b := newBrowser(t, s)
-			callback := b.toCallback()
+			callback := b.authorizeAtProvider()
 			if c.break_ != nil {
 				callback = c.break_(s, b, callback)
 			}
-			w := b.do("GET", callback, "", away...)
+			w := b.do("GET", callback, "", crossSiteHeaders...)
 			if w.Code != c.want || !strings.Contains(w.Body.String(), c.says) {
 				t.Errorf("%d %s, want %d with %q", w.Code, w.Body, c.want, c.says)
 			}
@@ -291,7 +293,7 @@ func TestWhomOIDCLetsNotIn(t *testing.T) {
 }
 
 // TestOIDCUserInfoClaims uses a mock provider whose ID tokens lack the email address or the groups.
-func TestClaimsOfTheUserInfoEndpoint(t *testing.T) {
+func TestOIDCUserInfoClaims(t *testing.T) {
 	bare := map[string]any{"email": nil, "email_verified": nil, "groups": nil}
 	anna := func(change map[string]any) map[string]any {
 		of := map[string]any{"sub": "1234", "email": "anna@example.com", "email_verified": true, "groups": []string{"dns-team"}}
@@ -317,17 +319,17 @@ func TestClaimsOfTheUserInfoEndpoint(t *testing.T) {
 		"it fails, and is":                   {claims: bare, info: map[string]any{"sub": 5}, want: 403, says: "for more claims failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProvider(t)
+			p := newMockProvider(t)
 			p.claims, p.info = c.claims, c.info
-			s := withOIDC(t, p)
+			s := newServerWithOIDC(t, p)
 			if c.trust {
-				text := as(s, webtest.Token, "GET", "/access/oidc", "").Body.String()
-				if w := as(s, webtest.Token, "PUT", "/access/oidc", strings.Replace(text, "{", `{"trustEmail": true,`, 1)); w.Code != 200 {
+				text := callAs(s, webtest.Token, "GET", "/access/oidc", "").Body.String()
+				if w := callAs(s, webtest.Token, "PUT", "/access/oidc", strings.Replace(text, "{", `{"trustEmail": true,`, 1)); w.Code != 200 {
 					t.Fatal(w.Body)
 				}
 			}
 			b := newBrowser(t, s)
-			if w := b.do("GET", b.toCallback(), "", away...); w.Code != c.want || !strings.Contains(w.Body.String(), c.says) {
+			if w := b.do("GET", b.authorizeAtProvider(), "", crossSiteHeaders...); w.Code != c.want || !strings.Contains(w.Body.String(), c.says) {
 				t.Errorf("%d %s, want %d with %q", w.Code, w.Body, c.want, c.says)
 			}
 		})
@@ -335,7 +337,7 @@ func TestClaimsOfTheUserInfoEndpoint(t *testing.T) {
 }
 
 // TestOIDCClientAuthStyleIsCached checks that the way to send the client secret is detected only once.
-func TestHowTheProviderWantsTheSecret(t *testing.T) {
+func TestOIDCClientAuthStyleIsCached(t *testing.T) {
 	for name, c := range map[string]struct {
 		says  map[string]any
 		wants string
@@ -346,24 +348,24 @@ func TestHowTheProviderWantsTheSecret(t *testing.T) {
 		"in the body, as it says": {map[string]any{"token_endpoint_auth_methods_supported": []string{"client_secret_post"}}, "post", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProvider(t)
-			p.says, p.wants = c.says, c.wants
-			s := withOIDC(t, p)
+			p := newMockProvider(t)
+			p.discovery, p.authStyle = c.says, c.wants
+			s := newServerWithOIDC(t, p)
 			for range 3 {
 				b := newBrowser(t, s)
-				b.wants(302, "GET", b.toCallback(), "", away...)
+				b.expect(302, "GET", b.authorizeAtProvider(), "", crossSiteHeaders...)
 			}
-			if p.wrong != c.wrong {
-				t.Errorf("%d tries were wrong, want %d", p.wrong, c.wrong)
+			if p.wrongAuthStyle != c.wrong {
+				t.Errorf("%d tries were wrong, want %d", p.wrongAuthStyle, c.wrong)
 			}
 		})
 	}
 }
 
 // A provider that is down, redirects or sends too much only fails the login.
-func TestAProviderInTrouble(t *testing.T) {
-	p := newProvider(t)
-	s := withOIDC(t, p)
+func TestOIDCProviderFailures(t *testing.T) {
+	p := newMockProvider(t)
+	s := newServerWithOIDC(t, p)
 	p.server.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprint(w, `{"issuer":"`)
@@ -373,17 +375,17 @@ func TestAProviderInTrouble(t *testing.T) {
 			}
 		}
 	})
-	newBrowser(t, s).wants(503, "GET", "/auth/oidc/login", "")
+	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
 	p.server.Config.Handler = http.RedirectHandler("http://127.0.0.1:1/", http.StatusFound)
-	newBrowser(t, s).wants(503, "GET", "/auth/oidc/login", "")
+	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
 	p.server.Close()
-	newBrowser(t, s).wants(503, "GET", "/auth/oidc/login", "")
+	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
 }
 
-func TestOIDCIsChecked(t *testing.T) {
-	p := newProvider(t)
-	s := withOIDC(t, p)
-	good := as(s, webtest.Token, "GET", "/access/oidc", "").Body.String()
+func TestOIDCSettingsAreValidated(t *testing.T) {
+	p := newMockProvider(t)
+	s := newServerWithOIDC(t, p)
+	good := callAs(s, webtest.Token, "GET", "/access/oidc", "").Body.String()
 	for old, new := range map[string]string{
 		p.server.URL:             "http://id.example.com",
 		"/auth/oidc/callback":    "/elsewhere",
@@ -396,12 +398,12 @@ func TestOIDCIsChecked(t *testing.T) {
 		if !strings.Contains(good, old) {
 			t.Fatalf("%s is not in %s", old, good)
 		}
-		if w := as(s, webtest.Token, "PUT", "/access/oidc", strings.Replace(good, old, new, 1)); w.Code != 422 {
+		if w := callAs(s, webtest.Token, "PUT", "/access/oidc", strings.Replace(good, old, new, 1)); w.Code != 422 {
 			t.Errorf("%s for %s: %d %s", new, old, w.Code, w.Body)
 		}
 	}
-	grant(t, s, "editors", "editor", 0)
-	if w := as(s, "editors", "PUT", "/access/oidc", good); w.Code != 403 {
+	grantToken(t, s, "editors", "editor", 0)
+	if w := callAs(s, "editors", "PUT", "/access/oidc", good); w.Code != 403 {
 		t.Errorf("an editor says who is an admin: %d", w.Code)
 	}
 }

@@ -20,27 +20,27 @@ const (
 )
 
 // proxyAccounts lists the system accounts under which distributions run web servers and proxies.
-var webServers = []string{
+var proxyAccounts = []string{
 	"www-data", "www", "_www", "wwwrun", "http", "httpd", "apache", "apache2", "nginx", "angie", "openresty", "lighttpd",
 	"haproxy", "caddy", "traefik", "envoy", "varnish", "vcache", "squid", "proxy", "cloudflared",
 }
 
 // withConnOwner adds to a connection's context a function that returns the account of the local process at its other
 // end. The function asks the kernel once, and only when called.
-func withOwner(ctx context.Context, c net.Conn) context.Context {
+func withConnOwner(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, ownerKey, sync.OnceValue(func() string {
 		from, err := netip.ParseAddrPort(c.RemoteAddr().String())
 		to, err2 := netip.ParseAddrPort(c.LocalAddr().String())
 		if err != nil || err2 != nil || !from.Addr().Unmap().IsLoopback() {
 			return ""
 		}
-		return owner(from, to)
+		return connOwner(from, to)
 	}))
 }
 
 // withTrustedProxies replaces a request's RemoteAddr with the client from X-Forwarded-For, but only for requests from
 // the given proxies (S-13).
-func behind(proxies []netip.Prefix, next http.Handler) http.Handler {
+func withTrustedProxies(proxies []netip.Prefix, next http.Handler) http.Handler {
 	if len(proxies) == 0 {
 		return next
 	}
@@ -68,7 +68,7 @@ func behind(proxies []netip.Prefix, next http.Handler) http.Handler {
 // isLocalRequest reports whether a request was made on this machine and not forwarded by a proxy. The Unix socket
 // proves that. Over TCP, any sign of a proxy disqualifies it: an address in api.trustedProxies, a forwarding header,
 // nginx's style of request, a Host header for another site, or a web server's account.
-func local(r *http.Request) bool {
+func isLocalRequest(r *http.Request) bool {
 	if proxied, _ := r.Context().Value(proxiedKey).(bool); proxied {
 		return false
 	}
@@ -88,16 +88,16 @@ func local(r *http.Request) bool {
 	if !r.ProtoAtLeast(1, 1) && strings.EqualFold(r.Header.Get("Connection"), "close") {
 		return false // redundant in HTTP/1.0, but nginx sends it
 	}
-	if to, ok := to.(*net.TCPAddr); ok && !meant(r, to.Port) {
+	if to, ok := to.(*net.TCPAddr); ok && !hostMatchesPort(r, to.Port) {
 		return false
 	}
-	whose, ok := r.Context().Value(ownerKey).(func() string)
-	return !ok || !slices.Contains(webServers, whose())
+	account, ok := r.Context().Value(ownerKey).(func() string)
+	return !ok || !slices.Contains(proxyAccounts, account())
 }
 
 // hostMatchesPort reports whether a request's Host header fits a direct connection to port: it names that port, or any
 // port on loopback, as through a tunnel. A proxied request names the proxy's site instead.
-func meant(r *http.Request, port int) bool {
+func hostMatchesPort(r *http.Request, port int) bool {
 	if r.Host == "" {
 		return true // HTTP/1.0 needs no Host
 	}
@@ -109,11 +109,11 @@ func meant(r *http.Request, port int) bool {
 		}
 		return named == strconv.Itoa(port)
 	}
-	return named == strconv.Itoa(port) || loopbackHost(r.Host)
+	return named == strconv.Itoa(port) || isLoopbackHost(r.Host)
 }
 
 // isLoopbackHost reports whether a Host header names localhost or a loopback address.
-func loopbackHost(host string) bool {
+func isLoopbackHost(host string) bool {
 	if ap, err := netip.ParseAddrPort(host); err == nil {
 		return ap.Addr().IsLoopback()
 	}
@@ -124,7 +124,7 @@ func loopbackHost(host string) bool {
 
 // clientAddress returns the client's IP address: the connection's peer, or the client that a trusted proxy names
 // (S-13).
-func address(r *http.Request) string {
+func clientAddress(r *http.Request) string {
 	ap, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return ""
@@ -133,7 +133,7 @@ func address(r *http.Request) string {
 }
 
 // rateLimitKey returns the client's address as limits count it: the IPv4 address, or the /64 of an IPv6 address.
-func peer(r *http.Request) string {
+func rateLimitKey(r *http.Request) string {
 	ap, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return ""

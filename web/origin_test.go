@@ -14,8 +14,8 @@ import (
 )
 
 // TestLocalRequestsNeedNoToken covers the various ways in which scrapers and scripts on the machine make requests.
-func TestWhoIsOnTheMachineNeedsNoToken(t *testing.T) {
-	api, socket := behindProxies(t)
+func TestLocalRequestsNeedNoToken(t *testing.T) {
+	api, socket := listenAPI(t)
 	_, port, _ := net.SplitHostPort(api)
 	for _, request := range []string{
 		"GET /metrics HTTP/1.1\r\nHost: " + api + "\r\n\r\n",
@@ -26,19 +26,19 @@ func TestWhoIsOnTheMachineNeedsNoToken(t *testing.T) {
 		"GET /metrics HTTP/1.0\r\n\r\n",
 		"GET /api/v1/tokens HTTP/1.1\r\nHost: " + api + "\r\nAuthorization: Bearer glass\r\n\r\n",
 	} {
-		if code := raw(t, "tcp", api, request); code != 200 {
+		if code := rawStatus(t, "tcp", api, request); code != 200 {
 			t.Errorf("%q: %d", request, code)
 		}
 	}
 	for _, request := range []string{"GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n", "GET /api/v1/tokens HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer glass\r\n\r\n"} {
-		if code := raw(t, "unix", socket, request); code != 200 {
+		if code := rawStatus(t, "unix", socket, request); code != 200 {
 			t.Errorf("over the socket, %q: %d", request, code)
 		}
 	}
 }
 
 // rawStatus sends the literal text of a request and returns the response's status.
-func raw(t *testing.T, network, addr, request string) int {
+func rawStatus(t *testing.T, network, addr, request string) int {
 	t.Helper()
 	c, err := net.Dial(network, addr)
 	if err != nil {
@@ -56,20 +56,20 @@ func raw(t *testing.T, network, addr, request string) int {
 
 // TestTrustedProxyIsNeverLocal checks that a trusted proxy's request is not local even without forwarding headers, and
 // that the Unix socket still is.
-func TestNothingFromATrustedProxyIsOfThisMachine(t *testing.T) {
-	api, socket := behindProxies(t, netip.MustParsePrefix("127.0.0.0/8"))
+func TestTrustedProxyIsNeverLocal(t *testing.T) {
+	api, socket := listenAPI(t, netip.MustParsePrefix("127.0.0.0/8"))
 	for _, more := range []string{"", "X-Forwarded-For: 127.0.0.1\r\n"} {
-		if code := raw(t, "tcp", api, "GET /metrics HTTP/1.1\r\nHost: "+api+"\r\n"+more+"\r\n"); code != 401 {
+		if code := rawStatus(t, "tcp", api, "GET /metrics HTTP/1.1\r\nHost: "+api+"\r\n"+more+"\r\n"); code != 401 {
 			t.Errorf("with %q: %d", more, code)
 		}
 	}
-	if code := raw(t, "unix", socket, "GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n"); code != 200 {
+	if code := rawStatus(t, "unix", socket, "GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n"); code != 200 {
 		t.Errorf("over the socket: %d", code)
 	}
 }
 
 // TestClientAddress checks that only configured proxies can name the client (S-13).
-func TestWhoAsks(t *testing.T) {
+func TestClientAddress(t *testing.T) {
 	proxies := []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("2001:db8::1/128")}
 	for _, c := range []struct {
 		peer      string
@@ -88,7 +88,7 @@ func TestWhoAsks(t *testing.T) {
 		r := httptest.NewRequest("GET", "/", nil)
 		r.RemoteAddr = c.peer
 		r.Header["X-Forwarded-For"] = c.forwarded
-		behind(proxies, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = address(r) })).ServeHTTP(httptest.NewRecorder(), r)
+		withTrustedProxies(proxies, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = clientAddress(r) })).ServeHTTP(httptest.NewRecorder(), r)
 		if got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
@@ -96,7 +96,7 @@ func TestWhoAsks(t *testing.T) {
 }
 
 // TestConnOwner looks up the owner of IPv4 and IPv6 connections.
-func TestWhoseAConnectionIs(t *testing.T) {
+func TestConnOwner(t *testing.T) {
 	for _, addr := range []string{"127.0.0.1:0", "[::1]:0", ":0"} {
 		l, err := net.Listen("tcp", addr)
 		if err != nil {
@@ -117,9 +117,9 @@ func TestWhoseAConnectionIs(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		whose := withOwner(context.Background(), s).Value(ownerKey).(func() string)()
-		if me, err := user.Current(); runtime.GOOS == "linux" && (err != nil || whose != me.Username) {
-			t.Errorf("%s: %q, want %v (%v)", addr, whose, me, err)
+		account := withConnOwner(context.Background(), s).Value(ownerKey).(func() string)()
+		if me, err := user.Current(); runtime.GOOS == "linux" && (err != nil || account != me.Username) {
+			t.Errorf("%s: %q, want %v (%v)", addr, account, me, err)
 		}
 	}
 }

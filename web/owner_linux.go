@@ -12,13 +12,13 @@ import (
 
 // connOwner returns the user name of the local process that has a TCP connection from one address to another, according
 // to /proc/net. It returns "" if that is unknown.
-func owner(from, to netip.AddrPort) string {
+func connOwner(from, to netip.AddrPort) string {
 	for _, file := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		of := listed4
+		format := procAddr4
 		if strings.HasSuffix(file, "6") {
-			of = listed6
+			format = procAddr6
 		}
-		if uid := uidOf(file, " "+of(from)+" "+of(to)+" "); uid != "" {
+		if uid := findUID(file, " "+format(from)+" "+format(to)+" "); uid != "" {
 			if u, err := user.LookupId(uid); err == nil {
 				return u.Username
 			}
@@ -29,7 +29,7 @@ func owner(from, to netip.AddrPort) string {
 }
 
 // findUID returns the uid in the first line of a /proc/net file that contains row, or "".
-func uidOf(file, row string) string {
+func findUID(file, row string) string {
 	f, err := os.Open(file)
 	if err != nil {
 		return ""
@@ -47,7 +47,7 @@ func uidOf(file, row string) string {
 
 // procAddr4 formats an address as /proc/net/tcp does: in hex, in native byte order. It returns "-", which matches
 // nothing, for IPv6.
-func listed4(a netip.AddrPort) string {
+func procAddr4(a netip.AddrPort) string {
 	if !a.Addr().Unmap().Is4() {
 		return "-"
 	}
@@ -56,7 +56,7 @@ func listed4(a netip.AddrPort) string {
 }
 
 // procAddr6 formats an address as /proc/net/tcp6 does: as four hex words in native byte order.
-func listed6(a netip.AddrPort) string {
+func procAddr6(a netip.AddrPort) string {
 	ip, text := a.Addr().As16(), ""
 	for i := 0; i < 16; i += 4 {
 		text += fmt.Sprintf("%08X", binary.NativeEndian.Uint32(ip[i:]))

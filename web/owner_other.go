@@ -5,4 +5,4 @@ package web
 import "net/netip"
 
 // connOwner returns "", because only Linux reveals the owner of a connection.
-func owner(_, _ netip.AddrPort) string { return "" }
+func connOwner(_, _ netip.AddrPort) string { return "" }

@@ -17,27 +17,27 @@ import (
 
 // The argon2id parameters, as recommended by OWASP's Password Storage Cheat Sheet.
 const (
-	hashMemory   = 19 << 10 // KiB
-	hashPasses   = 2
-	hashThreads  = 1
-	hashSalt     = 16
-	hashSize     = 32
-	hashesAtOnce = 4 // otherwise logins could exhaust the node's memory
-	hashWait     = 2 * time.Second
+	hashMemory          = 19 << 10 // KiB
+	hashPasses          = 2
+	hashThreads         = 1
+	hashSalt            = 16
+	hashSize            = 32
+	maxConcurrentHashes = 4 // otherwise logins could exhaust the node's memory
+	hashWait            = 2 * time.Second
 )
 
 // passwordHasher hashes and verifies passwords, at most maxConcurrentHashes at a time.
-type hasher struct {
-	slots chan struct{}
-	none  string // compared for an unknown user, so that the check takes equally long
+type passwordHasher struct {
+	slots     chan struct{}
+	dummyHash string // compared for an unknown user, so that the check takes equally long
 }
 
-func newHasher() *hasher {
-	return &hasher{slots: make(chan struct{}, hashesAtOnce), none: phcOf(make([]byte, hashSalt), make([]byte, hashSize))}
+func newPasswordHasher() *passwordHasher {
+	return &passwordHasher{slots: make(chan struct{}, maxConcurrentHashes), dummyHash: formatPHC(make([]byte, hashSalt), make([]byte, hashSize))}
 }
 
 // validatePassword checks the length of a new password. at is its JSON pointer.
-func checkPassword(at, password string) error {
+func validatePassword(at, password string) error {
 	var p policy.Problems
 	switch n := utf8.RuneCountInString(strings.TrimSpace(password)); {
 	case n == 0 && password != "":
@@ -51,7 +51,7 @@ func checkPassword(at, password string) error {
 }
 
 // acquire waits up to hashWait for a hashing slot.
-func (h *hasher) enter(ctx context.Context) error {
+func (h *passwordHasher) acquire(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, hashWait)
 	defer cancel()
 	select {
@@ -62,40 +62,40 @@ func (h *hasher) enter(ctx context.Context) error {
 	}
 }
 
-func (h *hasher) leave() { <-h.slots }
+func (h *passwordHasher) release() { <-h.slots }
 
 // hash returns the hash of password with a new salt, as a PHC string.
-func (h *hasher) hash(ctx context.Context, password string) (string, error) {
-	if err := h.enter(ctx); err != nil {
+func (h *passwordHasher) hash(ctx context.Context, password string) (string, error) {
+	if err := h.acquire(ctx); err != nil {
 		return "", err
 	}
-	defer h.leave()
+	defer h.release()
 	salt := make([]byte, hashSalt)
 	rand.Read(salt) // never fails (crypto/rand, Go 1.24)
-	return hashOf([]byte(password), salt), nil
+	return hashPassword([]byte(password), salt), nil
 }
 
 // hashPassword returns the argon2id hash of password as a PHC string.
-func hashOf(password, salt []byte) string {
-	return phcOf(salt, argon2.IDKey(password, salt, hashPasses, hashMemory, hashThreads, hashSize))
+func hashPassword(password, salt []byte) string {
+	return formatPHC(salt, argon2.IDKey(password, salt, hashPasses, hashMemory, hashThreads, hashSize))
 }
 
 // formatPHC encodes a salt and hash, with the current parameters, in the PHC string format.
-func phcOf(salt, sum []byte) string {
+func formatPHC(salt, sum []byte) string {
 	b64 := base64.RawStdEncoding.EncodeToString
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, hashMemory, hashPasses, hashThreads, b64(salt), b64(sum))
 }
 
 // matches reports whether password matches a PHC string. An empty phc stands for an unknown user: it takes equally long
 // and never matches.
-func (h *hasher) matches(ctx context.Context, phc, password string) (bool, error) {
-	if err := h.enter(ctx); err != nil {
+func (h *passwordHasher) matches(ctx context.Context, phc, password string) (bool, error) {
+	if err := h.acquire(ctx); err != nil {
 		return false, err
 	}
-	defer h.leave()
-	nobody := phc == ""
-	if nobody {
-		phc = h.none
+	defer h.release()
+	unknownUser := phc == ""
+	if unknownUser {
+		phc = h.dummyHash
 	}
 	var version, memory, passes int
 	var threads uint8
@@ -113,5 +113,5 @@ func (h *hasher) matches(ctx context.Context, phc, password string) (bool, error
 		return false, fmt.Errorf("the password hash is damaged")
 	}
 	got := argon2.IDKey([]byte(password), salt, uint32(passes), uint32(memory), threads, uint32(len(sum)))
-	return subtle.ConstantTimeCompare(got, sum) == 1 && !nobody, nil
+	return subtle.ConstantTimeCompare(got, sum) == 1 && !unknownUser, nil
 }

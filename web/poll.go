@@ -12,13 +12,13 @@ import (
 
 // Limits on long polling.
 const (
-	maxWait    = 5 * time.Minute
-	maxWaiting = 4096 // concurrent long polls
+	maxPollWait  = 5 * time.Minute
+	maxLongPolls = 4096 // concurrent long polls
 )
 
 // pollFingerprints maps each route that supports long polling to a checksum of the part of the state that it shows.
 // Changes to other parts, above all verdicts, do not wake its polls.
-var wakes = func() map[string]func(*policy.State) uint64 {
+var pollFingerprints = func() map[string]func(*policy.State) uint64 {
 	config := func(s *policy.State) uint64 { return s.ConfigRevision }
 	zones := func(s *policy.State) uint64 { return s.Zones.Sum() }
 	signed := func(s *policy.State) uint64 {
@@ -52,47 +52,47 @@ var wakes = func() map[string]func(*policy.State) uint64 {
 
 // longPoll is middleware that holds a request with wait and index parameters until its resource changes or the wait
 // ends. It then authenticates again, in case the token was revoked.
-func (s *server) poll(c *gin.Context) {
-	shown := wakes[routeOf(c)]
-	if shown == nil || !c.Request.URL.Query().Has("wait") && !c.Request.URL.Query().Has("index") {
+func (s *server) longPoll(c *gin.Context) {
+	resp := pollFingerprints[routeOf(c)]
+	if resp == nil || !c.Request.URL.Query().Has("wait") && !c.Request.URL.Query().Has("index") {
 		return
 	}
 	var wait policy.Duration
 	index, err := strconv.ParseUint(c.Query("index"), 10, 64)
 	if err != nil {
-		s.refuse(c, policy.Errorf(badRequest, "wait needs index, the X-Index of the previous response (wait=30s&index=17); got index=%q", c.Query("index")))
+		s.writeError(c, policy.Errorf(badRequest, "wait needs index, the X-Index of the previous response (wait=30s&index=17); got index=%q", c.Query("index")))
 		return
 	}
-	if err := wait.UnmarshalText([]byte(c.Query("wait"))); err != nil || wait < 0 || time.Duration(wait) > maxWait {
-		s.refuse(c, policy.Errorf(badRequest, "wait must be a duration of at most %v, such as 30s, not %q", maxWait, c.Query("wait")))
+	if err := wait.UnmarshalText([]byte(c.Query("wait"))); err != nil || wait < 0 || time.Duration(wait) > maxPollWait {
+		s.writeError(c, policy.Errorf(badRequest, "wait must be a duration of at most %v, such as 30s, not %q", maxPollWait, c.Query("wait")))
 		return
 	}
-	if s.waiting.Add(1) > maxWaiting {
-		s.waiting.Add(-1)
-		s.refuse(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxWaiting))
+	if s.longPolls.Add(1) > maxLongPolls {
+		s.longPolls.Add(-1)
+		s.writeError(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
 		return
 	}
 	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(time.Duration(wait) + time.Minute)) // extend the server's WriteTimeout
-	s.news(c, index, time.Duration(wait), shown)
-	s.waiting.Add(-1)
+	s.waitForChange(c, index, time.Duration(wait), resp)
+	s.longPolls.Add(-1)
 	s.authenticate(c)
 }
 
 // waitForChange waits up to wait until the state is past index and its fingerprint has changed. If the state is already
 // past index, it returns at once, because the client may have missed a change.
-func (s *server) news(c *gin.Context, index uint64, wait time.Duration, shown func(*policy.State) uint64) {
-	over := time.NewTimer(wait)
-	defer over.Stop()
+func (s *server) waitForChange(c *gin.Context, index uint64, wait time.Duration, resp func(*policy.State) uint64) {
+	timeout := time.NewTimer(wait)
+	defer timeout.Stop()
 	changed := s.cfg.Node.Changed() // before reading the state, so that no change is missed
 	first := s.cfg.Node.State()
-	for state := first; state.Index <= index || shown(state) == shown(first); state = s.cfg.Node.State() {
+	for state := first; state.Index <= index || resp(state) == resp(first); state = s.cfg.Node.State() {
 		if first.Index > index {
 			return
 		}
 		select {
 		case <-changed:
 			changed = s.cfg.Node.Changed()
-		case <-over.C:
+		case <-timeout.C:
 			return
 		case <-c.Request.Context().Done():
 			return

@@ -15,8 +15,8 @@ import (
 )
 
 // getAsync sends an authenticated GET in the background and returns a channel for its response.
-func ask(s *server, path string) <-chan *httptest.ResponseRecorder {
-	r := httptest.NewRequest("GET", base+path, nil)
+func getAsync(s *server, path string) <-chan *httptest.ResponseRecorder {
+	r := httptest.NewRequest("GET", basePath+path, nil)
 	r.Header.Set("Authorization", "Bearer "+webtest.Token)
 	done := make(chan *httptest.ResponseRecorder, 1)
 	go func() { done <- serve(s, r) }()
@@ -24,19 +24,19 @@ func ask(s *server, path string) <-chan *httptest.ResponseRecorder {
 }
 
 // mustApply applies a change, bypassing the API.
-func do(t *testing.T, s *server, b change.Body) {
+func mustApply(t *testing.T, s *server, b change.Body) {
 	t.Helper()
 	if out, err := s.cfg.Node.Propose(t.Context(), change.Change{Body: b}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
 }
 
-func regionNamed(name string) change.PutConfig {
+func putRegion(name string) change.PutConfig {
 	return change.PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: name}}}, Merge: true}
 }
 
 // expectResponse checks that a response with the given status has arrived or, for status 0, that none has.
-func answered(t *testing.T, what string, ch <-chan *httptest.ResponseRecorder, status int) {
+func expectResponse(t *testing.T, what string, ch <-chan *httptest.ResponseRecorder, status int) {
 	t.Helper()
 	synctest.Wait()
 	select {
@@ -51,48 +51,48 @@ func answered(t *testing.T, what string, ch <-chan *httptest.ResponseRecorder, s
 	}
 }
 
-func TestCallsWaitForNews(t *testing.T) {
+func TestLongPollWaitsForChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := testServer()
+		s := newTestServer()
 		s.cfg.Registry = nil // each request builds a router, which would register its metrics again
 		query := func() string { return fmt.Sprintf("?wait=30s&index=%d", s.cfg.Node.State().Index) }
-		config, tokens := ask(s, "/config"+query()), ask(s, "/tokens"+query())
-		answered(t, "nothing happened", config, 0)
-		grant(t, s, "another", policy.RoleViewer, 0)
-		answered(t, "another part of the state changed", config, 0)
-		answered(t, "a token was made", tokens, 200)
-		do(t, s, regionNamed("a"))
-		answered(t, "the configuration changed", config, 200)
+		config, tokens := getAsync(s, "/config"+query()), getAsync(s, "/tokens"+query())
+		expectResponse(t, "nothing happened", config, 0)
+		grantToken(t, s, "another", policy.RoleViewer, 0)
+		expectResponse(t, "another part of the state changed", config, 0)
+		expectResponse(t, "a token was made", tokens, 200)
+		mustApply(t, s, putRegion("a"))
+		expectResponse(t, "the configuration changed", config, 200)
 
-		late := ask(s, "/config"+query())
+		late := getAsync(s, "/config"+query())
 		time.Sleep(29 * time.Second)
-		answered(t, "before the time is over", late, 0)
+		expectResponse(t, "before the time is over", late, 0)
 		time.Sleep(time.Second)
-		answered(t, "after the time is over", late, 200)
+		expectResponse(t, "after the time is over", late, 200)
 
-		answered(t, "an index of before", ask(s, fmt.Sprintf("/config?wait=30s&index=%d", s.cfg.Node.State().Index-1)), 200)
-		ahead := ask(s, fmt.Sprintf("/config?wait=30s&index=%d", s.cfg.Node.State().Index+1)) // an index from a node that is ahead
-		do(t, s, regionNamed("b"))
-		answered(t, "the index that was seen elsewhere", ahead, 0)
-		do(t, s, regionNamed("c"))
-		answered(t, "a later one", ahead, 200)
+		expectResponse(t, "an index of before", getAsync(s, fmt.Sprintf("/config?wait=30s&index=%d", s.cfg.Node.State().Index-1)), 200)
+		ahead := getAsync(s, fmt.Sprintf("/config?wait=30s&index=%d", s.cfg.Node.State().Index+1)) // an index from a node that is ahead
+		mustApply(t, s, putRegion("b"))
+		expectResponse(t, "the index that was seen elsewhere", ahead, 0)
+		mustApply(t, s, putRegion("c"))
+		expectResponse(t, "a later one", ahead, 200)
 
 		// A poll whose token is revoked while it waits gets no data.
-		grant(t, s, "admin", policy.RoleAdmin, 0)
-		waits := ask(s, "/config"+query())
+		grantToken(t, s, "admin", policy.RoleAdmin, 0)
+		waits := getAsync(s, "/config"+query())
 		synctest.Wait()
-		do(t, s, change.DeleteToken{ID: "testtoke"})
-		do(t, s, regionNamed("d"))
-		answered(t, "with a token that was revoked", waits, 401)
-		if n := s.waiting.Load(); n != 0 {
+		mustApply(t, s, change.DeleteToken{ID: "testtoke"})
+		mustApply(t, s, putRegion("d"))
+		expectResponse(t, "with a token that was revoked", waits, 401)
+		if n := s.longPolls.Load(); n != 0 {
 			t.Errorf("%d calls still wait", n)
 		}
 	})
 }
 
-func TestWaitsAreBounded(t *testing.T) {
+func TestLongPollLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := testServer()
+		s := newTestServer()
 		s.cfg.Registry = nil // each request builds a router, which would register its metrics again
 		for _, c := range []struct {
 			query, text string
@@ -100,30 +100,30 @@ func TestWaitsAreBounded(t *testing.T) {
 			{"?wait=30s", "needs index"}, {"?index=7", "a duration of at most 5m0s"}, {"?wait=301s&index=7", "a duration of at most 5m0s"},
 			{"?wait=-1s&index=7", "a duration"}, {"?wait=soon&index=7", "a duration"}, {"?wait=1s&index=-7", "needs index"}, {"?wait=1s&wait=2s&index=7", "2 times"},
 		} {
-			w := <-ask(s, "/config"+c.query)
+			w := <-getAsync(s, "/config"+c.query)
 			if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), c.text) {
 				t.Errorf("%s: %d %s", c.query, w.Code, w.Body)
 			}
 		}
 		for _, route := range []string{"/explain?name=a.&wait=1s&index=1", "/events?wait=1s&index=1"} { // routes that show no part of the state
-			if w := <-ask(s, route); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "unknown parameter") {
+			if w := <-getAsync(s, route); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "unknown parameter") {
 				t.Errorf("%s: %d %s", route, w.Code, w.Body)
 			}
 		}
-		s.waiting.Store(maxWaiting)
-		if w := <-ask(s, "/config?wait=30s&index=99"); w.Code != http.StatusServiceUnavailable || s.waiting.Load() != maxWaiting {
-			t.Errorf("one too many: %d, and %d wait", w.Code, s.waiting.Load())
+		s.longPolls.Store(maxLongPolls)
+		if w := <-getAsync(s, "/config?wait=30s&index=99"); w.Code != http.StatusServiceUnavailable || s.longPolls.Load() != maxLongPolls {
+			t.Errorf("one too many: %d, and %d wait", w.Code, s.longPolls.Load())
 		}
 	})
 }
 
 // Every route that supports long polling is an existing GET route.
-func TestWhatCanBeWaitedAt(t *testing.T) {
-	for route := range wakes {
+func TestLongPollRoutesExist(t *testing.T) {
+	for route := range pollFingerprints {
 		if method, _, _ := strings.Cut(route, " "); method != http.MethodGet {
 			t.Errorf("%s is no GET", route)
 		}
-		if leastRoles[route] == "" {
+		if requiredRoles[route] == "" {
 			t.Errorf("%s is no route", route)
 		}
 	}

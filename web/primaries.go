@@ -25,17 +25,17 @@ func (s *server) ListPrimaries(c *gin.Context) {
 			p.WithoutPrimary = v.Gap.String()
 		}
 		if h, ok := state.Handovers.Get(pool); ok {
-			shown := s.renderHandover(pool, h)
-			p.Handover = &shown
+			resp := s.renderHandover(pool, h)
+			p.Handover = &resp
 		}
 		list.Items = append(list.Items, p)
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // controlHandovers returns the primary handovers that a control has caused.
-func (s *server) handovers(state *policy.State, control string) (list []api.Handover) {
+func (s *server) controlHandovers(state *policy.State, control string) (list []api.Handover) {
 	for pool, h := range state.Handovers.All {
 		if h.Control == control {
 			list = append(list, s.renderHandover(pool, h))

@@ -33,7 +33,7 @@ const (
 )
 
 // statusByKind is the only place that maps a kind of error to an HTTP status and title.
-var statuses = map[policy.Kind]struct {
+var statusByKind = map[policy.Kind]struct {
 	status int
 	title  string
 }{
@@ -57,12 +57,12 @@ var statuses = map[policy.Kind]struct {
 }
 
 // writeError responds with err as problem JSON (RFC 9457) and aborts the handler chain.
-func (s *server) refuse(c *gin.Context, err error) {
-	p, known := problemOf(cmp.Or(overBudget(c), err))
+func (s *server) writeError(c *gin.Context, err error) {
+	p, known := problemOf(cmp.Or(budgetError(c), err))
 	if !known {
 		s.cfg.Log.Error("a request failed", "method", c.Request.Method, "path", c.Request.URL.Path, "error", err)
 	}
-	if request := c.GetString(requestKey); request != "" && p.Status == http.StatusServiceUnavailable {
+	if request := c.GetString(idempotencyKeyKey); request != "" && p.Status == http.StatusServiceUnavailable {
 		p.Request = request
 	}
 	s.displayProblem(c, &p)
@@ -79,19 +79,19 @@ func problemOf(err error) (p api.Problem, known bool) {
 	switch {
 	case errors.As(err, &refusal):
 	case errors.As(err, &large):
-		refusal = policy.Errorf(tooLarge, "the body is over the limit of %s", size(large.Limit))
+		refusal = policy.Errorf(tooLarge, "the body is over the limit of %s", formatSize(large.Limit))
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		refusal = policy.Errorf(policy.Unavailable, "the request timed out and may or may not have been applied; retry with the same Idempotency-Key")
 	default:
 		known = false
 	}
 	if known {
-		_, known = statuses[refusal.Kind]
+		_, known = statusByKind[refusal.Kind]
 	}
 	if !known {
 		refusal = policy.Errorf(internal, "internal error; see the node's log for details")
 	}
-	entry := statuses[refusal.Kind]
+	entry := statusByKind[refusal.Kind]
 	p = api.Problem{
 		Type: "urn:meridian:problem:" + string(refusal.Kind), Title: entry.title, Status: entry.status,
 		Detail: refusal.Message, Kind: string(refusal.Kind), Code: cmp.Or(refusal.GetCode(), string(refusal.Kind)),
@@ -103,7 +103,7 @@ func problemOf(err error) (p api.Problem, known bool) {
 }
 
 // parameterError rewords an error from the generated parameter parsing, whose own text mentions Go's parsing functions.
-func unreadable(err error) *policy.Error {
+func parameterError(err error) *policy.Error {
 	name, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "Invalid format for parameter "), ":")
 	var number *strconv.NumError
 	var moment *time.ParseError
@@ -131,11 +131,11 @@ func writeProblem(c *gin.Context, p api.Problem) {
 		c.Header("Connection", "close") // the rest of the body is not read
 	}
 	c.Header("ETag", "")
-	c.Data(p.Status, "application/problem+json", encode(p))
+	c.Data(p.Status, "application/problem+json", encodeJSON(p))
 }
 
 // encodeJSON returns v as indented JSON, with keys in a fixed order and a final newline.
-func encode(v any) []byte {
+func encodeJSON(v any) []byte {
 	var b bytes.Buffer
 	enc := newEncoder(&b)
 	enc.SetIndent("", "  ")
@@ -153,7 +153,7 @@ func newEncoder(w io.Writer) *json.Encoder {
 }
 
 // formatSize formats a number of bytes, in KiB or MiB if it is a whole multiple.
-func size(n int64) string {
+func formatSize(n int64) string {
 	switch {
 	case n >= 1<<20 && n%(1<<20) == 0:
 		return fmt.Sprintf("%d MiB", n>>20)

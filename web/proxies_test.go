@@ -32,10 +32,10 @@ import (
 )
 
 // listenAPI serves the API on a loopback port and a Unix socket, trusting the given proxies.
-func behindProxies(t *testing.T, proxies ...netip.Prefix) (addr, socket string) {
+func listenAPI(t *testing.T, proxies ...netip.Prefix) (addr, socket string) {
 	t.Helper()
-	s := testServer()
-	s.cfg.Registry, s.cfg.Local, s.cfg.Proxies = prometheus.NewRegistry(), &oneNode{}, proxies
+	s := newTestServer()
+	s.cfg.Registry, s.cfg.Local, s.cfg.Proxies = prometheus.NewRegistry(), &fakeLocal{}, proxies
 	server := NewServer(New(s.cfg))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -53,16 +53,16 @@ func behindProxies(t *testing.T, proxies ...netip.Prefix) (addr, socket string) 
 }
 
 // proxyClient reaches the API through a proxy, as a remote client would.
-type site struct {
+type proxyClient struct {
 	url    string
 	client *http.Client
 }
 
-func newSite(url string) site {
-	return site{url, &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}}
+func newProxyClient(url string) proxyClient {
+	return proxyClient{url, &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}}
 }
 
-func (s site) status(t *testing.T, path, token, host string) int {
+func (s proxyClient) status(t *testing.T, path, token, host string) int {
 	t.Helper()
 	req, err := http.NewRequest("GET", s.url+path, nil)
 	if err != nil {
@@ -82,14 +82,14 @@ func (s site) status(t *testing.T, path, token, host string) int {
 
 // checkNeedsClusterToken checks that requests through the proxy need one of the cluster's tokens, whatever their Host
 // header.
-func (s site) strangersStayOut(t *testing.T, api string) {
+func (s proxyClient) checkNeedsClusterToken(t *testing.T, api string) {
 	t.Helper()
 	_, port, _ := net.SplitHostPort(api)
 	for _, host := range []string{"", "gtm.example.com", "127.0.0.1", "localhost", api, "localhost:" + port, "localhost:1"} {
 		if code := s.status(t, "/metrics", "", host); code != 401 {
 			t.Errorf("/metrics without a token, Host %q: %d", host, code)
 		}
-		if code := s.status(t, base+"/tokens", "glass", host); code != 401 {
+		if code := s.status(t, basePath+"/tokens", "glass", host); code != 401 {
 			t.Errorf("with the break-glass token, Host %q: %d", host, code)
 		}
 	}
@@ -130,7 +130,7 @@ func writeFile(t *testing.T, file string, text []byte) {
 
 // TestDefaultProxyIsNotLocal checks that a proxy is detected even with its default configuration, which adds no
 // forwarding headers.
-func TestAProxyThatAddsNothing(t *testing.T) {
+func TestDefaultProxyIsNotLocal(t *testing.T) {
 	for name, c := range map[string]struct{ program, as, headers string }{
 		"nginx by default":                 {"nginx", "", ""},
 		"nginx that keeps the Host":        {"nginx", "", "proxy_http_version 1.1; proxy_set_header Host $host;"},
@@ -141,7 +141,7 @@ func TestAProxyThatAddsNothing(t *testing.T) {
 			if c.as != "" && os.Getuid() != 0 {
 				t.Skip("only root runs a server as somebody else")
 			}
-			api, _ := behindProxies(t)
+			api, _ := listenAPI(t)
 			port := peertest.Port(t)
 			startProxy(t, c.program, c.as, port, func(dir string) string {
 				if c.program == "haproxy" {
@@ -154,13 +154,13 @@ func TestAProxyThatAddsNothing(t *testing.T) {
 				}
 				return fmt.Sprintf(nginxHTTP, dir, "user "+as+";", fmt.Sprintf("server { listen %s:%d; location / { proxy_pass http://%s; %s } }", peertest.Host, port, api, c.headers))
 			})
-			newSite(fmt.Sprintf("http://%s:%d", peertest.Host, port)).strangersStayOut(t, api)
+			newProxyClient(fmt.Sprintf("http://%s:%d", peertest.Host, port)).checkNeedsClusterToken(t, api)
 		})
 	}
 }
 
 // documentedConfig returns a proxy configuration from docs/proxy.md, adapted to the test's addresses and files.
-func documented(t *testing.T, kind, dir, api string, port int) string {
+func documentedConfig(t *testing.T, kind, dir, api string, port int) string {
 	t.Helper()
 	page, err := os.ReadFile("../docs/proxy.md")
 	if err != nil {
@@ -170,7 +170,7 @@ func documented(t *testing.T, kind, dir, api string, port int) string {
 	if m == nil {
 		t.Fatalf("docs/proxy.md has no configuration of %s", kind)
 	}
-	cert, key := pair(t)
+	cert, key := selfSignedCert(t)
 	writeFile(t, filepath.Join(dir, "gtm.pem"), append(cert, key...))
 	writeFile(t, filepath.Join(dir, "gtm.key"), key)
 	at := fmt.Sprintf("%s:%d", peertest.Host, port)
@@ -191,7 +191,7 @@ func documented(t *testing.T, kind, dir, api string, port int) string {
 }
 
 // selfSignedCert returns a certificate for gtm.example.com and its key, in PEM.
-func pair(t *testing.T) (cert, key []byte) {
+func selfSignedCert(t *testing.T) (cert, key []byte) {
 	t.Helper()
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -211,26 +211,26 @@ func pair(t *testing.T) (cert, key []byte) {
 }
 
 // TestDocumentedProxies runs the configurations in docs/proxy.md.
-func TestTheProxiesOfTheManual(t *testing.T) {
+func TestDocumentedProxies(t *testing.T) {
 	for _, kind := range []string{"nginx", "caddy", "haproxy"} {
 		t.Run(kind, func(t *testing.T) {
-			api, _ := behindProxies(t)
+			api, _ := listenAPI(t)
 			port := peertest.Port(t)
-			startProxy(t, kind, "", port, func(dir string) string { return documented(t, kind, dir, api, port) })
-			s := newSite("https://gtm.example.com:" + strconv.Itoa(port))
+			startProxy(t, kind, "", port, func(dir string) string { return documentedConfig(t, kind, dir, api, port) })
+			s := newProxyClient("https://gtm.example.com:" + strconv.Itoa(port))
 			s.client.Transport.(*http.Transport).DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return new(net.Dialer).DialContext(ctx, "tcp", fmt.Sprintf("%s:%d", peertest.Host, port))
 			}
 			if kind == "caddy" { // Caddy serves only its configured host name
-				if a, b := s.status(t, "/metrics", "", ""), s.status(t, base+"/tokens", "glass", ""); a != 401 || b != 401 {
+				if a, b := s.status(t, "/metrics", "", ""), s.status(t, basePath+"/tokens", "glass", ""); a != 401 || b != 401 {
 					t.Errorf("a stranger: %d %d", a, b)
 				}
 			} else {
-				s.strangersStayOut(t, api)
+				s.checkNeedsClusterToken(t, api)
 			}
 
 			call := func(method, path, body string) *http.Response {
-				req, err := http.NewRequest(method, s.url+base+path, strings.NewReader(body))
+				req, err := http.NewRequest(method, s.url+basePath+path, strings.NewReader(body))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	maxTail      = 30 * time.Second
-	tailEvery    = 500 * time.Millisecond
-	sampledByDef = 100 // queries in a response
-	maxEvery     = 1_000_000
+	maxQueriesWait      = 30 * time.Second
+	queriesPollInterval = 500 * time.Millisecond
+	defaultQueriesLimit = 100 // queries in a response
+	maxSampleDivisor    = 1_000_000
 )
 
 // PutQueries turns query sampling on or off.
@@ -27,16 +27,16 @@ func (s *server) PutQueries(c *gin.Context) {
 		Sample string          `json:"sample"`
 		For    policy.Duration `json:"for"`
 	}
-	_, err := readJSON(c, maxSmall, &in)
+	_, err := readJSON(c, maxSmallBody, &in)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	var p policy.Problems
 	r := policy.SampleRequest{For: cmp.Or(in.For, policy.Duration(10*time.Minute))}
 	if in.Sample != "off" {
 		text, ok := strings.CutPrefix(in.Sample, "1/")
-		if r.Every, err = strconv.Atoi(text); !ok || err != nil || r.Every < 1 || r.Every > maxEvery {
+		if r.Every, err = strconv.Atoi(text); !ok || err != nil || r.Every < 1 || r.Every > maxSampleDivisor {
 			p.Add("/sample", "%q is not a sampling rate; use off, or 1/N with N from 1 to 1,000,000", in.Sample)
 		}
 	}
@@ -44,56 +44,56 @@ func (s *server) PutQueries(c *gin.Context) {
 		p.Add("/for", "%v is not between 1s and 1h", r.For)
 	}
 	if err := p.Err("the sampling settings are not valid; nothing was changed"); err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, s.cfg.Node.Sample(c.Request.Context(), r))
+	s.writeJSON(c, http.StatusOK, s.cfg.Node.Sample(c.Request.Context(), r))
 }
 
 // GetQueries responds with the sampled queries, optionally after waiting for new ones.
 func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
-	limit := cmp.Or(params.Limit, sampledByDef)
+	limit := cmp.Or(params.Limit, defaultQueriesLimit)
 	var wait policy.Duration
 	if params.Wait != "" {
-		if err := wait.UnmarshalText([]byte(params.Wait)); err != nil || wait < 0 || time.Duration(wait) > maxTail {
-			s.refuse(c, policy.Errorf(badRequest, "wait must be a duration of at most 30s, not %q", params.Wait))
+		if err := wait.UnmarshalText([]byte(params.Wait)); err != nil || wait < 0 || time.Duration(wait) > maxQueriesWait {
+			s.writeError(c, policy.Errorf(badRequest, "wait must be a duration of at most 30s, not %q", params.Wait))
 			return
 		}
 	}
 	if limit < 1 || limit > policy.MaxSampled {
-		s.refuse(c, policy.Errorf(badRequest, "limit must be from 1 to 1000, not %d", limit))
+		s.writeError(c, policy.Errorf(badRequest, "limit must be from 1 to 1000, not %d", limit))
 		return
 	}
-	if wait > 0 && s.waiting.Add(1) > maxWaiting {
-		s.waiting.Add(-1)
-		s.refuse(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxWaiting))
+	if wait > 0 && s.longPolls.Add(1) > maxLongPolls {
+		s.longPolls.Add(-1)
+		s.writeError(c, policy.Errorf(policy.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
 		return
 	}
 	ctx := c.Request.Context()
 	out := s.cfg.Node.Queries(ctx, limit)
 	if wait > 0 {
-		first, over := out.Sampled, time.NewTimer(time.Duration(wait))
-		look := time.NewTicker(tailEvery)
+		first, timeout := out.Sampled, time.NewTimer(time.Duration(wait))
+		ticker := time.NewTicker(queriesPollInterval)
 		for waiting := true; waiting && out.Sampled == first && out.Every > 0; {
 			select {
-			case <-look.C:
+			case <-ticker.C:
 				out = s.cfg.Node.Queries(ctx, limit)
-			case <-over.C:
+			case <-timeout.C:
 				waiting = false
 			case <-ctx.Done():
 				waiting = false
 			}
 		}
-		look.Stop()
-		over.Stop()
-		s.waiting.Add(-1)
+		ticker.Stop()
+		timeout.Stop()
+		s.longPolls.Add(-1)
 	}
-	s.render(c, http.StatusOK, out)
+	s.writeJSON(c, http.StatusOK, out)
 }
 
 // GetDelegation asks a zone's parent how it delegates the zone.
 func (s *server) GetDelegation(c *gin.Context, _ string, params api.GetDelegationParams) {
-	apex, ok := s.apex(c)
+	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return
 	}
@@ -101,14 +101,14 @@ func (s *server) GetDelegation(c *gin.Context, _ string, params api.GetDelegatio
 	if params.Resolver != "" {
 		var err error
 		if resolver, err = netip.ParseAddr(params.Resolver); err != nil || resolver.Zone() != "" {
-			s.refuse(c, policy.Errorf(badRequest, "resolver must be an IP address, such as 9.9.9.9, not %q; the port is always 53", params.Resolver))
+			s.writeError(c, policy.Errorf(badRequest, "resolver must be an IP address, such as 9.9.9.9, not %q; the port is always 53", params.Resolver))
 			return
 		}
 	}
 	d, err := s.cfg.Node.Delegation(c.Request.Context(), apex, resolver)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, d)
+	s.writeJSON(c, http.StatusOK, d)
 }

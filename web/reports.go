@@ -30,8 +30,8 @@ func (s *server) ListReports(c *gin.Context) {
 		all[i].Checks, all[i].Steps, all[i].Timeline = nil, nil, nil
 		list.Items = append(list.Items, s.renderReport(&all[i], practice))
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // GetReport responds with a report as JSON, Markdown or HTML.
@@ -39,26 +39,26 @@ func (s *server) GetReport(c *gin.Context, id string) {
 	state := s.cfg.Node.State()
 	v, ok := state.Reports.Get(id)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is no report %q; a report appears shortly after its run ends", id))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is no report %q; a report appears shortly after its run ends", id))
 		return
 	}
-	media, ok := s.accept(c, mediaJSON, mediaMark, mediaHTML)
+	media, ok := s.negotiate(c, mediaJSON, mediaMarkdown, mediaHTML)
 	if !ok {
 		return
 	}
-	read(c, state, state.Revision)
+	setVersionHeaders(c, state, state.Revision)
 	switch media {
-	case mediaMark:
-		c.Data(http.StatusOK, mediaMark+"; charset=utf-8", []byte(drill.Markdown(s.namedReport(state, v))))
+	case mediaMarkdown:
+		c.Data(http.StatusOK, mediaMarkdown+"; charset=utf-8", []byte(drill.Markdown(s.reportForDisplay(state, v))))
 	case mediaHTML:
-		text, err := drill.HTML(s.namedReport(state, v))
+		text, err := drill.HTML(s.reportForDisplay(state, v))
 		if err != nil {
-			s.refuse(c, err)
+			s.writeError(c, err)
 			return
 		}
 		c.Data(http.StatusOK, mediaHTML+"; charset=utf-8", []byte(text))
 	default:
-		s.render(c, http.StatusOK, s.renderReport(&v, isPractice(state, &v)))
+		s.writeJSON(c, http.StatusOK, s.renderReport(&v, isPractice(state, &v)))
 	}
 }
 
@@ -129,20 +129,20 @@ func isPractice(state *policy.State, v *policy.EvacuationReport) bool {
 }
 
 // reportForDisplay returns a copy of a report that has names in place of token IDs, and marks a practice run.
-func (s *server) namedReport(state *policy.State, v policy.EvacuationReport) *policy.EvacuationReport {
+func (s *server) reportForDisplay(state *policy.State, v policy.EvacuationReport) *policy.EvacuationReport {
 	if isPractice(state, &v) {
 		v.Kind = "practice"
 	}
-	v.Actor, v.Problem = s.displayName(v.Actor), s.withNames(v.Problem)
+	v.Actor, v.Problem = s.displayName(v.Actor), s.replaceTokenIDs(v.Problem)
 	v.Checks, v.Steps, v.Timeline = slices.Clone(v.Checks), slices.Clone(v.Steps), slices.Clone(v.Timeline)
 	for i := range v.Checks {
-		v.Checks[i].Text = s.withNames(v.Checks[i].Text)
+		v.Checks[i].Text = s.replaceTokenIDs(v.Checks[i].Text)
 	}
 	for i := range v.Steps {
-		v.Steps[i].Problem = s.withNames(v.Steps[i].Problem)
+		v.Steps[i].Problem = s.replaceTokenIDs(v.Steps[i].Problem)
 	}
 	for i := range v.Timeline {
-		v.Timeline[i].Text = s.withNames(v.Timeline[i].Text)
+		v.Timeline[i].Text = s.replaceTokenIDs(v.Timeline[i].Text)
 	}
 	return &v
 }

@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	maxObserved     = 4 << 20 // bytes in a body of observations
-	maxSource       = 64      // bytes in a source's name
-	maxObservedName = 255     // bytes in an endpoint's or service's name
-	observedAhead   = 5 * time.Minute
-	maxResidual     = 1000 // clients in a response
-	maxCount        = 1e9
+	maxObservationsBody = 4 << 20 // bytes in a body of observations
+	maxSourceName       = 64      // bytes in a source's name
+	maxObservedName     = 255     // bytes in an endpoint's or service's name
+	maxObservationSkew  = 5 * time.Minute
+	maxResidualClients  = 1000 // clients in a response
+	maxObservationCount = 1e9
 )
 
 // observation records that a client connected to an endpoint or service. It decodes an api.Observation.
@@ -39,13 +39,13 @@ type observation struct {
 // PutObservations accepts observations of clients connecting to endpoints. It returns at once, because they are kept on
 // this node and not in the state.
 func (s *server) PutObservations(c *gin.Context) {
-	data, media, err := readBody(c, maxObserved, mediaJSON, mediaNDJSON)
+	data, media, err := readBody(c, maxObservationsBody, mediaJSON, mediaNDJSON)
 	var list []observation
 	if err == nil {
 		list, err = readObservations(c, data, media)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	var p policy.Problems
@@ -56,17 +56,17 @@ func (s *server) PutObservations(c *gin.Context) {
 	now := s.cfg.Now()
 	batch := make([]policy.Observation, len(list))
 	for i := range list {
-		batch[i] = list[i].read(fmt.Sprintf("/observations/%d", i), now, &p)
+		batch[i] = list[i].validate(fmt.Sprintf("/observations/%d", i), now, &p)
 	}
 	if err := p.Err("the observations are not valid; none were recorded"); err != nil {
 		if media == mediaJSON {
 			err = document.Locate(data, "", err)
 		}
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	s.cfg.Node.Observe(batch)
-	s.render(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch)})
+	s.writeJSON(c, http.StatusAccepted, api.ObservationsTaken{Observations: len(batch)})
 }
 
 // readObservations strictly parses a JSON or NDJSON body of observations.
@@ -91,8 +91,8 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 		if err := checkJSON(line); err != nil {
 			return nil, policy.Errorf(badRequest, "line %d is not JSON", n)
 		}
-		if len(line) > maxSmall {
-			return nil, policy.Errorf(policy.Invalid, "line %d is too long; the limit is %s", n, size(maxSmall))
+		if len(line) > maxSmallBody {
+			return nil, policy.Errorf(policy.Invalid, "line %d is too long; the limit is %s", n, formatSize(maxSmallBody))
 		}
 		if err := document.DecodeInto(line, "", &o); err != nil {
 			return nil, policy.Errorf(policy.Invalid, "line %d: %v", n, err)
@@ -105,9 +105,9 @@ func readObservations(c *gin.Context, data []byte, media string) (list []observa
 }
 
 // validate checks and normalizes o, and adds any errors to p under the JSON pointer at.
-func (o *observation) read(at string, now time.Time, p *policy.Problems) policy.Observation {
+func (o *observation) validate(at string, now time.Time, p *policy.Problems) policy.Observation {
 	out := policy.Observation{At: cmp.Or(o.At, now), Endpoint: o.Endpoint, Count: 1, Source: o.Source}
-	if out.At.Before(now.Add(-time.Duration(policy.ObservationsKept))) || out.At.After(now.Add(observedAhead)) {
+	if out.At.Before(now.Add(-time.Duration(policy.ObservationsKept))) || out.At.After(now.Add(maxObservationSkew)) {
 		p.Add(at+"/at", "%s is more than 24 hours old or more than 5 minutes in the future", out.At.UTC().Format(time.RFC3339))
 	}
 	prefix, err := netip.ParsePrefix(o.Client)
@@ -140,12 +140,12 @@ func (o *observation) read(at string, now time.Time, p *policy.Problems) policy.
 		p.Add(at, "name the endpoint or service that the client connected to")
 	}
 	if o.Count != nil {
-		if out.Count = *o.Count; out.Count < 1 || out.Count > maxCount {
+		if out.Count = *o.Count; out.Count < 1 || out.Count > maxObservationCount {
 			p.Add(at+"/count", "%d is not between 1 and 1,000,000,000", out.Count)
 		}
 	}
-	if len(o.Source) > maxSource {
-		p.Add(at+"/source", "the value is too long (%d bytes); the limit is %d", len(o.Source), maxSource)
+	if len(o.Source) > maxSourceName {
+		p.Add(at+"/source", "the value is too long (%d bytes); the limit is %d", len(o.Source), maxSourceName)
 	}
 	return out
 }
@@ -155,15 +155,15 @@ func (s *server) GetResidual(c *gin.Context, params api.GetResidualParams) {
 	state := s.cfg.Node.State()
 	q, endpoints, err := s.residualQuery(c, state, params)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	found := s.cfg.Node.Residual(c.Request.Context(), q)
 	out := api.ResidualList{
-		Since: shown(q.Since), Endpoints: append([]string{}, endpoints...), Total: len(found.Items), Measured: found.Measured, Missing: append([]string{}, found.Missing...),
+		Since: apiTime(q.Since), Endpoints: append([]string{}, endpoints...), Total: len(found.Items), Measured: found.Measured, Missing: append([]string{}, found.Missing...),
 	}
-	out.Items = renderResiduals(found.Items[:min(len(found.Items), maxResidual)], q.Since)
-	s.render(c, http.StatusOK, out)
+	out.Items = renderResiduals(found.Items[:min(len(found.Items), maxResidualClients)], q.Since)
+	s.writeJSON(c, http.StatusOK, out)
 }
 
 func renderResiduals(list []policy.Residual, since time.Time) []api.Residual {
@@ -171,7 +171,7 @@ func renderResiduals(list []policy.Residual, since time.Time) []api.Residual {
 	for _, r := range list {
 		items = append(items, api.Residual{
 			Client: r.Client.String(), Asn: r.ASN, Country: r.Country, To: r.To, Source: r.Source, Count: r.Count,
-			FirstAt: shown(r.First), LastAt: shown(r.Last), After: r.Last.Sub(since).Truncate(time.Second).String(),
+			FirstAt: apiTime(r.First), LastAt: apiTime(r.Last), After: r.Last.Sub(since).Truncate(time.Second).String(),
 		})
 	}
 	return items
@@ -188,7 +188,7 @@ func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.G
 		if !ok {
 			return q, nil, policy.Errorf(policy.NotFound, "there is no control %q; if it expired or was lifted, use target and since instead (see GET /windows)", params.Control)
 		}
-		w := s.window(c.Request.Context(), state, v)
+		w := s.controlWindow(c.Request.Context(), state, v)
 		if w.ClosesAt.IsZero() {
 			return q, nil, policy.Errorf(policy.Conflict, "the TTL window of %s is %s and has no end time yet; use target and since instead", v.ID, w.State)
 		}

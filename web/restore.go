@@ -22,27 +22,27 @@ import (
 
 // Restore replaces the cluster's state with that of a backup, or previews doing so.
 func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
-	if !s.planning(c) { // a real restore needs as much memory as a dry run
+	if !s.acquirePlanSlot(c) { // a real restore needs as much memory as a dry run
 		return
 	}
-	defer func() { <-s.plans }()
+	defer func() { <-s.planSlots }()
 	state := s.cfg.Node.State()
 	from, h, sum, err := readBackup(c, state)
 	access := params.Access || change.Fresh(state)
 	var warnings []string
 	if err == nil {
-		warnings, err = s.adopt(from, h, params.XPassphrase, access)
+		warnings, err = s.resealCredentials(from, h, params.XPassphrase, access)
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, params.IfMatch, params.IdempotencyKey, sum)
+		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sum)
 	}
 	var body change.Restore
 	if err == nil {
 		body, err = change.NewRestore(from, h)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	body.Access, body.Controls, body.Force = params.Access, params.Controls == nil || *params.Controls, params.Force
@@ -53,30 +53,30 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		s.planRestore(c, state, ch, forced, warnings)
 		return
 	}
-	if out, ok := s.propose(c, ch, body.Size); ok {
-		r := s.settle(c, out)
-		r.Warnings = append(append(warnings, r.Warnings...), s.warnings()...)
-		s.render(c, http.StatusOK, r)
+	if out, ok := s.proposeOrAbort(c, ch, body.Size); ok {
+		r := s.awaitPublication(c, out)
+		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings()...)
+		s.writeJSON(c, http.StatusOK, r)
 	}
 }
 
 // planRestore responds with a preview of a restore.
 func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Change, forced change.Restore, warnings []string) {
-	next, out, err := s.wouldForced(ch, forced)
-	var r plan
+	next, out, err := s.dryRunForced(ch, forced)
+	var r planResponse
 	if err == nil {
-		r, err = s.foresee(state, next, out, state.Revision)
+		r, err = s.buildPlan(state, next, out, state.Revision)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	for _, e := range change.Beside(state, next) {
-		r.Changes = append(r.Changes, auditEdits(e, change.Current(next, e))...)
+		r.Changes = append(r.Changes, renderAuditEdit(e, change.Current(next, e))...)
 	}
 	r.Warnings = append(warnings, r.Warnings...)
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, r)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, r)
 }
 
 // readBackup parses and validates the body as a backup. It also returns the body's SHA-256 hash.
@@ -85,7 +85,7 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 		return nil, backup.Header{}, nil, err
 	}
 	sum := sha256.New()
-	body := &counter{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, backup.MaxSize), sum)}
+	body := &countingReader{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, backup.MaxSize), sum)}
 	from, h, err := change.ReadBackupWithin(body, state.Feature, budgetOf(c).charge)
 	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError
@@ -97,14 +97,14 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 		err = budgetOf(c).charge(int64(h.Lock.Memory) << 10) // to derive the key
 	}
 	if err == nil {
-		err = servable(from, state)
+		err = validateBackupZones(from, state)
 	}
 	return from, h, sum.Sum(nil), err
 }
 
 // validateBackupZones checks the records that are in the backup from, but not in state, against the rules for zone
 // files.
-func servable(from, state *policy.State) error {
+func validateBackupZones(from, state *policy.State) error {
 	change.Relate(from, state)
 	var p policy.Problems
 	for key, z := range from.Zones.All {
@@ -114,7 +114,7 @@ func servable(from, state *policy.State) error {
 		now, _ := state.Zones.Get(key)
 		var last policy.Name
 		change.ZoneDiff(now, z, func(name policy.Name, _, set *policy.RRset) {
-			if len(p) >= maxMistakes {
+			if len(p) >= maxBackupProblems {
 				return
 			}
 			if set != nil {
@@ -136,12 +136,12 @@ func servable(from, state *policy.State) error {
 }
 
 // maxBackupProblems is the number of errors after which validateBackupZones stops.
-const maxMistakes = 20
+const maxBackupProblems = 20
 
 // resealCredentials re-encrypts a backup's credentials with this cluster's key and returns warnings. If one cannot be
 // decrypted, the cluster's current value of that name stays. Without such a value, an undecryptable secret fails the
 // restore, because monitors need it. Users and tokens are included only if access is set.
-func (s *server) adopt(from *policy.State, h backup.Header, passphrase string, access bool) ([]string, error) {
+func (s *server) resealCredentials(from *policy.State, h backup.Header, passphrase string, access bool) ([]string, error) {
 	node := s.cfg.Node
 	open, why := node.Open, "they are encrypted with the key of cluster "+h.Cluster+". Use a backup with a passphrase, which works on any cluster"
 	if h.Lock != nil {
@@ -154,25 +154,25 @@ func (s *server) adopt(from *policy.State, h backup.Header, passphrase string, a
 		}
 		open = key.Open
 	}
-	here, all := change.Credentials(node.State()), change.Credentials(from)
+	current, all := change.Credentials(node.State()), change.Credentials(from)
 	var kept, lost, users, tokens []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		kind, id, ofAccess := strings.Cut(name, "/")
-		if ofAccess && !access {
+		kind, id, isAccess := strings.Cut(name, "/")
+		if isAccess && !access {
 			continue
 		}
 		value, err := open(name, all[name])
-		now, there := here[name]
+		now, found := current[name]
 		switch {
 		case err != nil && h.Lock != nil && passphrase != "":
 			return nil, policy.Errorf(policy.Invalid, "wrong passphrase for this backup; nothing was changed")
-		case err != nil && there:
+		case err != nil && found:
 			all[name] = now
 			if kind != "join" { // the same token has the same join key, so nothing is lost
 				kept = append(kept, name)
 			}
 			continue
-		case err != nil && !ofAccess:
+		case err != nil && !isAccess:
 			lost = append(lost, name)
 			continue
 		case err != nil && kind == "user":
@@ -182,7 +182,7 @@ func (s *server) adopt(from *policy.State, h backup.Header, passphrase string, a
 			delete(all, name)
 			continue
 		}
-		if was, err := node.Open(name, now); there && err == nil && bytes.Equal(was, value) {
+		if before, err := node.Open(name, now); found && err == nil && bytes.Equal(before, value) {
 			all[name] = now
 		} else if all[name], err = node.Seal(name, value); err != nil {
 			return nil, err

@@ -12,21 +12,21 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const binary = "application/octet-stream"
+const mediaBinary = "application/octet-stream"
 
 // takeBackup returns a backup of the rig's cluster.
-func (r *rig) take(query string, headers ...string) string {
+func (r *rig) takeBackup(query string, headers ...string) string {
 	r.t.Helper()
-	return string(r.call("POST", "/backup"+query, "", headers...).is(200).body)
+	return string(r.call("POST", "/backup"+query, "", headers...).wantStatus(200).body)
 }
 
-func (r *rig) restore(query, backup string, headers ...string) answer {
+func (r *rig) restore(query, backup string, headers ...string) response {
 	r.t.Helper()
-	return r.call("POST", "/restore"+query, backup, append([]string{"Content-Type", binary}, headers...)...)
+	return r.call("POST", "/restore"+query, backup, append([]string{"Content-Type", mediaBinary}, headers...)...)
 }
 
 // formatChanges returns a plan's changes, one on each line, such as "add control/c9".
-func objects(p api.ConfigResult) string {
+func formatChanges(p api.ConfigResult) string {
 	var list []string
 	for _, e := range p.Changes {
 		list = append(list, strings.TrimSpace(fmt.Sprint(e.Op, " ", e.Object, " ", e.Field)))
@@ -35,7 +35,7 @@ func objects(p api.ConfigResult) string {
 }
 
 // checkSecret checks that the cluster's named secret has the value want.
-func (r *rig) secret(name, want string) {
+func (r *rig) checkSecret(name, want string) {
 	r.t.Helper()
 	s, _ := r.node.State().Secrets.Get(name)
 	if v, err := r.node.Open(name, s.Sealed); err != nil || string(v) != want {
@@ -43,95 +43,95 @@ func (r *rig) secret(name, want string) {
 	}
 }
 
-func TestABackupSaysWhoMadeIt(t *testing.T) {
-	h, err := format.Check(strings.NewReader(loaded(t).take("")))
+func TestBackupRecordsVersionAndCluster(t *testing.T) {
+	h, err := format.Check(strings.NewReader(newLoadedRig(t).takeBackup("")))
 	if err != nil || h.Version != "v0.7.0" || h.Cluster != "test" {
 		t.Errorf("%+v, %v", h, err)
 	}
 }
 
-func TestRestoreIsPlannedFirst(t *testing.T) {
-	r := loaded(t)
-	r.drain(drainUSEast).is(201)
-	backup := r.take("")
-	r.call("DELETE", "/controls/c6", "").is(200)
-	r.call("DELETE", "/services/www.example.com", "").is(200)
-	r.call("PUT", "/zones/example.com/rrsets/new.example.com/A", `{"ttl":300,"records":["192.0.2.9"]}`, "Content-Type", asJSON).is(201)
+func TestRestoreDryRun(t *testing.T) {
+	r := newLoadedRig(t)
+	r.drain(drainUSEast).wantStatus(201)
+	backup := r.takeBackup("")
+	r.call("DELETE", "/controls/c6", "").wantStatus(200)
+	r.call("DELETE", "/services/www.example.com", "").wantStatus(200)
+	r.call("PUT", "/zones/example.com/rrsets/new.example.com/A", `{"ttl":300,"records":["192.0.2.9"]}`, "Content-Type", asJSON).wantStatus(201)
 	before := r.node.State()
 
-	plan := r.restore("?dryRun=true", backup).is(200)
-	p := into[api.ConfigResult](plan)
+	plan := r.restore("?dryRun=true", backup).wantStatus(200)
+	p := decode[api.ConfigResult](plan)
 	for _, want := range []string{"add service/www.example.com", "remove zone/example.com new.example.com A", "add control/c"} {
-		if !strings.Contains(objects(p), want) {
-			t.Errorf("the plan has no %q:\n%s", want, objects(p))
+		if !strings.Contains(formatChanges(p), want) {
+			t.Errorf("the plan has no %q:\n%s", want, formatChanges(p))
 		}
 	}
 	if r.node.State() != before || !p.DryRun {
 		t.Error("a dry run has changed something")
 	}
-	if p := into[api.ConfigResult](r.restore("?dryRun=true&controls=false", backup).is(200)); strings.Contains(objects(p), "control/") {
-		t.Errorf("the plan without controls has\n%s", objects(p))
+	if p := decode[api.ConfigResult](r.restore("?dryRun=true&controls=false", backup).wantStatus(200)); strings.Contains(formatChanges(p), "control/") {
+		t.Errorf("the plan without controls has\n%s", formatChanges(p))
 	}
-	r.restore("", backup, "If-Match", `"1"`).refused(412, "stale")
-	done := into[api.ConfigResult](r.restore("", backup, "If-Match", plan.header.Get("ETag")).is(200))
+	r.restore("", backup, "If-Match", `"1"`).wantProblem(412, "stale")
+	done := decode[api.ConfigResult](r.restore("", backup, "If-Match", plan.header.Get("ETag")).wantStatus(200))
 	if done.Revision != before.Revision+1 || !r.node.State().Services.Has("www.example.com") || r.node.State().Controls.Len() != 1 {
 		t.Errorf("%+v", done)
 	}
 	r.node.SetFeature(policy.FeatureDrill)
-	r.restore("", backup).refused(409, "conflict")
+	r.restore("", backup).wantProblem(409, "conflict")
 }
 
 // Credentials in a passphrase-protected backup need the passphrase, and any that are lost cause an error or a warning.
 func TestRestoreCredentials(t *testing.T) {
-	r := loaded(t)
-	r.send("PUT", "/secrets/probe", `{"value":"old"}`).is(201)
-	r.send("POST", "/users", anna).is(201)
-	r.call("POST", "/backup", "", "X-Passphrase", "short").refused(422, "invalid")
+	r := newLoadedRig(t)
+	r.send("PUT", "/secrets/probe", `{"value":"old"}`).wantStatus(201)
+	r.send("POST", "/users", annaUser).wantStatus(201)
+	r.call("POST", "/backup", "", "X-Passphrase", "short").wantProblem(422, "invalid")
 	under := []string{"X-Passphrase", "correct horse battery"}
-	backup := r.take("", under...)
+	backup := r.takeBackup("", under...)
 	if strings.Contains(backup, "sealed for") {
 		t.Error("the backup has a credential under the cluster's key")
 	}
 
 	n := newRig(t) // another cluster
-	n.restore("", backup, "X-Passphrase", "correct house battery").refused(422, "invalid")
-	if p := n.restore("", backup).refused(409, "conflict"); !strings.Contains(p.Detail, "cannot decrypt the backup's secrets probe: they are protected by a passphrase") {
+	n.restore("", backup, "X-Passphrase", "correct house battery").wantProblem(422, "invalid")
+	if p := n.restore("", backup).wantProblem(409, "conflict"); !strings.Contains(p.Detail, "cannot decrypt the backup's secrets probe: they are protected by a passphrase") {
 		t.Error(p.Detail)
 	}
 	if n.node.State().Zones.Len() != 0 {
 		t.Error("a refused restore has left something")
 	}
-	n.restore("", backup, under...).is(200)
-	n.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).is(201)
-	n.secret("probe", "old")
+	n.restore("", backup, under...).wantStatus(200)
+	n.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).wantStatus(201)
+	n.checkSecret("probe", "old")
 
 	// Without the passphrase, the operator sets the secrets first, and users need new passwords.
 	n = newRig(t)
-	n.send("PUT", "/secrets/probe", `{"value":"new"}`).is(201)
-	w := strings.Join(into[api.ConfigResult](n.restore("", backup).is(200)).Warnings, "\n")
+	n.send("PUT", "/secrets/probe", `{"value":"new"}`).wantStatus(201)
+	w := strings.Join(decode[api.ConfigResult](n.restore("", backup).wantStatus(200)).Warnings, "\n")
 	if !strings.Contains(w, "probe: cannot decrypt the value") || !strings.Contains(w, "anna: cannot decrypt the password") {
 		t.Errorf("it warns of %s", w)
 	}
-	n.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).refused(401, "unauthenticated")
-	n.send("POST", "/session", `{"user":"anna","password":""}`).refused(401, "unauthenticated")
-	n.secret("probe", "new")
+	n.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).wantProblem(401, "unauthenticated")
+	n.send("POST", "/session", `{"user":"anna","password":""}`).wantProblem(401, "unauthenticated")
+	n.checkSecret("probe", "new")
 
 	for what, bad := range map[string]string{
 		"empty": "", "truncated": backup[:len(backup)-9], "not a Meridian backup": strings.Repeat("regions: []\n", 20), "damaged": backup[:400] + "x" + backup[401:],
 	} {
-		if p := n.restore("", bad).refused(422, "invalid"); !strings.Contains(p.Detail, what) {
+		if p := n.restore("", bad).wantProblem(422, "invalid"); !strings.Contains(p.Detail, what) {
 			t.Errorf("%s: %s", what, p.Detail)
 		}
 	}
 }
 
 // A backup with a valid checksum may still hold invalid zones. The response lists all of their errors, and no others.
-func TestRestoreTellsMistakes(t *testing.T) {
-	r := loaded(t)
+func TestRestoreReportsInvalidZones(t *testing.T) {
+	r := newLoadedRig(t)
 	bad := r.node.State().Clone()
 	apex := policy.MustName("example.com")
-	was, _ := bad.Zones.Get(apex.Key())
-	z := was.Copy()
+	before, _ := bad.Zones.Get(apex.Key())
+	z := before.Copy()
 	for name, set := range map[string]policy.RRset{
 		"example.com":       {Type: policy.TypeNS},
 		"short.example.com": {Type: policy.TypeA, TTL: 5, Data: [][]byte{{192, 0, 2}}},
@@ -150,7 +150,7 @@ func TestRestoreTellsMistakes(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, p := range r.restore("", file.String()).refused(422, "invalid").Problems {
+	for _, p := range r.restore("", file.String()).wantProblem(422, "invalid").Problems {
 		got = append(got, p.Message)
 	}
 	if text := strings.Join(got, "\n"); len(got) != 3 || !strings.Contains(text, "example.com has no NS record") || !strings.Contains(text, "short.example.com has a record that cannot be read") || !strings.Contains(text, "both.example.com has a CNAME and also A") {

@@ -22,13 +22,13 @@ import (
 
 // ListRevisions responds with a page of revisions, newest first.
 func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
-	limit, err := pageOf(params.Limit, 50)
+	limit, err := pageLimit(params.Limit, 50)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
-	page := api.RevisionPage{Items: []api.Revision{}, Current: state.Revision, Oldest: oldest(state)}
+	page := api.RevisionPage{Items: []api.Revision{}, Current: state.Revision, Oldest: oldestRevision(state)}
 	err = change.Audit(state, func(_ policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
 		switch {
 		case e.Revision == 0 || params.Before != 0 && e.Revision >= params.Before:
@@ -36,20 +36,20 @@ func (s *server) ListRevisions(c *gin.Context, params api.ListRevisionsParams) {
 			page.Next = page.Items[limit-1].Revision
 			return false
 		default:
-			page.Items = append(page.Items, s.revision(state, e, after))
+			page.Items = append(page.Items, s.renderRevision(state, e, after))
 		}
 		return true
 	})
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, page)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, page)
 }
 
 // oldestRevision returns the earliest revision that a rollback can reach.
-func oldest(state *policy.State) uint64 {
+func oldestRevision(state *policy.State) uint64 {
 	if state.AuditHead == nil {
 		return state.Revision
 	}
@@ -57,12 +57,12 @@ func oldest(state *policy.State) uint64 {
 }
 
 // renderRevision converts the audit entry that created a revision to its API form.
-func (s *server) revision(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) api.Revision {
-	summary := s.summarize(state, e, after)
+func (s *server) renderRevision(state *policy.State, e policy.AuditEntry, after map[string]json.RawMessage) api.Revision {
+	summary := s.summarizeEntry(state, e, after)
 	return api.Revision{
 		Revision: e.Revision, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), Kind: e.Kind, Object: e.Object,
 		Reason: summary.reason, Objects: max(len(e.Edits), e.Omitted), Rollback: e.Omitted == 0, Seq: e.Seq,
-		Undo:       e.Revision > oldest(state) && slices.ContainsFunc(e.Edits, change.Undoable),
+		Undo:       e.Revision > oldestRevision(state) && slices.ContainsFunc(e.Edits, change.Undoable),
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
 	}
 }
@@ -85,110 +85,110 @@ func (s *server) GetRevision(c *gin.Context, rev api.RevisionPath, params api.Ge
 	if err == nil {
 		err = change.Audit(state, func(_ policy.AuditRecord, e policy.AuditEntry, after map[string]json.RawMessage) bool {
 			if e.Revision == rev {
-				diff.Revision = s.revision(state, e, after)
+				diff.Revision = s.renderRevision(state, e, after)
 			}
 			return e.Revision == 0 || e.Revision > rev
 		})
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	d := differences(from, to)
+	d := diffStates(from, to)
 	diff.Changes, diff.More = d.edits, d.more
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, diff)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, diff)
 }
 
 // GetRevisionConfig responds with the configuration document as it was at a revision.
 func (s *server) GetRevisionConfig(c *gin.Context, rev api.RevisionPath) {
 	at, err := change.At(s.cfg.Node.State(), rev)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.config(c, at)
+	s.writeConfig(c, at)
 }
 
 // Rollback restores the configuration and zones of an earlier revision, or previews doing so.
 func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.RollbackParams) {
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.Rollback{Revision: rev, Force: params.Force}
 	if params.DryRun {
 		state := s.cfg.Node.State()
-		next, out, err := s.wouldForced(ch, change.Rollback{Revision: rev, Force: true})
+		next, out, err := s.dryRunForced(ch, change.Rollback{Revision: rev, Force: true})
 		if err != nil {
-			s.refuse(c, err)
+			s.writeError(c, err)
 			return
 		}
-		s.foreseen(c, state, next, out, state.Revision)
+		s.writePlan(c, state, next, out, state.Revision)
 		return
 	}
-	if out, ok := s.propose(c, ch, 0); ok {
-		r := s.settle(c, out)
-		r.Warnings = append(r.Warnings, s.warnings()...)
-		s.render(c, http.StatusOK, r)
+	if out, ok := s.proposeOrAbort(c, ch, 0); ok {
+		r := s.awaitPublication(c, out)
+		r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
+		s.writeJSON(c, http.StatusOK, r)
 	}
 }
 
 // dryRunForced is like dryRun, but if ch is rejected as unsafe, it tries forced instead and turns the rejection into a
 // warning. A preview should not need force.
-func (s *server) wouldForced(ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
-	next, out, err := s.would(ch)
+func (s *server) dryRunForced(ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
+	next, out, err := s.dryRun(ch)
 	if unsafe := new(policy.Error); errors.As(err, &unsafe) && unsafe.Kind == policy.Unsafe {
 		ch.Body = forced
-		if next, out, err = s.would(ch); err != nil {
+		if next, out, err = s.dryRun(ch); err != nil {
 			return next, out, unsafe
 		}
-		out.Warn(needsForce(unsafe))
+		out.Warn(needsForceWarning(unsafe))
 	}
 	return next, out, err
 }
 
 // needsForceWarning returns the warning for a dry run that succeeded only with force.
-func needsForce(refusal *policy.Error) message.Text {
+func needsForceWarning(refusal *policy.Error) message.Text {
 	return message.Coded(message.NeedsForce, "%s", refusal.Message)
 }
 
 // writePlan responds with the preview of a change that turns state into next. rev is the response's revision and ETag.
-func (s *server) foreseen(c *gin.Context, state, next *policy.State, out policy.Outcome, rev uint64) {
-	r, err := s.foresee(state, next, out, rev)
+func (s *server) writePlan(c *gin.Context, state, next *policy.State, out policy.Outcome, rev uint64) {
+	r, err := s.buildPlan(state, next, out, rev)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	read(c, state, rev)
-	s.render(c, http.StatusOK, r)
+	setVersionHeaders(c, state, rev)
+	s.writeJSON(c, http.StatusOK, r)
 }
 
 // buildPlan returns the differences, effects on answers and warnings of a change that turns state into next.
-func (s *server) foresee(state, next *policy.State, out policy.Outcome, rev uint64) (plan, error) {
+func (s *server) buildPlan(state, next *policy.State, out policy.Outcome, rev uint64) (planResponse, error) {
 	draft, err := s.cfg.Node.Draft(next)
 	if err != nil {
-		return plan{}, err
+		return planResponse{}, err
 	}
-	r := plan{ConfigResult: api.ConfigResult{
+	r := planResponse{ConfigResult: api.ConfigResult{
 		DryRun: true, Revision: rev, Index: state.Index,
 		Warnings: append(append([]string{}, out.Warnings...), draft.Warnings()...), WarningCodes: warningCodes(out),
 	}, Effects: []snapshot.Effect{}}
 	now, err := s.cfg.Node.Draft(state) // not Snapshot, which may include a canary or a drill
 	if err != nil {
-		return plan{}, err
+		return planResponse{}, err
 	}
 	effects, more := draft.EffectsFrom(now)
 	r.Effects = append(r.Effects, effects...)
-	d := differences(state, next)
+	d := diffStates(state, next)
 	r.Changes, r.More, r.Records, r.Deletes = d.edits, d.more, d.records, &d.deletes
-	r.Warnings = append(r.Warnings, slices.Concat(usersOf(state, next), omissions(d.more, more))...)
+	r.Warnings = append(r.Warnings, slices.Concat(dependentWarnings(state, next), truncationWarnings(d.more, more))...)
 	return r, nil
 }
 
 // zoneNames returns the names of the zones in any of the states, without duplicates.
-func zonesOf(states ...*policy.State) (names []policy.Name) {
+func zoneNames(states ...*policy.State) (names []policy.Name) {
 	seen := map[policy.Name]bool{}
 	for _, s := range states {
 		for _, z := range s.Zones.All {
@@ -202,7 +202,7 @@ func zonesOf(states ...*policy.State) (names []policy.Name) {
 }
 
 // rrsetEdit describes the change of an RRset from old to now, either of which may be nil.
-func recordEdit(zone string, owner policy.Name, old, now *policy.RRset) api.Edit {
+func rrsetEdit(zone string, owner policy.Name, old, now *policy.RRset) api.Edit {
 	e := api.Edit{Op: document.Change, Object: zone}
 	set := now
 	switch {
@@ -212,7 +212,7 @@ func recordEdit(zone string, owner policy.Name, old, now *policy.RRset) api.Edit
 		e.Op, set = document.Remove, old
 	}
 	e.Field = owner.String() + " " + zonefile.TypeString(set.Type)
-	e.Old, e.New = recordText(owner, old), recordText(owner, now)
+	e.Old, e.New = formatRRset(owner, old), formatRRset(owner, now)
 	return e
 }
 
@@ -225,13 +225,13 @@ func renderEdits(edits []document.Edit) []api.Edit {
 }
 
 // formatRRset formats an RRset on one line: its TTL in seconds, then its records separated by " | ".
-func recordText(owner policy.Name, set *policy.RRset) string {
+func formatRRset(owner policy.Name, set *policy.RRset) string {
 	if set == nil {
 		return ""
 	}
-	shown, err := renderRRset(owner, *set)
+	resp, err := renderRRset(owner, *set)
 	if err != nil {
 		return "records that cannot be shown as text"
 	}
-	return strconv.FormatUint(uint64(set.TTL), 10) + " " + strings.Join(shown.Records, " | ")
+	return strconv.FormatUint(uint64(set.TTL), 10) + " " + strings.Join(resp.Records, " | ")
 }

@@ -14,111 +14,111 @@ import (
 
 const mediaYAML, mediaJSON = "application/yaml", "application/json"
 
-func (r *rig) putConfig(doc string, headers ...string) answer {
+func (r *rig) putConfig(doc string, headers ...string) response {
 	return r.call("PUT", "/config?merge=true", doc, append([]string{"Content-Type", mediaYAML}, headers...)...)
 }
 
 // servedContent returns the configuration, the zone and some answers as text: everything that a rollback must restore.
-func (r *rig) served() string {
+func (r *rig) servedContent() string {
 	r.t.Helper()
-	all := string(r.call("GET", "/config", "", "Accept", mediaYAML).is(200).body) + string(r.call("GET", "/zones/example.com", "", "Accept", "text/dns").is(200).body)
+	all := string(r.call("GET", "/config", "", "Accept", mediaYAML).wantStatus(200).body) + string(r.call("GET", "/zones/example.com", "", "Accept", "text/dns").wantStatus(200).body)
 	for _, client := range []string{"91.10.0.1", "8.8.8.8", "1.0.64.1"} {
 		for _, name := range []string{"www.example.com", "n7.example.com"} {
-			e := into[api.Explanation](r.call("GET", "/explain?name="+name+"&type=A&client="+client, "").is(200))
+			e := decode[api.Explanation](r.call("GET", "/explain?name="+name+"&type=A&client="+client, "").wantStatus(200))
 			all += fmt.Sprintf("\n%s %s %+v %d %d", name, client, e.Distribution, e.Ttl, e.Scope)
 		}
 	}
 	return all
 }
 
-func TestARollbackOver100ChangesBringsBackEveryOctet(t *testing.T) {
-	r := loaded(t)
-	r.putConfig("regions: [{name: before, place: {iata: LHR}}]").is(200)
+func TestRollbackOf100ChangesIsExact(t *testing.T) {
+	r := newLoadedRig(t)
+	r.putConfig("regions: [{name: before, place: {iata: LHR}}]").wantStatus(200)
 	rev := r.node.State().Revision
-	was := r.served()
+	before := r.servedContent()
 	for i := range 100 {
 		switch i % 5 {
 		case 0:
-			r.putConfig(fmt.Sprintf("regions: [{name: r%d, place: {iata: JFK}}]", i)).is(200)
+			r.putConfig(fmt.Sprintf("regions: [{name: r%d, place: {iata: JFK}}]", i)).wantStatus(200)
 		case 1:
-			r.putConfig(fmt.Sprintf("services: [{name: www.example.com, ttl: %d, steer: {pool: web-eu}}]", 30+i)).is(200)
+			r.putConfig(fmt.Sprintf("services: [{name: www.example.com, ttl: %d, steer: {pool: web-eu}}]", 30+i)).wantStatus(200)
 		case 2:
-			r.call("PUT", fmt.Sprintf("/zones/example.com/rrsets/n%d.example.com/A", i), fmt.Sprintf(`{"ttl":60,"records":["192.0.2.%d"]}`, i), "Content-Type", mediaJSON).is(201)
+			r.call("PUT", fmt.Sprintf("/zones/example.com/rrsets/n%d.example.com/A", i), fmt.Sprintf(`{"ttl":60,"records":["192.0.2.%d"]}`, i), "Content-Type", mediaJSON).wantStatus(201)
 		case 3:
-			r.call("PUT", fmt.Sprintf("/zones/z%d.example", i), fmt.Sprintf("@ 60 SOA ns.z. h.z. 1 2 3 4 5\n@ 60 NS ns.z%d.example.\nns 60 A 192.0.2.1\n", i), "Content-Type", "text/dns").is(201)
+			r.call("PUT", fmt.Sprintf("/zones/z%d.example", i), fmt.Sprintf("@ 60 SOA ns.z. h.z. 1 2 3 4 5\n@ 60 NS ns.z%d.example.\nns 60 A 192.0.2.1\n", i), "Content-Type", "text/dns").wantStatus(201)
 		case 4:
-			r.call("DELETE", fmt.Sprintf("/zones/z%d.example", i-1), "").is(200)
+			r.call("DELETE", fmt.Sprintf("/zones/z%d.example", i-1), "").wantStatus(200)
 		}
 	}
-	if r.served() == was {
+	if r.servedContent() == before {
 		t.Fatal("nothing has changed")
 	}
-	plan := into[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true&force=true", rev), "").is(200))
+	plan := decode[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true&force=true", rev), "").wantStatus(200))
 	if !plan.DryRun || len(plan.Changes) < 20 || len(plan.Effects) == 0 {
 		t.Errorf("the plan: %+v", plan)
 	}
-	unforced := into[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", rev), "").is(200)) // a preview needs no force
+	unforced := decode[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", rev), "").wantStatus(200)) // a preview needs no force
 	if len(unforced.Changes) != len(plan.Changes) || !strings.Contains(strings.Join(unforced.Warnings, "\n"), "this would delete") {
 		t.Errorf("the plan without force: %+v", unforced)
 	}
-	r.call("POST", fmt.Sprintf("/revisions/%d/rollback", rev), "").refused(409, "unsafe")
-	r.call("POST", fmt.Sprintf("/revisions/%d/rollback?force=true", rev), "", "If-Match", `"3"`).refused(412, "stale")
-	done := into[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?force=true", rev), "", "X-Reason", "back to before").is(200))
-	if got := r.served(); got != was {
-		t.Errorf("after the rollback:\n%s\nwant\n%s", got, was)
+	r.call("POST", fmt.Sprintf("/revisions/%d/rollback", rev), "").wantProblem(409, "unsafe")
+	r.call("POST", fmt.Sprintf("/revisions/%d/rollback?force=true", rev), "", "If-Match", `"3"`).wantProblem(412, "stale")
+	done := decode[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?force=true", rev), "", "X-Reason", "back to before").wantStatus(200))
+	if got := r.servedContent(); got != before {
+		t.Errorf("after the rollback:\n%s\nwant\n%s", got, before)
 	}
 	if done.Revision != r.node.State().Revision || done.Revision < rev+100 {
 		t.Errorf("it made revision %d", done.Revision)
 	}
-	page := into[api.RevisionPage](r.call("GET", "/revisions?limit=2", "").is(200))
+	page := decode[api.RevisionPage](r.call("GET", "/revisions?limit=2", "").wantStatus(200))
 	if v := page.Items[0]; v.Kind != "revision.rollback" || v.Reason != "back to before" || v.ActorName != "bootstrap" || page.Next != page.Items[1].Revision {
 		t.Errorf("%+v", page)
 	}
-	if text := r.call("GET", fmt.Sprintf("/revisions/%d/config", rev), "", "Accept", mediaYAML).is(200).body; !strings.HasPrefix(was, string(text)) {
+	if text := r.call("GET", fmt.Sprintf("/revisions/%d/config", rev), "", "Accept", mediaYAML).wantStatus(200).body; !strings.HasPrefix(before, string(text)) {
 		t.Errorf("the document of revision %d:\n%s", rev, text)
 	}
 }
 
 // A write based on a read from 40 changes ago is rejected (I-03).
 func TestADelayedWriteIsRefused(t *testing.T) {
-	r := loaded(t)
-	read := r.call("GET", "/config", "", "Accept", mediaYAML).is(200)
+	r := newLoadedRig(t)
+	read := r.call("GET", "/config", "", "Accept", mediaYAML).wantStatus(200)
 	for i := range 40 {
-		r.putConfig(fmt.Sprintf("services: [{name: www.example.com, ttl: %d, steer: {pool: web-eu}}]", 30+i)).is(200)
+		r.putConfig(fmt.Sprintf("services: [{name: www.example.com, ttl: %d, steer: {pool: web-eu}}]", 30+i)).wantStatus(200)
 	}
-	was := r.served()
-	r.call("PUT", "/config", string(read.body), "Content-Type", mediaYAML, "If-Match", read.header.Get("ETag")).refused(412, "stale")
-	if r.served() != was {
+	before := r.servedContent()
+	r.call("PUT", "/config", string(read.body), "Content-Type", mediaYAML, "If-Match", read.header.Get("ETag")).wantProblem(412, "stale")
+	if r.servedContent() != before {
 		t.Error("the refused write changed something")
 	}
 }
 
-func TestRevisionsSayWhatDiffers(t *testing.T) {
-	r := loaded(t)
+func TestRevisionDiffs(t *testing.T) {
+	r := newLoadedRig(t)
 	first := r.node.State().Revision
-	r.putConfig("services: [{name: www.example.com, ttl: 77, steer: {pool: web-eu}}]", "X-Reason", "slower").is(200)
-	r.call("PUT", "/zones/example.com/rrsets/n7.example.com/A", `{"ttl":60,"records":["192.0.2.7","192.0.2.8"]}`, "Content-Type", mediaJSON).is(201)
-	diff := into[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+1), "").is(200))
+	r.putConfig("services: [{name: www.example.com, ttl: 77, steer: {pool: web-eu}}]", "X-Reason", "slower").wantStatus(200)
+	r.call("PUT", "/zones/example.com/rrsets/n7.example.com/A", `{"ttl":60,"records":["192.0.2.7","192.0.2.8"]}`, "Content-Type", mediaJSON).wantStatus(201)
+	diff := decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+1), "").wantStatus(200))
 	if diff.Revision.Reason != "slower" || len(diff.Changes) == 0 || diff.Changes[0].Object != "service/www.example.com" {
 		t.Errorf("%+v", diff)
 	}
-	diff = into[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+2), "").is(200))
+	diff = decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+2), "").wantStatus(200))
 	if want := (api.Edit{Op: "add", Object: "zone/example.com", Field: "n7.example.com A", New: "60 192.0.2.7 | 192.0.2.8"}); len(diff.Changes) != 1 || diff.Changes[0] != want {
 		t.Errorf("%+v", diff)
 	}
-	both := into[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d?from=%d", first+2, first), "").is(200))
+	both := decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d?from=%d", first+2, first), "").wantStatus(200))
 	if len(both.Changes) < 2 || both.From != first || both.To != first+2 {
 		t.Errorf("%+v", both)
 	}
-	r.call("GET", "/revisions/9999", "").refused(404, "not-found")
-	r.call("GET", "/revisions/x", "").refused(400, "bad-request")
-	r.call("GET", "/revisions?limit=0x", "").refused(400, "bad-request")
-	r.call("GET", "/revisions?limit=5000", "").refused(400, "bad-request")
+	r.call("GET", "/revisions/9999", "").wantProblem(404, "not-found")
+	r.call("GET", "/revisions/x", "").wantProblem(400, "bad-request")
+	r.call("GET", "/revisions?limit=0x", "").wantProblem(400, "bad-request")
+	r.call("GET", "/revisions?limit=5000", "").wantProblem(400, "bad-request")
 }
 
 // A plan counts the static records whose answers change, but not the SOA serial.
 func TestPlansCountRecords(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	first := r.node.State().Revision
 	for i, c := range []struct {
 		method, body string
@@ -129,7 +129,7 @@ func TestPlansCountRecords(t *testing.T) {
 		{"DELETE", "", 0},
 	} {
 		r.call(c.method, "/zones/example.com/rrsets/n7.example.com/A", c.body, "Content-Type", mediaJSON)
-		plan := into[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", first), "").is(200))
+		plan := decode[api.ConfigResult](r.call("POST", fmt.Sprintf("/revisions/%d/rollback?dryRun=true", first), "").wantStatus(200))
 		if plan.Records != c.records || len(plan.Effects) > 0 {
 			t.Errorf("after change %d: %d records, want %d; %d services", i+1, plan.Records, c.records, len(plan.Effects))
 		}
@@ -137,34 +137,34 @@ func TestPlansCountRecords(t *testing.T) {
 }
 
 // On a canary node, a plan compares a change with the configuration, not with the draft being served.
-func TestAPlanOnACanary(t *testing.T) {
-	r := loaded(t)
+func TestPlanOnCanaryNode(t *testing.T) {
+	r := newLoadedRig(t)
 	first := r.node.State()
 	const elsewhere = `{"services":[{"name":"www.example.com","ttl":30,"steer":{"pool":"web-eu"}}]}`
-	r.putConfig(elsewhere).is(200)
+	r.putConfig(elsewhere).wantStatus(200)
 	r.node.Canary = r.node.State()
-	r.call("POST", fmt.Sprintf("/revisions/%d/rollback", first.Revision), "").is(200)
-	plan := into[api.ConfigResult](r.call("PUT", "/config?merge=true&dryRun=true", elsewhere, "Content-Type", mediaYAML).is(200))
+	r.call("POST", fmt.Sprintf("/revisions/%d/rollback", first.Revision), "").wantStatus(200)
+	plan := decode[api.ConfigResult](r.call("PUT", "/config?merge=true&dryRun=true", elsewhere, "Content-Type", mediaYAML).wantStatus(200))
 	if len(plan.Effects) != 1 || plan.Effects[0].Moved == 0 {
 		t.Errorf("it says that nobody is sent elsewhere: %+v", plan.Effects)
 	}
-	r.call("POST", "/drafts", `{"title":"elsewhere","changes":[{"config":{"merge":true,"document":`+elsewhere+`}}]}`, "Content-Type", mediaJSON).is(201)
+	r.call("POST", "/drafts", `{"title":"elsewhere","changes":[{"config":{"merge":true,"document":`+elsewhere+`}}]}`, "Content-Type", mediaJSON).wantStatus(201)
 	for _, draft := range r.node.State().Drafts.All {
-		reach := into[api.Answers](r.call("GET", "/answers?service=www.example.com&draft="+draft.ID, "").is(200))
+		reach := decode[api.Answers](r.call("GET", "/answers?service=www.example.com&draft="+draft.ID, "").wantStatus(200))
 		if reach.Difference.Moved == 0 {
 			t.Errorf("so does the draft: %+v", reach.Difference)
 		}
 	}
 }
 
-func TestTheAuditTellsAndCanBeChecked(t *testing.T) {
-	r := loaded(t)
-	r.drain(`{"target":"region/us-east","action":"drain","reason":"maintenance"}`, "Idempotency-Key", "k1").is(201)
-	r.call("DELETE", "/controls/c9999", "").refused(404, "not-found")
-	r.call("PUT", "/secrets/key", `{"value":"CANARY"}`, "Content-Type", mediaJSON).is(201)
+func TestAuditFiltersAndHashChain(t *testing.T) {
+	r := newLoadedRig(t)
+	r.drain(`{"target":"region/us-east","action":"drain","reason":"maintenance"}`, "Idempotency-Key", "k1").wantStatus(201)
+	r.call("DELETE", "/controls/c9999", "").wantProblem(404, "not-found")
+	r.call("PUT", "/secrets/key", `{"value":"CANARY"}`, "Content-Type", mediaJSON).wantStatus(201)
 	list := func(query string) []api.AuditEntry {
 		t.Helper()
-		return into[api.AuditPage](r.call("GET", "/audit?"+query, "").is(200)).Items
+		return decode[api.AuditPage](r.call("GET", "/audit?"+query, "").wantStatus(200)).Items
 	}
 	e := list("request=k1")
 	if len(e) != 1 || e[0].Kind != "control.put" || e[0].Object != "region/us-east" || e[0].Reason != "maintenance" || e[0].From != "127.0.0.1" || e[0].ActorName != "bootstrap" || e[0].Revision == 0 {
@@ -181,7 +181,7 @@ func TestTheAuditTellsAndCanBeChecked(t *testing.T) {
 			t.Errorf("%s: some are found: %v", query, got)
 		}
 	}
-	all := string(r.call("GET", "/audit", "", "Accept", "application/x-ndjson").is(200).body)
+	all := string(r.call("GET", "/audit", "", "Accept", "application/x-ndjson").wantStatus(200).body)
 	if strings.Contains(all, "CANARY") {
 		t.Error("a secret is in the audit")
 	}
@@ -200,20 +200,20 @@ func TestTheAuditTellsAndCanBeChecked(t *testing.T) {
 		}
 		prev = line.Hash
 	}
-	page := into[api.AuditPage](r.call("GET", "/audit?limit=1", "").is(200))
+	page := decode[api.AuditPage](r.call("GET", "/audit?limit=1", "").wantStatus(200))
 	if page.Head.Hash != prev || int(page.Head.Seq) != n || page.Next == 0 {
 		t.Errorf("%d entries with the head %s, and %+v", n, prev, page)
 	}
-	r.call("GET", "/audit?"+url.Values{"since": {"yesterday"}}.Encode(), "").refused(400, "bad-request")
-	r.call("GET", "/audit?refused=maybe", "").refused(400, "bad-request")
+	r.call("GET", "/audit?"+url.Values{"since": {"yesterday"}}.Encode(), "").wantProblem(400, "bad-request")
+	r.call("GET", "/audit?refused=maybe", "").wantProblem(400, "bad-request")
 }
 
 func TestHistoryMarksScheduledControls(t *testing.T) {
 	for body, want := range map[string]bool{drainUSEast: false, strings.Replace(drainUSEast, "expiresIn", "startsIn", 1): true} {
-		r := loaded(t)
-		r.drain(body).is(201)
+		r := newLoadedRig(t)
+		r.drain(body).wantStatus(201)
 		for _, path := range []string{"/revisions", "/audit"} {
-			if got := into[api.RevisionPage](r.call("GET", path, "").is(200)).Items[0]; got.Scheduled != want {
+			if got := decode[api.RevisionPage](r.call("GET", path, "").wantStatus(200)).Items[0]; got.Scheduled != want {
 				t.Errorf("%s after %s: %+v", path, body, got)
 			}
 		}

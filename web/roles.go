@@ -11,7 +11,7 @@ import (
 )
 
 // requiredRoles maps each route to the lowest role that may use it. Nobody may use a route that is missing here (S-12).
-var leastRoles = func() map[string]string {
+var requiredRoles = func() map[string]string {
 	rules := map[string]string{}
 	for role, calls := range map[string][]string{
 		policy.RoleViewer: {
@@ -23,7 +23,7 @@ var leastRoles = func() map[string]string {
 			"GET /secondary-status", "GET /secondary-zones/:name/status",
 			"GET /drill-plans/:name/preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
 			"GET /zones/:zone/dnssec",
-			planCall, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
+			planRoute, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
 		},
 		policy.RoleOperator: {
 			"POST /controls", "DELETE /controls/:id", "POST /health/:endpoint/probe", "POST /health/:endpoint/resume",
@@ -61,10 +61,10 @@ var leastRoles = func() map[string]string {
 }()
 
 // planRoute is the key in requiredRoles for a dry run of PUT /config, which viewers may make.
-const planCall = "PUT /config?dryRun"
+const planRoute = "PUT /config?dryRun"
 
 // checkPermission returns an error unless the caller's role and scopes allow the request's route.
-func permit(c *gin.Context, who caller) *policy.Error {
+func checkPermission(c *gin.Context, who caller) *policy.Error {
 	call := routeOf(c)
 	switch {
 	case c.FullPath() == "": // an unknown route gets 404 or 405 for every role
@@ -73,19 +73,19 @@ func permit(c *gin.Context, who caller) *policy.Error {
 		call = "GET /cluster"
 	case call == "PUT /config":
 		if dry, err := strconv.ParseBool(c.Query("dryRun")); err == nil && dry {
-			call = planCall
+			call = planRoute
 		}
 	}
-	least, ok := leastRoles[call]
+	required, ok := requiredRoles[call]
 	switch {
-	case ok && who.glass && (c.Request.Method == http.MethodGet || glassCalls[call]):
+	case ok && who.breakGlass && (c.Request.Method == http.MethodGet || breakGlassRoutes[call]):
 		return nil
 	case !ok:
 		return policy.Errorf(forbidden, "no role may call %s; this is a bug", call)
-	case !policy.Permits(who.role, least):
-		return policy.Errorf(forbidden, "%s has the role %s; this needs %s (%s)", who.who, who.role, least, who.toBecome(least))
-	case len(who.scopes) > 0 && least != policy.RoleViewer && !scopedCalls[call]:
-		return policy.Errorf(forbidden, "%s is limited to scopes (%s), so it cannot call %s", who.who, strings.Join(who.scopes, ", "), call)
+	case !policy.Permits(who.role, required):
+		return policy.Errorf(forbidden, "%s has the role %s; this needs %s (%s)", who.name, who.role, required, who.roleAdvice(required))
+	case len(who.scopes) > 0 && required != policy.RoleViewer && !scopedRoutes[call]:
+		return policy.Errorf(forbidden, "%s is limited to scopes (%s), so it cannot call %s", who.name, strings.Join(who.scopes, ", "), call)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // grantToken stores a token with the given role and lifetime, bypassing the API.
-func grant(t *testing.T, s *server, token, role string, life time.Duration) {
+func grantToken(t *testing.T, s *server, token, role string, life time.Duration) {
 	t.Helper()
 	hash := sha256.Sum256([]byte(token))
 	body := change.PutToken{Token: policy.Token{ID: hex.EncodeToString(hash[:4]), Name: "t-" + token, Hash: hash[:], Role: role}, ExpiresIn: policy.Duration(life)}
@@ -34,35 +34,35 @@ func grant(t *testing.T, s *server, token, role string, life time.Duration) {
 
 // accessRoutes lists the exceptions to "viewers may only read": reads that they may not make, and writes to their own
 // sessions.
-var ofAccess = map[string]bool{"GET /tokens": true, "GET /users": true, "GET /audit/node": true, "GET /access/oidc": true, "GET /secret-access": true, "DELETE /session": true, "PUT /session/password": true}
+var accessRoutes = map[string]bool{"GET /tokens": true, "GET /users": true, "GET /audit/node": true, "GET /access/oidc": true, "GET /secret-access": true, "DELETE /session": true, "PUT /session/password": true}
 
 // TestEveryRouteRequiresItsRole tries each role on each route (S-12). It takes the routes from the router, so a new
 // route without a rule fails here; in production nobody may use it.
-func TestEveryRouteHasARule(t *testing.T) {
-	s := testServer()
-	open := maps.Clone(open)
+func TestEveryRouteRequiresItsRole(t *testing.T) {
+	s := newTestServer()
+	open := maps.Clone(publicPaths)
 	open["/metrics"] = true
-	seen := map[string]bool{planCall: true}
-	for _, route := range s.engine().Routes() {
-		call := route.Method + " " + strings.TrimPrefix(route.Path, base)
-		if open[route.Path] || openCalls[call] {
+	seen := map[string]bool{planRoute: true}
+	for _, route := range s.newRouter().Routes() {
+		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
+		if open[route.Path] || publicRoutes[call] {
 			continue
 		}
-		least, ok := leastRoles[call]
+		least, ok := requiredRoles[call]
 		if !ok {
 			t.Errorf("%s has no rule in leastRoles", call)
 			continue
 		}
 		seen[call] = true
-		if read := route.Method == http.MethodGet; read != (least == policy.RoleViewer) && call != "POST /explain" && call != "POST /changes/plan" && !ofAccess[call] {
+		if read := route.Method == http.MethodGet; read != (least == policy.RoleViewer) && call != "POST /explain" && call != "POST /changes/plan" && !accessRoutes[call] {
 			t.Errorf("%s needs %s", call, least)
 		}
 		for _, role := range policy.Roles {
-			s := testServer()
-			grant(t, s, "tok-"+role, role, 0)
+			s := newTestServer()
+			grantToken(t, s, "tok-"+role, role, 0)
 			r := httptest.NewRequest(route.Method, pathParameter.ReplaceAllString(route.Path, "x"), strings.NewReader("{}"))
 			r.Header.Set("Authorization", "Bearer tok-"+role)
-			ctx, cancel := contextFor(t)
+			ctx, cancel := shortContext(t)
 			w := serve(s, r.WithContext(ctx))
 			cancel()
 			if denied := w.Code == http.StatusForbidden; denied == policy.Permits(role, least) {
@@ -70,7 +70,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 			}
 		}
 	}
-	for call := range leastRoles {
+	for call := range requiredRoles {
 		if !seen[call] {
 			t.Errorf("leastRoles has %q, which is no route", call)
 		}
@@ -93,10 +93,10 @@ func TestPermits(t *testing.T) {
 
 // A token is shown once, has its role's permissions until it expires or is revoked, and is not stored in the state.
 func TestTokens(t *testing.T) {
-	s := testServer()
-	e := s.engine()
+	s := newTestServer()
+	e := s.newRouter()
 	call := func(token, method, path, body string, headers ...string) *httptest.ResponseRecorder {
-		r := httptest.NewRequest(method, base+path, strings.NewReader(body))
+		r := httptest.NewRequest(method, basePath+path, strings.NewReader(body))
 		r.Header.Set("Authorization", "Bearer "+token)
 		r.Header.Set("Content-Type", "application/json")
 		for i := 0; i < len(headers); i += 2 {
@@ -157,7 +157,7 @@ func TestTokens(t *testing.T) {
 	if w := call(webtest.Token, "GET", "/tokens", ""); !strings.Contains(w.Body.String(), `"expired": true`) || strings.Contains(w.Body.String(), "hash") {
 		t.Errorf("%s", w.Body)
 	}
-	grant(t, s, "second", policy.RoleAdmin, 0)
+	grantToken(t, s, "second", policy.RoleAdmin, 0)
 	if w := call("second", "DELETE", "/tokens/testtoke", ""); w.Code != http.StatusOK {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
@@ -167,6 +167,6 @@ func TestTokens(t *testing.T) {
 }
 
 // shortContext returns a context that ends after 100 ms, so that event streams end.
-func contextFor(t *testing.T) (context.Context, context.CancelFunc) {
+func shortContext(t *testing.T) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(t.Context(), 100*time.Millisecond)
 }

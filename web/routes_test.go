@@ -22,22 +22,22 @@ import (
 
 // An example is a request for one operation. It succeeds on a rig from newLoadedRig, after the before function has run.
 type example struct {
-	path   string
-	body   string
-	media  string // of the body; empty for JSON
-	before func(*rig)
-	status int  // 0 for 200
-	lax    bool // the route ignores unknown query parameters, which a third party may add
+	path                 string
+	body                 string
+	media                string // of the body; empty for JSON
+	before               func(*rig)
+	status               int  // 0 for 200
+	ignoresUnknownParams bool // the route ignores unknown query parameters, which a third party may add
 }
 
 // sendStep returns a setup step that sends one JSON request.
-func sent(method, path, body string) func(*rig) {
+func sendStep(method, path, body string) func(*rig) {
 	return func(r *rig) { r.send(method, path, body) }
 }
 
-const tenEndpoints = `{"region":"us-east","name":"spare","endpoints":[{"name":"a","address":"192.0.2.77","weight":2,"labels":{"tier":"gold"}}]}`
+const sparePool = `{"region":"us-east","name":"spare","endpoints":[{"name":"a","address":"192.0.2.77","weight":2,"labels":{"tier":"gold"}}]}`
 
-const aDraft = `{"title":"t","changes":[{"putObject":{"region":{"name":"sa"}}}]}`
+const sampleDraft = `{"title":"t","changes":[{"putObject":{"region":{"name":"sa"}}}]}`
 
 // examples has an example for every operation in openapi.yaml, by operation ID.
 var examples = map[string]example{
@@ -45,7 +45,7 @@ var examples = map[string]example{
 	"getZone":   {path: "/zones/example.com"},
 	"putZone":   {path: "/zones/example.org", body: `{"rrsets":[{"name":"example.org.","type":"SOA","ttl":300,"records":["ns1.example.com. host.example.com. 1 2 3 4 5"]},{"name":"example.org.","type":"NS","ttl":300,"records":["ns1.example.com."]}]}`, status: 201},
 	"deleteZone": {path: "/zones/example.org", before: func(r *rig) {
-		r.call("PUT", "/zones/example.org", strings.ReplaceAll(webtest.Zone, "example.com", "example.org"), "Content-Type", "text/dns").is(201)
+		r.call("PUT", "/zones/example.org", strings.ReplaceAll(webtest.Zone, "example.com", "example.org"), "Content-Type", "text/dns").wantStatus(201)
 	}},
 	"getDelegation":      {path: "/zones/example.com/delegation"},
 	"listRRsets":         {path: "/zones/example.com/rrsets?type=MX&limit=1"},
@@ -59,40 +59,40 @@ var examples = map[string]example{
 	"listRegions":        {path: "/regions"},
 	"getRegion":          {path: "/regions/us-east"},
 	"putRegion":          {path: "/regions/sa", body: `{"name":"sa","place":{"lat":1.5,"lon":2},"provider":"aws","continent":"SA","azs":["a"],"capacity":{"limit":10,"low":0.5,"high":0.9},"downWhen":{"az":"50%","region":"60%"}}`, status: 201},
-	"deleteRegion":       {path: "/regions/sa", before: sent("PUT", "/regions/sa", `{"name":"sa"}`)},
+	"deleteRegion":       {path: "/regions/sa", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
 	"listProviders":      {path: "/providers"},
-	"getProvider":        {path: "/providers/aws", before: sent("PUT", "/providers/aws", `{"name":"aws","downWhen":"50%"}`)},
+	"getProvider":        {path: "/providers/aws", before: sendStep("PUT", "/providers/aws", `{"name":"aws","downWhen":"50%"}`)},
 	"putProvider":        {path: "/providers/aws", body: `{"name":"aws","downWhen":"50%"}`, status: 201},
-	"deleteProvider":     {path: "/providers/aws", before: sent("PUT", "/providers/aws", `{"name":"aws","downWhen":"50%"}`)},
+	"deleteProvider":     {path: "/providers/aws", before: sendStep("PUT", "/providers/aws", `{"name":"aws","downWhen":"50%"}`)},
 	"listMonitors":       {path: "/monitors"},
 	"getMonitor":         {path: "/monitors/web"},
 	"putMonitor":         {path: "/monitors/db", body: `{"name":"db","postgres":{"user":"u","role":"primary"},"interval":"5s","timeout":"1s","fall":3,"rise":2,"holdDown":"1m","vantages":{"nearest":2}}`, status: 201},
-	"deleteMonitor":      {path: "/monitors/db", before: sent("PUT", "/monitors/db", `{"name":"db","tcp":{"port":5432}}`)},
+	"deleteMonitor":      {path: "/monitors/db", before: sendStep("PUT", "/monitors/db", `{"name":"db","tcp":{"port":5432}}`)},
 	"listPools":          {path: "/pools"},
 	"getPool":            {path: "/pools/web-eu"},
-	"putPool":            {path: "/pools/spare", body: tenEndpoints, status: 201},
-	"deletePool":         {path: "/pools/spare", before: sent("PUT", "/pools/spare", tenEndpoints)},
+	"putPool":            {path: "/pools/spare", body: sparePool, status: 201},
+	"deletePool":         {path: "/pools/spare", before: sendStep("PUT", "/pools/spare", sparePool)},
 	"listTemplates":      {path: "/templates"},
-	"getTemplate":        {path: "/templates/far", before: sent("PUT", "/templates/far", `{"name":"far","steer":{"pool":"web-eu"}}`)},
+	"getTemplate":        {path: "/templates/far", before: sendStep("PUT", "/templates/far", `{"name":"far","steer":{"pool":"web-eu"}}`)},
 	"putTemplate":        {path: "/templates/far", body: `{"name":"far","steer":{"failover":[{"pool":"web-eu"},{"to":{"pool":"web-us-east"}}]}}`, status: 201},
-	"deleteTemplate":     {path: "/templates/far", before: sent("PUT", "/templates/far", `{"name":"far","steer":{"pool":"web-eu"}}`)},
+	"deleteTemplate":     {path: "/templates/far", before: sendStep("PUT", "/templates/far", `{"name":"far","steer":{"pool":"web-eu"}}`)},
 	"listServices":       {path: "/services"},
 	"getService":         {path: "/services/www.example.com"},
 	"putService":         {path: "/services/api.example.com", body: `{"name":"api.example.com","ttl":30,"sticky":{"ipv4":24},"lastResort":"all","steer":{"geo":[{"match":{"countries":["DE"]},"pool":"web-eu"}],"default":{"pool":"web-us-east"}}}`, status: 201},
 	"deleteService":      {path: "/services/www.example.com"},
 	"listSafetyRules":    {path: "/safety-rules"},
-	"getSafetyRule":      {path: "/safety-rules/keep", before: sent("PUT", "/safety-rules/keep", `{"name":"keep","atLeast":{"regions":1}}`)},
+	"getSafetyRule":      {path: "/safety-rules/keep", before: sendStep("PUT", "/safety-rules/keep", `{"name":"keep","atLeast":{"regions":1}}`)},
 	"putSafetyRule":      {path: "/safety-rules/keep", body: `{"name":"keep","service":"www.example.com","atLeast":{"regions":1},"appliesTo":["operator"]}`, status: 201},
-	"deleteSafetyRule":   {path: "/safety-rules/keep", before: sent("PUT", "/safety-rules/keep", `{"name":"keep","atLeast":{"regions":1}}`)},
+	"deleteSafetyRule":   {path: "/safety-rules/keep", before: sendStep("PUT", "/safety-rules/keep", `{"name":"keep","atLeast":{"regions":1}}`)},
 	"listPlaces":         {path: "/places"},
-	"getPlace":           {path: "/places/AS64500", before: sent("PUT", "/places/AS64500", `{"asn":64500,"country":"DE"}`)},
+	"getPlace":           {path: "/places/AS64500", before: sendStep("PUT", "/places/AS64500", `{"asn":64500,"country":"DE"}`)},
 	"putPlace":           {path: "/places/192.0.2.0%2F24", body: `{"cidr":"192.0.2.0/24","country":"DE","place":{"iata":"FRA"}}`, status: 201},
-	"deletePlace":        {path: "/places/AS64500", before: sent("PUT", "/places/AS64500", `{"asn":64500,"country":"DE"}`)},
-	"listNotifications":  {path: "/notifications", before: sent("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
-	"listDeliveries":     {path: "/notifications/deliveries", before: sent("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
-	"testNotification":   {path: "/notifications/ops/test", before: sent("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
-	"getNotification":    {path: "/notifications/ops", before: sent("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
-	"deleteNotification": {path: "/notifications/ops", before: sent("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
+	"deletePlace":        {path: "/places/AS64500", before: sendStep("PUT", "/places/AS64500", `{"asn":64500,"country":"DE"}`)},
+	"listNotifications":  {path: "/notifications", before: sendStep("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
+	"listDeliveries":     {path: "/notifications/deliveries", before: sendStep("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
+	"testNotification":   {path: "/notifications/ops/test", before: sendStep("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
+	"getNotification":    {path: "/notifications/ops", before: sendStep("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
+	"deleteNotification": {path: "/notifications/ops", before: sendStep("PUT", "/notifications/ops", `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`)},
 	"putNotification":    {path: "/notifications/ops", body: `{"name":"ops","webhook":{"url":"https://alerts.example.com/x"},"route":{"severities":["critical"]}}`, status: 201},
 	"explain":            {path: "/explain?name=www.example.com&client=192.0.2.1"},
 	"explainDraft":       {path: "/explain?name=www.example.com&client=192.0.2.1", body: `{"regions":[{"name":"sa"}]}`},
@@ -100,14 +100,14 @@ var examples = map[string]example{
 	"lookupPlace":        {path: "/geo/lookup?address=91.10.0.1"},
 	"listCities":         {path: "/geo/cities?q=portland"},
 	"listPoints":         {path: "/geo/points"},
-	"listControls":       {path: "/controls", before: sent("POST", "/controls", drainUSEast)},
+	"listControls":       {path: "/controls", before: sendStep("POST", "/controls", drainUSEast)},
 	"createControl":      {path: "/controls", body: drainUSEast, status: 201},
-	"getControl":         {path: "/controls/c6", before: sent("POST", "/controls", drainUSEast)},
-	"deleteControl":      {path: "/controls/c6", before: sent("POST", "/controls", drainUSEast)},
+	"getControl":         {path: "/controls/c6", before: sendStep("POST", "/controls", drainUSEast)},
+	"deleteControl":      {path: "/controls/c6", before: sendStep("POST", "/controls", drainUSEast)},
 	"listPrimaries":      {path: "/primaries"},
-	"listWindows":        {path: "/windows", before: sent("POST", "/controls", drainUSEast)},
+	"listWindows":        {path: "/windows", before: sendStep("POST", "/controls", drainUSEast)},
 	"putObservations":    {path: "/observations", body: `{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}`, status: 202},
-	"getResidual":        {path: "/residual?control=c6", before: sent("POST", "/controls", drainUSEast)},
+	"getResidual":        {path: "/residual?control=c6", before: sendStep("POST", "/controls", drainUSEast)},
 	"listLatency":        {path: "/latency?limit=1"},
 	"putLatency":         {path: "/latency", body: `{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}],"maxAge":"1h"}`},
 	"listLoad":           {path: "/load"},
@@ -115,11 +115,11 @@ var examples = map[string]example{
 	"getSafety":          {path: "/safety"},
 	"listSwitches":       {path: "/switches"},
 	"putSwitch":          {path: "/switches/window", body: `{"on":true,"reason":"CHG-1"}`},
-	"deleteSwitch":       {path: "/switches/window", before: sent("PUT", "/switches/window", `{"on":true,"reason":"CHG-1"}`)},
+	"deleteSwitch":       {path: "/switches/window", before: sendStep("PUT", "/switches/window", `{"on":true,"reason":"CHG-1"}`)},
 	"listSignals":        {path: "/signals"},
-	"getSignal":          {path: "/signals/ok", before: sent("PUT", "/signals/ok", `{"status":"up","maxAge":"5m"}`)},
+	"getSignal":          {path: "/signals/ok", before: sendStep("PUT", "/signals/ok", `{"status":"up","maxAge":"5m"}`)},
 	"putSignal":          {path: "/signals/ok", body: `{"status":"down","maxAge":"5m","reason":"why"}`},
-	"deleteSignal":       {path: "/signals/ok", before: sent("PUT", "/signals/ok", `{"status":"up","maxAge":"5m"}`)},
+	"deleteSignal":       {path: "/signals/ok", before: sendStep("PUT", "/signals/ok", `{"status":"up","maxAge":"5m"}`)},
 	"postBeacon":         {path: "/beacons", body: `{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2}]}`, status: 202},
 	"listHealth":         {path: "/health"},
 	"listPoolHealth":     {path: "/pool-health"},
@@ -128,11 +128,11 @@ var examples = map[string]example{
 	"getHealthHistory":   {path: "/health/web-eu%2Fa/history?from=2026-01-02T03:00:00Z&step=1m", before: func(r *rig) { r.node.Verdict("web-eu/a@web", policy.Up) }},
 	"probeEndpoint":      {path: "/health/web-eu%2Fa/probe", body: `{"vantage":"ns1","monitor":"web"}`, before: func(r *rig) { r.node.Verdict("web-eu/a@web", policy.Up) }},
 	"resumeEndpoint": {path: "/health/web-eu%2Fa/resume", body: `{"reason":"data is checked"}`, before: func(r *rig) {
-		r.send("PUT", "/monitors/web", `{"name":"web","tcp":{"port":80},"resume":"manual"}`).is(200)
+		r.send("PUT", "/monitors/web", `{"name":"web","tcp":{"port":80},"resume":"manual"}`).wantStatus(200)
 		r.node.Verdict("web-eu/a@web", policy.Down)
 		r.node.Hold("web-eu/a@web", policy.WaitsForOperator)
 	}},
-	"getQueries":       {path: "/queries?limit=5", before: sent("PUT", "/queries", `{"sample":"1/100","for":"10m"}`)},
+	"getQueries":       {path: "/queries?limit=5", before: sendStep("PUT", "/queries", `{"sample":"1/100","for":"10m"}`)},
 	"putQueries":       {path: "/queries", body: `{"sample":"1/100","for":"10m"}`},
 	"getStats":         {path: "/stats"},
 	"getCluster":       {path: "/cluster"},
@@ -141,32 +141,32 @@ var examples = map[string]example{
 	"streamEvents":     {path: "/events"},
 	"listSecrets":      {path: "/secrets"},
 	"putSecret":        {path: "/secrets/token", body: `{"value":"s3cret"}`, status: 201},
-	"bindSecret":       {path: "/secrets/token/binding", body: `{"uses":["probe"],"destinations":["192.0.2.0/24"]}`, before: sent("PUT", "/secrets/token", `{"value":"s3cret"}`)},
-	"unbindSecret":     {path: "/secrets/token/binding", before: sent("PUT", "/secrets/token", `{"value":"s3cret","binding":{"uses":["probe"]}}`)},
-	"listSecretAccess": {path: "/secret-access", before: sent("PUT", "/secrets/token", `{"value":"s3cret","binding":{"uses":["probe"]}}`)},
-	"deleteSecret":     {path: "/secrets/token", before: sent("PUT", "/secrets/token", `{"value":"s3cret"}`)},
+	"bindSecret":       {path: "/secrets/token/binding", body: `{"uses":["probe"],"destinations":["192.0.2.0/24"]}`, before: sendStep("PUT", "/secrets/token", `{"value":"s3cret"}`)},
+	"unbindSecret":     {path: "/secrets/token/binding", before: sendStep("PUT", "/secrets/token", `{"value":"s3cret","binding":{"uses":["probe"]}}`)},
+	"listSecretAccess": {path: "/secret-access", before: sendStep("PUT", "/secrets/token", `{"value":"s3cret","binding":{"uses":["probe"]}}`)},
+	"deleteSecret":     {path: "/secrets/token", before: sendStep("PUT", "/secrets/token", `{"value":"s3cret"}`)},
 	"listTokens":       {path: "/tokens"},
 	"createToken":      {path: "/tokens", body: `{"name":"ci","role":"viewer","expiresIn":"1h"}`, status: 201},
 	"revokeToken":      {path: "/tokens/deadbeef", before: func(r *rig) { r.node.Grant("deadbeef", "another", policy.RoleViewer) }},
 
-	"listTSIGKeys":        {path: "/tsig-keys", before: sent("POST", "/tsig-keys", `{"name":"acme"}`)},
+	"listTSIGKeys":        {path: "/tsig-keys", before: sendStep("POST", "/tsig-keys", `{"name":"acme"}`)},
 	"createTSIGKey":       {path: "/tsig-keys", body: `{"name":"acme","grants":["acme:example.com"]}`, status: 201},
-	"editTSIGKey":         {path: "/tsig-keys/acme", body: `{"grants":[]}`, before: sent("POST", "/tsig-keys", `{"name":"acme"}`)},
-	"deleteTSIGKey":       {path: "/tsig-keys/acme", before: sent("POST", "/tsig-keys", `{"name":"acme"}`)},
-	"rollTSIGKey":         {path: "/tsig-keys/acme/roll", body: `{"secret":"MDEyMzQ1Njc4OWFiY2RlZg=="}`, before: sent("POST", "/tsig-keys", `{"name":"acme"}`)},
-	"retireTSIGSecret":    {path: "/tsig-keys/acme/retire", before: sent("POST", "/tsig-keys", `{"name":"acme"}`)},
-	"getDnssec":           {path: dnssecPath, before: signed},
-	"getSignedZone":       {path: "/zones/example.com/signed", before: signed},
-	"signZone":            {path: dnssecPath, body: aSigningPolicy},
-	"unsignZone":          {path: dnssecPath, before: signed},
-	"rollZoneKeys":        {path: dnssecPath + "/rollovers", body: `{"role":"zsk"}`, before: signedAndSettled},
+	"editTSIGKey":         {path: "/tsig-keys/acme", body: `{"grants":[]}`, before: sendStep("POST", "/tsig-keys", `{"name":"acme"}`)},
+	"deleteTSIGKey":       {path: "/tsig-keys/acme", before: sendStep("POST", "/tsig-keys", `{"name":"acme"}`)},
+	"rollTSIGKey":         {path: "/tsig-keys/acme/roll", body: `{"secret":"MDEyMzQ1Njc4OWFiY2RlZg=="}`, before: sendStep("POST", "/tsig-keys", `{"name":"acme"}`)},
+	"retireTSIGSecret":    {path: "/tsig-keys/acme/retire", before: sendStep("POST", "/tsig-keys", `{"name":"acme"}`)},
+	"getDnssec":           {path: dnssecPath, before: signZone},
+	"getSignedZone":       {path: "/zones/example.com/signed", before: signZone},
+	"signZone":            {path: dnssecPath, body: sampleSigningPolicy},
+	"unsignZone":          {path: dnssecPath, before: signZone},
+	"rollZoneKeys":        {path: dnssecPath + "/rollovers", body: `{"role":"zsk"}`, before: signZoneAndAdvance},
 	"importZoneKeys":      {path: dnssecPath + "/import", body: bindKeyImport},
-	"exportZoneKeys":      {path: dnssecPath + "/export", body: aPassphrase, before: signed},
-	"editForeignKeys":     {path: dnssecPath + "/foreign", body: `{"add":"` + rfc8080Key + `"}`, before: signed},
-	"listSigningPolicies": {path: "/signing-policies", before: signed},
-	"getSigningPolicy":    {path: "/signing-policies/example.com", before: signed},
-	"putSigningPolicy":    {path: "/signing-policies/example.com", body: aSigningPolicy, status: 201},
-	"deleteSigningPolicy": {path: "/signing-policies/example.com", before: signed},
+	"exportZoneKeys":      {path: dnssecPath + "/export", body: passphraseBody, before: signZone},
+	"editForeignKeys":     {path: dnssecPath + "/foreign", body: `{"add":"` + rfc8080Key + `"}`, before: signZone},
+	"listSigningPolicies": {path: "/signing-policies", before: signZone},
+	"getSigningPolicy":    {path: "/signing-policies/example.com", before: signZone},
+	"putSigningPolicy":    {path: "/signing-policies/example.com", body: sampleSigningPolicy, status: 201},
+	"deleteSigningPolicy": {path: "/signing-policies/example.com", before: signZone},
 
 	"listSecondaryZones":   {path: "/secondary-zones", before: putHeldCatalog},
 	"getSecondaryZone":     {path: "/secondary-zones/catalog.example", before: putHeldCatalog},
@@ -182,72 +182,72 @@ var examples = map[string]example{
 	"listReviewRules": {path: "/review-rules"},
 	"getReviewRule": {path: "/review-rules/four", before: func(r *rig) {
 		r.node.Grant("deadbeef", "another", policy.RoleEditor)
-		r.send("PUT", "/review-rules/four", `{"name":"four","kinds":["place"]}`).is(201)
+		r.send("PUT", "/review-rules/four", `{"name":"four","kinds":["place"]}`).wantStatus(201)
 	}},
 	"putReviewRule":   {path: "/review-rules/four", body: `{"name":"four","kinds":["place","zone"],"approvals":1}`, status: 201, before: func(r *rig) { r.node.Grant("deadbeef", "another", policy.RoleEditor) }},
-	"listDrillPlans":  {path: "/drill-plans", before: putAway},
-	"getDrillPlan":    {path: "/drill-plans/away", before: putAway},
-	"putDrillPlan":    {path: "/drill-plans/away", body: away, status: 201},
-	"deleteDrillPlan": {path: "/drill-plans/away", before: putAway},
-	"preflightDrill":  {path: "/drill-plans/away/preflight", before: putAway},
+	"listDrillPlans":  {path: "/drill-plans", before: putDrillPlan},
+	"getDrillPlan":    {path: "/drill-plans/away", before: putDrillPlan},
+	"putDrillPlan":    {path: "/drill-plans/away", body: drillPlan, status: 201},
+	"deleteDrillPlan": {path: "/drill-plans/away", before: putDrillPlan},
+	"preflightDrill":  {path: "/drill-plans/away/preflight", before: putDrillPlan},
 
 	"listZoneTransfers":  {path: "/zone-transfers", before: putTransfer},
 	"getZoneTransfer":    {path: "/zone-transfers/provider", before: putTransfer},
-	"putZoneTransfer":    {path: "/zone-transfers/provider", body: toProvider, status: 201},
+	"putZoneTransfer":    {path: "/zone-transfers/provider", body: zoneTransfer, status: 201},
 	"deleteZoneTransfer": {path: "/zone-transfers/provider", before: putTransfer},
 	"listTransfers":      {path: "/transfers", before: putTransfer},
 
-	"listDrills":    {path: "/drills", before: startAway("op")},
-	"startDrill":    {path: "/drills", body: `{"plan":"away","practice":true}`, status: 201, before: putAway},
-	"getDrill":      {path: "/drills/d7", before: startAway("op")},
-	"abortDrill":    {path: "/drills/d7/abort", before: startAway("op")},
-	"approveDrill":  {path: "/drills/d7/approve", before: startAway("op")},
-	"listReports":   {path: "/reports", before: reported},
-	"getReport":     {path: "/reports/d7", before: reported},
-	"listDrafts":    {path: "/drafts", before: sent("POST", "/drafts", aDraft)},
-	"createDraft":   {path: "/drafts", body: aDraft, status: 201},
-	"getDraft":      {path: "/drafts/d6", before: sent("POST", "/drafts", aDraft)},
-	"putDraft":      {path: "/drafts/d6", body: `{"title":"t","changes":[{"putObject":{"region":{"name":"sb"}}}]}`, before: sent("POST", "/drafts", aDraft)},
-	"withdrawDraft": {path: "/drafts/d6", before: sent("POST", "/drafts", aDraft)},
-	"reviewDraft":   {path: "/drafts/d6/reviews", body: `{"verdict":"reject","comment":"why"}`, before: sent("POST", "/drafts", aDraft)},
-	"publishDraft":  {path: "/drafts/d6/publish", before: sent("POST", "/drafts", aDraft)},
-	"startCanary":   {path: "/drafts/d6/canary", body: `{"nodes":["ns1"],"for":"1m","abortWhen":["down:pool/web-eu"],"hold":true}`, before: sent("POST", "/drafts", aDraft)},
+	"listDrills":    {path: "/drills", before: startDrillAs("op")},
+	"startDrill":    {path: "/drills", body: `{"plan":"away","practice":true}`, status: 201, before: putDrillPlan},
+	"getDrill":      {path: "/drills/d7", before: startDrillAs("op")},
+	"abortDrill":    {path: "/drills/d7/abort", before: startDrillAs("op")},
+	"approveDrill":  {path: "/drills/d7/approve", before: startDrillAs("op")},
+	"listReports":   {path: "/reports", before: abortDrillWithReport},
+	"getReport":     {path: "/reports/d7", before: abortDrillWithReport},
+	"listDrafts":    {path: "/drafts", before: sendStep("POST", "/drafts", sampleDraft)},
+	"createDraft":   {path: "/drafts", body: sampleDraft, status: 201},
+	"getDraft":      {path: "/drafts/d6", before: sendStep("POST", "/drafts", sampleDraft)},
+	"putDraft":      {path: "/drafts/d6", body: `{"title":"t","changes":[{"putObject":{"region":{"name":"sb"}}}]}`, before: sendStep("POST", "/drafts", sampleDraft)},
+	"withdrawDraft": {path: "/drafts/d6", before: sendStep("POST", "/drafts", sampleDraft)},
+	"reviewDraft":   {path: "/drafts/d6/reviews", body: `{"verdict":"reject","comment":"why"}`, before: sendStep("POST", "/drafts", sampleDraft)},
+	"publishDraft":  {path: "/drafts/d6/publish", before: sendStep("POST", "/drafts", sampleDraft)},
+	"startCanary":   {path: "/drafts/d6/canary", body: `{"nodes":["ns1"],"for":"1m","abortWhen":["down:pool/web-eu"],"hold":true}`, before: sendStep("POST", "/drafts", sampleDraft)},
 	"endCanary": {path: "/drafts/d6/canary", before: func(r *rig) {
-		r.send("POST", "/drafts", aDraft)
-		r.send("POST", "/drafts/d6/canary", `{"nodes":["ns1"],"for":"1m"}`).is(200)
+		r.send("POST", "/drafts", sampleDraft)
+		r.send("POST", "/drafts/d6/canary", `{"nodes":["ns1"],"for":"1m"}`).wantStatus(200)
 	}},
 	"listRevisions":     {path: "/revisions?limit=1"},
 	"getRevision":       {path: "/revisions/3"},
 	"getRevisionConfig": {path: "/revisions/3/config"},
-	"undoRevision":      {path: "/revisions/4/undo", before: sent("PUT", "/regions/sa", `{"name":"sa"}`)},
-	"rollback":          {path: "/revisions/3/rollback", before: sent("PUT", "/regions/sa", `{"name":"sa"}`)},
+	"undoRevision":      {path: "/revisions/4/undo", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
+	"rollback":          {path: "/revisions/3/rollback", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
 	"createBackup":      {path: "/backup?history=true"},
-	"restore":           {path: "/restore?access=true", body: aBackup(), media: "application/octet-stream"},
+	"restore":           {path: "/restore?access=true", body: sampleBackup(), media: "application/octet-stream"},
 	"listAudit":         {path: "/audit?limit=1"},
 	"getContract":       {path: "/openapi.json"},
 	"getDocs":           {path: "/docs"},
 	"getDocsStyle":      {path: "/docs/style.css"},
 	"listNodeAudit":     {path: "/audit/node"},
-	"listUsers":         {path: "/users", before: makeAnna},
-	"createUser":        {path: "/users", body: anna, status: 201},
-	"updateUser":        {path: "/users/anna", body: `{"role":"operator","scopes":["pool/web-eu"],"disabled":true,"password":"another password"}`, before: makeAnna},
-	"deleteUser":        {path: "/users/anna", before: makeAnna},
-	"getSession":        {path: "/session", before: beAnna},
-	"beginSession":      {path: "/session", body: `{"user":"anna","password":"correct horse battery"}`, before: makeAnna, status: 201},
-	"endSession":        {path: "/session", before: beAnna},
+	"listUsers":         {path: "/users", before: createAnna},
+	"createUser":        {path: "/users", body: annaUser, status: 201},
+	"updateUser":        {path: "/users/anna", body: `{"role":"operator","scopes":["pool/web-eu"],"disabled":true,"password":"another password"}`, before: createAnna},
+	"deleteUser":        {path: "/users/anna", before: createAnna},
+	"getSession":        {path: "/session", before: logInAsAnna},
+	"beginSession":      {path: "/session", body: `{"user":"anna","password":"correct horse battery"}`, before: createAnna, status: 201},
+	"endSession":        {path: "/session", before: logInAsAnna},
 	"beginTokenSession": {path: "/session/token", body: `{"token":"` + webtest.Token + `"}`, status: 201},
-	"setOwnPassword":    {path: "/session/password", body: `{"old":"correct horse battery","new":"another password"}`, before: beAnna},
+	"setOwnPassword":    {path: "/session/password", body: `{"old":"correct horse battery","new":"another password"}`, before: logInAsAnna},
 	"getOIDC":           {path: "/access/oidc", before: putOIDC},
-	"putOIDC":           {path: "/access/oidc", body: oidc("https://id.example.com"), before: sent("PUT", "/secrets/oidc", `{"value":"s3cret"}`)},
+	"putOIDC":           {path: "/access/oidc", body: oidcSettings("https://id.example.com"), before: sendStep("PUT", "/secrets/oidc", `{"value":"s3cret"}`)},
 	"deleteOIDC":        {path: "/access/oidc", before: putOIDC},
 	"getLoginMethods":   {path: "/auth/methods"},
 	"beginOIDC":         {path: "/auth/oidc/login", before: putOIDC, status: 302},
 	// No login is in progress here. TestOIDCLogin covers the whole flow.
-	"endOIDC": {path: "/auth/oidc/callback?code=c&state=s", status: 401, lax: true},
+	"endOIDC": {path: "/auth/oidc/callback?code=c&state=s", status: 401, ignoresUnknownParams: true},
 }
 
 // sampleBackup returns a backup of a cluster that has only one zone.
-func aBackup() string {
+func sampleBackup() string {
 	n := webtest.New()
 	zone, _, err := zonefile.Parse(strings.NewReader(webtest.Zone), "", "", zonefile.Limits{})
 	if err == nil {
@@ -263,18 +263,18 @@ func aBackup() string {
 	return b.String()
 }
 
-const away = `{"name":"away","title":"us-east is away","evacuate":["region/us-east"],"hold":"5m","lowerTTL":false,"expires":"1h","abortWhen":["down:pool/web-eu"],"blocked":[{"days":["fri"],"from":"22:00","to":"06:00"}],"approvals":1,"rto":"90s","schedule":{"cron":"0 9 * * 2","jitter":"30m"}}`
+const drillPlan = `{"name":"away","title":"us-east is away","evacuate":["region/us-east"],"hold":"5m","lowerTTL":false,"expires":"1h","abortWhen":["down:pool/web-eu"],"blocked":[{"days":["fri"],"from":"22:00","to":"06:00"}],"approvals":1,"rto":"90s","schedule":{"cron":"0 9 * * 2","jitter":"30m"}}`
 
-func putAway(r *rig) { r.send("PUT", "/drill-plans/away", away).is(201) }
+func putDrillPlan(r *rig) { r.send("PUT", "/drill-plans/away", drillPlan).wantStatus(201) }
 
-const toProvider = `{"name":"provider","zones":["*"],"secondaries":["192.0.2.53"],"catalog":"catalog.invalid"}`
+const zoneTransfer = `{"name":"provider","zones":["*"],"secondaries":["192.0.2.53"],"catalog":"catalog.invalid"}`
 
-func putTransfer(r *rig) { r.send("PUT", "/zone-transfers/provider", toProvider).is(201) }
+func putTransfer(r *rig) { r.send("PUT", "/zone-transfers/provider", zoneTransfer).wantStatus(201) }
 
 // startDrillAs returns a setup step in which actor starts the drill, which then waits for approval.
-func startAway(actor string) func(*rig) {
+func startDrillAs(actor string) func(*rig) {
 	return func(r *rig) {
-		putAway(r)
+		putDrillPlan(r)
 		for _, body := range []change.Body{change.StartDrill{Plan: "away"}, change.StepDrill{ID: "d7"}} {
 			if out, err := r.node.Propose(context.Background(), change.Change{Actor: actor, Body: body}); err != nil || out.Refused != nil {
 				panic(fmt.Sprint(err, out.Refused))
@@ -284,27 +284,27 @@ func startAway(actor string) func(*rig) {
 }
 
 // abortDrillWithReport starts and aborts a drill, and stores its report.
-func reported(r *rig) {
-	startAway("op")(r)
-	r.send("POST", "/drills/d7/abort", "").is(200)
+func abortDrillWithReport(r *rig) {
+	startDrillAs("op")(r)
+	r.send("POST", "/drills/d7/abort", "").wantStatus(200)
 	run, _ := r.node.State().Drills.Get("d7")
 	if out, err := r.node.Propose(context.Background(), change.Change{Body: change.PutReport{Report: drill.Report(&run)}}); err != nil || out.Refused != nil {
 		panic(fmt.Sprint(err, out.Refused))
 	}
 }
 
-const anna = `{"name":"anna","role":"editor","scopes":["zone/example.com"],"password":"correct horse battery"}`
+const annaUser = `{"name":"anna","role":"editor","scopes":["zone/example.com"],"password":"correct horse battery"}`
 
-func makeAnna(r *rig) { r.send("POST", "/users", anna).is(201) }
+func createAnna(r *rig) { r.send("POST", "/users", annaUser).wantStatus(201) }
 
 // logInAsAnna creates the user anna and makes the rig's later requests use her session.
-func beAnna(r *rig) {
-	makeAnna(r)
-	r.cookie, _, _ = strings.Cut(r.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).is(201).header.Get("Set-Cookie"), ";")
+func logInAsAnna(r *rig) {
+	createAnna(r)
+	r.cookie, _, _ = strings.Cut(r.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).wantStatus(201).header.Get("Set-Cookie"), ";")
 }
 
 // oidcSettings returns a body for PUT /access/oidc.
-func oidc(issuer string) string {
+func oidcSettings(issuer string) string {
 	return `{"issuer":"` + issuer + `","clientID":"meridian","clientSecret":{"secret":"oidc"},"redirectURL":"https://gtm.example.com/api/v1/auth/oidc/callback","scopes":["openid"],"groupsClaim":"teams",
 		"domains":["example.com"],"roles":[{"group":"dns","role":"editor","limits":["zone/example.com"]},{"email":"boss@example.com","role":"admin"}]}`
 }
@@ -316,14 +316,14 @@ func putOIDC(r *rig) {
 		fmt.Fprintf(w, `{"issuer":%q,"authorization_endpoint":"%s/authorize","token_endpoint":"%[2]s/token","jwks_uri":"%[2]s/keys"}`, s.URL, s.URL)
 	}))
 	r.t.Cleanup(s.Close)
-	r.send("PUT", "/secrets/oidc", `{"value":"s3cret"}`).is(201)
-	r.send("PUT", "/access/oidc", oidc(s.URL)).is(200)
+	r.send("PUT", "/secrets/oidc", `{"value":"s3cret"}`).wantStatus(201)
+	r.send("PUT", "/access/oidc", oidcSettings(s.URL)).wantStatus(200)
 }
 
 // forEachOperation runs do as a parallel subtest for every operation in openapi.yaml. An operation without an example
 // fails the test.
-func operations(t *testing.T, do func(t *testing.T, method, path string, op *openapi3.Operation, ex example)) {
-	doc, err := contract()
+func forEachOperation(t *testing.T, do func(t *testing.T, method, path string, op *openapi3.Operation, ex example)) {
+	doc, err := loadContract()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -356,15 +356,15 @@ func operations(t *testing.T, do func(t *testing.T, method, path string, op *ope
 }
 
 // setUp returns a rig on which the example succeeds.
-func (ex example) ready(t *testing.T) *rig {
-	r := loaded(t)
+func (ex example) setUp(t *testing.T) *rig {
+	r := newLoadedRig(t)
 	if ex.before != nil {
 		ex.before(r)
 	}
 	return r
 }
 
-func (ex example) call(r *rig, method string, headers ...string) answer {
+func (ex example) call(r *rig, method string, headers ...string) response {
 	if ex.body != "" {
 		headers = append([]string{"Content-Type", ex.media}, headers...)
 	}
@@ -372,8 +372,8 @@ func (ex example) call(r *rig, method string, headers ...string) answer {
 }
 
 // unsupportedMethod returns a method that openapi.yaml does not define for path.
-func lacks(t *testing.T, path string) string {
-	doc, err := contract()
+func unsupportedMethod(t *testing.T, path string) string {
+	doc, err := loadContract()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -386,15 +386,15 @@ func lacks(t *testing.T, path string) string {
 // TestEveryRouteSucceeds validates a successful response of every operation against openapi.yaml: status, media type
 // and schema.
 func TestEveryRouteSucceeds(t *testing.T) {
-	operations(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
-		r := ex.ready(t)
+	forEachOperation(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
+		r := ex.setUp(t)
 		if op.OperationID == "streamEvents" { // the stream never ends
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
-			r.stream(ctx, "", 1)
+			r.readEvents(ctx, "", 1)
 			return
 		}
-		ex.call(r, method).is(ex.status)
+		ex.call(r, method).wantStatus(ex.status)
 	})
 }
 
@@ -402,57 +402,57 @@ func TestEveryRouteSucceeds(t *testing.T) {
 // None may change the state.
 func TestEveryRouteRefuses(t *testing.T) {
 	placeholder := regexp.MustCompile(`\{\w+\}`)
-	operations(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
-		r := ex.ready(t)
+	forEachOperation(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
+		r := ex.setUp(t)
 		before := r.node.State().Revision
 		open := op.Security != nil && len(*op.Security) == 0
 		write := method != http.MethodGet
 		has := func(header string) bool { return op.Parameters.GetByInAndName("header", header) != nil }
 		if !open {
-			r.raw(method, "/api/v1"+ex.path, ex.body, "Content-Type", ex.media).refused(401, "unauthenticated")
-			r.raw(method, "/api/v1"+ex.path, ex.body, "Content-Type", ex.media, "Authorization", "Bearer nobody's").refused(401, "unauthenticated")
+			r.callRaw(method, "/api/v1"+ex.path, ex.body, "Content-Type", ex.media).wantProblem(401, "unauthenticated")
+			r.callRaw(method, "/api/v1"+ex.path, ex.body, "Content-Type", ex.media, "Authorization", "Bearer nobody's").wantProblem(401, "unauthenticated")
 		}
 		and := "?"
 		if strings.Contains(ex.path, "?") {
 			and = "&"
 		}
-		if !ex.lax {
+		if !ex.ignoresUnknownParams {
 			ex2 := ex
 			ex2.path += and + "nonsense=1"
-			ex2.call(r, method).refused(400, "bad-request")
+			ex2.call(r, method).wantProblem(400, "bad-request")
 		}
-		r.call(lacks(t, path), ex.path, "").refused(405, "method-not-allowed")
+		r.call(unsupportedMethod(t, path), ex.path, "").wantProblem(405, "method-not-allowed")
 		if write {
-			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Sec-Fetch-Site", "cross-site").refused(403, "forbidden")
+			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Sec-Fetch-Site", "cross-site").wantProblem(403, "forbidden")
 		}
 		if has("If-Match") {
-			ex.call(r, method, "If-Match", "nonsense").refused(400, "bad-request")
-			ex.call(r, method, "If-Match", `"999999"`).refused(412, "stale")
+			ex.call(r, method, "If-Match", "nonsense").wantProblem(400, "bad-request")
+			ex.call(r, method, "If-Match", `"999999"`).wantProblem(412, "stale")
 		}
 		if has("Idempotency-Key") {
-			ex.call(r, method, "Idempotency-Key", "two words").refused(400, "bad-request")
+			ex.call(r, method, "Idempotency-Key", "two words").wantProblem(400, "bad-request")
 			r.node.Outage(policy.Errorf(policy.Unavailable, "there is no quorum"))
-			if p := ex.call(r, method, "Idempotency-Key", "k1").refused(503, "unavailable"); p.Request != "k1" {
+			if p := ex.call(r, method, "Idempotency-Key", "k1").wantProblem(503, "unavailable"); p.Request != "k1" {
 				t.Errorf("%s does not say with which key to retry: %+v", path, p)
 			}
 			r.node.Outage(policy.Errorf(policy.NotLeader, "the leader is elsewhere"))
-			ex.call(r, method).refused(503, "not-leader")
+			ex.call(r, method).wantProblem(503, "not-leader")
 			r.node.Outage(nil)
 		}
 		if op.RequestBody != nil {
-			r.call(method, ex.path, ex.body, "Content-Type", "image/png").refused(415, "unsupported-media")
-			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Content-Encoding", "gzip").refused(415, "unsupported-media")
+			r.call(method, ex.path, ex.body, "Content-Type", "image/png").wantProblem(415, "unsupported-media")
+			r.call(method, ex.path, ex.body, "Content-Type", ex.media, "Content-Encoding", "gzip").wantProblem(415, "unsupported-media")
 			switch op.OperationID {
 			case "postChanges", "planChanges", "explainDraft", "createDraft", "putDraft", "restore": // these have large limits, like putConfig; testing one is enough
 			case "putConfig":
-				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", document.MaxSize)+`"}`, "Content-Type", ex.media).refused(413, "too-large")
+				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", document.MaxSize)+`"}`, "Content-Type", ex.media).wantProblem(413, "too-large")
 			default:
-				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", 5<<20)+`"}`, "Content-Type", ex.media).refused(413, "too-large")
+				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", 5<<20)+`"}`, "Content-Type", ex.media).wantProblem(413, "too-large")
 			}
-			r.call(method, ex.path, `{"unknown-key":1}`, "Content-Type", ex.media).refused(422, "invalid")
+			r.call(method, ex.path, `{"unknown-key":1}`, "Content-Type", ex.media).wantProblem(422, "invalid")
 		}
 		if ok := op.Responses.Value("200"); ok != nil && len(ok.Value.Content) > 1 {
-			r.call(method, ex.path, ex.body, "Accept", "image/png").refused(406, "not-acceptable")
+			r.call(method, ex.path, ex.body, "Accept", "image/png").wantProblem(406, "not-acceptable")
 		}
 		if placeholder.MatchString(path) && (method == http.MethodGet || method == http.MethodDelete) {
 			none := "/api/v1" + placeholder.ReplaceAllString(path, "none")
@@ -460,7 +460,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 				none = "/api/v1/zones/example.com/rrsets/none.example.com/A"
 			}
 			none = strings.ReplaceAll(none, "revisions/none", "revisions/999999") // a revision must be a number
-			r.call(method, none, "").refused(404, "not-found")
+			r.call(method, none, "").wantProblem(404, "not-found")
 		}
 		if after := r.node.State(); after.Revision != before {
 			t.Errorf("a refused %s has made revision %d of %d", op.OperationID, after.Revision, before)

@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	maxRRset = 1 << 20 // bytes in a body with one RRset
+	maxRRsetBody = 1 << 20 // bytes in a body with one RRset
 
-	defaultPage = 100
-	maxPage     = 1000    // items on a page
-	maxPageText = 1 << 20 // bytes of records after which a page ends
-	maxPageWalk = 20_000  // RRsets visited for one page, when few match the type filter
+	defaultPageSize = 100
+	maxPageSize     = 1000    // items on a page
+	maxPageText     = 1 << 20 // bytes of records after which a page ends
+	maxPageWalk     = 20_000  // RRsets visited for one page, when few match the type filter
 )
 
 // renderRRset converts an RRset to its API form, with records in presentation format.
@@ -39,7 +39,7 @@ func renderRRset(name policy.Name, set policy.RRset) (api.RRset, error) {
 }
 
 // parseRData parses the RDATA of each record, and adds errors to p under the pointer at + "/records".
-func readRecords(at string, typ uint16, texts []string, p *policy.Problems) (data [][]byte) {
+func parseRData(at string, typ uint16, texts []string, p *policy.Problems) (data [][]byte) {
 	if len(texts) == 0 {
 		p.Add(at+"/records", "the RRset has no records")
 	}
@@ -73,7 +73,7 @@ func checkTTL(at string, ttl uint32, p *policy.Problems) {
 }
 
 // parseOwnerName parses a name that must be within the zone apex. "@" is the apex, and other names are absolute.
-func ownerIn(apex policy.Name, text string) (policy.Name, error) {
+func parseOwnerName(apex policy.Name, text string) (policy.Name, error) {
 	if text == "@" {
 		return apex, nil
 	}
@@ -85,11 +85,11 @@ func ownerIn(apex policy.Name, text string) (policy.Name, error) {
 }
 
 // rrsetFromPath parses the zone, owner and type in the request's path. On failure it responds with 400.
-func (s *server) rrsetPath(c *gin.Context) (apex, name policy.Name, typ uint16, ok bool) {
-	if apex, ok = s.apex(c); !ok {
+func (s *server) rrsetFromPath(c *gin.Context) (apex, name policy.Name, typ uint16, ok bool) {
+	if apex, ok = s.apexFromPath(c); !ok {
 		return
 	}
-	name, err := ownerIn(apex, c.Param("name"))
+	name, err := parseOwnerName(apex, c.Param("name"))
 	if err == nil {
 		typ, err = zonefile.ParseType(c.Param("type"))
 	}
@@ -97,7 +97,7 @@ func (s *server) rrsetPath(c *gin.Context) (apex, name policy.Name, typ uint16, 
 		err = zonefile.Storable(typ)
 	}
 	if err != nil {
-		s.refuse(c, policy.Errorf(badRequest, "the path does not name an RRset: %v", err))
+		s.writeError(c, policy.Errorf(badRequest, "the path does not name an RRset: %v", err))
 	}
 	return apex, name, typ, err == nil
 }
@@ -114,12 +114,12 @@ func findRRset(state *policy.State, apex, name policy.Name, typ uint16) (*policy
 	return z, nil
 }
 
-func noRRset(apex, name policy.Name, typ uint16) error {
+func errNoRRset(apex, name policy.Name, typ uint16) error {
 	return policy.Errorf(policy.NotFound, "%s has no %s records in the zone %s", name, zonefile.TypeString(typ), apex)
 }
 
 func (s *server) GetRRset(c *gin.Context, _, _, _ string) {
-	apex, name, typ, ok := s.rrsetPath(c)
+	apex, name, typ, ok := s.rrsetFromPath(c)
 	if !ok {
 		return
 	}
@@ -127,19 +127,19 @@ func (s *server) GetRRset(c *gin.Context, _, _, _ string) {
 	z, set := findRRset(state, apex, name, typ)
 	switch {
 	case z == nil:
-		s.refuse(c, noZone(apex))
+		s.writeError(c, errNoZone(apex))
 		return
 	case set == nil:
-		s.refuse(c, noRRset(apex, name, typ))
+		s.writeError(c, errNoRRset(apex, name, typ))
 		return
 	}
 	rr, err := renderRRset(name, *set)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	read(c, state, z.Rev)
-	s.render(c, http.StatusOK, rr)
+	setVersionHeaders(c, state, z.Rev)
+	s.writeJSON(c, http.StatusOK, rr)
 }
 
 // rrsetWrite is the body of a PUT of one RRset. Unlike api.RRsetWrite, it distinguishes a missing TTL from 0.
@@ -151,18 +151,18 @@ type rrsetWrite struct {
 }
 
 func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetParams) {
-	apex, name, typ, ok := s.rrsetPath(c)
+	apex, name, typ, ok := s.rrsetFromPath(c)
 	if !ok {
 		return
 	}
 	var in rrsetWrite
-	data, err := readJSON(c, maxRRset, &in)
+	data, err := readJSON(c, maxRRsetBody, &in)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	var p policy.Problems
-	if n, err := ownerIn(apex, in.Name); in.Name != "" && (err != nil || n != name) {
+	if n, err := parseOwnerName(apex, in.Name); in.Name != "" && (err != nil || n != name) {
 		p.Add("/name", "the path names %s, but the body names %s", name.FQDN(), in.Name)
 	}
 	if t, err := zonefile.ParseType(in.Type); in.Type != "" && (err != nil || t != typ) {
@@ -176,22 +176,22 @@ func (s *server) PutRRset(c *gin.Context, _, _, _ string, params api.PutRRsetPar
 		checkTTL("", u.TTL, &p)
 	}
 	p = append(p, policy.Collect(func(p *policy.Problems) {
-		u.Data = readRecords("", typ, in.Records, p)
+		u.Data = parseRData("", typ, in.Records, p)
 		checkLengths("", u, p)
 	})...)
 	if err := document.Locate(data, "", p.Err("the RRset is not valid")); err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	status := http.StatusOK
 	if _, set := findRRset(s.cfg.Node.State(), apex, name, typ); set == nil {
 		status = http.StatusCreated
 	}
-	s.editRRset(c, status, params.IfMatch, params.IdempotencyKey, sum(data), change.EditZone{Zone: apex, Updates: []change.Update{u}})
+	s.editRRset(c, status, params.IfMatch, params.IdempotencyKey, sha256Sum(data), change.EditZone{Zone: apex, Updates: []change.Update{u}})
 }
 
 func (s *server) DeleteRRset(c *gin.Context, _, _, _ string, params api.DeleteRRsetParams) {
-	apex, name, typ, ok := s.rrsetPath(c)
+	apex, name, typ, ok := s.rrsetFromPath(c)
 	if !ok {
 		return
 	}
@@ -203,13 +203,13 @@ func (s *server) DeleteRRset(c *gin.Context, _, _, _ string, params api.DeleteRR
 
 // editRRset proposes an edit of one RRset and responds. It removes the "/updates/0" prefix from the pointers of errors.
 func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, content []byte, edit change.EditZone) {
-	ch, err := s.envelope(c, ifMatch, key, content)
+	ch, err := s.newChange(c, ifMatch, key, content)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = edit
-	out, err := s.try(c, ch, 0)
+	out, err := s.propose(c, ch, 0)
 	u := edit.Updates[0]
 	var refusal *policy.Error
 	if errors.As(err, &refusal) {
@@ -217,7 +217,7 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 		moved.Problems = nil
 		for _, p := range refusal.Problems {
 			if strings.HasPrefix(p.Pointer, "/prerequisites/") {
-				s.refuse(c, noRRset(edit.Zone, u.Name, u.Type))
+				s.writeError(c, errNoRRset(edit.Zone, u.Name, u.Type))
 				return
 			}
 			p.Pointer = strings.TrimPrefix(p.Pointer, "/updates/0")
@@ -226,12 +226,12 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 		err = &moved
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	r := s.settle(c, out)
+	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, s.editWarnings(edit)...)
-	s.render(c, status, r)
+	s.writeJSON(c, status, r)
 }
 
 // editWarnings returns warnings about probable mistakes at the names that an edit touched.
@@ -256,14 +256,14 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 	}
 	list := append(zonefile.Warnings(z, names...), snapshot.HintWarnings(state, touched)...)
 	if seen[z.Name] {
-		list = append(list, s.ringWarnings(z.Name)...)
+		list = append(list, s.nameserverCycleWarnings(z.Name)...)
 	}
 	return signedEditWarnings(state, edit, list)
 }
 
 // nameserverCycleWarnings warns if a zone's nameservers depend on each other in a cycle through zones served here
 // (I-22).
-func (s *server) ringWarnings(apex policy.Name) []string {
+func (s *server) nameserverCycleWarnings(apex policy.Name) []string {
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {

@@ -13,51 +13,51 @@ import (
 const asJSON = "application/json"
 
 // send is like call, with a JSON body.
-func (r *rig) send(method, path, body string, headers ...string) answer {
+func (r *rig) send(method, path, body string, headers ...string) response {
 	r.t.Helper()
 	return r.call(method, path, body, append([]string{"Content-Type", asJSON}, headers...)...)
 }
 
-func TestRRsetGoesInAndComesOutTheSame(t *testing.T) {
-	r := loaded(t)
+func TestRRsetRoundTrip(t *testing.T) {
+	r := newLoadedRig(t)
 	const mail = "/zones/example.com/rrsets/mail.example.com/MX"
-	tag := r.call("GET", mail, "").is(200).header.Get("ETag")
-	w := into[api.WriteResult](r.send("PUT", mail, `{"ttl":60,"records":["20 b.example.net.","10 A.example.net.","10 a.example.net."]}`, "If-Match", tag).is(200))
-	got := r.call("GET", mail, "").is(200)
+	tag := r.call("GET", mail, "").wantStatus(200).header.Get("ETag")
+	w := decode[api.WriteResult](r.send("PUT", mail, `{"ttl":60,"records":["20 b.example.net.","10 A.example.net.","10 a.example.net."]}`, "If-Match", tag).wantStatus(200))
+	got := r.call("GET", mail, "").wantStatus(200)
 	if got.header.Get("ETag") != fmt.Sprintf(`"%d"`, w.Revision) || got.header.Get("ETag") == tag {
 		t.Errorf("ETag %s of revision %d, before %s", got.header.Get("ETag"), w.Revision, tag)
 	}
-	rr := into[api.RRset](got)
+	rr := decode[api.RRset](got)
 	if rr.Name != "mail.example.com." || rr.Type != "MX" || rr.Ttl != 60 || strings.Join(rr.Records, "|") != "10 A.example.net.|20 b.example.net." {
 		t.Errorf("the RRset is %+v", rr)
 	}
-	r.send("PUT", mail, `{"ttl":1,"records":["10 a."]}`, "If-Match", tag).refused(412, "stale")
-	back := into[api.WriteResult](r.send("PUT", mail, string(got.body)).is(200))
-	if again := r.call("GET", mail, "").is(200); string(again.body) != string(got.body) || back.Revision != w.Revision {
+	r.send("PUT", mail, `{"ttl":1,"records":["10 a."]}`, "If-Match", tag).wantProblem(412, "stale")
+	back := decode[api.WriteResult](r.send("PUT", mail, string(got.body)).wantStatus(200))
+	if again := r.call("GET", mail, "").wantStatus(200); string(again.body) != string(got.body) || back.Revision != w.Revision {
 		t.Errorf("putting back what was read changed it: revision %d of %d\n%s", back.Revision, w.Revision, again.body)
 	}
 	// The same RRset under every spelling of its path.
 	for _, path := range []string{"MAIL.example.com./mx", "mail.example.com/TYPE15", "mail.example.com./MX"} {
-		if same := r.call("GET", "/zones/example.com./rrsets/"+path, "").is(200); string(same.body) != string(got.body) {
+		if same := r.call("GET", "/zones/example.com./rrsets/"+path, "").wantStatus(200); string(same.body) != string(got.body) {
 			t.Errorf("%s is %s", path, same.body)
 		}
 	}
-	r.call("GET", "/zones/example.com/rrsets/@/SOA", "").is(200)
+	r.call("GET", "/zones/example.com/rrsets/@/SOA", "").wantStatus(200)
 	slash := "/zones/example.com/rrsets/" + url.PathEscape("0/25.example.com") + "/TXT"
-	r.send("PUT", slash, `{"ttl":60,"records":["\"x\""]}`).is(201)
-	r.call("GET", slash, "").is(200)
-	first := into[api.WriteResult](r.call("DELETE", slash, "", "Idempotency-Key", "k").is(200))
-	if again := into[api.WriteResult](r.call("DELETE", slash, "", "Idempotency-Key", "k").is(200)); !again.Replayed || again.Index != first.Index {
+	r.send("PUT", slash, `{"ttl":60,"records":["\"x\""]}`).wantStatus(201)
+	r.call("GET", slash, "").wantStatus(200)
+	first := decode[api.WriteResult](r.call("DELETE", slash, "", "Idempotency-Key", "k").wantStatus(200))
+	if again := decode[api.WriteResult](r.call("DELETE", slash, "", "Idempotency-Key", "k").wantStatus(200)); !again.Replayed || again.Index != first.Index {
 		t.Errorf("the retry gave %+v", again)
 	}
-	r.call("GET", slash, "").refused(404, "not-found")
-	r.call("DELETE", slash, "").refused(404, "not-found")
-	r.call("GET", "/zones/example.org/rrsets/example.org/A", "").refused(404, "not-found")
-	r.send("PUT", "/zones/example.org/rrsets/example.org/A", `{"ttl":1,"records":["192.0.2.1"]}`).refused(404, "not-found")
+	r.call("GET", slash, "").wantProblem(404, "not-found")
+	r.call("DELETE", slash, "").wantProblem(404, "not-found")
+	r.call("GET", "/zones/example.org/rrsets/example.org/A", "").wantProblem(404, "not-found")
+	r.send("PUT", "/zones/example.org/rrsets/example.org/A", `{"ttl":1,"records":["192.0.2.1"]}`).wantProblem(404, "not-found")
 }
 
 func TestRRsetIsRefusedWithPointers(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	before := r.node.State().Revision
 	for _, c := range []struct {
 		path, body string
@@ -75,7 +75,7 @@ func TestRRsetIsRefusedWithPointers(t *testing.T) {
 		{"mail.example.com/CNAME", `{"ttl":1,"records":["x."]}`, 409, ""},
 		{"www.example.com/A", `{"ttl":1,"records":["192.0.2.1"]}`, 409, ""},
 	} {
-		p := into[api.Problem](r.send("PUT", "/zones/example.com/rrsets/"+c.path, c.body).is(c.status))
+		p := decode[api.Problem](r.send("PUT", "/zones/example.com/rrsets/"+c.path, c.body).wantStatus(c.status))
 		var at []string
 		for _, m := range p.Problems {
 			at = append(at, m.Pointer)
@@ -84,33 +84,33 @@ func TestRRsetIsRefusedWithPointers(t *testing.T) {
 			t.Errorf("%s %s: %+v, want %s", c.path, c.body, p.Problems, c.want)
 		}
 	}
-	r.send("PUT", "/zones/example.com/rrsets/www/A", `{"ttl":1,"records":["192.0.2.1"]}`).refused(400, "bad-request")
-	r.send("PUT", "/zones/example.com/rrsets/@/NONSENSE", `{"ttl":1,"records":["192.0.2.1"]}`).refused(400, "bad-request")
-	r.send("PUT", "/zones/example.com/rrsets/@/TXT", `{"ttl":1,"records":["`+strings.Repeat("x", 1<<20)+`"]}`).refused(413, "too-large")
-	r.call("DELETE", "/zones/example.com/rrsets/@/SOA", "").refused(409, "conflict")
-	r.call("DELETE", "/zones/example.com/rrsets/@/NS", "").refused(409, "conflict")
+	r.send("PUT", "/zones/example.com/rrsets/www/A", `{"ttl":1,"records":["192.0.2.1"]}`).wantProblem(400, "bad-request")
+	r.send("PUT", "/zones/example.com/rrsets/@/NONSENSE", `{"ttl":1,"records":["192.0.2.1"]}`).wantProblem(400, "bad-request")
+	r.send("PUT", "/zones/example.com/rrsets/@/TXT", `{"ttl":1,"records":["`+strings.Repeat("x", 1<<20)+`"]}`).wantProblem(413, "too-large")
+	r.call("DELETE", "/zones/example.com/rrsets/@/SOA", "").wantProblem(409, "conflict")
+	r.call("DELETE", "/zones/example.com/rrsets/@/NS", "").wantProblem(409, "conflict")
 	if r.node.State().Revision != before {
 		t.Error("a refused call changed something")
 	}
-	w := into[api.WriteResult](r.send("PUT", "/zones/example.com/rrsets/@/NS", `{"ttl":1,"records":["alias.example.com."]}`).is(200))
+	w := decode[api.WriteResult](r.send("PUT", "/zones/example.com/rrsets/@/NS", `{"ttl":1,"records":["alias.example.com."]}`).wantStatus(200))
 	if len(w.Warnings) != 2 {
 		t.Errorf("a single name server without an address is answered with %q", w.Warnings)
 	}
 }
 
-func TestRRsetsAreBrowsedInPages(t *testing.T) {
+func TestRRsetPagination(t *testing.T) {
 	r := newRig(t)
 	var zone strings.Builder
 	zone.WriteString(webtest.Zone)
 	for i := range 2500 {
 		fmt.Fprintf(&zone, "h%d A 192.0.2.1\nh%d TXT x\n", i, i)
 	}
-	r.call("PUT", "/zones/example.com", zone.String(), "Content-Type", "text/dns").is(201)
-	whole := into[api.Zone](r.call("GET", "/zones/example.com", "").is(200))
+	r.call("PUT", "/zones/example.com", zone.String(), "Content-Type", "text/dns").wantStatus(201)
+	whole := decode[api.Zone](r.call("GET", "/zones/example.com", "").wantStatus(200))
 	browse := func(query string) (list []string, pages int) {
 		next := ""
 		for pages = 1; ; pages++ {
-			page := into[api.RRsetPage](r.call("GET", "/zones/example.com/rrsets?"+query+"&after="+url.QueryEscape(next), "").is(200))
+			page := decode[api.RRsetPage](r.call("GET", "/zones/example.com/rrsets?"+query+"&after="+url.QueryEscape(next), "").wantStatus(200))
 			for _, rr := range page.Items {
 				list = append(list, rr.Name+" "+rr.Type)
 			}
@@ -138,15 +138,15 @@ func TestRRsetsAreBrowsedInPages(t *testing.T) {
 		t.Errorf("h7 has %q", list)
 	}
 	for _, query := range []string{"limit=-1", "limit=1001", "name=example.org", "type=NONSENSE", "after=x", "after=x.example.com./NONSENSE", "offset=3"} {
-		r.call("GET", "/zones/example.com/rrsets?"+query, "").refused(400, "bad-request")
+		r.call("GET", "/zones/example.com/rrsets?"+query, "").wantProblem(400, "bad-request")
 	}
-	r.call("GET", "/zones/example.org/rrsets", "").refused(404, "not-found")
+	r.call("GET", "/zones/example.org/rrsets", "").wantProblem(404, "not-found")
 }
 
-func TestChangesAreOneOrNone(t *testing.T) {
-	r := loaded(t)
+func TestBatchIsAtomic(t *testing.T) {
+	r := newLoadedRig(t)
 	before := r.node.State()
-	tag := r.call("GET", "/zones", "").is(200).header.Get("ETag")
+	tag := r.call("GET", "/zones", "").wantStatus(200).header.Get("ETag")
 	body := `{"reason":"moving mail","changes":[
  {"putZone":{"zone":"example.net","text":"$TTL 60\n@ SOA a. b. 1 2 3 4 5\n@ NS ns\nns A 192.0.2.1\n"}},
  {"putZone":{"zone":"example.org","rrsets":[{"name":"example.org.","type":"SOA","ttl":60,"records":["a. b. 1 2 3 4 5"]},{"name":"example.org.","type":"NS","ttl":60,"records":["ns.example.net."]}]}},
@@ -156,8 +156,8 @@ func TestChangesAreOneOrNone(t *testing.T) {
  {"putControl":{"target":"region/us-east","action":"drain","expiresIn":"1h"}}]}`
 	zone, _ := before.Zones.Get("com\x00example\x00")
 	body = strings.Replace(body, `"ifMatch":2`, fmt.Sprintf(`"ifMatch":%d`, zone.Rev), 1)
-	r.send("POST", "/changes", body, "If-Match", `"1"`).refused(412, "stale")
-	w := into[api.ChangesResult](r.send("POST", "/changes", body, "If-Match", tag, "Idempotency-Key", "one").is(200))
+	r.send("POST", "/changes", body, "If-Match", `"1"`).wantProblem(412, "stale")
+	w := decode[api.ChangesResult](r.send("POST", "/changes", body, "If-Match", tag, "Idempotency-Key", "one").wantStatus(200))
 	state := r.node.State()
 	if w.Revision != before.Revision+1 || state.Revision != w.Revision || w.Index != before.Index+2 || len(w.Made) != 1 || state.Zones.Len() != 3 || state.Regions.Len() != 3 {
 		t.Errorf("the answer is %+v; the state has %d zones", w, state.Zones.Len())
@@ -165,7 +165,7 @@ func TestChangesAreOneOrNone(t *testing.T) {
 	if c, _ := state.Controls.Get(w.Made[0]); c.Reason != "moving mail" {
 		t.Errorf("the control is %+v", c)
 	}
-	if again := into[api.ChangesResult](r.send("POST", "/changes", body, "If-Match", tag, "Idempotency-Key", "one").is(200)); !again.Replayed || again.Made[0] != w.Made[0] {
+	if again := decode[api.ChangesResult](r.send("POST", "/changes", body, "If-Match", tag, "Idempotency-Key", "one").wantStatus(200)); !again.Replayed || again.Made[0] != w.Made[0] {
 		t.Errorf("the retry gave %+v", again)
 	}
 	if len(w.Warnings) == 0 {
@@ -174,7 +174,7 @@ func TestChangesAreOneOrNone(t *testing.T) {
 }
 
 func TestChangesAreRefusedWithPointers(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	before := r.node.State().Revision
 	edit := func(rest string) string { return `{"editZone":{"zone":"example.com",` + rest + `}}` }
 	for _, c := range []struct {
@@ -203,7 +203,7 @@ func TestChangesAreRefusedWithPointers(t *testing.T) {
 		{`{"putControl":{"target":"region/us-east","action":"drain"}}`, 422, "/changes/0/putControl"},
 		{`{"ifMatch":1,"deleteZone":{"zone":"example.com"}}`, 412, "/changes/0/deleteZone"},
 	} {
-		p := into[api.Problem](r.send("POST", "/changes", `{"changes":[`+c.changes+`]}`).is(c.status))
+		p := decode[api.Problem](r.send("POST", "/changes", `{"changes":[`+c.changes+`]}`).wantStatus(c.status))
 		var at []string
 		for _, m := range p.Problems {
 			at = append(at, m.Pointer)
@@ -222,12 +222,12 @@ func TestChangesAreRefusedWithPointers(t *testing.T) {
 
 func TestEditsRefuseADigestOfTheWrongLength(t *testing.T) {
 	const path = "/zones/example.com/rrsets/host.example.com/SSHFP"
-	r := loaded(t)
+	r := newLoadedRig(t)
 	edit := func(op string) string {
 		return `{"changes":[{"editZone":{"zone":"example.com","updates":[{` + op + `,"name":"host.example.com","type":"SSHFP","records":["4 2 abcd"]}]}}]}`
 	}
-	r.send("PUT", path, `{"ttl":60,"records":["4 2 abcd"]}`).refused(422, "invalid")
-	r.send("PUT", path, `{"ttl":60,"records":["4 2 `+strings.Repeat("ab", 32)+`"]}`).is(201)
-	r.send("POST", "/changes", edit(`"op":"add","ttl":60`)).refused(422, "invalid")
-	r.send("POST", "/changes", edit(`"op":"deleteRecords"`)).is(200)
+	r.send("PUT", path, `{"ttl":60,"records":["4 2 abcd"]}`).wantProblem(422, "invalid")
+	r.send("PUT", path, `{"ttl":60,"records":["4 2 `+strings.Repeat("ab", 32)+`"]}`).wantStatus(201)
+	r.send("POST", "/changes", edit(`"op":"add","ttl":60`)).wantProblem(422, "invalid")
+	r.send("POST", "/changes", edit(`"op":"deleteRecords"`)).wantStatus(200)
 }

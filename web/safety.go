@@ -16,12 +16,12 @@ import (
 )
 
 // maxDrainPreviewCost limits services times targets. Above it, GetSafety does not preview the drain of each target.
-const maxOutlook = 100_000
+const maxDrainPreviewCost = 100_000
 
 // parseOverrides returns the safety rules named in the X-Override header. It rejects them unless the caller is an
 // admin, which keeps them out of the log; change.Apply checks again.
-func overrides(c *gin.Context) (rules []string, err error) {
-	list, err := header(c, "X-Override")
+func parseOverrides(c *gin.Context) (rules []string, err error) {
+	list, err := singleHeader(c, "X-Override")
 	if err != nil {
 		return nil, err
 	}
@@ -30,41 +30,41 @@ func overrides(c *gin.Context) (rules []string, err error) {
 			rules = append(rules, name)
 		}
 	}
-	return rules, mayOverride(c, rules)
+	return rules, checkOverride(c, rules)
 }
 
 // checkOverride returns an error if a caller other than an admin tries to override safety rules.
-func mayOverride(c *gin.Context, rules []string) error {
+func checkOverride(c *gin.Context, rules []string) error {
 	if who := callerOf(c); len(rules) > 0 && !policy.Permits(who.role, policy.RoleAdmin) {
-		return policy.Errorf(forbidden, "%s has the role %s; only an admin can override safety rules (%s)", who.who, who.role, strings.Join(rules, ", "))
+		return policy.Errorf(forbidden, "%s has the role %s; only an admin can override safety rules (%s)", who.name, who.role, strings.Join(rules, ", "))
 	}
 	return nil
 }
 
 // previewControl responds with the outages and warnings that a control would cause, without creating it.
-func (s *server) rehearse(c *gin.Context, ch change.Change, in controlRequest) {
+func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequest) {
 	err := change.Proposable(s.cfg.Node.State(), ch.Body)
 	var next *policy.State
 	var out policy.Outcome
 	if err == nil {
-		next, out, err = s.would(ch)
+		next, out, err = s.dryRun(ch)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
-	read(c, state, state.Revision)
+	setVersionHeaders(c, state, state.Revision)
 	outages, _ := s.outageWarnings(next, out.Made)
 	out.Warnings = slices.Concat(outages, secondaryWarnings(next, out.Made), out.Warnings)
-	s.render(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WritersStay(out.Made)...)})
+	s.writeJSON(c, http.StatusOK, api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WritersStay(out.Made)...)})
 }
 
 // GetSafety responds with the status of each safety rule, and with the regions and providers that could be drained now.
 func (s *server) GetSafety(c *gin.Context) {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	state := s.cfg.Node.State()
@@ -77,18 +77,18 @@ func (s *server) GetSafety(c *gin.Context) {
 	for _, v := range safety.Standings(state, now, up, snap.Kept()) {
 		r.Items = append(r.Items, api.SafetyStanding{Rule: v.Rule, State: api.SafetyStandingState(v.State), Wants: s.displayAll(v.Wants), Says: s.displayAll(v.Says)})
 	}
-	targets := drainable(state)
-	if len(targets)*state.Services.Len() <= maxOutlook {
+	targets := drainTargets(state)
+	if len(targets)*state.Services.Len() <= maxDrainPreviewCost {
 		for _, t := range targets {
-			r.Targets = append(r.Targets, s.outlook(c, t, now))
+			r.Targets = append(r.Targets, s.previewDrain(c, t, now))
 		}
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, r)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, r)
 }
 
 // drainTargets returns the sorted targets of the regions and providers that have an endpoint.
-func drainable(s *policy.State) (list []string) {
+func drainTargets(s *policy.State) (list []string) {
 	for _, o := range s.Pools.All {
 		for i := range o.Spec.Endpoints {
 			region := s.Region(o.Spec.Endpoints[i].RegionOr(&o.Spec))
@@ -106,9 +106,9 @@ func drainable(s *policy.State) (list []string) {
 }
 
 // previewDrain returns whether the caller could drain target now, and otherwise the rules that forbid it.
-func (s *server) outlook(c *gin.Context, target string, now int64) api.DrainOutlook {
+func (s *server) previewDrain(c *gin.Context, target string, now int64) api.DrainOutlook {
 	v := api.DrainOutlook{Target: target, Allowed: true, Rules: []string{}, Problems: []string{}}
-	_, _, err := s.would(change.Change{
+	_, _, err := s.dryRun(change.Change{
 		Actor: callerOf(c).actor, Scopes: callerOf(c).scopes, Clock: now, Reason: "what if",
 		Body: change.PutControl{Target: target, Action: policy.Drain},
 	})
@@ -139,23 +139,23 @@ func (s *server) ListSwitches(c *gin.Context) {
 			At: time.Unix(0, v.At).UTC(), Rules: append([]string{}, state.Gates(name)...),
 		})
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 func (s *server) PutSwitch(c *gin.Context, _ string, params api.PutSwitchParams) {
 	var in api.SwitchPut
-	s.reasoned(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
+	s.proposeWithReason(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
 		return in.Reason, change.PutSwitch{Name: c.Param("name"), On: in.On}
 	})
 }
 
 func (s *server) DeleteSwitch(c *gin.Context, _ string, params api.DeleteSwitchParams) {
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.DeleteSwitch{Name: c.Param("name")}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

@@ -15,28 +15,28 @@ safetyRules:
   - {name: gated, gate: window, targets: [region/us-east]}
 `
 
-func TestSwitchesAreThrown(t *testing.T) {
-	r := loaded(t)
-	r.send("PUT", "/switches/window", `{"on":true}`).refused(422, "invalid")
-	r.send("PUT", "/switches/window", `{"on":true,"reason":" "}`).refused(422, "invalid")
-	w := into[api.WriteResult](r.send("PUT", "/switches/window", `{"on":true,"reason":"CHG-1"}`).is(200))
+func TestPutAndDeleteSwitch(t *testing.T) {
+	r := newLoadedRig(t)
+	r.send("PUT", "/switches/window", `{"on":true}`).wantProblem(422, "invalid")
+	r.send("PUT", "/switches/window", `{"on":true,"reason":" "}`).wantProblem(422, "invalid")
+	w := decode[api.WriteResult](r.send("PUT", "/switches/window", `{"on":true,"reason":"CHG-1"}`).wantStatus(200))
 	if len(w.Warnings) != 1 || !strings.Contains(w.Warnings[0], "no safety rule uses switch window") {
 		t.Errorf("warnings %q", w.Warnings)
 	}
-	list := into[api.SwitchList](r.call("GET", "/switches", "").is(200))
+	list := decode[api.SwitchList](r.call("GET", "/switches", "").wantStatus(200))
 	if len(list.Items) != 1 || !list.Items[0].On || list.Items[0].Reason != "CHG-1" || list.Items[0].Actor == "" {
 		t.Errorf("the list is %+v", list)
 	}
-	r.call("DELETE", "/switches/window", "").is(200)
-	r.call("DELETE", "/switches/window", "").refused(404, "not-found")
+	r.call("DELETE", "/switches/window", "").wantStatus(200)
+	r.call("DELETE", "/switches/window", "").wantProblem(404, "not-found")
 }
 
-func TestADrainIsRehearsedAndOverridden(t *testing.T) {
-	r := loaded(t)
-	r.putConfig(twoRules, "X-Reason", "rules").is(200)
+func TestDrainDryRunAndOverride(t *testing.T) {
+	r := newLoadedRig(t)
+	r.putConfig(twoRules, "X-Reason", "rules").wantStatus(200)
 	before := r.node.State().Index
 	const us = `{"target":"region/us-east","action":"drain","reason":"x"}`
-	p := r.send("POST", "/controls?dryRun=true", us).refused(409, "unsafe")
+	p := r.send("POST", "/controls?dryRun=true", us).wantProblem(409, "unsafe")
 	rules := []string{}
 	for _, m := range p.Problems {
 		rules = append(rules, m.Rule)
@@ -47,7 +47,7 @@ func TestADrainIsRehearsedAndOverridden(t *testing.T) {
 	if r.node.State().Index != before {
 		t.Error("a rehearsal changed the state")
 	}
-	report := into[api.SafetyReport](r.call("GET", "/safety", "").is(200))
+	report := decode[api.SafetyReport](r.call("GET", "/safety", "").wantStatus(200))
 	if len(report.Items) != 2 || report.Items[0].Rule != "gated" || report.Items[0].State != "at-limit" || len(report.Targets) == 0 {
 		t.Errorf("the report is %+v", report)
 	}
@@ -57,13 +57,13 @@ func TestADrainIsRehearsedAndOverridden(t *testing.T) {
 		}
 	}
 	over := strings.Replace(us, `"x"`, `"x","override":["`+strings.Join(rules, `","`)+`"]`, 1)
-	made := into[api.ControlCreated](r.send("POST", "/controls", over).is(201))
+	made := decode[api.ControlCreated](r.send("POST", "/controls", over).wantStatus(201))
 	if !slices.Equal(made.Override, rules) {
 		t.Errorf("the control has the overrides %q, not %q", made.Override, rules)
 	}
-	r.call("DELETE", "/controls/"+made.Id, "").refused(409, "unsafe")
-	r.call("DELETE", "/controls/"+made.Id, "", "X-Override", "gated, keep-two").refused(422, "invalid")
-	r.call("DELETE", "/controls/"+made.Id, "", "X-Override", "gated").is(200)
+	r.call("DELETE", "/controls/"+made.Id, "").wantProblem(409, "unsafe")
+	r.call("DELETE", "/controls/"+made.Id, "", "X-Override", "gated, keep-two").wantProblem(422, "invalid")
+	r.call("DELETE", "/controls/"+made.Id, "", "X-Override", "gated").wantStatus(200)
 	if r.node.State().Controls.Len() != 0 {
 		t.Error("it is not lifted")
 	}

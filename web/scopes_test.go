@@ -12,8 +12,8 @@ import (
 )
 
 // callAs sends a request with a token. It recognizes a zone file or YAML body by its first word.
-func as(s *server, token, method, path, body string) *httptest.ResponseRecorder {
-	r := httptest.NewRequest(method, base+path, strings.NewReader(body))
+func callAs(s *server, token, method, path, body string) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(method, basePath+path, strings.NewReader(body))
 	r.Header.Set("Authorization", "Bearer "+token)
 	media := "application/json"
 	switch {
@@ -27,16 +27,16 @@ func as(s *server, token, method, path, body string) *httptest.ResponseRecorder 
 }
 
 // newScopedServer returns a server with sample data and the token "ci", an editor with the given scopes.
-func limited(t *testing.T, scopes ...string) *server {
+func newScopedServer(t *testing.T, scopes ...string) *server {
 	t.Helper()
-	s := testServer()
+	s := newTestServer()
 	s.cfg.Registry = nil // each request builds a router, which would register its metrics again
 	for path, body := range map[string]string{"/zones/example.com": webtest.Zone} {
-		if w := as(s, webtest.Token, "PUT", path, body); w.Code != http.StatusCreated {
+		if w := callAs(s, webtest.Token, "PUT", path, body); w.Code != http.StatusCreated {
 			t.Fatal(w.Body)
 		}
 	}
-	if w := as(s, webtest.Token, "PUT", "/config", webtest.Document); w.Code != http.StatusOK {
+	if w := callAs(s, webtest.Token, "PUT", "/config", webtest.Document); w.Code != http.StatusOK {
 		t.Fatal(w.Body)
 	}
 	node := s.cfg.Node.(*webtest.Node)
@@ -46,7 +46,7 @@ func limited(t *testing.T, scopes ...string) *server {
 	if out, err := node.Do(change.Change{Body: change.PutSignal{Name: "billing", Status: policy.Up}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
-	if out, err := node.Do(change.Change{Body: change.PutToken{Token: policy.Token{ID: "c1c1c1c1", Name: "ci", Hash: sum([]byte("ci")), Role: policy.RoleEditor, Scopes: scopes}}}); err != nil || out.Refused != nil {
+	if out, err := node.Do(change.Change{Body: change.PutToken{Token: policy.Token{ID: "c1c1c1c1", Name: "ci", Hash: sha256Sum([]byte("ci")), Role: policy.RoleEditor, Scopes: scopes}}}); err != nil || out.Refused != nil {
 		t.Fatal(err, out.Refused)
 	}
 	return s
@@ -56,7 +56,7 @@ func limited(t *testing.T, scopes ...string) *server {
 // until it is in scopedRoutes, and then fails here until it has a request in this test.
 func TestScopesOnEveryRoute(t *testing.T) {
 	control := ""
-	for id := range limited(t, "region/none").cfg.Node.State().Controls.All {
+	for id := range newScopedServer(t, "region/none").cfg.Node.State().Controls.All {
 		control = id
 	}
 	const rrset = `{"ttl":60,"records":["192.0.2.9"]}`
@@ -87,15 +87,15 @@ func TestScopesOnEveryRoute(t *testing.T) {
 		"DELETE /signals/:name":                  {"/signals/billing", ""},
 		"POST /beacons":                          {"/beacons", `{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":5}]}`},
 	}
-	for _, route := range testServer().engine().Routes() {
-		call := route.Method + " " + strings.TrimPrefix(route.Path, base)
-		least, ok := leastRoles[call]
+	for _, route := range newTestServer().newRouter().Routes() {
+		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
+		least, ok := requiredRoles[call]
 		if !ok || least == policy.RoleViewer {
 			continue
 		}
-		if !scopedCalls[call] {
-			s := limited(t, "zone/*", "service/*", "region/*", "pool/*")
-			if w := as(s, "ci", route.Method, strings.TrimPrefix(pathParameter.ReplaceAllString(route.Path, "x"), base), "{}"); w.Code != http.StatusForbidden {
+		if !scopedRoutes[call] {
+			s := newScopedServer(t, "zone/*", "service/*", "region/*", "pool/*")
+			if w := callAs(s, "ci", route.Method, strings.TrimPrefix(pathParameter.ReplaceAllString(route.Path, "x"), basePath), "{}"); w.Code != http.StatusForbidden {
 				t.Errorf("%s with scopes: %d %s", call, w.Code, w.Body)
 			}
 			continue
@@ -105,17 +105,17 @@ func TestScopesOnEveryRoute(t *testing.T) {
 			t.Errorf("%s is in scopedCalls, and no call here shows that it is limited", call)
 			continue
 		}
-		s := limited(t, "zone/none.example", "service/none.example", "region/none", "pool/none")
+		s := newScopedServer(t, "zone/none.example", "service/none.example", "region/none", "pool/none")
 		index := s.cfg.Node.State().Index
-		if w := as(s, "ci", route.Method, c[0], c[1]); w.Code != http.StatusForbidden {
+		if w := callAs(s, "ci", route.Method, c[0], c[1]); w.Code != http.StatusForbidden {
 			t.Errorf("%s beyond its scopes: %d %s", call, w.Code, w.Body)
 		}
 		if got := s.cfg.Node.State().Index; got != index {
 			t.Errorf("%s: a refused call went into the log", call)
 		}
 	}
-	for call := range scopedCalls {
-		if least, ok := leastRoles[call]; !ok || least == policy.RoleAdmin {
+	for call := range scopedRoutes {
+		if least, ok := requiredRoles[call]; !ok || least == policy.RoleAdmin {
 			t.Errorf("scopedCalls has %q, which needs %q", call, least)
 		}
 	}
@@ -123,8 +123,8 @@ func TestScopesOnEveryRoute(t *testing.T) {
 
 // TestScopesAllowCoveredWrites checks that a caller has its role's permissions within its scopes, and that scopes do
 // not limit reads.
-func TestScopesLetThrough(t *testing.T) {
-	s := limited(t, "zone/example.com", "service/www.example.com", "region/us-east")
+func TestScopesAllowCoveredWrites(t *testing.T) {
+	s := newScopedServer(t, "zone/example.com", "service/www.example.com", "region/us-east")
 	for _, c := range []struct {
 		method, path, body string
 		want               int
@@ -143,7 +143,7 @@ func TestScopesLetThrough(t *testing.T) {
 		{"GET", "/explain?name=www.example.com", "", 200},
 		{"GET", "/tokens", "", 403},
 	} {
-		if w := as(s, "ci", c.method, c.path, c.body); w.Code != c.want {
+		if w := callAs(s, "ci", c.method, c.path, c.body); w.Code != c.want {
 			t.Errorf("%s %s: %d, want %d: %s", c.method, c.path, w.Code, c.want, w.Body)
 		}
 	}
@@ -153,11 +153,11 @@ func TestScopesLetThrough(t *testing.T) {
 		`{"name":"c","role":"admin","scopes":["zone/example.com"]}`:  422,
 		`{"name":"d","role":"editor","scopes":["monitor/web"]}`:      422,
 	} {
-		if w := as(s, webtest.Token, "POST", "/tokens", body); w.Code != want {
+		if w := callAs(s, webtest.Token, "POST", "/tokens", body); w.Code != want {
 			t.Errorf("%s: %d, want %d: %s", body, w.Code, want, w.Body)
 		}
 	}
-	if w := as(s, webtest.Token, "GET", "/tokens", ""); !strings.Contains(w.Body.String(), `"zone/example.com"`) {
+	if w := callAs(s, webtest.Token, "GET", "/tokens", ""); !strings.Contains(w.Body.String(), `"zone/example.com"`) {
 		t.Errorf("%s", w.Body)
 	}
 }

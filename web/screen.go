@@ -12,22 +12,22 @@ import (
 // precheckMerge rejects a document that, once merged into base, has more errors than can be listed. Every node would
 // otherwise store and check all of it, now and at each replay. Documents with fewer errors are left to change.Apply.
 // The error's pointers are into doc.
-func screen(doc *policy.Config, base func() *policy.Config) error {
-	if hopeless(doc.Validate()) == nil { // alone, doc also has an error for each reference to base
+func precheckMerge(doc *policy.Config, base func() *policy.Config) error {
+	if tooManyProblems(doc.Validate()) == nil { // alone, doc also has an error for each reference to base
 		return nil
 	}
 	merged := document.Merge(base(), doc)
-	refusal := hopeless(merged.Validate())
+	refusal := tooManyProblems(merged.Validate())
 	if refusal == nil {
 		return nil
 	}
-	return moveProblems(refusal, merged, doc)
+	return remapProblems(refusal, merged, doc)
 }
 
 // precheckMerge calls the function of the same name for one item of a batch, with the configuration that the earlier
 // items produce.
-func (r *changesReader) screen(doc *policy.Config) error {
-	return screen(doc, func() *policy.Config {
+func (r *changesReader) precheckMerge(doc *policy.Config) error {
+	return precheckMerge(doc, func() *policy.Config {
 		base, objects := r.state.Config(), map[string]map[string]any{}
 		for _, k := range policy.ObjectKinds {
 			objects[k.Name] = maps.Collect(k.In(base))
@@ -61,7 +61,7 @@ func (r *changesReader) screen(doc *policy.Config) error {
 }
 
 // tooManyProblems returns err if its list of problems was truncated, and nil otherwise.
-func hopeless(err error) *policy.Error {
+func tooManyProblems(err error) *policy.Error {
 	if e, ok := errors.AsType[*policy.Error](err); ok && policy.Problems(e.Problems).Incomplete() {
 		return e
 	}

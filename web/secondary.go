@@ -16,12 +16,12 @@ import (
 // ListSecondaryStatus responds with the status of all secondary zones, catalogs and catalog members.
 func (s *server) ListSecondaryStatus(c *gin.Context) {
 	state := s.cfg.Node.State()
-	view, list := s.viewSecondaries(state), api.SecondaryStatusList{Items: []api.SecondaryStatus{}}
+	view, list := s.newSecondaryView(state), api.SecondaryStatusList{Items: []api.SecondaryStatus{}}
 	for _, f := range state.Fetched.Refs {
 		list.Items = append(list.Items, view.status(f))
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // GetSecondaryStatus responds with the status of one secondary zone or catalog.
@@ -33,21 +33,21 @@ func (s *server) GetSecondaryStatus(c *gin.Context, _ string) {
 	state := s.cfg.Node.State()
 	f := state.Fetched.Ref(name.Key())
 	if f == nil {
-		s.refuse(c, change.NoSecondary(name))
+		s.writeError(c, change.NoSecondary(name))
 		return
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, s.viewSecondaries(state).status(f))
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, s.newSecondaryView(state).status(f))
 }
 
 // RefreshSecondaryZone asks the leader to check the primaries now.
 func (s *server) RefreshSecondaryZone(c *gin.Context, _ string, params api.RefreshSecondaryZoneParams) {
-	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RefreshZone{Zone: zone, Full: params.Full} })
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RefreshZone{Zone: zone, Full: params.Full} })
 }
 
 // ApproveCatalog approves the removal of the zones that a catalog has dropped.
 func (s *server) ApproveCatalog(c *gin.Context, _ string, params api.ApproveCatalogParams) {
-	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body {
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body {
 		return change.ApproveCatalog{Catalog: zone, Serial: params.Serial, Keep: params.Keep}
 	})
 }
@@ -56,36 +56,36 @@ func (s *server) ApproveCatalog(c *gin.Context, _ string, params api.ApproveCata
 func (s *server) AdmitCatalogMember(c *gin.Context, _, _ string, params api.AdmitCatalogMemberParams) {
 	member, err := policy.ParseName(c.Param("member"))
 	if err != nil {
-		s.refuse(c, policy.Errorf(policy.Invalid, "member must be the name of a zone: %v", err))
+		s.writeError(c, policy.Errorf(policy.Invalid, "member must be the name of a zone: %v", err))
 		return
 	}
-	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.AdmitMember{Catalog: zone, Zone: member} })
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.AdmitMember{Catalog: zone, Zone: member} })
 }
 
 // RemoveSecondaryZone deletes a secondary zone with its records.
 func (s *server) RemoveSecondaryZone(c *gin.Context, _ string, params api.RemoveSecondaryZoneParams) {
-	s.changeSecondary(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RemoveSecondary{Zone: zone} })
+	s.proposeSecondaryChange(c, params.IdempotencyKey, func(zone policy.Name) change.Body { return change.RemoveSecondary{Zone: zone} })
 }
 
 // secondaryName parses the zone name in the path of a /secondary-zones route. On failure it responds with 400.
 func (s *server) secondaryName(c *gin.Context) (policy.Name, bool) {
 	c.AddParam("zone", c.Param("name"))
-	return s.apex(c)
+	return s.apexFromPath(c)
 }
 
 // proposeSecondaryChange proposes the change that body returns for the zone in the path, and responds.
-func (s *server) changeSecondary(c *gin.Context, key string, body func(policy.Name) change.Body) {
+func (s *server) proposeSecondaryChange(c *gin.Context, key string, body func(policy.Name) change.Body) {
 	name, ok := s.secondaryName(c)
 	if !ok {
 		return
 	}
-	ch, err := s.envelope(c, "", key, nil)
+	ch, err := s.newChange(c, "", key, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = body(name)
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // secondaryView holds the per-zone details that need a pass over the whole state, so that a list computes them only
@@ -99,7 +99,7 @@ type secondaryView struct {
 	cuts    map[policy.Name][]impact.Override
 }
 
-func (s *server) viewSecondaries(state *policy.State) secondaryView {
+func (s *server) newSecondaryView(state *policy.State) secondaryView {
 	v := secondaryView{state, state, map[policy.Name][]api.HiddenRRset{}, map[policy.Name]int{}, map[policy.Name][]string{}, impact.HiddenByPrimaries(state)}
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
 		v.served = snap.State
@@ -118,7 +118,7 @@ func (s *server) viewSecondaries(state *policy.State) secondaryView {
 // status returns the API form of a secondary zone's status.
 func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 	out := api.SecondaryStatus{
-		Name: f.Zone.String(), State: v.word(f), Pending: f.Pending, Problem: f.Problem, Code: f.Why.GetCode(), FailingSince: clockTime(f.Failing),
+		Name: f.Zone.String(), State: v.stateName(f), Pending: f.Pending, Problem: f.Problem, Code: f.Why.GetCode(), FailingSince: clockTime(f.Failing),
 		TransferredAt: clockTime(f.Transferred), RefreshedAt: clockTime(f.Refreshed), Hidden: v.hidden[f.Zone],
 		Catalog: v.state.IsCatalog(f.Zone), Members: v.members[f.Zone], Hold: f.Hold, Held: v.held[f.Zone],
 		MoreAwaiting: f.MoreAwaiting, Overridden: impact.Warnings(v.cuts[f.Zone]),
@@ -150,7 +150,7 @@ func (v secondaryView) status(f *policy.Fetched) api.SecondaryStatus {
 }
 
 // stateName returns "expired", "held", "failing", "loading" or "current" for a secondary zone.
-func (v secondaryView) word(f *policy.Fetched) string {
+func (v secondaryView) stateName(f *policy.Fetched) string {
 	switch served, _ := v.served.Fetched.Get(f.Zone.Key()); {
 	case served.Expired:
 		return "expired"

@@ -13,7 +13,7 @@ const consumedCatalog = `{"name":"catalog.example","primaries":["192.0.2.1"],"ca
 
 // putHeldCatalog adds a catalog that has dropped its only zone.
 func putHeldCatalog(r *rig) {
-	r.send("PUT", "/secondary-zones/catalog.example", consumedCatalog).is(201)
+	r.send("PUT", "/secondary-zones/catalog.example", consumedCatalog).wantStatus(201)
 	member := policy.MustName("example.org")
 	list := change.Fetch{Zone: policy.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.FetchedVersion{}}
 	drop := list
@@ -24,15 +24,15 @@ func putHeldCatalog(r *rig) {
 }
 
 func TestTransferSettingsRepeatNoSteeringWarnings(t *testing.T) {
-	r := loaded(t)
-	if w := into[api.WriteResult](r.send("PUT", "/services/slow.example.com", `{"name":"slow.example.com","ttl":3600,"steer":{"pool":"web-eu"}}`).is(201)); len(w.Warnings) == 0 {
+	r := newLoadedRig(t)
+	if w := decode[api.WriteResult](r.send("PUT", "/services/slow.example.com", `{"name":"slow.example.com","ttl":3600,"steer":{"pool":"web-eu"}}`).wantStatus(201)); len(w.Warnings) == 0 {
 		t.Fatal("there is no warning to repeat")
 	}
 	for path, body := range map[string]string{
 		"/secondary-zones/catalog.example": consumedCatalog,
 		"/zone-transfers/copy":             `{"name":"copy","zones":["example.org"],"secondaries":["192.0.2.1"]}`,
 	} {
-		if got := r.send("PUT", path, body).is(201).body; strings.Contains(string(got), "slow.example.com") {
+		if got := r.send("PUT", path, body).wantStatus(201).body; strings.Contains(string(got), "slow.example.com") {
 			t.Errorf("%s: %s", path, got)
 		}
 	}

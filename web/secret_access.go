@@ -14,28 +14,28 @@ import (
 // BindSecret limits a secret to some uses and destinations.
 func (s *server) BindSecret(c *gin.Context, _ string, params api.BindSecretParams) {
 	var binding policy.SecretBinding
-	data, err := readJSON(c, maxSmall, &binding)
+	data, err := readJSON(c, maxSmallBody, &binding)
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, params.IfMatch, params.IdempotencyKey, sum(data))
+		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.BindSecret{Name: c.Param("name"), Binding: &binding}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // UnbindSecret removes a secret's binding.
 func (s *server) UnbindSecret(c *gin.Context, _ string, params api.UnbindSecretParams) {
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.BindSecret{Name: c.Param("name")}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // ListSecretAccess responds with each secret's uses, and the callers who could redirect it.
@@ -50,18 +50,18 @@ func (s *server) ListSecretAccess(c *gin.Context) {
 		item := api.SecretAccess{Name: name, Binding: renderBinding(secret.Binding), Uses: []api.SecretUse{}, Holders: []api.SecretHolder{}}
 		seen := map[api.SecretUse]bool{} // hooks that differ only in their body look alike
 		for _, u := range uses[name] {
-			if shown := (api.SecretUse{Object: u.Object, Use: u.Purpose, Destination: u.Destination(), Via: u.Via}); !seen[shown] {
-				seen[shown] = true
-				item.Uses = append(item.Uses, shown)
+			if resp := (api.SecretUse{Object: u.Object, Use: u.Purpose, Destination: u.Destination(), Via: u.Via}); !seen[resp] {
+				seen[resp] = true
+				item.Uses = append(item.Uses, resp)
 			}
 		}
-		for _, h := range impact.Holders(state, secret, uses[name], s.clock()) {
+		for _, h := range impact.Holders(state, secret, uses[name], s.stateClock()) {
 			item.Holders = append(item.Holders, api.SecretHolder{Kind: h.Kind, Name: h.Name, Id: h.ID, Why: h.Why, Confined: h.Confined})
 		}
 		list.Items = append(list.Items, item)
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 func renderBinding(b *policy.SecretBinding) *api.SecretBinding {

@@ -12,7 +12,7 @@ import (
 
 // putShadowingCatalog adds a catalog that lists a member below example.com.
 func putShadowingCatalog(r *rig) {
-	r.send("PUT", "/secondary-zones/catalog.example", consumedCatalog).is(201)
+	r.send("PUT", "/secondary-zones/catalog.example", consumedCatalog).wantStatus(201)
 	list := change.Fetch{
 		Zone: policy.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.FetchedVersion{},
 		Listed: []change.CatalogMember{{Zone: policy.MustName("shop.example.com"), ID: "m1"}},
@@ -23,30 +23,30 @@ func putShadowingCatalog(r *rig) {
 }
 
 func TestCatalogStatusShowsHeldMembers(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	putShadowingCatalog(r)
-	status := into[api.SecondaryStatus](r.send("GET", "/secondary-zones/catalog.example/status", "").is(200))
+	status := decode[api.SecondaryStatus](r.send("GET", "/secondary-zones/catalog.example/status", "").wantStatus(200))
 	if status.State != "held" || !slices.Equal(status.Awaiting, []string{"shop.example.com"}) || status.Members != 0 {
 		t.Errorf("the status is %+v", status)
 	}
 }
 
 func TestBackupIsAudited(t *testing.T) {
-	r := loaded(t)
-	r.call("POST", "/backup", "", "X-Passphrase", "a long enough phrase", "X-Reason", "move").is(200)
-	e := into[api.AuditPage](r.send("GET", "/audit", "").is(200)).Items[0]
+	r := newLoadedRig(t)
+	r.call("POST", "/backup", "", "X-Passphrase", "a long enough phrase", "X-Reason", "move").wantStatus(200)
+	e := decode[api.AuditPage](r.send("GET", "/audit", "").wantStatus(200)).Items[0]
 	if e.Kind != "backup.create" || e.Actor == "" || e.Reason != "move (credentials under a passphrase)" {
 		t.Errorf("the newest entry is %+v", e)
 	}
 }
 
 func TestOIDCAuditShowsTheMapping(t *testing.T) {
-	r := loaded(t)
-	r.send("PUT", "/secrets/oidc", `{"value":"s3cret"}`).is(201)
-	r.send("PUT", "/access/oidc", oidc("https://id.example.com")).is(200)
-	r.send("PUT", "/access/oidc", oidc("https://other.example.com")).is(200)
-	r.send("DELETE", "/access/oidc", "").is(200)
-	entries := into[api.AuditPage](r.send("GET", "/audit?object=access/oidc", "").is(200)).Items
+	r := newLoadedRig(t)
+	r.send("PUT", "/secrets/oidc", `{"value":"s3cret"}`).wantStatus(201)
+	r.send("PUT", "/access/oidc", oidcSettings("https://id.example.com")).wantStatus(200)
+	r.send("PUT", "/access/oidc", oidcSettings("https://other.example.com")).wantStatus(200)
+	r.send("DELETE", "/access/oidc", "").wantStatus(200)
+	entries := decode[api.AuditPage](r.send("GET", "/audit?object=access/oidc", "").wantStatus(200)).Items
 	if len(entries) != 3 {
 		t.Fatalf("got %d entries, want 3", len(entries))
 	}

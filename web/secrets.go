@@ -19,8 +19,8 @@ func (s *server) ListSecrets(c *gin.Context) {
 	for name, secret := range state.Secrets.All {
 		list.Items = append(list.Items, api.SecretName{Name: name, Binding: renderBinding(secret.Binding)})
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // PutSecret stores a secret. It encrypts the value on this node, so that the plaintext never reaches the log or the
@@ -31,7 +31,7 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 		Value   string                `json:"value"`
 		Binding *policy.SecretBinding `json:"binding"`
 	}
-	_, err := readJSON(c, maxSmall, &in)
+	_, err := readJSON(c, maxSmallBody, &in)
 	switch {
 	case err != nil:
 	case policy.CheckLabel(name) != nil:
@@ -41,14 +41,14 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	}
 	var sealed []byte
 	if err == nil {
 		sealed, err = s.cfg.Node.Seal(name, []byte(in.Value))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	status := http.StatusOK
@@ -56,15 +56,15 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 		status = http.StatusCreated
 	}
 	ch.Body = change.PutSecret{Secret: policy.Secret{Name: name, Sealed: sealed, Binding: in.Binding}}
-	s.put(c, status, ch, 0)
+	s.proposeAndRespond(c, status, ch, 0)
 }
 
 func (s *server) DeleteSecret(c *gin.Context, _ string, params api.DeleteSecretParams) {
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.DeleteSecret{Name: c.Param("name")}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

@@ -20,90 +20,90 @@ import (
 
 // Explain responds with the answer that a client would get for a name, and the reasons for it.
 func (s *server) Explain(c *gin.Context, params api.ExplainParams) {
-	media, ok := s.accept(c, mediaJSON, mediaText)
+	media, ok := s.negotiate(c, mediaJSON, mediaText)
 	if !ok {
 		return
 	}
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.explain(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
+	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
 }
 
 // ExplainDraft is like Explain, but as if the document in the body were merged into the configuration.
 func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
-	media, ok := s.accept(c, mediaJSON, mediaText)
+	media, ok := s.negotiate(c, mediaJSON, mediaText)
 	if !ok {
 		return
 	}
-	if !s.planning(c) {
+	if !s.acquirePlanSlot(c) {
 		return
 	}
-	defer func() { <-s.plans }()
+	defer func() { <-s.planSlots }()
 	doc, data, err := readDocument(c)
 	if err == nil {
-		err = document.Locate(data, "", checkAlone(doc, true))
+		err = document.Locate(data, "", validateDocument(doc, true))
 	}
 	if err == nil {
 		err = checkExpansion(s.cfg.Node.State(), doc)
 	}
 	if err == nil {
-		err = document.Locate(data, "", screen(doc, s.cfg.Node.State().Config))
+		err = document.Locate(data, "", precheckMerge(doc, s.cfg.Node.State().Config))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	next, _, err := s.would(change.Change{Body: change.PutConfig{Config: *doc, Merge: true, Force: true}})
+	next, _, err := s.dryRun(change.Change{Body: change.PutConfig{Config: *doc, Merge: true, Force: true}})
 	if err != nil {
-		s.refuse(c, locate(err, data, doc, s.cfg.Node.State(), true))
+		s.writeError(c, locateProblems(err, data, doc, s.cfg.Node.State(), true))
 		return
 	}
 	snap, err := s.cfg.Node.Draft(next)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.explain(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
+	s.writeExplanation(c, media, snap, params.Name, params.Type, params.Client, params.Assume)
 }
 
 // writeExplanation explains a query against snap and responds with JSON or plain text.
-func (s *server) explain(c *gin.Context, media string, snap *snapshot.Snapshot, name, typ, who string, assume []string) {
+func (s *server) writeExplanation(c *gin.Context, media string, snap *snapshot.Snapshot, name, typ, clientText string, assume []string) {
 	q := snapshot.ExplainQuery{Type: policy.TypeA, Assume: assume}
 	var err error
 	if q.Name, err = policy.ParseName(name); err != nil {
-		s.refuse(c, policy.Errorf(badRequest, "invalid name parameter: %v", err))
+		s.writeError(c, policy.Errorf(badRequest, "invalid name parameter: %v", err))
 		return
 	}
 	if typ != "" {
 		if q.Type, err = zonefile.ParseType(typ); err != nil {
-			s.refuse(c, policy.Errorf(badRequest, "invalid type parameter: %v", err))
+			s.writeError(c, policy.Errorf(badRequest, "invalid type parameter: %v", err))
 			return
 		}
 	}
-	if err := setClient(&q, who, c.Request); err != nil {
-		s.refuse(c, err)
+	if err := setClient(&q, clientText, c.Request); err != nil {
+		s.writeError(c, err)
 		return
 	}
 	x, err := snap.Explain(q)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	c.Header("X-Index", strconv.FormatUint(x.Index, 10))
-	shown := explanation{x, explainDNSSEC(snap.State, x, q.Type, s.cfg.SigningTime())}
+	resp := explanation{x, explainDNSSEC(snap.State, x, q.Type, s.cfg.SigningTime())}
 	if media == mediaText {
-		c.Data(http.StatusOK, mediaText+"; charset=utf-8", []byte(x.Text(shown.dnssecText())))
+		c.Data(http.StatusOK, mediaText+"; charset=utf-8", []byte(x.Text(resp.dnssecText())))
 		return
 	}
-	s.render(c, http.StatusOK, shown)
+	s.writeJSON(c, http.StatusOK, resp)
 }
 
 // setClient parses the client parameter into q: a city, a country, an AS number, an address or a prefix.
 func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err error) {
-	if m := asNumber.FindStringSubmatch(text); m != nil {
+	if m := asNumberPattern.FindStringSubmatch(text); m != nil {
 		text = "asn/" + m[1]
 	}
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
@@ -118,19 +118,19 @@ func setClient(q *snapshot.ExplainQuery, text string, r *http.Request) (err erro
 			return policy.Errorf(badRequest, "invalid client parameter: %v", err)
 		}
 	default:
-		q.Client, err = client(text, r)
+		q.Client, err = parseClientPrefix(text, r)
 		q.Told = strings.Contains(text, "/") // a prefix comes from a resolver; an address sends its own query
-		if own, wrong := client("", r); wrong == nil {
+		if own, wrong := parseClientPrefix("", r); wrong == nil {
 			q.Resolver = own.Addr() // as if the caller had sent a DNS query
 		}
 	}
 	return err
 }
 
-var asNumber = regexp.MustCompile(`^(?i:AS) ?(\d+)$`)
+var asNumberPattern = regexp.MustCompile(`^(?i:AS) ?(\d+)$`)
 
 // parseClientPrefix parses an address or a prefix. Empty text means the caller's own address.
-func client(text string, r *http.Request) (netip.Prefix, error) {
+func parseClientPrefix(text string, r *http.Request) (netip.Prefix, error) {
 	if text == "" {
 		ap, err := netip.ParseAddrPort(r.RemoteAddr)
 		if err != nil {
@@ -153,15 +153,15 @@ func client(text string, r *http.Request) (netip.Prefix, error) {
 func (s *server) LookupPlace(c *gin.Context, params api.LookupPlaceParams) {
 	a, err := netip.ParseAddr(params.Address)
 	if err != nil || a.Zone() != "" {
-		s.refuse(c, policy.Errorf(badRequest, "%q is not an IP address, such as 91.10.0.1 or 2001:db8::1", params.Address))
+		s.writeError(c, policy.Errorf(badRequest, "%q is not an IP address, such as 91.10.0.1 or 2001:db8::1", params.Address))
 		return
 	}
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, snap.Where(a))
+	s.writeJSON(c, http.StatusOK, snap.Where(a))
 }
 
 // ListPoints responds with the coordinates of each region, so that a map needs no table of airports.
@@ -174,7 +174,7 @@ func (s *server) ListPoints(c *gin.Context) {
 		}
 	}
 	c.Header("ETag", entityTag(state.ConfigRevision))
-	s.render(c, http.StatusOK, api.PointList{Items: list})
+	s.writeJSON(c, http.StatusOK, api.PointList{Items: list})
 }
 
 // GetCluster responds with this node's view of the members and their progress.
@@ -184,12 +184,12 @@ func (s *server) GetCluster(c *gin.Context) {
 		status.Members = []policy.MemberStatus{}
 	}
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
-	s.render(c, http.StatusOK, status)
+	s.writeJSON(c, http.StatusOK, status)
 }
 
 // GetStats responds with the traffic statistics of every node.
 func (s *server) GetStats(c *gin.Context) {
 	stats := s.cfg.Node.Stats(c.Request.Context())
 	c.Header("X-Index", strconv.FormatUint(stats.Index, 10))
-	s.render(c, http.StatusOK, stats)
+	s.writeJSON(c, http.StatusOK, stats)
 }

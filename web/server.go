@@ -26,7 +26,7 @@ import (
 )
 
 // basePath is the path prefix of every API route.
-const base = "/api/v1"
+const basePath = "/api/v1"
 
 // Config holds the dependencies and settings of the API.
 type Config struct {
@@ -46,21 +46,21 @@ type Config struct {
 
 // server implements routes.ServerInterface and the routes of configuration objects.
 type server struct {
-	cfg         Config
-	writes      *limiter // by token
-	failures    *limiter // failed authentications, by client address
-	refusals    *refusalLog
-	logins      *logins
-	uses        *inUse   // last use of each session
-	glassReads  *limiter // limits audit entries for reads with the break-glass token
-	streams     atomic.Int64
-	waiting     atomic.Int64 // long polls in progress
-	reaches     reaches
-	revoked     revokedTokens
-	largestTTLs largestTTLs
-	plans       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
-	memory      *budget.Pool
-	inProgress  inProgress
+	cfg             Config
+	writes          *rateLimiter // by token
+	failures        *rateLimiter // failed authentications, by client address
+	refusals        *refusalLog
+	logins          *loginState
+	sessions        *sessionActivity // last use of each session
+	breakGlassReads *rateLimiter     // limits audit entries for reads with the break-glass token
+	streams         atomic.Int64
+	longPolls       atomic.Int64 // long polls in progress
+	answerMaps      answerMapCache
+	revoked         revokedTokens
+	largestTTLs     largestTTLCache
+	planSlots       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
+	memory          *budget.Pool
+	inProgress      requestCounter
 }
 
 var _ routes.ServerInterface = (*server)(nil)
@@ -79,28 +79,28 @@ func New(cfg Config) *Handler {
 	if cfg.SigningTime == nil {
 		cfg.SigningTime = cfg.Now
 	}
-	return &Handler{behind(cfg.Proxies, compressed(slashes(newServer(cfg).engine()))), cfg.Log}
+	return &Handler{withTrustedProxies(cfg.Proxies, withCompression(escapeEndpointSlashes(newServer(cfg).newRouter()))), cfg.Log}
 }
 
 func newServer(cfg Config) *server {
 	if cfg.Local == nil {
-		cfg.Local = nobodyLocal{}
+		cfg.Local = noLocal{}
 	}
 	return &server{
 		cfg:      cfg,
-		writes:   newLimiter(writesPerSecond, writesBurst, cfg.Now),
-		failures: newLimiter(failuresPerSecond, failuresBurst, cfg.Now),
+		writes:   newRateLimiter(writesPerSecond, writesBurst, cfg.Now),
+		failures: newRateLimiter(failuresPerSecond, failuresBurst, cfg.Now),
 		refusals: newRefusalLog(cfg.Log, cfg.Now, cfg.Local),
-		logins:   newLogins(cfg.Registry, cfg.Now), uses: &inUse{seen: map[string]int64{}},
-		glassReads: newLimiter(1./60, 1, cfg.Now),
-		plans:      make(chan struct{}, maxPlans),
-		memory:     budget.New(cfg.Memory),
-		inProgress: inProgress{count: map[string]int{}},
+		logins:   newLoginState(cfg.Registry, cfg.Now), sessions: &sessionActivity{seen: map[string]int64{}},
+		breakGlassReads: newRateLimiter(1./60, 1, cfg.Now),
+		planSlots:       make(chan struct{}, maxPlans),
+		memory:          budget.New(cfg.Memory),
+		inProgress:      requestCounter{count: map[string]int{}},
 	}
 }
 
 // newRouter returns a gin engine with the middleware and all routes.
-func (s *server) engine() *gin.Engine {
+func (s *server) newRouter() *gin.Engine {
 	gin.SetMode(gin.ReleaseMode)
 	e := gin.New()
 	_ = e.SetTrustedProxies(nil) // cannot fail for nil; withTrustedProxies handles X-Forwarded-For (S-13)
@@ -108,42 +108,42 @@ func (s *server) engine() *gin.Engine {
 	e.RedirectTrailingSlash, e.RedirectFixedPath = false, false
 	e.UseEscapedPath, e.UnescapePathValues = true, false // gin's unescaping turns a plus sign into a space
 	cross := http.NewCrossOriginProtection()
-	e.Use(s.observe(), s.recover, headers, func(c *gin.Context) {
+	e.Use(s.instrument(), s.recoverPanic, securityHeaders, func(c *gin.Context) {
 		if err := cross.Check(c.Request); err != nil {
-			s.refuse(c, policy.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
+			s.writeError(c, policy.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
 		}
-	}, deadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.poll, s.limitMemory)
+	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.limitMemory)
 	routes.RegisterHandlersWithOptions(e, s, routes.GinServerOptions{
-		BaseURL:      base,
-		ErrorHandler: func(c *gin.Context, err error, _ int) { s.refuse(c, unreadable(err)) },
+		BaseURL:      basePath,
+		ErrorHandler: func(c *gin.Context, err error, _ int) { s.writeError(c, parameterError(err)) },
 	})
-	s.routeObjects(e)
-	e.GET("/healthz", s.healthz)
-	e.GET("/readyz", s.readyz)
+	s.registerObjectRoutes(e)
+	e.GET("/healthz", s.handleHealthz)
+	e.GET("/readyz", s.handleReadyz)
 	if s.cfg.Registry != nil {
-		shown := cmp.Or[prometheus.Gatherer](s.cfg.Gatherer, s.cfg.Registry)
-		e.GET("/metrics", gin.WrapH(promhttp.HandlerFor(shown, promhttp.HandlerOpts{Registry: s.cfg.Registry})))
+		resp := cmp.Or[prometheus.Gatherer](s.cfg.Gatherer, s.cfg.Registry)
+		e.GET("/metrics", gin.WrapH(promhttp.HandlerFor(resp, promhttp.HandlerOpts{Registry: s.cfg.Registry})))
 	}
 	for _, method := range []string{http.MethodGet, http.MethodHead} {
-		e.Handle(method, "/", s.uiPage)
-		e.Handle(method, "/assets/*file", s.uiFile)
+		e.Handle(method, "/", s.handleUIPage)
+		e.Handle(method, "/assets/*file", s.handleUIAsset)
 	}
 	e.NoRoute(func(c *gin.Context) {
-		if asksForPage(c.Request) {
-			s.uiPage(c)
+		if isPageRequest(c.Request) {
+			s.handleUIPage(c)
 			return
 		}
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is nothing at %s; see %s/docs for the API reference", c.Request.URL.Path, base).WithCode(message.NoRoute))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is nothing at %s; see %s/docs for the API reference", c.Request.URL.Path, basePath).WithCode(message.NoRoute))
 	})
 	e.NoMethod(func(c *gin.Context) {
-		s.refuse(c, policy.Errorf(methodNotAllowed, "%s does not support %s; use %s", c.Request.URL.Path, c.Request.Method, c.Writer.Header().Get("Allow")))
+		s.writeError(c, policy.Errorf(methodNotAllowed, "%s does not support %s; use %s", c.Request.URL.Path, c.Request.Method, c.Writer.Header().Get("Allow")))
 	})
 	return e
 }
 
 // routeOf returns a request's method and route pattern without basePath, such as "GET /zones/:zone".
 func routeOf(c *gin.Context) string {
-	return c.Request.Method + " " + strings.TrimPrefix(c.FullPath(), base)
+	return c.Request.Method + " " + strings.TrimPrefix(c.FullPath(), basePath)
 }
 
 // NewServer returns an http.Server for h with the timeouts and limits of S-23. Its Shutdown ends event streams and lets
@@ -160,7 +160,7 @@ func NewServer(h *Handler) *http.Server {
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 100},
 		ErrorLog:          slog.NewLogLogger(h.log.Handler(), slog.LevelDebug),
 		BaseContext:       func(net.Listener) context.Context { return ctx },
-		ConnContext:       withOwner,
+		ConnContext:       withConnOwner,
 	}
 	srv.RegisterOnShutdown(cancel)
 	return srv
@@ -168,8 +168,8 @@ func NewServer(h *Handler) *http.Server {
 
 // escapeEndpointSlashes escapes the slashes of the endpoint ID in /health/{endpoint} and the routes below it, so that
 // clients need not.
-func slashes(next http.Handler) http.Handler {
-	const prefix = base + "/health/"
+func escapeEndpointSlashes(next http.Handler) http.Handler {
+	const prefix = basePath + "/health/"
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if id, ok := strings.CutPrefix(r.URL.EscapedPath(), prefix); ok && strings.Contains(id, "/") {
 			u := new(url.URL)
@@ -195,7 +195,7 @@ func slashes(next http.Handler) http.Handler {
 }
 
 // recoverPanic is middleware that logs a panic and responds with 500, or aborts a response that has begun.
-func (s *server) recover(c *gin.Context) {
+func (s *server) recoverPanic(c *gin.Context) {
 	defer func() {
 		v := recover()
 		if v == nil {
@@ -208,14 +208,14 @@ func (s *server) recover(c *gin.Context) {
 		if c.Writer.Written() {
 			panic(http.ErrAbortHandler)
 		}
-		s.refuse(c, policy.Errorf(internal, "internal error; see the node's log for details"))
+		s.writeError(c, policy.Errorf(internal, "internal error; see the node's log for details"))
 	}()
 	c.Next()
 }
 
 // instrument returns middleware that counts requests and logs them at debug level. It labels the metric with the
 // route's pattern, never with text from the client.
-func (s *server) observe() gin.HandlerFunc {
+func (s *server) instrument() gin.HandlerFunc {
 	count := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "meridian_api_requests_total", Help: "API requests answered, by route, method and status.",
 	}, []string{"route", "method", "status"})
@@ -236,7 +236,7 @@ func (s *server) observe() gin.HandlerFunc {
 }
 
 // securityHeaders is middleware that sets the security headers of every response (S-15).
-func headers(c *gin.Context) {
+func securityHeaders(c *gin.Context) {
 	h := c.Writer.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'")
@@ -247,9 +247,9 @@ func headers(c *gin.Context) {
 
 // extendDeadlines is middleware that allows more time to upload or download a zone or a backup. Other routes keep the
 // server's timeouts.
-func deadlines(c *gin.Context) {
+func extendDeadlines(c *gin.Context) {
 	switch c.FullPath() {
-	case base + "/zones/:zone", base + "/zones/:zone/signed", base + "/backup", base + "/restore":
+	case basePath + "/zones/:zone", basePath + "/zones/:zone/signed", basePath + "/backup", basePath + "/restore":
 		rc := http.NewResponseController(c.Writer)
 		_ = rc.SetReadDeadline(time.Now().Add(5 * time.Minute)) // not every ResponseWriter has deadlines, but the server's does
 		_ = rc.SetWriteDeadline(time.Now().Add(10 * time.Minute))
@@ -261,40 +261,40 @@ func (s *server) checkRequest(c *gin.Context) {
 	for i := range c.Params {
 		v, err := url.PathUnescape(c.Params[i].Value)
 		if err != nil {
-			s.refuse(c, policy.Errorf(badRequest, "invalid path: %v", err))
+			s.writeError(c, policy.Errorf(badRequest, "invalid path: %v", err))
 			return
 		}
 		c.Params[i].Value = v
 	}
-	if c.FullPath() == "" || !strings.HasPrefix(c.FullPath(), base) {
+	if c.FullPath() == "" || !strings.HasPrefix(c.FullPath(), basePath) {
 		return
 	}
 	query, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		s.refuse(c, policy.Errorf(badRequest, "invalid query string: %v", err))
+		s.writeError(c, policy.Errorf(badRequest, "invalid query string: %v", err))
 		return
 	}
-	allowed := queryOf(routeOf(c))
+	allowed := allowedParameters(routeOf(c))
 	for name, values := range query {
 		switch {
-		case c.FullPath() == base+"/auth/oidc/callback" && !slices.Contains(allowed, name): // providers add their own
+		case c.FullPath() == basePath+"/auth/oidc/callback" && !slices.Contains(allowed, name): // providers add their own
 		case !slices.Contains(allowed, name):
-			s.refuse(c, policy.Errorf(badRequest, "unknown parameter %q%s", name, known(allowed)))
+			s.writeError(c, policy.Errorf(badRequest, "unknown parameter %q%s", name, parameterHint(allowed)))
 			return
 		case len(values) > 1 && name != "assume":
-			s.refuse(c, policy.Errorf(badRequest, "parameter %q appears %d times; send it once", name, len(values)))
+			s.writeError(c, policy.Errorf(badRequest, "parameter %q appears %d times; send it once", name, len(values)))
 			return
 		}
 	}
 }
 
 // allowedParameters returns the query parameters that a route accepts.
-func queryOf(route string) []string {
+func allowedParameters(route string) []string {
 	allowed := queryParameters[route]
-	if wakes[route] != nil {
+	if pollFingerprints[route] != nil {
 		allowed = append(slices.Clip(allowed), "wait", "index")
 	}
-	if method, path, _ := strings.Cut(route, " "); method != http.MethodGet && isObject(path) {
+	if method, path, _ := strings.Cut(route, " "); method != http.MethodGet && isObjectPath(path) {
 		allowed = append(slices.Clip(allowed), "force")
 	}
 	return allowed
@@ -344,7 +344,7 @@ var queryParameters = map[string][]string{
 }
 
 // parameterHint returns the end of an error message that lists a route's parameters.
-func known(allowed []string) string {
+func parameterHint(allowed []string) string {
 	if len(allowed) == 0 {
 		return "; this route takes no parameters"
 	}
@@ -352,12 +352,12 @@ func known(allowed []string) string {
 }
 
 // handleHealthz responds with 200 whenever the process is serving HTTP.
-func (s *server) healthz(c *gin.Context) {
+func (s *server) handleHealthz(c *gin.Context) {
 	c.Data(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
 // handleReadyz responds with 200 if the node is ready to answer DNS queries, and otherwise with 503.
-func (s *server) readyz(c *gin.Context) {
+func (s *server) handleReadyz(c *gin.Context) {
 	if err := s.cfg.Node.Ready(); err != nil {
 		c.Header("Retry-After", "1")
 		c.Data(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte("not ready: "+err.Error()+"\n"))

@@ -18,21 +18,21 @@ import (
 )
 
 // sessionTouchInterval is how far a session's last use in the state may lag behind before it is updated.
-const touchAfter = policy.SessionIdle / 6
+const sessionTouchInterval = policy.SessionIdle / 6
 
 // sessionCookieName returns the name of the session cookie, and whether it must be Secure. Browsers accept the __Host-
 // prefix only with Secure, and so only over TLS, which a proxy may provide. Plain HTTP from this machine gets a cookie
 // without the prefix.
-func cookieName(r *http.Request) (name string, secure bool) {
-	if r.TLS == nil && loopbackHost(r.Host) && local(r) {
+func sessionCookieName(r *http.Request) (name string, secure bool) {
+	if r.TLS == nil && isLoopbackHost(r.Host) && isLocalRequest(r) {
 		return "meridian", false
 	}
 	return "__Host-meridian", true
 }
 
 // setSessionCookie sets the session cookie, or deletes it if value is empty.
-func setCookie(c *gin.Context, value string) {
-	name, secure := cookieName(c.Request)
+func setSessionCookie(c *gin.Context, value string) {
+	name, secure := sessionCookieName(c.Request)
 	k := &http.Cookie{Name: name, Value: value, Path: "/", Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
 	if value == "" {
 		k.MaxAge = -1
@@ -47,84 +47,84 @@ func sessionID(value string) string {
 }
 
 // sessionActivity remembers when this node last saw each session, so that the state needs only occasional updates.
-type inUse struct {
-	mu      sync.Mutex
-	seen    map[string]int64
-	writing bool
+type sessionActivity struct {
+	mu       sync.Mutex
+	seen     map[string]int64
+	updating bool
 }
 
 // touch records a use of a session and returns the sessions whose last use in the state is outdated. It returns none
 // while an update is in progress. After a non-empty result, the caller must clear updating.
-func (u *inUse) see(id string, now int64, state *policy.State) (due []string) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.seen[id] = now
-	if u.writing {
+func (a *sessionActivity) touch(id string, now int64, state *policy.State) (due []string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.seen[id] = now
+	if a.updating {
 		return nil
 	}
-	for id, at := range u.seen {
+	for id, at := range a.seen {
 		s, ok := state.Sessions.Get(id)
 		switch {
 		case !ok:
-			delete(u.seen, id)
-		case at-s.SeenAt >= int64(touchAfter):
+			delete(a.seen, id)
+		case at-s.SeenAt >= int64(sessionTouchInterval):
 			due = append(due, id)
 		}
 	}
-	u.writing = len(due) > 0
+	a.updating = len(due) > 0
 	return due
 }
 
 // lastUse returns when this node last saw a session, or 0.
-func (u *inUse) last(id string) int64 {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.seen[id]
+func (a *sessionActivity) lastUse(id string) int64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.seen[id]
 }
 
 // sessionCaller returns the caller that a session belongs to, with the current role and scopes of its user or token. It
 // fails if the session has ended.
 func (s *server) sessionCaller(id string) (who caller, session policy.Session, refusal *policy.Error) {
-	state, now := s.cfg.Node.State(), s.clock()
+	state, now := s.cfg.Node.State(), s.stateClock()
 	session, ok := state.Sessions.Get(id)
-	if !ok || session.Ends(s.uses.last(id)) <= now || state.CheckSession(session) != nil {
-		return who, session, policy.Errorf(unauthenticated, "your session has ended; log in again (POST %s/session)", base)
+	if !ok || session.Ends(s.sessions.lastUse(id)) <= now || state.CheckSession(session) != nil {
+		return who, session, policy.Errorf(unauthenticated, "your session has ended; log in again (POST %s/session)", basePath)
 	}
 	who = caller{actor: session.Actor(), session: id}
 	switch {
 	case session.User != "":
 		u, _ := state.Users.Get(session.User)
-		who.who, who.role, who.scopes = "user "+u.Name, u.Role, u.Scopes
+		who.name, who.role, who.scopes = "user "+u.Name, u.Role, u.Scopes
 	case session.Token != "":
 		t, _ := state.Tokens.Get(session.Token)
 		if t.Expired(now) {
 			return who, session, policy.Errorf(unauthenticated, "token %s has expired, which ended this session; log in again", t.Name)
 		}
-		who.who, who.role, who.scopes = "token "+t.Name, t.Role, t.Scopes
+		who.name, who.role, who.scopes = "token "+t.Name, t.Role, t.Scopes
 	default:
-		who.who, who.role, who.scopes = session.Subject, session.Role, session.Scopes
+		who.name, who.role, who.scopes = session.Subject, session.Role, session.Scopes
 	}
 	return who, session, nil
 }
 
 // callerFromCookie returns the caller of the request's session cookie, and whether there is such a cookie. Earlier
 // middleware has rejected cross-site requests.
-func (s *server) fromCookie(c *gin.Context) (who caller, there bool, refusal *policy.Error) {
-	name, _ := cookieName(c.Request)
+func (s *server) callerFromCookie(c *gin.Context) (who caller, found bool, refusal *policy.Error) {
+	name, _ := sessionCookieName(c.Request)
 	k, err := c.Request.Cookie(name)
 	if err != nil || k.Value == "" {
 		return who, false, nil
 	}
 	id := sessionID(k.Value)
 	if who, _, refusal = s.sessionCaller(id); refusal == nil {
-		s.use(id)
+		s.touchSession(id)
 	}
 	return who, true, refusal
 }
 
 // touchSession records a use of a session, and occasionally updates the state in the background.
-func (s *server) use(id string) {
-	due := s.uses.see(id, s.clock(), s.cfg.Node.State())
+func (s *server) touchSession(id string) {
+	due := s.sessions.touch(id, s.stateClock(), s.cfg.Node.State())
 	if len(due) == 0 {
 		return
 	}
@@ -134,36 +134,36 @@ func (s *server) use(id string) {
 		if _, err := s.cfg.Node.Propose(ctx, change.Change{Body: change.TouchSessions{IDs: due}}); err != nil {
 			s.cfg.Log.Debug("cannot record session activity", "error", err)
 		}
-		s.uses.mu.Lock()
-		s.uses.writing = false
-		s.uses.mu.Unlock()
+		s.sessions.mu.Lock()
+		s.sessions.updating = false
+		s.sessions.mu.Unlock()
 	}()
 }
 
 // createSession stores a new session, sets its cookie and returns its ID. On failure it responds with the error.
-func (s *server) begin(c *gin.Context, session policy.Session) (id string, ok bool) {
+func (s *server) createSession(c *gin.Context, session policy.Session) (id string, ok bool) {
 	random := make([]byte, 32)
 	rand.Read(random) // never fails (crypto/rand, Go 1.24)
 	value := base64.RawURLEncoding.EncodeToString(random)
 	session.ID = sessionID(value)
-	out, ok := s.propose(c, change.Change{Actor: session.Actor(), Body: change.PutSession{Session: session}}, 0)
+	out, ok := s.proposeOrAbort(c, change.Change{Actor: session.Actor(), Body: change.PutSession{Session: session}}, 0)
 	if !ok {
 		return "", false
 	}
 	s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index) // so that every reachable node knows the session
-	setCookie(c, value)
+	setSessionCookie(c, value)
 	return session.ID, true
 }
 
 // writeSession responds with a session's identity, role and expiry.
-func (s *server) show(c *gin.Context, status int, id string) {
+func (s *server) writeSession(c *gin.Context, status int, id string) {
 	who, session, refusal := s.sessionCaller(id)
 	if refusal != nil {
-		s.refuse(c, refusal)
+		s.writeError(c, refusal)
 		return
 	}
-	ends := time.Unix(0, session.Ends(s.clock())).UTC()
-	s.render(c, status, api.Session{
+	ends := time.Unix(0, session.Ends(s.stateClock())).UTC()
+	s.writeJSON(c, status, api.Session{
 		Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes,
 		ExpiresAt: time.Unix(0, session.CreatedAt+int64(policy.SessionLife)).UTC(), IdleUntil: ends,
 	})
@@ -173,27 +173,27 @@ func (s *server) show(c *gin.Context, status int, id string) {
 func (s *server) GetSession(c *gin.Context) {
 	who := callerOf(c)
 	if who.session != "" {
-		s.show(c, http.StatusOK, who.session)
+		s.writeSession(c, http.StatusOK, who.session)
 		return
 	}
-	shown := api.Session{Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes}
+	resp := api.Session{Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes}
 	if t, ok := s.cfg.Node.State().Tokens.Get(who.actor); ok && t.ExpiresAt != 0 {
-		shown.ExpiresAt = time.Unix(0, t.ExpiresAt).UTC()
+		resp.ExpiresAt = time.Unix(0, t.ExpiresAt).UTC()
 	}
-	s.render(c, http.StatusOK, shown)
+	s.writeJSON(c, http.StatusOK, resp)
 }
 
 // EndSession logs the caller out.
 func (s *server) EndSession(c *gin.Context) {
 	who := callerOf(c)
 	if who.session == "" {
-		s.refuse(c, policy.Errorf(policy.Conflict, "this request used a token, so there is no session to end; to revoke the token, use DELETE %s/tokens/%s", base, who.actor))
+		s.writeError(c, policy.Errorf(policy.Conflict, "this request used a token, so there is no session to end; to revoke the token, use DELETE %s/tokens/%s", basePath, who.actor))
 		return
 	}
-	out, ok := s.propose(c, change.Change{Actor: who.actor, Body: change.DeleteSession{ID: who.session}}, 0)
+	out, ok := s.proposeOrAbort(c, change.Change{Actor: who.actor, Body: change.DeleteSession{ID: who.session}}, 0)
 	if !ok {
 		return
 	}
-	setCookie(c, "")
-	s.render(c, http.StatusOK, s.settle(c, out))
+	setSessionCookie(c, "")
+	s.writeJSON(c, http.StatusOK, s.awaitPublication(c, out))
 }

@@ -28,66 +28,66 @@ func (s *server) ListSignals(c *gin.Context) {
 		list.Items = append(list.Items, s.renderSignal(v, now))
 	}
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-	s.render(c, http.StatusOK, list)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 func (s *server) GetSignal(c *gin.Context, _ string) {
 	state, name := s.cfg.Node.State(), c.Param("name")
 	v, ok := state.Signals.Get(name)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.NotFound, "there is no signal %q; it was never set, or was deleted", name))
+		s.writeError(c, policy.Errorf(policy.NotFound, "there is no signal %q; it was never set, or was deleted", name))
 		return
 	}
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-	s.render(c, http.StatusOK, s.renderSignal(v, s.cfg.Now()))
+	s.writeJSON(c, http.StatusOK, s.renderSignal(v, s.cfg.Now()))
 }
 
 func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams) {
 	var in signalPut
-	data, err := readJSON(c, maxSmall, &in)
+	data, err := readJSON(c, maxSmallBody, &in)
 	name := c.Param("name")
 	if wrong := policy.CheckLabel(name); err == nil && wrong != nil {
 		err = policy.Errorf(policy.Invalid, "%v", wrong)
 	}
 	var ch change.Change
 	if err == nil {
-		ch, err = s.envelope(c, "", params.IdempotencyKey, sum(data))
+		ch, err = s.newChange(c, "", params.IdempotencyKey, sha256Sum(data))
 	}
 	var out policy.Outcome
 	if err == nil {
 		ch.Reason, ch.Body = strings.TrimSpace(in.Reason), change.PutSignal{Name: name, Status: in.Status, MaxAge: in.MaxAge}
-		out, err = s.try(c, ch, 0)
+		out, err = s.propose(c, ch, 0)
 	}
 	if err != nil {
-		s.refuse(c, document.Locate(data, "", err))
+		s.writeError(c, document.Locate(data, "", err))
 		return
 	}
-	w := s.settle(c, out)
+	w := s.awaitPublication(c, out)
 	v, ok := s.cfg.Node.State().Signals.Get(name)
 	if !ok {
-		s.refuse(c, policy.Errorf(policy.Conflict, "signal %s was set at index %d, but has since been deleted", name, out.Index))
+		s.writeError(c, policy.Errorf(policy.Conflict, "signal %s was set at index %d, but has since been deleted", name, out.Index))
 		return
 	}
-	s.render(c, http.StatusOK, api.SignalWritten{
+	s.writeJSON(c, http.StatusOK, api.SignalWritten{
 		Revision: w.Revision, Index: w.Index, Warnings: w.Warnings, Nodes: w.Nodes, Unpublished: w.Unpublished, Replayed: w.Replayed,
 		StaleAt: time.Unix(0, v.Due()).UTC(),
 	})
 }
 
 func (s *server) DeleteSignal(c *gin.Context, _ string, params api.DeleteSignalParams) {
-	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.DeleteSignal{Name: c.Param("name")}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 func (s *server) renderSignal(v policy.Signal, now time.Time) api.Signal {
 	return api.Signal{
 		Name: v.Name, Status: api.SignalStatus(v.Status.String()), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
 		At:     time.Unix(0, v.At).UTC(),
-		MaxAge: v.MaxAge.String(), StaleAt: time.Unix(0, v.Due()).UTC(), Stale: v.Stale || now.UnixNano() >= v.Due(), Age: age(v.At, now),
+		MaxAge: v.MaxAge.String(), StaleAt: time.Unix(0, v.Due()).UTC(), Stale: v.Stale || now.UnixNano() >= v.Due(), Age: formatAge(v.At, now),
 	}
 }

@@ -16,21 +16,21 @@ import (
 // GetSignedZone exports a zone with its DNSSEC signatures, as a secondary would receive it.
 func (s *server) GetSignedZone(c *gin.Context, _ string) {
 	state := s.cfg.Node.State()
-	z := s.zoneToSign(c, state)
+	z := s.zoneFromPath(c, state)
 	if z == nil {
 		return
 	}
 	signing := state.Signings.Ref(z.Name.Key())
 	if signing == nil && !state.Presigned(z) {
-		s.refuse(c, policy.Errorf(policy.Conflict, "zone %[1]s is not signed; sign it with meridian zone sign %[1]s", z.Name))
+		s.writeError(c, policy.Errorf(policy.Conflict, "zone %[1]s is not signed; sign it with meridian zone sign %[1]s", z.Name))
 		return
 	}
-	if !s.planning(c) { // signing a large zone keeps a core busy, as a plan does
+	if !s.acquirePlanSlot(c) { // signing a large zone keeps a core busy, as a plan does
 		return
 	}
-	defer func() { <-s.plans }()
+	defer func() { <-s.planSlots }()
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-	s.download(c, mediaZone, z, func(w io.Writer, z *policy.Zone) error {
+	s.streamZone(c, mediaZone, z, func(w io.Writer, z *policy.Zone) error {
 		if signing != nil {
 			return s.writeSigned(w, edition.Flatten(state, z), signing)
 		}

@@ -17,22 +17,22 @@ import (
 )
 
 // zoneFromPath returns the zone that the path names. If there is none, it responds with an error and returns nil.
-func (s *server) zoneToSign(c *gin.Context, state *policy.State) *policy.Zone {
-	apex, ok := s.apex(c)
+func (s *server) zoneFromPath(c *gin.Context, state *policy.State) *policy.Zone {
+	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return nil
 	}
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
-		s.refuse(c, noZone(apex))
+		s.writeError(c, errNoZone(apex))
 	}
 	return z
 }
 
 // proposeSigning decodes the request body into in, unless that is nil, proposes the change that build returns, and
 // responds.
-func (s *server) writeSigning(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, error)) {
-	s.writeSigningWarned(c, ifMatch, key, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+func (s *server) proposeSigning(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, error)) {
+	s.proposeSigningWithWarnings(c, ifMatch, key, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
 		body, err := build(state, z)
 		return body, nil, err
 	})
@@ -40,9 +40,9 @@ func (s *server) writeSigning(c *gin.Context, ifMatch, key string, in any, build
 
 // proposeSigningWithWarnings is like proposeSigning, but build also returns warnings, which are shown if the change is
 // applied.
-func (s *server) writeSigningWarned(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, []string, error)) {
+func (s *server) proposeSigningWithWarnings(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *policy.Zone) (change.Body, []string, error)) {
 	state := s.cfg.Node.State()
-	z := s.zoneToSign(c, state)
+	z := s.zoneFromPath(c, state)
 	if z == nil {
 		return
 	}
@@ -51,30 +51,30 @@ func (s *server) writeSigningWarned(c *gin.Context, ifMatch, key string, in any,
 	var warnings []string
 	var err error
 	if in != nil {
-		data, err = readJSON(c, maxSmall, in)
+		data, err = readJSON(c, maxSmallBody, in)
 	}
 	if _, secret := in.(*keyImport); secret { // the hash of a passphrase must not be stored in the state
 		data = nil
 	}
 	if err == nil {
-		ch, err = s.envelope(c, ifMatch, key, sum(data))
+		ch, err = s.newChange(c, ifMatch, key, sha256Sum(data))
 	}
 	if err == nil {
 		ch.Body, warnings, err = build(state, z)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	if out, ok := s.propose(c, ch, 0); ok {
-		r := s.settle(c, out)
+	if out, ok := s.proposeOrAbort(c, ch, 0); ok {
+		r := s.awaitPublication(c, out)
 		r.Warnings = append(r.Warnings, warnings...)
-		s.render(c, http.StatusOK, r)
+		s.writeJSON(c, http.StatusOK, r)
 	}
 }
 
 // chooseSigningPolicy returns the policy given in the request, or else the zone's own, or else the default.
-func signingPolicy(state *policy.State, zone policy.Name, given *policy.SigningPolicy) (policy.SigningPolicy, error) {
+func chooseSigningPolicy(state *policy.State, zone policy.Name, given *policy.SigningPolicy) (policy.SigningPolicy, error) {
 	if given != nil {
 		if given.Name == "" {
 			return *given, policy.Errorf(policy.Invalid, `the signing policy needs "name": "%s"; to keep the current settings, send no policy`, zone)
@@ -98,20 +98,20 @@ func (s *server) SignZone(c *gin.Context, _ string, params api.SignZoneParams) {
 	if c.Request.ContentLength != 0 {
 		in = new(policy.SigningPolicy)
 	}
-	s.writeSigningWarned(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
 		given, _ := in.(*policy.SigningPolicy)
-		p, err := signingPolicy(state, z.Name, given)
+		p, err := chooseSigningPolicy(state, z.Name, given)
 		if err != nil || state.SigningOf(z.Name.Key()) != nil {
 			return change.SignZone{Policy: p}, nil, err
 		}
-		keys, err := s.makeKeys(rollover.FirstKeys(z, p))
+		keys, err := s.generateKeys(rollover.FirstKeys(z, p))
 		return change.SignZone{Policy: p, Keys: keys}, denialWarnings(z, p), err
 	})
 }
 
 // generateKeys generates the keys of order, or none if refused is not nil. The change is proposed either way: that
 // audits the refusal, and gives a retry its first outcome.
-func (s *server) makeKeys(order rollover.Order, refused error) ([]policy.ZoneKey, error) {
+func (s *server) generateKeys(order rollover.Order, refused error) ([]policy.ZoneKey, error) {
 	if refused != nil {
 		order = rollover.Order{}
 	}
@@ -120,7 +120,7 @@ func (s *server) makeKeys(order rollover.Order, refused error) ([]policy.ZoneKey
 
 // UnsignZone starts the steps that turn DNSSEC off for a zone.
 func (s *server) UnsignZone(c *gin.Context, _ string, params api.UnsignZoneParams) {
-	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, nil, func(_ *policy.State, z *policy.Zone) (change.Body, error) {
+	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, nil, func(_ *policy.State, z *policy.Zone) (change.Body, error) {
 		return change.UnsignZone{Zone: z.Name, Moved: params.Moved}, nil
 	})
 }
@@ -128,13 +128,13 @@ func (s *server) UnsignZone(c *gin.Context, _ string, params api.UnsignZoneParam
 // RollZoneKeys starts a rollover of a zone's keys.
 func (s *server) RollZoneKeys(c *gin.Context, _ string, params api.RollZoneKeysParams) {
 	var in rollover.Request
-	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
-		return s.rollKeys(state, z.Name, in)
+	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
+		return s.newRollover(state, z.Name, in)
 	})
 }
 
 // newRollover returns the change that starts a rollover, with newly generated keys.
-func (s *server) rollKeys(state *policy.State, zone policy.Name, r rollover.Request) (b change.RollKeys, err error) {
+func (s *server) newRollover(state *policy.State, zone policy.Name, r rollover.Request) (b change.RollKeys, err error) {
 	b = change.RollKeys{Zone: zone, Request: r}
 	signing := state.SigningOf(zone.Key())
 	if signing == nil { // change.Apply rejects this, after checking the scopes
@@ -143,14 +143,14 @@ func (s *server) rollKeys(state *policy.State, zone policy.Name, r rollover.Requ
 	if r.Emergency && state.Feature >= policy.FeatureGuards {
 		b.Damage = rollover.FindDamage(signing, s.cfg.Node.Open)
 	}
-	b.Keys, err = s.makeKeys(b.Order(state, signing))
+	b.Keys, err = s.generateKeys(b.Order(state, signing))
 	return b, err
 }
 
 // EditForeignKeys adds or removes another signer's public keys and DS records.
 func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeignKeysParams) {
 	var in api.ForeignKeysEdit
-	s.writeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
+	s.proposeSigning(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, error) {
 		add, addErr := zonefile.KeyRecords(z.Name, in.Add)
 		remove, err := zonefile.KeyRecords(z.Name, in.Remove)
 		if err = cmp.Or(addErr, err); err == nil && len(add)+len(remove) == 0 {
@@ -160,7 +160,7 @@ func (s *server) EditForeignKeys(c *gin.Context, _ string, params api.EditForeig
 			err = checkPublicKeys(add)
 		}
 		if err == nil {
-			err = s.checkUnused(c.Request.Context(), state.SigningOf(z.Name.Key()), remove)
+			err = s.checkKeysUnused(c.Request.Context(), state.SigningOf(z.Name.Key()), remove)
 		}
 		return change.EditForeignKeys{Zone: z.Name, Add: add, Remove: remove}, err
 	})
@@ -180,7 +180,7 @@ func checkPublicKeys(records []policy.ForeignRecord) error {
 }
 
 // checkKeysUnused rejects the removal of foreign keys without which a delegated server's answers would not validate.
-func (s *server) checkUnused(ctx context.Context, signing *policy.Signing, remove []policy.ForeignRecord) error {
+func (s *server) checkKeysUnused(ctx context.Context, signing *policy.Signing, remove []policy.ForeignRecord) error {
 	tags := rollover.Withdrawn(signing, remove)
 	if len(tags) == 0 {
 		return nil

@@ -22,17 +22,17 @@ func TestForeignKeysAreParsed(t *testing.T) {
 		"ED25519":         {dnskey.Ed25519, func(key []byte) []byte { clear(key); key[0] = 2; return key }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := loaded(t)
-			r.send("PUT", dnssecPath, fmt.Sprintf(`{"name":"example.com","algorithm":%q}`, strings.ToLower(name))).is(200)
+			r := newLoadedRig(t)
+			r.send("PUT", dnssecPath, fmt.Sprintf(`{"name":"example.com","algorithm":%q}`, strings.ToLower(name))).wantStatus(200)
 			_, record, err := sign.Generate(c.algorithm, dnskey.FlagsKSK)
 			if err != nil {
 				t.Fatal(err)
 			}
-			add := func(algorithm any, key []byte) answer {
+			add := func(algorithm any, key []byte) response {
 				return r.send("POST", dnssecPath+"/foreign", fmt.Sprintf(`{"add":"@ DNSKEY 257 3 %v %s"}`, algorithm, base64.StdEncoding.EncodeToString(key)))
 			}
-			add(c.algorithm, c.damage(slices.Clone(record[4:]))).is(422).says("copied whole")
-			add(name, record[4:]).is(200)
+			add(c.algorithm, c.damage(slices.Clone(record[4:]))).wantStatus(422).contains("copied whole")
+			add(name, record[4:]).wantStatus(200)
 		})
 	}
 }

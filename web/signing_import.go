@@ -41,17 +41,17 @@ func (in *keyImport) unlockCost() int64 {
 // ImportZoneKeys signs a zone with existing keys from BIND, Knot DNS or a key backup.
 func (s *server) ImportZoneKeys(c *gin.Context, _ string, params api.ImportZoneKeysParams) {
 	var in keyImport
-	s.writeSigningWarned(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
-		p, err := signingPolicy(state, z.Name, in.Policy)
+	s.proposeSigningWithWarnings(c, params.IfMatch, params.IdempotencyKey, &in, func(state *policy.State, z *policy.Zone) (change.Body, []string, error) {
+		p, err := chooseSigningPolicy(state, z.Name, in.Policy)
 		if err != nil {
 			return nil, nil, err
 		}
 		if err := budgetOf(c).charge(in.unlockCost()); err != nil {
 			return nil, nil, err
 		}
-		im := newImporter(&in, z, state.SigningOf(z.Name.Key()))
+		im := newKeyImporter(&in, z, state.SigningOf(z.Name.Key()))
 		im.isSecondary = state.Fetched.Has(z.Name.Key())
-		if err := im.choose(p); err != nil {
+		if err := im.selectKeys(p); err != nil {
 			return nil, nil, err
 		}
 		body := change.SignZone{Policy: p, Imported: true}
@@ -74,7 +74,7 @@ func (set keySet) has(record []byte) bool {
 }
 
 // withOtherRole returns a copy of a DNSKEY record with a KSK's flags changed to a ZSK's, or the reverse.
-func otherRole(record []byte) []byte {
+func withOtherRole(record []byte) []byte {
 	record = slices.Clone(record)
 	record[1] ^= dnskey.FlagsKSK ^ dnskey.FlagsZSK
 	return record
@@ -86,17 +86,17 @@ func hasFlags(record []byte, flags uint16) bool {
 }
 
 // uploadedKey is a key pair with the file that it came from.
-type givenKey struct {
+type uploadedKey struct {
 	dnskey.Pair
 	file api.KeyFile
 }
 
-func (k givenKey) String() string {
+func (k uploadedKey) String() string {
 	return fmt.Sprintf("%s: key %d", k.file.Name, dnskey.Tag(k.DNSKEY))
 }
 
 // keyImporter selects the keys to import from the uploaded files, by comparing them with the zone's DNSKEY records.
-type importer struct {
+type keyImporter struct {
 	*keyImport
 	zone    *policy.Zone
 	signing *policy.Signing // nil if the zone is unsigned
@@ -106,13 +106,13 @@ type importer struct {
 
 	isSecondary bool // a secondary zone's keys wait until the primary publishes them, so they may be new
 
-	keys     []givenKey
+	keys     []uploadedKey
 	isBackup bool
 	warnings []string
 }
 
-func newImporter(in *keyImport, z *policy.Zone, signing *policy.Signing) *importer {
-	im := &importer{keyImport: in, zone: z, signing: signing, copied: apexData(z, policy.TypeDNSKEY)}
+func newKeyImporter(in *keyImport, z *policy.Zone, signing *policy.Signing) *keyImporter {
+	im := &keyImporter{keyImport: in, zone: z, signing: signing, copied: apexData(z, policy.TypeDNSKEY)}
 	im.others = slices.Clone(im.copied)
 	if signing != nil {
 		for _, r := range signing.Foreign {
@@ -127,12 +127,12 @@ func newImporter(in *keyImport, z *policy.Zone, signing *policy.Signing) *import
 	return im
 }
 
-func (im *importer) warn(format string, args ...any) {
+func (im *keyImporter) warn(format string, args ...any) {
 	im.warnings = append(im.warnings, fmt.Sprintf(format, args...))
 }
 
 // records returns the DNSKEY records of the selected keys.
-func (im *importer) records() (set keySet) {
+func (im *keyImporter) records() (set keySet) {
 	for _, k := range im.keys {
 		set = append(set, k.DNSKEY)
 	}
@@ -140,14 +140,14 @@ func (im *importer) records() (set keySet) {
 }
 
 // selectKeys reads the files and stores the keys to propose in im.keys.
-func (im *importer) choose(p policy.SigningPolicy) error {
+func (im *keyImporter) selectKeys(p policy.SigningPolicy) error {
 	for _, file := range im.Files {
-		pairs, err := im.read(file)
+		pairs, err := im.readFile(file)
 		if err != nil {
 			return policy.Errorf(policy.Invalid, "%s: %v", file.Name, err)
 		}
 		for _, pair := range pairs {
-			im.keys = append(im.keys, givenKey{pair, file})
+			im.keys = append(im.keys, uploadedKey{pair, file})
 		}
 	}
 	if len(im.keys) == 0 && len(im.Files) > 0 {
@@ -156,7 +156,7 @@ func (im *importer) choose(p policy.SigningPolicy) error {
 	var keys []policy.ZoneKey
 	given := im.records()
 	for _, k := range im.keys {
-		if k.file.Role != "" && given.has(otherRole(k.DNSKEY)) && !im.others.has(k.DNSKEY) {
+		if k.file.Role != "" && given.has(withOtherRole(k.DNSKEY)) && !im.others.has(k.DNSKEY) {
 			return policy.Errorf(policy.Invalid, "%s is given as both the KSK and the ZSK; give each its own file, or use --ksk alone for a combined key", k.file.Name)
 		}
 		keys = append(keys, policy.ZoneKey{DNSKEY: k.DNSKEY})
@@ -164,7 +164,7 @@ func (im *importer) choose(p policy.SigningPolicy) error {
 	if im.signing != nil && !rollover.Supersedes(im.signing, keys) {
 		return im.checkRepair()
 	}
-	if err := im.dropStrangers(); err != nil {
+	if err := im.dropUnpublishedKeys(); err != nil {
 		return err
 	}
 	im.warnOfMissingZSK()
@@ -174,14 +174,14 @@ func (im *importer) choose(p policy.SigningPolicy) error {
 
 // checkRepair checks an import into a signed zone that keeps its current keys. It rejects a key that is in use in the
 // other role, and warns of unknown keys.
-func (im *importer) checkRepair() error {
+func (im *keyImporter) checkRepair() error {
 	for _, k := range im.keys {
 		switch {
 		case im.own.has(k.DNSKEY):
-		case im.own.has(otherRole(k.DNSKEY)):
+		case im.own.has(withOtherRole(k.DNSKEY)):
 			return policy.Errorf(policy.Conflict, "%[1]s: zone %[2]s already uses this key in the other role, as key %[3]d. To correct that, import again once "+
 				"meridian zone status %[2]s shows the right KSK's DS record at the parent. Only if the parent has no DS record, run meridian zone unsign %[2]s, and import again once the zone is unsigned",
-				k.file.Name, im.zone.Name, dnskey.Tag(otherRole(k.DNSKEY)))
+				k.file.Name, im.zone.Name, dnskey.Tag(withOtherRole(k.DNSKEY)))
 		default:
 			im.warn("%s was skipped, because an import into a signed zone only repairs the keys that it signs with; see meridian zone key list %s", k, im.zone.Name)
 		}
@@ -191,23 +191,23 @@ func (im *importer) checkRepair() error {
 
 // dropUnpublishedKeys leaves out keys that the copied DNSKEY records lack: resolvers that cache the old provider's set
 // would reject their signatures. It fails if such a key was given with a role, or may stand in for one that is missing.
-func (im *importer) dropStrangers() error {
+func (im *keyImporter) dropUnpublishedKeys() error {
 	if len(im.copied) == 0 || im.isSecondary {
 		return nil
 	}
-	const stranger = "%s is not among the DNSKEY records that zone %s was copied with"
-	complete := im.hasProperKeys()
-	var kept []givenKey
+	const unpublished = "%s is not among the DNSKEY records that zone %s was copied with"
+	complete := im.coversAllRoles()
+	var kept []uploadedKey
 	for _, k := range im.keys {
 		switch {
 		case im.others.has(k.DNSKEY):
 		case im.isBackup: // after a rollover in Meridian, the copied records are outdated
-			im.warn(stranger+"; if another provider still serves the zone, run meridian zone check --dnssec with --server for both before you delegate it", k, im.zone.Name)
+			im.warn(unpublished+"; if another provider still serves the zone, run meridian zone check --dnssec with --server for both before you delegate it", k, im.zone.Name)
 		case complete && k.file.Role == "":
-			im.warn(stranger+", so it was skipped", k, im.zone.Name)
+			im.warn(unpublished+", so it was skipped", k, im.zone.Name)
 			continue
 		default:
-			return policy.Errorf(policy.Invalid, stranger+", so resolvers could reject its signatures; import the keys that sign the zone now, "+
+			return policy.Errorf(policy.Invalid, unpublished+", so resolvers could reject its signatures; import the keys that sign the zone now, "+
 				"or if those records are out of date, copy the zone again or delete them", k, im.zone.Name)
 		}
 		kept = append(kept, k)
@@ -217,7 +217,7 @@ func (im *importer) dropStrangers() error {
 }
 
 // coversAllRoles reports whether the files have one of the old provider's keys for each role in its DNSKEY records.
-func (im *importer) hasProperKeys() bool {
+func (im *keyImporter) coversAllRoles() bool {
 	given := im.records()
 	for _, flags := range []uint16{dnskey.FlagsKSK, dnskey.FlagsZSK} {
 		inRole := func(record []byte) bool { return hasFlags(record, flags) && im.others.has(record) }
@@ -228,7 +228,7 @@ func (im *importer) hasProperKeys() bool {
 	return slices.ContainsFunc(given, im.others.has)
 }
 
-func (im *importer) warnOfMissingZSK() {
+func (im *keyImporter) warnOfMissingZSK() {
 	isZSK := func(record []byte) bool { return hasFlags(record, dnskey.FlagsZSK) }
 	if i := slices.IndexFunc(im.copied, isZSK); i >= 0 && !im.isBackup && !im.isSecondary && !slices.ContainsFunc(im.records(), isZSK) {
 		im.warn("no file was given for ZSK %d, so the KSK signs the whole zone as a combined key, and the ZSK stays published as a foreign key; "+
@@ -237,7 +237,7 @@ func (im *importer) warnOfMissingZSK() {
 }
 
 // readFile returns the key pairs in one uploaded file.
-func (im *importer) read(file api.KeyFile) ([]dnskey.Pair, error) {
+func (im *keyImporter) readFile(file api.KeyFile) ([]dnskey.Pair, error) {
 	text := bytes.TrimSpace(policy.PlainText([]byte(file.Content)))
 	extension := path.Ext(file.Name)
 	switch {
@@ -253,10 +253,10 @@ func (im *importer) read(file api.KeyFile) ([]dnskey.Pair, error) {
 		pair, err := im.readPEM(text, file)
 		return []dnskey.Pair{pair}, err
 	case extension == ".private": // read together with its .key file
-		_, err := im.content(strings.TrimSuffix(file.Name, extension) + ".key")
+		_, err := im.companionFile(strings.TrimSuffix(file.Name, extension) + ".key")
 		return nil, err
 	case extension == ".key":
-		private, err := im.content(strings.TrimSuffix(file.Name, extension) + ".private")
+		private, err := im.companionFile(strings.TrimSuffix(file.Name, extension) + ".private")
 		if err != nil {
 			return nil, err
 		}
@@ -270,7 +270,7 @@ func (im *importer) read(file api.KeyFile) ([]dnskey.Pair, error) {
 }
 
 // companionFile returns the content of the named file, the other half of a BIND key pair.
-func (in *keyImport) content(name string) ([]byte, error) {
+func (in *keyImport) companionFile(name string) ([]byte, error) {
 	i := slices.IndexFunc(in.Files, func(f api.KeyFile) bool { return f.Name == name })
 	if i < 0 {
 		return nil, fmt.Errorf("its other half, %s, is missing", name)
@@ -281,7 +281,7 @@ func (in *keyImport) content(name string) ([]byte, error) {
 // readPEM reads a key pair from a PEM file, which lacks the DNSKEY flags. It takes them from the other provider's
 // records, else from the given role, else from Meridian's own keys. Those come last because they may stem from an
 // import with the wrong roles.
-func (im *importer) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, error) {
+func (im *keyImporter) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, error) {
 	flags := uint16(dnskey.FlagsKSK)
 	if file.Role == string(policy.KeyZSK) {
 		flags = dnskey.FlagsZSK
@@ -290,11 +290,11 @@ func (im *importer) readPEM(text []byte, file api.KeyFile) (dnskey.Pair, error) 
 	if err != nil || im.others.has(pair.DNSKEY) {
 		return pair, err
 	}
-	other := dnskey.Pair{DNSKEY: otherRole(pair.DNSKEY), PKCS8: pair.PKCS8}
+	other := dnskey.Pair{DNSKEY: withOtherRole(pair.DNSKEY), PKCS8: pair.PKCS8}
 	switch {
 	case im.others.has(other.DNSKEY):
 		if file.Role != "" {
-			im.warn("%s is not a %s; its role is taken from the zone's DNSKEY records", givenKey{other, file}, strings.ToUpper(file.Role))
+			im.warn("%s is not a %s; its role is taken from the zone's DNSKEY records", uploadedKey{other, file}, strings.ToUpper(file.Role))
 		}
 		return other, nil
 	case file.Role != "" || im.own.has(pair.DNSKEY):

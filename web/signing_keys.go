@@ -16,34 +16,34 @@ import (
 // ExportZoneKeys responds with a zone's private keys, encrypted with a passphrase, and audits the export.
 func (s *server) ExportZoneKeys(c *gin.Context, _ string) {
 	state := s.cfg.Node.State()
-	z := s.zoneToSign(c, state)
+	z := s.zoneFromPath(c, state)
 	if z == nil {
 		return
 	}
 	var in api.KeyExport
 	var file *backup.ZoneKeys
-	note, err := s.envelope(c, "", "", nil)
+	note, err := s.newChange(c, "", "", nil)
 	if err == nil {
-		_, err = readJSON(c, maxSmall, &in)
+		_, err = readJSON(c, maxSmallBody, &in)
 	}
 	if err == nil {
-		file, err = s.lockKeys(state, z.Name, in.Passphrase)
+		file, err = s.encryptZoneKeys(state, z.Name, in.Passphrase)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	note.Body, note.Override, note.Scopes = change.NoteKeyExport{Zone: z.Name}, nil, nil
-	if _, err := s.try(c, note, 0); err != nil { // keys can still be rescued from a cluster without a leader
+	if _, err := s.propose(c, note, 0); err != nil { // keys can still be rescued from a cluster without a leader
 		s.cfg.Log.Warn("a key export may be missing from the audit log", "zone", z.Name.String(), "error", err)
 	}
 	s.cfg.Log.Info("DNSSEC keys were exported", "zone", z.Name.String(), "actor", c.GetString(actorKey), "peer", c.Request.RemoteAddr)
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, file)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, file)
 }
 
 // encryptZoneKeys decrypts a zone's private keys with the cluster's key and encrypts them with passphrase.
-func (s *server) lockKeys(state *policy.State, zone policy.Name, passphrase string) (*backup.ZoneKeys, error) {
+func (s *server) encryptZoneKeys(state *policy.State, zone policy.Name, passphrase string) (*backup.ZoneKeys, error) {
 	signing, err := change.Signed(state, zone)
 	if err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ func signingState(state *policy.State, z *policy.Zone) string {
 // GetDnssec responds with a zone's DNSSEC state, keys, DS records and warnings.
 func (s *server) GetDnssec(c *gin.Context, _ string) {
 	state := s.cfg.Node.State()
-	z := s.zoneToSign(c, state)
+	z := s.zoneFromPath(c, state)
 	if z == nil {
 		return
 	}
@@ -43,11 +43,11 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 		Ds: []string{}, Keys: []api.ZoneKey{}, Foreign: []api.ForeignKey{}, Warnings: append([]string{}, rollover.Warnings(state, z)...),
 	}}
 	for _, ds := range status.DS {
-		out.Ds = append(out.Ds, keyLine(signing, policy.TypeDS, ds))
+		out.Ds = append(out.Ds, formatApexRecord(signing, policy.TypeDS, ds))
 	}
 	if signing != nil {
-		out.add(signing)
-		out.Warnings = append(out.Warnings, ttlWarnings(signing, "its largest", s.largestTTLs.of(state, z))...)
+		out.addSigning(signing)
+		out.Warnings = append(out.Warnings, ttlWarnings(signing, "its largest", s.largestTTLs.get(state, z))...)
 		if len(rollover.FindDamage(signing, s.cfg.Node.Open)) > 0 {
 			out.Warnings = append(out.Warnings, "a KSK cannot be decrypted, so validating resolvers get no answers; "+
 				"repair it with meridian zone key import, or without a backup run meridian zone key roll --emergency")
@@ -60,12 +60,12 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	if warning := change.SlowDenial(state, z.Name); warning != "" {
 		out.Warnings = append(out.Warnings, warning)
 	}
-	read(c, state, declared.Rev)
-	s.render(c, http.StatusOK, out)
+	setVersionHeaders(c, state, declared.Rev)
+	s.writeJSON(c, http.StatusOK, out)
 }
 
 // addSigning fills in the settings, keys and parent's view from a zone's signing record.
-func (out *signingStatus) add(s *policy.Signing) {
+func (out *signingStatus) addSigning(s *policy.Signing) {
 	out.Policy, out.Denial, out.Validity, out.KeyTTL = s.Policy, string(s.Denial), s.Validity.String(), s.KeyTTL
 	for i, step := range s.Steps {
 		if i > 0 && s.Leaving == "" {
@@ -75,14 +75,14 @@ func (out *signingStatus) add(s *policy.Signing) {
 	for _, k := range s.Keys {
 		out.Keys = append(out.Keys, api.ZoneKey{
 			Tag: int(dnskey.Tag(k.DNSKEY)), Role: string(k.Role), Algorithm: rollover.AlgorithmOf(k.DNSKEY).String(),
-			Record: keyLine(s, policy.TypeDNSKEY, k.DNSKEY), CreatedAt: clockTime(k.Created), RollsAt: clockTime(rollover.RollsAt(s, k)),
+			Record: formatApexRecord(s, policy.TypeDNSKEY, k.DNSKEY), CreatedAt: clockTime(k.Created), RollsAt: clockTime(rollover.RollsAt(s, k)),
 			Published: k.Published, SignsKeys: k.SignsKeys, SignsZone: k.SignsZone, Retiring: k.Retiring, DsAtParent: rollover.AtParent(s, k),
 		})
 	}
 	for _, r := range s.Foreign {
 		tag, algorithm := rollover.Identify(r)
 		out.Foreign = append(out.Foreign, api.ForeignKey{
-			Tag: int(tag), Type: zonefile.TypeString(r.Type), Algorithm: algorithm.String(), Record: keyLine(s, r.Type, r.Data), DropAt: clockTime(r.DropAt),
+			Tag: int(tag), Type: zonefile.TypeString(r.Type), Algorithm: algorithm.String(), Record: formatApexRecord(s, r.Type, r.Data), DropAt: clockTime(r.DropAt),
 		})
 	}
 	if s.Parent.Since != 0 {
@@ -98,7 +98,7 @@ func renderParentView(view policy.ParentView) api.DnssecParent {
 	for _, a := range view.Servers {
 		server := api.DnssecParentServer{Server: a.Server, Ttl: a.TTL, Error: a.Error, Ds: []string{}}
 		for _, ds := range a.DS {
-			server.Ds = append(server.Ds, keyData(policy.TypeDS, ds))
+			server.Ds = append(server.Ds, formatKeyData(policy.TypeDS, ds))
 		}
 		out.Servers = append(out.Servers, server)
 	}
@@ -106,12 +106,12 @@ func renderParentView(view policy.ParentView) api.DnssecParent {
 }
 
 // formatApexRecord formats a key or DS record as a line of a zone file.
-func keyLine(s *policy.Signing, typ uint16, data []byte) string {
-	return fmt.Sprintf("%s %d IN %s %s", s.Zone.FQDN(), s.KeyTTL, zonefile.TypeString(typ), keyData(typ, data))
+func formatApexRecord(s *policy.Signing, typ uint16, data []byte) string {
+	return fmt.Sprintf("%s %d IN %s %s", s.Zone.FQDN(), s.KeyTTL, zonefile.TypeString(typ), formatKeyData(typ, data))
 }
 
 // formatKeyData formats RDATA in presentation format, or in the generic format if it is malformed.
-func keyData(typ uint16, data []byte) string {
+func formatKeyData(typ uint16, data []byte) string {
 	text, err := zonefile.FormatRData(typ, data)
 	if err != nil { // a parent can serve anything (RFC 3597 section 5)
 		return fmt.Sprintf(`\# %d %x`, len(data), data)
@@ -122,8 +122,8 @@ func keyData(typ uint16, data []byte) string {
 // signingEdits describes the rollovers and unsignings that a draft starts, for its reviewers.
 func signingEdits(from, to *policy.State) (list []api.Edit) {
 	for _, key := range to.SigningsTouched(from) {
-		if was, is := signingSummary(from.SigningOf(key)), signingSummary(to.SigningOf(key)); was != is {
-			list = append(list, api.Edit{Op: document.Change, Object: "zone/" + policy.NameOfKey(key).String(), Field: "dnssec", Old: was, New: is})
+		if before, after := signingSummary(from.SigningOf(key)), signingSummary(to.SigningOf(key)); before != after {
+			list = append(list, api.Edit{Op: document.Change, Object: "zone/" + policy.NameOfKey(key).String(), Field: "dnssec", Old: before, New: after})
 		}
 	}
 	return list

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	dnssecPath     = "/zones/example.com/dnssec"
-	aSigningPolicy = `{"name":"example.com","algorithm":15,"keys":"split","margin":"1s"}`
-	aPassphrase    = `{"passphrase":"correct horse battery"}`
+	dnssecPath          = "/zones/example.com/dnssec"
+	sampleSigningPolicy = `{"name":"example.com","algorithm":15,"keys":"split","margin":"1s"}`
+	passphraseBody      = `{"passphrase":"correct horse battery"}`
 
 	// The key of RFC 8080 section 6.1.
 	rfc8080Key    = "example.com. 3600 IN DNSKEY 257 3 15 l02Woi0iS8Aa25FQkUd9RMzZHJpBoRQwAQEX1SxZJA4="
@@ -25,15 +25,15 @@ const (
 		`"Private-key-format: v1.2\nAlgorithm: 15 (ED25519)\nPrivateKey: ODIyNjAzODQ2MjgwODAxMjI2NDUxOTAyMDQxNDIyNjI=\n"}]}`
 )
 
-func signed(r *rig) { r.send("PUT", dnssecPath, aSigningPolicy).is(200) }
+func signZone(r *rig) { r.send("PUT", dnssecPath, sampleSigningPolicy).wantStatus(200) }
 
-func signedAndSettled(r *rig) {
-	signed(r)
-	r.settleSigning()
+func signZoneAndAdvance(r *rig) {
+	signZone(r)
+	r.advanceSigning()
 }
 
 // advanceSigning simulates the leader for two days, which completes the zone's current signing step.
-func (r *rig) settleSigning() {
+func (r *rig) advanceSigning() {
 	zone := policy.MustName("example.com")
 	for range 2 {
 		s := r.node.State().Clone()
@@ -47,25 +47,27 @@ func (r *rig) settleSigning() {
 }
 
 // dnssec returns the sample zone's DNSSEC status.
-func (r *rig) dnssec() api.Dnssec { return into[api.Dnssec](r.call("GET", dnssecPath, "").is(200)) }
+func (r *rig) dnssec() api.Dnssec {
+	return decode[api.Dnssec](r.call("GET", dnssecPath, "").wantStatus(200))
+}
 
 func TestSigningNeedsNoBodyAndWithholdsTheDS(t *testing.T) {
-	r := loaded(t)
-	r.call("PUT", dnssecPath, "").is(200)
+	r := newLoadedRig(t)
+	r.call("PUT", dnssecPath, "").wantStatus(200)
 	if s := r.dnssec(); s.State != "signing" || len(s.Ds) != 0 || len(s.Keys) != 1 || s.Keys[0].Algorithm != "ecdsap256sha256" {
 		t.Errorf("after signing: %+v", s)
 	}
-	r.settleSigning()
+	r.advanceSigning()
 	if s := r.dnssec(); s.State != "waiting-for-ds" || len(s.Ds) != 1 || !s.KeyWithoutDs {
 		t.Errorf("after the wait: %+v", s)
 	}
 }
 
 func TestSigningRetryStartsNoSecondRollover(t *testing.T) {
-	r := loaded(t)
-	signedAndSettled(r)
+	r := newLoadedRig(t)
+	signZoneAndAdvance(r)
 	for range 2 {
-		r.call("POST", dnssecPath+"/rollovers", `{"role":"zsk"}`, "Content-Type", "application/json", "Idempotency-Key", "once").is(200)
+		r.call("POST", dnssecPath+"/rollovers", `{"role":"zsk"}`, "Content-Type", "application/json", "Idempotency-Key", "once").wantStatus(200)
 	}
 	if keys := r.dnssec().Keys; len(keys) != 3 {
 		t.Errorf("keys: %+v", keys)
@@ -73,21 +75,21 @@ func TestSigningRetryStartsNoSecondRollover(t *testing.T) {
 }
 
 func TestSigningKeysMoveToAnotherCluster(t *testing.T) {
-	from, to := loaded(t), loaded(t)
-	from.send("POST", dnssecPath+"/import", bindKeyImport).is(200)
-	file := from.send("POST", dnssecPath+"/export", aPassphrase).is(200).body
+	from, to := newLoadedRig(t), newLoadedRig(t)
+	from.send("POST", dnssecPath+"/import", bindKeyImport).wantStatus(200)
+	file := from.send("POST", dnssecPath+"/export", passphraseBody).wantStatus(200).body
 	request := `{"passphrase":%q,"files":[{"name":"backup","content":%q}]}`
-	to.send("POST", dnssecPath+"/import", fmt.Sprintf(request, "a wrong passphrase", file)).refused(422, "invalid")
-	to.send("POST", dnssecPath+"/import", fmt.Sprintf(request, "correct horse battery", file)).is(200)
-	to.settleSigning()
+	to.send("POST", dnssecPath+"/import", fmt.Sprintf(request, "a wrong passphrase", file)).wantProblem(422, "invalid")
+	to.send("POST", dnssecPath+"/import", fmt.Sprintf(request, "correct horse battery", file)).wantStatus(200)
+	to.advanceSigning()
 	if ds := to.dnssec().Ds; len(ds) != 1 || !strings.HasSuffix(strings.ToUpper(ds[0]), " IN DS "+rfc8080DS) {
 		t.Errorf("DS records: %q", ds)
 	}
 }
 
 func TestSigningRefusesBadForeignRecords(t *testing.T) {
-	r := loaded(t)
-	signed(r)
+	r := newLoadedRig(t)
+	signZone(r)
 	for text, want := range map[string]string{
 		"; nothing":                                    "found no DNSKEY",
 		"example.com. A 192.0.2.1":                     "not A",
@@ -103,49 +105,49 @@ func TestSigningRefusesBadForeignRecords(t *testing.T) {
 			t.Errorf("%s: %d %s, want %q", text, got.status, got.body, want)
 		}
 	}
-	r.send("POST", dnssecPath+"/foreign", `{"add":"\ufeff`+rfc8080Key+`\r\n@ DS `+rfc8080DS+`\r\n"}`).is(200)
-	r.settleSigning()
+	r.send("POST", dnssecPath+"/foreign", `{"add":"\ufeff`+rfc8080Key+`\r\n@ DS `+rfc8080DS+`\r\n"}`).wantStatus(200)
+	r.advanceSigning()
 	if s := r.dnssec(); len(s.Foreign) != 2 || len(s.Ds) != 2 {
 		t.Errorf("foreign %+v, DS %q", s.Foreign, s.Ds)
 	}
 }
 
 // checkGetContains checks that a GET of path succeeds and contains want.
-func (r *rig) shows(path, want string) {
+func (r *rig) checkGetContains(path, want string) {
 	r.t.Helper()
-	if got := r.call("GET", path, "").is(200).body; !strings.Contains(string(got), want) {
+	if got := r.call("GET", path, "").wantStatus(200).body; !strings.Contains(string(got), want) {
 		r.t.Errorf("%s lacks %q: %s", path, want, got)
 	}
 }
 
 func TestSigningKeyExportIsAudited(t *testing.T) {
-	r := loaded(t)
-	signed(r)
-	r.send("POST", dnssecPath+"/export", aPassphrase).is(200)
-	r.shows("/audit", "dnssec.export")
+	r := newLoadedRig(t)
+	signZone(r)
+	r.send("POST", dnssecPath+"/export", passphraseBody).wantStatus(200)
+	r.checkGetContains("/audit", "dnssec.export")
 }
 
 func TestSigningEmergencyInterruptsFromItsFeatureLevel(t *testing.T) {
-	r := loaded(t)
-	signedAndSettled(r)
-	r.send("POST", dnssecPath+"/rollovers", `{"role":"zsk"}`).is(200)
+	r := newLoadedRig(t)
+	signZoneAndAdvance(r)
+	r.send("POST", dnssecPath+"/rollovers", `{"role":"zsk"}`).wantStatus(200)
 	r.node.SetFeature(policy.FeatureZones)
-	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).refused(409, "unsafe")
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantProblem(409, "unsafe")
 	r.node.SetFeature(policy.FeatureGuards)
-	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).is(200)
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
 }
 
 func TestSigningReplacesAKSKThatCannotBeDecrypted(t *testing.T) {
-	r := loaded(t)
-	signedAndSettled(r)
+	r := newLoadedRig(t)
+	signZoneAndAdvance(r)
 	state, key := r.node.State().Clone(), policy.MustName("example.com").Key()
 	signing, _ := state.Signings.Get(key)
 	signing.Keys = slices.Clone(signing.Keys)
 	signing.Keys[0].Sealed = []byte("damaged")
 	state.Signings.Set(key, signing)
 	r.node.Return(state)
-	r.shows(dnssecPath, "a KSK cannot be decrypted")
-	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).is(200)
+	r.checkGetContains(dnssecPath, "a KSK cannot be decrypted")
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
 	if s := r.dnssec(); s.Keys[0].SignsKeys || !s.Keys[2].SignsKeys || !s.Keys[2].Published || len(s.Ds) != 2 || len(s.Warnings) > 0 {
 		t.Errorf("%+v", s)
 	}
@@ -155,22 +157,22 @@ func TestSigningByDraft(t *testing.T) {
 	for body, state := range map[string]string{
 		`"rollKeys":{"zone":"example.com","request":{"role":"zsk"}}`: "rolling", `"unsign":{"zone":"example.com"}`: "leaving",
 	} {
-		r := loaded(t)
-		signedAndSettled(r)
+		r := newLoadedRig(t)
+		signZoneAndAdvance(r)
 		for _, bad := range []string{body + `,"undo":1`, `"unsign":{}`, `"rollKeys":{}`} {
-			r.send("POST", "/drafts", `{"title":"keys",`+bad+`}`).refused(422, "invalid")
+			r.send("POST", "/drafts", `{"title":"keys",`+bad+`}`).wantProblem(422, "invalid")
 		}
-		path := "/drafts/" + into[api.DraftWritten](r.send("POST", "/drafts", `{"title":"keys",`+body+`}`).is(201)).Id
-		r.shows(path, state)
-		r.shows(dnssecPath, "waiting-for-ds")
-		r.call("POST", path+"/publish", "").is(200)
-		r.shows(dnssecPath, state)
+		path := "/drafts/" + decode[api.DraftWritten](r.send("POST", "/drafts", `{"title":"keys",`+body+`}`).wantStatus(201)).Id
+		r.checkGetContains(path, state)
+		r.checkGetContains(dnssecPath, "waiting-for-ds")
+		r.call("POST", path+"/publish", "").wantStatus(200)
+		r.checkGetContains(dnssecPath, state)
 	}
 }
 
 func TestSigningPolicyTakesDays(t *testing.T) {
-	r := loaded(t)
-	r.call("PUT", "/config?merge=true", "signingPolicies: [{name: example.com, kskLifetime: 90d, validity: 1d12h}]", "Content-Type", "application/yaml").is(200)
+	r := newLoadedRig(t)
+	r.call("PUT", "/config?merge=true", "signingPolicies: [{name: example.com, kskLifetime: 90d, validity: 1d12h}]", "Content-Type", "application/yaml").wantStatus(200)
 	if p := r.dnssec().Policy; p.KskLifetime != "2160h0m0s" || p.Validity != "36h0m0s" {
 		t.Errorf("%+v", p)
 	}

@@ -17,7 +17,7 @@ import (
 var keyTypes = []uint16{policy.TypeDNSKEY, policy.TypeCDS, policy.TypeCDNSKEY}
 
 // keysNotServedWarning returns the warning for key records in the data of a zone that Meridian signs.
-func keysNotServed(zone policy.Name) string {
+func keysNotServedWarning(zone policy.Name) string {
 	return fmt.Sprintf("Meridian signs zone %[1]s, so the DNSKEY, CDS and CDNSKEY records in its data are not served; "+
 		"to publish another signer's keys, run meridian zone key add-foreign %[1]s FILE", zone)
 }
@@ -30,7 +30,7 @@ func withoutSignatureWarning(list []string, zone policy.Name) []string {
 
 // zonePutWarnings returns the warnings for replacing a zone's data with z, which is nil if it could not be parsed. It
 // corrects found, the parser's warnings, because the parser does not know whether Meridian signs the zone.
-func putWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (list []string) {
+func zonePutWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (list []string) {
 	for _, w := range found {
 		list = append(list, w.String())
 	}
@@ -46,7 +46,7 @@ func putWarnings(before *policy.State, z *policy.Zone, found []policy.Problem) (
 	}
 	for _, typ := range keyTypes {
 		if slices.ContainsFunc(apexData(z, typ), func(record []byte) bool { return !known.has(record) }) {
-			return append(list, keysNotServed(z.Name))
+			return append(list, keysNotServedWarning(z.Name))
 		}
 	}
 	return list
@@ -67,7 +67,7 @@ func signedEditWarnings(state *policy.State, edit change.EditZone, list []string
 		}
 	}
 	if keys {
-		list = append(list, keysNotServed(edit.Zone))
+		list = append(list, keysNotServedWarning(edit.Zone))
 	}
 	return append(list, ttlWarnings(signing, "a new", ttl)...)
 }
@@ -84,7 +84,7 @@ func ttlWarnings(signing *policy.Signing, which string, seconds uint32) []string
 
 // largestTTLCache caches each zone's largest TTL until records or services change. Finding it reads all of them, and
 // clients poll the status.
-type largestTTLs struct {
+type largestTTLCache struct {
 	mu      sync.Mutex
 	sums    [2]uint64
 	steered map[policy.Name]uint32
@@ -92,7 +92,7 @@ type largestTTLs struct {
 }
 
 // get returns the largest TTL of z's records and services.
-func (l *largestTTLs) of(state *policy.State, z *policy.Zone) uint32 {
+func (l *largestTTLCache) get(state *policy.State, z *policy.Zone) uint32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if sums := [2]uint64{state.Services.Sum(), state.Zones.Sum()}; sums != l.sums || l.zones == nil {

@@ -31,7 +31,7 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 	for _, z := range s.Zones.All {
 		for key, o := range z.Owners.All {
 			for i := range o.RRsets {
-				if set := &o.RRsets[i]; holds(set, addresses) && !s.Hides(z, policy.NameOfKey(key), set.Type) {
+				if set := &o.RRsets[i]; containsAddress(set, addresses) && !s.Hides(z, policy.NameOfKey(key), set.Type) {
 					if total++; len(named) < maxNamed {
 						named = append(named, policy.NameOfKey(key).String()+" "+addressTypes[set.Type])
 					}
@@ -55,7 +55,7 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 var addressTypes = map[uint16]string{policy.TypeA: "A", policy.TypeAAAA: "AAAA", policy.TypeSVCB: "SVCB", policy.TypeHTTPS: "HTTPS"}
 
 // containsAddress reports whether an RRset has one of the addresses, as A or AAAA data or as an SVCB or HTTPS hint.
-func holds(set *policy.RRset, addresses map[string]bool) bool {
+func containsAddress(set *policy.RRset, addresses map[string]bool) bool {
 	switch set.Type {
 	case policy.TypeA, policy.TypeAAAA:
 		for _, d := range set.Data {

@@ -20,25 +20,25 @@ func (s *server) ListTokens(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.TokenList{Items: []api.Token{}}
 	for _, t := range state.Tokens.All {
-		list.Items = append(list.Items, s.token(t))
+		list.Items = append(list.Items, s.renderToken(t))
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
-func (s *server) token(t policy.Token) api.Token {
-	shown := api.Token{Id: t.ID, Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes, CreatedBy: t.CreatedBy, CreatedByName: s.actorName(t.CreatedBy), Expired: t.Expired(s.clock())}
-	for at, to := range map[int64]*time.Time{t.CreatedAt: &shown.CreatedAt, t.ExpiresAt: &shown.ExpiresAt} {
+func (s *server) renderToken(t policy.Token) api.Token {
+	resp := api.Token{Id: t.ID, Name: t.Name, Role: api.Role(t.Role), Scopes: t.Scopes, CreatedBy: t.CreatedBy, CreatedByName: s.actorName(t.CreatedBy), Expired: t.Expired(s.stateClock())}
+	for at, to := range map[int64]*time.Time{t.CreatedAt: &resp.CreatedAt, t.ExpiresAt: &resp.ExpiresAt} {
 		if at != 0 {
 			*to = time.Unix(0, at).UTC()
 		}
 	}
-	return shown
+	return resp
 }
 
 // stateClock returns the state's clock, or this node's if that is later, because the state's clock stops while nothing
 // is written.
-func (s *server) clock() int64 { return max(s.cfg.Node.State().Clock, s.cfg.Now().UnixNano()) }
+func (s *server) stateClock() int64 { return max(s.cfg.Node.State().Clock, s.cfg.Now().UnixNano()) }
 
 // CreateToken creates a token. Its response is the only time that the secret is shown.
 func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
@@ -48,17 +48,17 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 		Scopes    *policy.Scopes  `json:"scopes"`
 		ExpiresIn policy.Duration `json:"expiresIn"`
 	}
-	data, err := readJSON(c, maxSmall, &in)
+	data, err := readJSON(c, maxSmallBody, &in)
 	var ch change.Change
 	var scopes policy.Scopes
 	if err == nil {
-		scopes, err = readScopes(in.Scopes)
+		scopes, err = validateScopes(in.Scopes)
 	}
 	if err == nil {
-		ch, err = s.envelope(c, "", params.IdempotencyKey, sum(data))
+		ch, err = s.newChange(c, "", params.IdempotencyKey, sha256Sum(data))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	random := make([]byte, 32)
@@ -71,26 +71,26 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 	}
 	if body.Token.Joins() {
 		if body.JoinKey, err = s.cfg.Node.SealJoinKey(body.ID, secret); err != nil {
-			s.refuse(c, err)
+			s.writeError(c, err)
 			return
 		}
 	}
 	ch.Body = body
-	out, ok := s.propose(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch, 0)
 	switch {
 	case !ok:
 	case out.Replayed:
-		s.refuse(c, policy.Errorf(policy.Conflict, "an earlier request with this Idempotency-Key created the token, and tokens are shown only once; if you lost it, revoke %s (see meridian token list) and create another", in.Name))
+		s.writeError(c, policy.Errorf(policy.Conflict, "an earlier request with this Idempotency-Key created the token, and tokens are shown only once; if you lost it, revoke %s (see meridian token list) and create another", in.Name))
 	default:
-		written := s.settle(c, out) // afterwards this node's state has the token
+		written := s.awaitPublication(c, out) // afterwards this node's state has the token
 		made, _ := s.cfg.Node.State().Tokens.Get(body.ID)
-		s.render(c, http.StatusCreated, api.TokenMade{Token: secret, Id: body.ID, ExpiresAt: s.token(made).ExpiresAt, Written: written})
+		s.writeJSON(c, http.StatusCreated, api.TokenMade{Token: secret, Id: body.ID, ExpiresAt: s.renderToken(made).ExpiresAt, Written: written})
 	}
 }
 
 // validateScopes returns the given scopes, or nil if they were omitted. It rejects an empty list, which looks like "no
 // access" but would mean no limit.
-func readScopes(in *policy.Scopes) (policy.Scopes, error) {
+func validateScopes(in *policy.Scopes) (policy.Scopes, error) {
 	if in == nil {
 		return nil, nil
 	}
@@ -103,11 +103,11 @@ func readScopes(in *policy.Scopes) (policy.Scopes, error) {
 
 // RevokeToken deletes a token on every node.
 func (s *server) RevokeToken(c *gin.Context, id string, params api.RevokeTokenParams) {
-	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.DeleteToken{ID: id}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

@@ -18,10 +18,10 @@ func (s *server) ListTransfers(c *gin.Context, params api.ListTransfersParams) {
 	state := s.cfg.Node.State()
 	zones, next, err := transferredZones(state, params)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.render(c, http.StatusOK, struct {
+	s.writeJSON(c, http.StatusOK, struct {
 		Items []policy.TransferStatus `json:"items"`
 		Next  string                  `json:"next,omitempty"`
 	}{s.cfg.Node.Transfers(c.Request.Context(), state, zones), next})
@@ -43,7 +43,7 @@ func transferredZones(state *policy.State, params api.ListTransfersParams) (zone
 	case state.Zones.Has(name.Key()):
 		return nil, "", nil
 	default:
-		return nil, "", noZone(name)
+		return nil, "", errNoZone(name)
 	}
 	state.Editions.From(name.Key(), func(_ string, e policy.Edition) bool {
 		switch {

@@ -30,7 +30,7 @@ const (
 var longTSIGSecrets = map[string]int{"hmac-sha384": 48, "hmac-sha512": 64}
 
 // tsigNamePattern restricts key names to those that every peer's configuration file can hold.
-var tsigNameForm = regexp.MustCompile(`^\w[\w.-]*$`)
+var tsigNamePattern = regexp.MustCompile(`^\w[\w.-]*$`)
 
 // ListTSIGKeys responds with all TSIG keys, without their secrets.
 func (s *server) ListTSIGKeys(c *gin.Context) {
@@ -47,29 +47,29 @@ func (s *server) ListTSIGKeys(c *gin.Context) {
 		list.Items = append(list.Items, item)
 	}
 	slices.SortFunc(list.Items, func(a, b api.TSIGKey) int { return strings.Compare(a.Name, b.Name) })
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // CreateTSIGKey creates or imports a TSIG key.
 func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 	var in api.TSIGKeyWrite
-	if _, err := readJSON(c, maxObject, &in); err != nil {
-		s.refuse(c, err)
+	if _, err := readJSON(c, maxObjectBody, &in); err != nil {
+		s.writeError(c, err)
 		return
 	}
 	var p policy.Problems
 	name, err := policy.ParseName(in.Name)
-	if err != nil || !tsigNameForm.MatchString(in.Name) {
+	if err != nil || !tsigNamePattern.MatchString(in.Name) {
 		p.Add("/name", "%.80q is not a key name; write it like a host name, such as certbot or transfer.example.com", in.Name)
 	}
 	algorithm := strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(in.Algorithm), "."), ".sig-alg.reg.int")
 	key := policy.TSIGKey{
 		Name: name, Algorithm: cmp.Or(algorithm, policy.DefaultTSIGAlgorithm),
-		Grants: readGrants(&p, in.Grants), Rate: in.UpdatesPerMinute, SkipReview: in.SkipReview,
+		Grants: parseGrants(&p, in.Grants), Rate: in.UpdatesPerMinute, SkipReview: in.SkipReview,
 	}
 	if err := p.Err("the TSIG key is not valid"); err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	s.putTSIGSecret(c, http.StatusCreated, params.IdempotencyKey, key, in.Secret, func(sealed []byte) change.Body {
@@ -82,15 +82,15 @@ func (s *server) CreateTSIGKey(c *gin.Context, params api.CreateTSIGKeyParams) {
 func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyParams) {
 	var in api.TSIGKeyRoll
 	var key policy.TSIGKey
-	name, err := tsigName(c)
+	name, err := tsigNameFromPath(c)
 	if err == nil {
 		key, err = change.FindTSIGKey(s.cfg.Node.State(), name)
 	}
 	if err == nil && c.Request.ContentLength != 0 {
-		_, err = readJSON(c, maxSmall, &in)
+		_, err = readJSON(c, maxSmallBody, &in)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	key = policy.TSIGKey{Name: name, Algorithm: key.Algorithm} // only fields that stay the same for a retry
@@ -103,7 +103,7 @@ func (s *server) RollTSIGKey(c *gin.Context, _ string, params api.RollTSIGKeyPar
 // includes the secret only if it was generated.
 func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, key policy.TSIGKey, given string, body func(sealed []byte) change.Body) {
 	var secret, sealed []byte
-	ch, err := s.envelope(c, "", idempotency, sum(encode(key)))
+	ch, err := s.newChange(c, "", idempotency, sha256Sum(encodeJSON(key)))
 	if err == nil {
 		secret, err = tsigSecret(given, key.Algorithm)
 	}
@@ -111,24 +111,24 @@ func (s *server) putTSIGSecret(c *gin.Context, status int, idempotency string, k
 		sealed, err = s.cfg.Node.Seal(key.SealName(), secret)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = body(sealed)
-	out, ok := s.propose(c, ch, 0)
+	out, ok := s.proposeOrAbort(c, ch, 0)
 	if !ok {
 		return
 	}
-	made := api.TSIGKeyMade{Name: key.Name.String(), Algorithm: key.Algorithm, Written: s.settle(c, out)}
+	made := api.TSIGKeyMade{Name: key.Name.String(), Algorithm: key.Algorithm, Written: s.awaitPublication(c, out)}
 	if given == "" {
 		if stored, _ := s.cfg.Node.State().TSIGKeys.Get(key.Name.Key()); out.Replayed && !slices.Equal(stored.Sealed, sealed) {
-			s.refuse(c, policy.Errorf(policy.Conflict,
+			s.writeError(c, policy.Errorf(policy.Conflict,
 				"an earlier request with this Idempotency-Key made the secret, which is shown only once; if you lost it, roll key %s again", key.Name))
 			return
 		}
 		made.Secret = base64.StdEncoding.EncodeToString(secret)
 	}
-	s.render(c, status, made)
+	s.writeJSON(c, status, made)
 }
 
 // tsigSecret decodes a base64 secret, or generates one if given is empty.
@@ -151,18 +151,18 @@ func tsigSecret(given, algorithm string) ([]byte, error) {
 // EditTSIGKey changes a TSIG key's grants, rate limit or exemption from review.
 func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyParams) {
 	var in api.TSIGKeyEdit
-	data, err := readJSON(c, maxObject, &in)
+	data, err := readJSON(c, maxObjectBody, &in)
 	body := change.EditTSIGKey{Rate: in.UpdatesPerMinute, SkipReview: in.SkipReview}
 	if err == nil && in.Grants != nil {
 		var p policy.Problems
-		body.Grants = new(readGrants(&p, *in.Grants))
+		body.Grants = new(parseGrants(&p, *in.Grants))
 		err = p.Err("the grants are not valid")
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.writeTSIGKey(c, params.IdempotencyKey, data, func(name policy.Name) change.Body {
+	s.proposeTSIGChange(c, params.IdempotencyKey, data, func(name policy.Name) change.Body {
 		body.Name = name
 		return body
 	})
@@ -170,30 +170,30 @@ func (s *server) EditTSIGKey(c *gin.Context, _ string, params api.EditTSIGKeyPar
 
 // RetireTSIGSecret completes a roll by deleting the key's previous secret.
 func (s *server) RetireTSIGSecret(c *gin.Context, _ string, params api.RetireTSIGSecretParams) {
-	s.writeTSIGKey(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.EditTSIGKey{Name: name, Retire: true} })
+	s.proposeTSIGChange(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.EditTSIGKey{Name: name, Retire: true} })
 }
 
 // DeleteTSIGKey deletes a TSIG key that no transfer uses.
 func (s *server) DeleteTSIGKey(c *gin.Context, _ string, params api.DeleteTSIGKeyParams) {
-	s.writeTSIGKey(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.DeleteTSIGKey{Name: name} })
+	s.proposeTSIGChange(c, params.IdempotencyKey, nil, func(name policy.Name) change.Body { return change.DeleteTSIGKey{Name: name} })
 }
 
 // proposeTSIGChange proposes the change that body returns for the key in the path, and responds.
-func (s *server) writeTSIGKey(c *gin.Context, idempotency string, content []byte, body func(policy.Name) change.Body) {
+func (s *server) proposeTSIGChange(c *gin.Context, idempotency string, content []byte, body func(policy.Name) change.Body) {
 	var ch change.Change
-	name, err := tsigName(c)
+	name, err := tsigNameFromPath(c)
 	if err == nil {
-		ch, err = s.envelope(c, "", idempotency, sum(content))
+		ch, err = s.newChange(c, "", idempotency, sha256Sum(content))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = body(name)
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
-func tsigName(c *gin.Context) (policy.Name, error) {
+func tsigNameFromPath(c *gin.Context) (policy.Name, error) {
 	name, err := policy.ParseName(c.Param("name"))
 	if err != nil {
 		return "", policy.Errorf(policy.Invalid, "%v", err)
@@ -201,7 +201,7 @@ func tsigName(c *gin.Context) (policy.Name, error) {
 	return name, nil
 }
 
-func readGrants(p *policy.Problems, texts []string) []policy.UpdateGrant {
+func parseGrants(p *policy.Problems, texts []string) []policy.UpdateGrant {
 	grants := []policy.UpdateGrant{}
 	if len(texts) > policy.MaxGrants {
 		p.Add("/grants", "there are %d grants; the limit is %d", len(texts), policy.MaxGrants)

@@ -30,18 +30,18 @@ const uiNonce = "__NONCE__"
 
 // uiCSP is the UI's Content-Security-Policy. It allows only the UI's own scripts, styles and API. Styles created at run
 // time carry the nonce (S-15).
-const uiPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-" + uiNonce + "'; connect-src 'self'; img-src 'self'; " +
+const uiCSP = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-" + uiNonce + "'; connect-src 'self'; img-src 'self'; " +
 	"font-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'"
 
 // uiAsset is a file of the built UI, with its precompressed copies.
 type uiAsset struct {
 	media, etag string
 	plain       []byte
-	packed      map[string][]byte // by content coding
+	compressed  map[string][]byte // by content coding
 }
 
 // uiBundle holds the page and assets of a UI build.
-type ui struct {
+type uiBundle struct {
 	page   []byte
 	assets map[string]uiAsset
 }
@@ -50,26 +50,26 @@ type ui struct {
 var uiCodings = []struct{ name, suffix string }{{"br", ".br"}, {"gzip", ".gz"}}
 
 // embeddedUI returns the embedded UI, which it unpacks on first use.
-var builtUI = sync.OnceValues(func() (ui, error) {
+var embeddedUI = sync.OnceValues(func() (uiBundle, error) {
 	dist, err := zip.NewReader(strings.NewReader(uiArchive), int64(len(uiArchive)))
 	if err != nil {
-		return ui{}, err
+		return uiBundle{}, err
 	}
 	return readUI(dist)
 })
 
 // readUI loads the page and assets of a build from dist.
-func readUI(dist fs.FS) (ui, error) {
+func readUI(dist fs.FS) (uiBundle, error) {
 	page, err := fs.ReadFile(dist, "index.html")
 	if err != nil {
-		return ui{}, err
+		return uiBundle{}, err
 	}
-	u := ui{page: page, assets: map[string]uiAsset{}}
+	u := uiBundle{page: page, assets: map[string]uiAsset{}}
 	err = fs.WalkDir(dist, "assets", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.HasSuffix(name, ".br") || strings.HasSuffix(name, ".gz") {
 			return err
 		}
-		a := uiAsset{media: mime.TypeByExtension(path.Ext(name)), packed: map[string][]byte{}}
+		a := uiAsset{media: mime.TypeByExtension(path.Ext(name)), compressed: map[string][]byte{}}
 		if a.plain, err = fs.ReadFile(dist, name); err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func readUI(dist fs.FS) (ui, error) {
 			packed, err := fs.ReadFile(dist, name+coding.suffix)
 			switch {
 			case err == nil:
-				a.packed[coding.name] = packed
+				a.compressed[coding.name] = packed
 			case !errors.Is(err, fs.ErrNotExist):
 				return err
 			}
@@ -92,19 +92,19 @@ func readUI(dist fs.FS) (ui, error) {
 
 // handleUIPage serves the UI's page. The UI routes by URL, so the page is served at every path that has no other
 // meaning.
-func (s *server) uiPage(c *gin.Context) {
-	u, err := builtUI()
+func (s *server) handleUIPage(c *gin.Context) {
+	u, err := embeddedUI()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	u.servePage(c)
 }
 
 // servePage writes the page with a new CSP nonce.
-func (u ui) servePage(c *gin.Context) {
+func (u uiBundle) servePage(c *gin.Context) {
 	nonce := rand.Text()
-	c.Header("Content-Security-Policy", strings.ReplaceAll(uiPolicy, uiNonce, nonce))
+	c.Header("Content-Security-Policy", strings.ReplaceAll(uiCSP, uiNonce, nonce))
 	c.Header("Cross-Origin-Opener-Policy", "same-origin")
 	c.Header("Cache-Control", "no-cache")
 	c.Data(http.StatusOK, "text/html; charset=utf-8", bytes.ReplaceAll(u.page, []byte(uiNonce), []byte(nonce)))
@@ -112,19 +112,19 @@ func (u ui) servePage(c *gin.Context) {
 
 // handleUIAsset serves a file of the built UI. Its name includes a hash of its content, so clients may cache it
 // forever.
-func (s *server) uiFile(c *gin.Context) {
-	u, err := builtUI()
+func (s *server) handleUIAsset(c *gin.Context) {
+	u, err := embeddedUI()
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	if !u.serveFile(c) {
-		s.refuse(c, policy.Errorf(policy.NotFound, "this version of the UI has no file %s; reload the page", c.Request.URL.Path))
+		s.writeError(c, policy.Errorf(policy.NotFound, "this version of the UI has no file %s; reload the page", c.Request.URL.Path))
 	}
 }
 
 // serveFile writes the requested asset in the best accepted coding, and reports whether it exists.
-func (u ui) serveFile(c *gin.Context) bool {
+func (u uiBundle) serveFile(c *gin.Context) bool {
 	a, ok := u.assets[c.Request.URL.Path]
 	if !ok {
 		return false
@@ -132,7 +132,7 @@ func (u ui) serveFile(c *gin.Context) bool {
 	body, etag := a.plain, a.etag
 	accepted := c.GetHeader("Accept-Encoding")
 	for _, coding := range uiCodings {
-		if packed, ok := a.packed[coding.name]; ok && takes(accepted, coding.name) {
+		if packed, ok := a.compressed[coding.name]; ok && acceptsEncoding(accepted, coding.name) {
 			body, etag = packed, etag+"-"+coding.name
 			c.Header("Content-Encoding", coding.name)
 			break
@@ -151,7 +151,7 @@ func (u ui) serveFile(c *gin.Context) bool {
 }
 
 // acceptsEncoding reports whether an Accept-Encoding header lists coding with a quality above zero.
-func takes(accepted, coding string) bool {
+func acceptsEncoding(accepted, coding string) bool {
 	for part := range strings.SplitSeq(accepted, ",") {
 		name, q, _ := strings.Cut(part, ";")
 		if strings.EqualFold(strings.TrimSpace(name), coding) {
@@ -164,7 +164,7 @@ func takes(accepted, coding string) bool {
 
 // isPageRequest reports whether a request for an unknown path is a browser's navigation, which gets the UI instead of a
 // 404.
-func asksForPage(r *http.Request) bool {
+func isPageRequest(r *http.Request) bool {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return false
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // testBuild is a UI build whose script exists uncompressed, as Brotli and as gzip.
-var built = fstest.MapFS{
+var testBuild = fstest.MapFS{
 	"index.html":         {Data: []byte(`<meta name="csp-nonce" nonce="__NONCE__"><script type="module" src="/assets/a-1.js"></script>`)},
 	"assets/a-1.js":      {Data: []byte("plain")},
 	"assets/a-1.js.br":   {Data: []byte("brotli")},
@@ -23,13 +23,13 @@ var built = fstest.MapFS{
 // serveUI sends a request to a router that serves testBuild.
 func serveUI(t *testing.T, method, target string, with ...string) *httptest.ResponseRecorder {
 	t.Helper()
-	u, err := readUI(built)
+	u, err := readUI(testBuild)
 	if err != nil {
 		t.Fatal(err)
 	}
 	gin.SetMode(gin.ReleaseMode)
 	e := gin.New()
-	e.Use(headers)
+	e.Use(securityHeaders)
 	e.GET("/", u.servePage)
 	e.GET("/assets/*file", func(c *gin.Context) {
 		if !u.serveFile(c) {
@@ -46,7 +46,7 @@ func serveUI(t *testing.T, method, target string, with ...string) *httptest.Resp
 }
 
 // The page may run only its own scripts, and run-time styles carry a nonce that differs on each load (S-15).
-func TestThePageOfTheUIHasAStrictPolicy(t *testing.T) {
+func TestUIPageHasStrictCSP(t *testing.T) {
 	nonces := map[string]bool{}
 	for range 2 {
 		w := serveUI(t, "GET", "/")
@@ -78,7 +78,7 @@ func TestThePageOfTheUIHasAStrictPolicy(t *testing.T) {
 	}
 }
 
-func TestFilesOfTheUIAreKeptAndCompressed(t *testing.T) {
+func TestUIAssetsAreCachedAndCompressed(t *testing.T) {
 	for accepted, want := range map[string]string{"": "plain", "gzip, deflate, br": "brotli", "gzip": "gzip", "br;q=0, gzip;q=0.5": "gzip", "GZIP": "gzip", "identity": "plain", "brx": "plain"} {
 		w := serveUI(t, "GET", "/assets/a-1.js", "Accept-Encoding", accepted)
 		if w.Code != 200 || w.Body.String() != want {
@@ -104,7 +104,7 @@ func TestFilesOfTheUIAreKeptAndCompressed(t *testing.T) {
 }
 
 func TestEmbeddedUIHasEveryFileItsPageLoads(t *testing.T) {
-	u, err := builtUI()
+	u, err := embeddedUI()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,14 +113,14 @@ func TestEmbeddedUIHasEveryFileItsPageLoads(t *testing.T) {
 		t.Fatalf("the page loads nothing: %s", u.page)
 	}
 	for _, name := range files {
-		if a := u.assets[name]; len(a.plain) == 0 || len(a.packed) != len(uiCodings) {
-			t.Errorf("%s has %d bytes and %d compressed copies", name, len(a.plain), len(a.packed))
+		if a := u.assets[name]; len(a.plain) == 0 || len(a.compressed) != len(uiCodings) {
+			t.Errorf("%s has %d bytes and %d compressed copies", name, len(a.plain), len(a.compressed))
 		}
 	}
 }
 
 // The UI routes by URL, so a browser gets the page at any unknown path. Other clients get an error.
-func TestWhoGetsThePage(t *testing.T) {
+func TestUIPageFallback(t *testing.T) {
 	const browser = "text/html,application/xhtml+xml,*/*;q=0.8"
 	for _, c := range []struct {
 		method, path, accept string
@@ -143,7 +143,7 @@ func TestWhoGetsThePage(t *testing.T) {
 	} {
 		r := httptest.NewRequest(c.method, c.path, nil)
 		r.Header.Set("Accept", c.accept)
-		w := serve(testServer(), r)
+		w := serve(newTestServer(), r)
 		media := w.Header().Get("Content-Type")
 		if w.Code != c.status || strings.HasPrefix(media, "text/html") != c.page || !c.page && media != "application/problem+json" {
 			t.Errorf("%s %s for %s: %d %s, want %d", c.method, c.path, c.accept, w.Code, media, c.status)

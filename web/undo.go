@@ -17,9 +17,9 @@ import (
 
 // UndoRevision reverses one revision and keeps later ones.
 func (s *server) UndoRevision(c *gin.Context, rev api.RevisionPath, params api.UndoRevisionParams) {
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Reason = strings.TrimSuffix(fmt.Sprintf("undo revision %d: %s", rev, ch.Reason), ": ")
@@ -27,18 +27,18 @@ func (s *server) UndoRevision(c *gin.Context, rev api.RevisionPath, params api.U
 		s.planUndo(c, ch, rev, params.Force)
 		return
 	}
-	out, err := s.undo(c, ch, rev, params.Force)
+	out, err := s.proposeUndo(c, ch, rev, params.Force)
 	if err != nil {
-		s.refuse(c, unbatched(err))
+		s.writeError(c, stripBatchDetails(err))
 		return
 	}
-	r := s.settle(c, out)
-	r.Warnings = append(r.Warnings, s.warnings()...)
-	s.render(c, http.StatusOK, r)
+	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
+	s.writeJSON(c, http.StatusOK, r)
 }
 
 // proposeUndo proposes the batch that reverses a revision.
-func (s *server) undo(c *gin.Context, ch change.Change, rev uint64, force bool) (out policy.Outcome, err error) {
+func (s *server) proposeUndo(c *gin.Context, ch change.Change, rev uint64, force bool) (out policy.Outcome, err error) {
 	state := s.cfg.Node.State()
 	if state.Requests.Has(ch.Request) { // a retry gets the stored outcome, whatever its body
 		ch.Body = change.Batch{}
@@ -49,46 +49,46 @@ func (s *server) undo(c *gin.Context, ch change.Change, rev uint64, force bool) 
 	if err != nil {
 		return out, err
 	}
-	return s.try(c, ch, len(encoded))
+	return s.propose(c, ch, len(encoded))
 }
 
 // planUndo responds to a dry run. If the undo needs force, that is only a warning.
 func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bool) {
-	if !s.planning(c) {
+	if !s.acquirePlanSlot(c) {
 		return
 	}
-	defer func() { <-s.plans }()
+	defer func() { <-s.planSlots }()
 	state := s.cfg.Node.State()
 	attempt := func(force bool) (next *policy.State, out policy.Outcome, err error) {
 		if ch.Body, err = change.Inverse(state, rev, force); err == nil {
-			next, out, err = dryRun(state, ch)
+			next, out, err = dryRunOn(state, ch)
 		}
-		return next, out, unbatched(err)
+		return next, out, stripBatchDetails(err)
 	}
 	next, out, err := attempt(force)
 	if unsafe := new(policy.Error); !force && errors.As(err, &unsafe) && unsafe.Kind == policy.Unsafe {
 		next, out, err = attempt(true)
-		out.Warn(needsForce(unsafe))
+		out.Warn(needsForceWarning(unsafe))
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	s.foreseen(c, state, next, out, state.Revision)
+	s.writePlan(c, state, next, out, state.Revision)
 }
 
 // stripBatchDetails removes from err the references to parts of a batch that the caller did not write.
-func unbatched(err error) error {
+func stripBatchDetails(err error) error {
 	var refusal *policy.Error
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	shown := &policy.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
+	resp := &policy.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
 	for _, p := range refusal.Problems {
-		if p.Message != shown.Message {
+		if p.Message != resp.Message {
 			p.Pointer = ""
-			shown.Problems = append(shown.Problems, p)
+			resp.Problems = append(resp.Problems, p)
 		}
 	}
-	return shown
+	return resp
 }

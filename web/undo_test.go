@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-func (r *rig) undo(rev uint64, query string, headers ...string) answer {
+func (r *rig) undo(rev uint64, query string, headers ...string) response {
 	r.t.Helper()
 	return r.call("POST", fmt.Sprintf("/revisions/%d/undo%s", rev, query), "", headers...)
 }
@@ -19,15 +19,15 @@ func (r *rig) undo(rev uint64, query string, headers ...string) answer {
 // commit applies a batch and returns its revision.
 func (r *rig) commit(changes ...string) uint64 {
 	r.t.Helper()
-	return into[api.ChangesResult](r.send("POST", "/changes", `{"changes":[`+strings.Join(changes, ",")+`]}`).is(200)).Revision
+	return decode[api.ChangesResult](r.send("POST", "/changes", `{"changes":[`+strings.Join(changes, ",")+`]}`).wantStatus(200)).Revision
 }
 
 // mentions checks that the response's body contains each of texts.
-func (a answer) mentions(texts ...string) {
+func (a response) mentions(texts ...string) {
 	a.t.Helper()
 	for _, text := range texts {
 		if !strings.Contains(string(a.body), text) {
-			a.t.Errorf("%s: no %q in\n%s", a.what, text, a.body)
+			a.t.Errorf("%s: no %q in\n%s", a.request, text, a.body)
 		}
 	}
 }
@@ -66,73 +66,73 @@ func TestUndoKeepsLaterRevisions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			content := func(r *rig) string {
-				text := r.served()
+				text := r.servedContent()
 				for _, z := range r.node.State().Zones.All {
-					text += string(r.call("GET", "/zones/"+z.Name.String(), "", "Accept", "text/dns").is(200).body)
+					text += string(r.call("GET", "/zones/"+z.Name.String(), "", "Accept", "text/dns").wantStatus(200).body)
 				}
 				return text
 			}
 			earlier := []string{recordChange("old", "example.com"), zoneChange("example.org", 1, "")}
 			later := []string{regionChange("later"), recordChange("later", "example.com")}
-			want, r := loaded(t), loaded(t)
+			want, r := newLoadedRig(t), newLoadedRig(t)
 			want.commit(append(earlier, later...)...)
 			r.commit(earlier...)
 			rev := r.commit(changes...)
 			last := r.commit(later...)
-			if plan := into[api.ConfigResult](r.undo(rev, "?dryRun=true").is(200)); len(plan.Changes) == 0 || r.node.State().Revision != last {
+			if plan := decode[api.ConfigResult](r.undo(rev, "?dryRun=true").wantStatus(200)); len(plan.Changes) == 0 || r.node.State().Revision != last {
 				t.Errorf("dry run: %+v", plan)
 			}
-			if done := into[api.ConfigResult](r.undo(rev, "").is(200)); done.Revision != last+1 {
+			if done := decode[api.ConfigResult](r.undo(rev, "").wantStatus(200)); done.Revision != last+1 {
 				t.Errorf("revision %d, want %d", done.Revision, last+1)
 			}
 			if got, want := content(r), content(want); got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
-			r.undo(rev, "").is(409).mentions("already undone")
+			r.undo(rev, "").wantStatus(409).mentions("already undone")
 		})
 	}
 }
 
 func TestUndoExplainsConflicts(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	first, second := r.commit(serviceChange("www", 40)), r.commit(serviceChange("www", 50))
-	r.undo(first, "").is(409).mentions(fmt.Sprintf("revision %d also changed service/www.example.com", second))
-	r.undo(second, "").is(200)
-	r.undo(first, "").is(200)
+	r.undo(first, "").wantStatus(409).mentions(fmt.Sprintf("revision %d also changed service/www.example.com", second))
+	r.undo(second, "").wantStatus(200)
+	r.undo(first, "").wantStatus(200)
 
 	first, second = r.commit(zoneChange("example.org", 1, "")), r.commit(recordChange("a", "example.org"))
-	r.undo(first, "").is(409).mentions(fmt.Sprintf("revision %d also changed zone/example.org", second))
+	r.undo(first, "").wantStatus(409).mentions(fmt.Sprintf("revision %d also changed zone/example.org", second))
 
 	first = r.commit(regionChange("sa"), regionChange("af"))
-	r.send("PUT", "/pools/spare", strings.Replace(tenEndpoints, "us-east", "sa", 1)).is(201)
-	r.undo(first, "").is(409).mentions("on its own", "pool/spare")
+	r.send("PUT", "/pools/spare", strings.Replace(sparePool, "us-east", "sa", 1)).wantStatus(201)
+	r.undo(first, "").wantStatus(409).mentions("on its own", "pool/spare")
 
-	r.drain(drainUSEast).is(201)
-	r.undo(r.node.State().Revision, "").is(409).mentions("only the configuration and zones")
-	if list := into[api.RevisionPage](r.call("GET", "/revisions", "")).Items; list[0].Undo || !list[1].Undo {
+	r.drain(drainUSEast).wantStatus(201)
+	r.undo(r.node.State().Revision, "").wantStatus(409).mentions("only the configuration and zones")
+	if list := decode[api.RevisionPage](r.call("GET", "/revisions", "")).Items; list[0].Undo || !list[1].Undo {
 		t.Errorf("%+v", list[:2])
 	}
-	r.undo(0, "").refused(404, "not-found")
-	r.undo(999, "").refused(404, "not-found")
+	r.undo(0, "").wantProblem(404, "not-found")
+	r.undo(999, "").wantProblem(404, "not-found")
 }
 
 func TestUndoKeepsALaterSerial(t *testing.T) {
-	r, want := loaded(t), loaded(t)
+	r, want := newLoadedRig(t), newLoadedRig(t)
 	rev := r.commit(zoneChange("example.com", 2, "a A 192.0.2.8\n"))
 	r.commit(zoneChange("example.com", 3, "a A 192.0.2.8\nb A 192.0.2.9\n"))
 	want.commit(zoneChange("example.com", 3, "b A 192.0.2.9\n"))
-	r.undo(rev, "").is(200)
-	if got := r.served(); got != want.served() {
+	r.undo(rev, "").wantStatus(200)
+	if got := r.servedContent(); got != want.servedContent() {
 		t.Error(got)
 	}
 }
 
 func TestUndoHonoursIfMatchAndRetries(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	rev := r.commit(regionChange("sa"))
-	r.undo(rev, "", "If-Match", fmt.Sprint(rev-1)).refused(412, "stale")
+	r.undo(rev, "", "If-Match", fmt.Sprint(rev-1)).wantProblem(412, "stale")
 	for _, replayed := range []bool{false, true} {
-		done := into[api.ConfigResult](r.undo(rev, "", "If-Match", fmt.Sprint(rev), "Idempotency-Key", "k", "X-Reason", "typo").is(200))
+		done := decode[api.ConfigResult](r.undo(rev, "", "If-Match", fmt.Sprint(rev), "Idempotency-Key", "k", "X-Reason", "typo").wantStatus(200))
 		if done.Replayed != replayed || done.Revision != rev+1 {
 			t.Errorf("%+v", done)
 		}
@@ -147,7 +147,7 @@ func TestUndoCannotOverwriteAConcurrentWrite(t *testing.T) {
 		{zoneChange("example.org", 1, ""), recordChange("a", "example.org")},
 		{recordChange("a", "example.com"), zoneChange("example.com", 1, "a A 192.0.2.8\n")},
 	} {
-		r := loaded(t)
+		r := newLoadedRig(t)
 		rev := r.commit(c[0])
 		batch, err := change.Inverse(r.node.State(), rev, false)
 		if err != nil {
@@ -165,31 +165,31 @@ func TestUndoNeedsForceForMassDeletion(t *testing.T) {
 	for i := range 11 {
 		regions, zones = append(regions, regionChange(fmt.Sprint("r", i))), append(zones, zoneChange(fmt.Sprintf("z%d.example", i), 1, ""))
 	}
-	r := loaded(t)
+	r := newLoadedRig(t)
 	for _, rev := range []uint64{r.commit(regions...), r.commit(zones...)} {
-		r.undo(rev, "?dryRun=true").is(200).mentions("--force")
-		if p := r.undo(rev, "").refused(409, "unsafe"); strings.Contains(p.Detail, "change 1") {
+		r.undo(rev, "?dryRun=true").wantStatus(200).mentions("--force")
+		if p := r.undo(rev, "").wantProblem(409, "unsafe"); strings.Contains(p.Detail, "change 1") {
 			t.Errorf("the refusal exposes the batch: %s", p.Detail)
 		}
-		r.undo(rev, "?force=true").is(200)
+		r.undo(rev, "?force=true").wantStatus(200)
 	}
 }
 
 func TestUndoObeysSafetyAndReviewRules(t *testing.T) {
-	r := loaded(t)
-	r.putConfig("services: [{name: www.example.com, steer: {pool: web-us-east}}]").is(200)
+	r := newLoadedRig(t)
+	r.putConfig("services: [{name: www.example.com, steer: {pool: web-us-east}}]").wantStatus(200)
 	moved := r.commit(serviceChange("www", 30))
-	r.drain(drainUSEast).is(201)
-	r.undo(moved, "?force=true").refused(409, "unsafe")
+	r.drain(drainUSEast).wantStatus(201)
+	r.undo(moved, "?force=true").wantProblem(409, "unsafe")
 
 	r.node.Grant("reviewer", "second", "editor")
 	rev := r.commit(regionChange("sa"))
-	r.putConfig("reviewRules: [{name: two, kinds: [region]}]").is(200)
-	r.undo(rev, "").refused(409, "unsafe")
-	r.send("POST", "/drafts", fmt.Sprintf(`{"title":"t","undo":%d,"rollback":1}`, rev)).refused(422, "invalid")
-	draft := "/drafts/" + into[api.DraftWritten](r.send("POST", "/drafts", fmt.Sprintf(`{"title":"t","undo":%d}`, rev)).is(201)).Id
-	r.call("POST", draft+"/reviews", `{"verdict":"approve"}`, "Content-Type", mediaJSON, "Authorization", "Bearer second").is(200)
+	r.putConfig("reviewRules: [{name: two, kinds: [region]}]").wantStatus(200)
+	r.undo(rev, "").wantProblem(409, "unsafe")
+	r.send("POST", "/drafts", fmt.Sprintf(`{"title":"t","undo":%d,"rollback":1}`, rev)).wantProblem(422, "invalid")
+	draft := "/drafts/" + decode[api.DraftWritten](r.send("POST", "/drafts", fmt.Sprintf(`{"title":"t","undo":%d}`, rev)).wantStatus(201)).Id
+	r.call("POST", draft+"/reviews", `{"verdict":"approve"}`, "Content-Type", mediaJSON, "Authorization", "Bearer second").wantStatus(200)
 	r.commit(serviceChange("other", 30))
-	r.call("POST", draft+"/publish", "").is(200)
-	r.call("GET", "/regions/sa", "").is(404)
+	r.call("POST", draft+"/publish", "").wantStatus(200)
+	r.call("GET", "/regions/sa", "").wantStatus(404)
 }

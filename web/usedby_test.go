@@ -9,8 +9,8 @@ import (
 )
 
 // A plan names the endpoints and services that use a changed object, although the document does not mention them.
-func TestPlanNamesUsers(t *testing.T) {
-	r := loaded(t)
+func TestPlanWarnsOfDependents(t *testing.T) {
+	r := newLoadedRig(t)
 	const yaml = "application/yaml"
 	r.call("PUT", "/config?merge=true", `
 monitors: [{name: shared, tcp: {port: 80}}]
@@ -22,7 +22,7 @@ pools:
 services:
   - {name: s1.example.com, steer: {template: tree}}
   - {name: s2.example.com, steer: {pool: two, lastResort: {template: tree}}}
-`, "Content-Type", yaml).is(200)
+`, "Content-Type", yaml).wantStatus(200)
 	for text, want := range map[string]string{
 		"monitors: [{name: shared, tcp: {port: 81}}]":                                 "the change to monitor shared affects endpoints one/a, one/b and two/a of services s1.example.com and s2.example.com: their health may change",
 		"pools: [{name: two, endpoints: [{name: a, address: 192.0.2.9}]}]":            "the change to pool two affects services s1.example.com and s2.example.com",
@@ -30,7 +30,7 @@ services:
 		"pools: [{name: idle, endpoints: [{name: a, address: 192.0.2.9}]}]":           "",
 		"monitors: [{name: new, tcp: {port: 81}}, {name: shared, tcp: {port: 80}}]\n": "",
 	} {
-		plan := into[api.ConfigResult](r.call("PUT", "/config?merge=true&dryRun=true", text, "Content-Type", yaml).is(200))
+		plan := decode[api.ConfigResult](r.call("PUT", "/config?merge=true&dryRun=true", text, "Content-Type", yaml).wantStatus(200))
 		at := slices.IndexFunc(plan.Warnings, func(w string) bool { return strings.Contains(w, "the change to") })
 		if want == "" && at >= 0 || want != "" && (at < 0 || plan.Warnings[at] != want) {
 			t.Errorf("%s: %q, want %q", text, plan.Warnings, want)
@@ -39,8 +39,8 @@ services:
 }
 
 // Nameservers that no other zone uses are probably those of the previous provider.
-func TestForeignServers(t *testing.T) {
-	r := loaded(t)
+func TestForeignNameserverWarning(t *testing.T) {
+	r := newLoadedRig(t)
 	for zone, c := range map[string]struct {
 		servers string
 		warned  bool
@@ -48,7 +48,7 @@ func TestForeignServers(t *testing.T) {
 		"a.example": {"@ NS ns1.provider.example.\n@ NS ns2.provider.example.\n", true},
 		"b.example": {"@ NS ns1\n@ NS ns2.provider.test.\nns1 A 192.0.2.1\n", false},
 	} {
-		w := into[api.WriteResult](r.call("PUT", "/zones/"+zone, "$TTL 60\n@ SOA a. b. 1 2 3 4 5\n"+c.servers, "Content-Type", "text/dns").is(201))
+		w := decode[api.WriteResult](r.call("PUT", "/zones/"+zone, "$TTL 60\n@ SOA a. b. 1 2 3 4 5\n"+c.servers, "Content-Type", "text/dns").wantStatus(201))
 		if got := strings.Contains(strings.Join(w.Warnings, "\n"), "which no other zone here uses"); got != c.warned {
 			t.Errorf("%s: %q", zone, w.Warnings)
 		}

@@ -17,7 +17,7 @@ func (s *server) ListUsers(c *gin.Context) {
 	list := api.UserList{Items: []api.User{}}
 	open := map[string]int{}
 	for _, v := range state.Sessions.All {
-		if v.User != "" && v.Ends(0) > s.clock() {
+		if v.User != "" && v.Ends(0) > s.stateClock() {
 			open[v.User]++
 		}
 	}
@@ -27,8 +27,8 @@ func (s *server) ListUsers(c *gin.Context) {
 			CreatedAt: time.Unix(0, u.CreatedAt).UTC(), PasswordAt: time.Unix(0, u.PasswordAt).UTC(),
 		})
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // userWrite is the body that creates or updates a user: an api.UserWrite or api.UserUpdate decoded into policy types.
@@ -44,7 +44,7 @@ type userWrite struct {
 // sealed password. name is the user in the path, or "". The password is left out of the request's idempotency
 // fingerprint.
 func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch change.Change, scopes policy.Scopes, sealed []byte, err error) {
-	if _, err = readJSON(c, maxSmall, &in); err != nil {
+	if _, err = readJSON(c, maxSmallBody, &in); err != nil {
 		return
 	}
 	if name != "" && in.Name != "" && in.Name != name {
@@ -58,17 +58,17 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 		err = policy.Errorf(policy.Invalid, "%v", e)
 		return
 	}
-	if scopes, err = readScopes(in.Scopes); err != nil {
+	if scopes, err = validateScopes(in.Scopes); err != nil {
 		return
 	}
 	if in.Password != nil {
-		if err = checkPassword("/password", *in.Password); err != nil {
+		if err = validatePassword("/password", *in.Password); err != nil {
 			return
 		}
 	}
-	shown := in
-	shown.Password = nil
-	if ch, err = s.envelope(c, "", key, encode(shown)); err != nil || in.Password == nil {
+	resp := in
+	resp.Password = nil
+	if ch, err = s.newChange(c, "", key, encodeJSON(resp)); err != nil || in.Password == nil {
 		return
 	}
 	sealed, err = s.sealPassword(c, name, *in.Password)
@@ -78,34 +78,34 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 	in, ch, scopes, sealed, err := s.readUser(c, "", params.IdempotencyKey)
 	if err == nil && in.Password == nil {
-		err = checkPassword("/password", "")
+		err = validatePassword("/password", "")
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.PutUser{User: policy.User{Name: in.Name, Password: sealed, Role: in.Role, Scopes: scopes, Disabled: in.Disabled != nil && *in.Disabled}}
-	s.put(c, http.StatusCreated, ch, 0)
+	s.proposeAndRespond(c, http.StatusCreated, ch, 0)
 }
 
 // UpdateUser changes the user's fields that are present in the body.
 func (s *server) UpdateUser(c *gin.Context, name string, params api.UpdateUserParams) {
 	in, ch, scopes, sealed, err := s.readUser(c, name, params.IdempotencyKey)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.UpdateUser{Name: name, Role: in.Role, Scopes: scopes, Disabled: in.Disabled, Password: sealed}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }
 
 // DeleteUser deletes a user and ends the user's sessions.
 func (s *server) DeleteUser(c *gin.Context, name string, params api.DeleteUserParams) {
-	ch, err := s.envelope(c, "", params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.DeleteUser{Name: name}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

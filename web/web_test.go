@@ -20,13 +20,13 @@ import (
 
 // A rig serves the API of an in-memory node on a loopback port.
 type rig struct {
-	t      *testing.T
-	node   *webtest.Node
-	url    string
-	logs   *bytes.Buffer
-	server *http.Server
-	quiet  bool   // skip validation against openapi.yaml
-	cookie string // session cookie to send instead of the admin token
+	t         *testing.T
+	node      *webtest.Node
+	url       string
+	logs      *bytes.Buffer
+	server    *http.Server
+	unchecked bool   // skip validation against openapi.yaml
+	cookie    string // session cookie to send instead of the admin token
 }
 
 func newRig(t *testing.T) *rig {
@@ -50,25 +50,25 @@ func (r *rig) serve() {
 }
 
 // newLoadedRig returns a rig with the sample zone and configuration.
-func loaded(t *testing.T) *rig {
+func newLoadedRig(t *testing.T) *rig {
 	r := newRig(t)
-	r.call("PUT", "/zones/example.com", webtest.Zone, "Content-Type", "text/dns").is(201)
-	r.call("PUT", "/config", webtest.Document, "Content-Type", "application/yaml").is(200)
+	r.call("PUT", "/zones/example.com", webtest.Zone, "Content-Type", "text/dns").wantStatus(201)
+	r.call("PUT", "/config", webtest.Document, "Content-Type", "application/yaml").wantStatus(200)
 	return r
 }
 
 // A response is an HTTP response with methods that check it.
-type answer struct {
-	t      *testing.T
-	status int
-	header http.Header
-	body   []byte
-	what   string
+type response struct {
+	t       *testing.T
+	status  int
+	header  http.Header
+	body    []byte
+	request string
 }
 
 // call sends a request with the admin token or the rig's session, and validates it and its response against
 // openapi.yaml. headers holds pairs of names and values.
-func (r *rig) call(method, path, body string, headers ...string) answer {
+func (r *rig) call(method, path, body string, headers ...string) response {
 	r.t.Helper()
 	if !strings.HasPrefix(path, "/api/") {
 		path = "/api/v1" + path
@@ -77,11 +77,11 @@ func (r *rig) call(method, path, body string, headers ...string) answer {
 	if r.cookie != "" {
 		as = []string{"Cookie", r.cookie}
 	}
-	return r.raw(method, path, body, append(as, headers...)...)
+	return r.callRaw(method, path, body, append(as, headers...)...)
 }
 
 // callRaw is like call, but adds no credentials and no path prefix.
-func (r *rig) raw(method, path, body string, headers ...string) answer {
+func (r *rig) callRaw(method, path, body string, headers ...string) response {
 	r.t.Helper()
 	req, err := http.NewRequest(method, r.url+path, strings.NewReader(body))
 	if err != nil {
@@ -99,47 +99,47 @@ func (r *rig) raw(method, path, body string, headers ...string) answer {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	if !r.quiet {
-		conforms(r.t, req, []byte(body), res, got)
+	if !r.unchecked {
+		checkConformance(r.t, req, []byte(body), res, got)
 	}
-	return answer{r.t, res.StatusCode, res.Header, got, method + " " + path}
+	return response{r.t, res.StatusCode, res.Header, got, method + " " + path}
 }
 
 // wantStatus stops the test unless the response has the given status.
-func (a answer) is(status int) answer {
+func (a response) wantStatus(status int) response {
 	a.t.Helper()
 	if a.status != status {
-		a.t.Fatalf("%s: %d, want %d\n%s", a.what, a.status, status, a.body)
+		a.t.Fatalf("%s: %d, want %d\n%s", a.request, a.status, status, a.body)
 	}
 	return a
 }
 
 // wantProblem checks that the response is a problem of the given status and kind, and returns it.
-func (a answer) refused(status int, kind string) api.Problem {
+func (a response) wantProblem(status int, kind string) api.Problem {
 	a.t.Helper()
-	a.is(status)
+	a.wantStatus(status)
 	if got := a.header.Get("Content-Type"); got != "application/problem+json" {
-		a.t.Errorf("%s: Content-Type %q", a.what, got)
+		a.t.Errorf("%s: Content-Type %q", a.request, got)
 	}
-	p := into[api.Problem](a)
+	p := decode[api.Problem](a)
 	if p.Kind != kind || p.Status != status || p.Detail == "" || p.Title == "" {
-		a.t.Errorf("%s: the problem is %+v, want kind %s", a.what, p, kind)
+		a.t.Errorf("%s: the problem is %+v, want kind %s", a.request, p, kind)
 	}
 	return p
 }
 
 // decode decodes the response's JSON body as a T.
-func into[T any](a answer) (v T) {
+func decode[T any](a response) (v T) {
 	a.t.Helper()
 	if err := json.Unmarshal(a.body, &v); err != nil {
-		a.t.Fatalf("%s: %v\n%s", a.what, err, a.body)
+		a.t.Fatalf("%s: %v\n%s", a.request, err, a.body)
 	}
 	return v
 }
 
 const drainUSEast = `{"target":"region/us-east","action":"drain","reason":"maintenance","expiresIn":"2h"}`
 
-func (r *rig) drain(body string, headers ...string) answer {
+func (r *rig) drain(body string, headers ...string) response {
 	r.t.Helper()
 	return r.call("POST", "/controls", body, append([]string{"Content-Type", "application/json"}, headers...)...)
 }

@@ -12,15 +12,15 @@ import (
 )
 
 // controlWindow asks every node for a control's TTL window, and waits for those that have yet to publish the control.
-func (s *server) window(ctx context.Context, state *policy.State, v policy.Control) policy.Window {
+func (s *server) controlWindow(ctx context.Context, state *policy.State, v policy.Control) policy.Window {
 	if v.Acts() {
-		return s.cfg.Node.Window(ctx, state.WindowOf(v, madeAt(v)))
+		return s.cfg.Node.Window(ctx, state.WindowOf(v, creationIndex(v)))
 	}
-	return pending(s.cfg.Node.Settle(ctx, madeAt(v)))
+	return pendingWindow(s.cfg.Node.Settle(ctx, creationIndex(v)))
 }
 
 // pendingWindow returns the TTL window of a control that has not started.
-func pending(nodes []policy.Publication) policy.Window {
+func pendingWindow(nodes []policy.Publication) policy.Window {
 	w := policy.Window{State: policy.WindowPublishing}
 	for _, p := range nodes {
 		w.Nodes = append(w.Nodes, policy.NodeWindow{Publication: p})
@@ -29,14 +29,14 @@ func pending(nodes []policy.Publication) policy.Window {
 }
 
 // controlWindows asks every node for the TTL windows of several controls, without waiting for publication.
-func (s *server) windows(ctx context.Context, state *policy.State, controls []policy.Control) []policy.Window {
+func (s *server) controlWindows(ctx context.Context, state *policy.State, controls []policy.Control) []policy.Window {
 	var ask []policy.WindowQuery
 	var at []int
 	list := make([]policy.Window, len(controls))
 	for i, v := range controls {
-		list[i] = pending(nil)
+		list[i] = pendingWindow(nil)
 		if !v.Local() && v.Acts() {
-			ask, at = append(ask, state.WindowOf(v, madeAt(v))), append(at, i)
+			ask, at = append(ask, state.WindowOf(v, creationIndex(v))), append(at, i)
 		}
 	}
 	if len(ask) > 0 {
@@ -49,22 +49,22 @@ func (s *server) windows(ctx context.Context, state *policy.State, controls []po
 
 func renderWindow(w policy.Window) api.Window {
 	out := api.Window{
-		State: api.WindowState(w.State), DecidedAt: shown(w.DecidedAt), CommittedAt: shown(w.CommittedAt), PublishedAt: shown(w.PublishedAt),
-		MaxTTL: int(w.MaxTTL), ClosesAt: shown(w.ClosesAt), LastAnswerAt: shown(w.LastAnswer), StillServed: w.StillServed,
+		State: api.WindowState(w.State), DecidedAt: apiTime(w.DecidedAt), CommittedAt: apiTime(w.CommittedAt), PublishedAt: apiTime(w.PublishedAt),
+		MaxTTL: int(w.MaxTTL), ClosesAt: apiTime(w.ClosesAt), LastAnswerAt: apiTime(w.LastAnswer), StillServed: w.StillServed,
 		Nodes: make([]api.NodeWindow, 0, len(w.Nodes)),
 	}
 	for i := range w.Nodes {
 		n := &w.Nodes[i]
 		out.Nodes = append(out.Nodes, api.NodeWindow{
-			Node: n.Node, Id: n.ID, Reachable: n.Reachable, PublishedAt: shown(n.PublishedAt), JournalledAt: shown(n.JournalledAt), Error: n.Error,
-			MaxTTL: int(n.MaxTTL), ClosesAt: shown(n.ClosesAt), LastAnswerAt: shown(n.LastAnswer), StillServed: n.StillServed,
+			Node: n.Node, Id: n.ID, Reachable: n.Reachable, PublishedAt: apiTime(n.PublishedAt), JournalledAt: apiTime(n.JournalledAt), Error: n.Error,
+			MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer), StillServed: n.StillServed,
 		})
 	}
 	return out
 }
 
 // apiTime returns t as responses show it: in UTC, truncated to milliseconds.
-func shown(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
+func apiTime(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 
 // ListWindows responds with the endpoints that recently left answers, and their TTL windows.
 func (s *server) ListWindows(c *gin.Context) {
@@ -73,16 +73,16 @@ func (s *server) ListWindows(c *gin.Context) {
 	for _, v := range d.Items {
 		out := api.Departure{
 			Service: v.Service, Endpoint: v.Endpoint, Cause: v.Cause, By: v.By, Index: v.Index,
-			DecidedAt: shown(v.DecidedAt), CommittedAt: shown(v.CommittedAt), PublishedAt: shown(v.PublishedAt),
-			MaxTTL: int(v.MaxTTL), ClosesAt: shown(v.ClosesAt), LastAnswerAt: shown(v.LastAnswer), Nodes: make([]api.NodeDeparture, 0, len(v.Nodes)),
+			DecidedAt: apiTime(v.DecidedAt), CommittedAt: apiTime(v.CommittedAt), PublishedAt: apiTime(v.PublishedAt),
+			MaxTTL: int(v.MaxTTL), ClosesAt: apiTime(v.ClosesAt), LastAnswerAt: apiTime(v.LastAnswer), Nodes: make([]api.NodeDeparture, 0, len(v.Nodes)),
 		}
 		out.Unconfirmed = d.Unconfirmed(&v)
 		for _, n := range v.Nodes {
 			out.Nodes = append(out.Nodes, api.NodeDeparture{
-				Node: n.Node, Index: n.Index, PublishedAt: shown(n.PublishedAt), MaxTTL: int(n.MaxTTL), ClosesAt: shown(n.ClosesAt), LastAnswerAt: shown(n.LastAnswer),
+				Node: n.Node, Index: n.Index, PublishedAt: apiTime(n.PublishedAt), MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer),
 			})
 		}
 		list.Items = append(list.Items, out)
 	}
-	s.render(c, http.StatusOK, list)
+	s.writeJSON(c, http.StatusOK, list)
 }

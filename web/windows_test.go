@@ -14,10 +14,10 @@ import (
 )
 
 func TestWindowOfADrain(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	published := webtest.Start.Add(time.Duration(r.node.State().Index+1)*time.Second + 10*time.Millisecond)
 	r.node.At(published.Add(time.Second))
-	c := into[api.ControlCreated](r.drain(drainUSEast).is(201))
+	c := decode[api.ControlCreated](r.drain(drainUSEast).wantStatus(201))
 	w := c.Window
 	if w.State != api.WindowStateDraining || !w.PublishedAt.Equal(published) || w.MaxTTL != 30 || !w.ClosesAt.Equal(published.Add(31*time.Second)) ||
 		!w.DecidedAt.Equal(c.CreatedAt) || w.CommittedAt.IsZero() || w.CommittedAt.After(published) || w.LastAnswerAt.After(published) || w.LastAnswerAt.IsZero() {
@@ -28,16 +28,16 @@ func TestWindowOfADrain(t *testing.T) {
 			t.Errorf("of node %s it is %+v", n.Node, n)
 		}
 	}
-	list := into[api.DepartureList](r.call("GET", "/windows", "").is(200))
+	list := decode[api.DepartureList](r.call("GET", "/windows", "").wantStatus(200))
 	if len(list.Items) == 0 || list.Items[0].Cause != "drain" || list.Items[0].By != "control/"+c.Id || len(list.Items[0].Nodes) != 3 || len(list.Missing) != 0 {
 		t.Errorf("the windows are %+v", list)
 	}
 	r.node.At(published.Add(31*time.Second - time.Millisecond))
-	if w := into[api.Control](r.call("GET", "/controls/"+c.Id, "").is(200)).Window; w.State != api.WindowStateDraining {
+	if w := decode[api.Control](r.call("GET", "/controls/"+c.Id, "").wantStatus(200)).Window; w.State != api.WindowStateDraining {
 		t.Errorf("a moment before it closes it is %s", w.State)
 	}
 	r.node.At(published.Add(31 * time.Second))
-	if w := into[api.ControlList](r.call("GET", "/controls", "").is(200)).Items[0].Window; w.State != api.WindowStateDrained {
+	if w := decode[api.ControlList](r.call("GET", "/controls", "").wantStatus(200)).Items[0].Window; w.State != api.WindowStateDrained {
 		t.Errorf("when it closes it is %s", w.State)
 	}
 }
@@ -81,7 +81,7 @@ func TestJoinWindow(t *testing.T) {
 
 // A drain warns of static records that keep pointing to its endpoints, and lists a limited number of them.
 func TestADrainWarnsOfStaticRecords(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	target := "region/us-east"
 	var address netip.Addr
 	for _, o := range r.node.State().Pools.All {
@@ -92,20 +92,20 @@ func TestADrainWarnsOfStaticRecords(t *testing.T) {
 		}
 	}
 	warned := func() string {
-		c := into[api.ControlCreated](r.drain(`{"target":"` + target + `","action":"drain","reason":"x"}`).is(201))
-		r.call("DELETE", "/controls/"+c.Id, "").is(200)
+		c := decode[api.ControlCreated](r.drain(`{"target":"` + target + `","action":"drain","reason":"x"}`).wantStatus(201))
+		r.call("DELETE", "/controls/"+c.Id, "").wantStatus(200)
 		return strings.Join(c.Warnings, "\n")
 	}
 	if text := warned(); strings.Contains(text, "records of the zones") {
 		t.Errorf("it warns of nothing: %s", text)
 	}
-	r.call("PUT", "/zones/example.com/rrsets/direct.example.com/A", fmt.Sprintf(`{"ttl":300,"records":[%q]}`, address), "Content-Type", "application/json").is(201)
+	r.call("PUT", "/zones/example.com/rrsets/direct.example.com/A", fmt.Sprintf(`{"ttl":300,"records":[%q]}`, address), "Content-Type", "application/json").wantStatus(201)
 	if text := warned(); !strings.Contains(text, "a static record points to an address of region/us-east") || !strings.Contains(text, "direct.example.com A") {
 		t.Errorf("it warns: %q", text)
 	}
-	r.call("PUT", "/zones/example.com/rrsets/hint.example.com/HTTPS", fmt.Sprintf(`{"ttl":300,"records":["1 . ipv4hint=192.0.2.250,%s"]}`, address), "Content-Type", "application/json").is(201)
+	r.call("PUT", "/zones/example.com/rrsets/hint.example.com/HTTPS", fmt.Sprintf(`{"ttl":300,"records":["1 . ipv4hint=192.0.2.250,%s"]}`, address), "Content-Type", "application/json").wantStatus(201)
 	for i := range 30 {
-		r.call("PUT", fmt.Sprintf("/zones/example.com/rrsets/n%d.example.com/A", i), fmt.Sprintf(`{"ttl":300,"records":["192.0.2.251",%q]}`, address), "Content-Type", "application/json").is(201)
+		r.call("PUT", fmt.Sprintf("/zones/example.com/rrsets/n%d.example.com/A", i), fmt.Sprintf(`{"ttl":300,"records":["192.0.2.251",%q]}`, address), "Content-Type", "application/json").wantStatus(201)
 	}
 	text := warned()
 	if !strings.Contains(text, "32 static records") || !strings.Contains(text, "hint.example.com HTTPS") || !strings.HasSuffix(text, "and 12 more") {
@@ -114,8 +114,8 @@ func TestADrainWarnsOfStaticRecords(t *testing.T) {
 }
 
 func TestResidual(t *testing.T) {
-	r := loaded(t)
-	c := into[api.ControlCreated](r.drain(drainUSEast).is(201))
+	r := newLoadedRig(t)
+	c := decode[api.ControlCreated](r.drain(drainUSEast).wantStatus(201))
 	closes := c.Window.ClosesAt
 	var id, address string
 	for _, o := range r.node.State().Pools.All {
@@ -132,27 +132,27 @@ func TestResidual(t *testing.T) {
 		`{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.254"}]}`,
 		fmt.Sprintf(`{"observations":[{"client":"91.10.3.77","endpoint":%q}]}`, address), // before the window closed
 	} {
-		if got := into[api.ObservationsTaken](r.call("PUT", "/observations", body, "Content-Type", "application/json").is(202)); got.Observations != 1 {
+		if got := decode[api.ObservationsTaken](r.call("PUT", "/observations", body, "Content-Type", "application/json").wantStatus(202)); got.Observations != 1 {
 			t.Errorf("%d: %d were taken in", i, got.Observations)
 		}
 	}
-	list := into[api.ResidualList](r.call("GET", "/residual?control="+c.Id, "").is(200))
+	list := decode[api.ResidualList](r.call("GET", "/residual?control="+c.Id, "").wantStatus(200))
 	if !list.Since.Equal(closes) || list.Total != 2 || len(list.Items) != 2 || list.Items[0].Client != "91.10.3.0/24" || list.Items[1].Client != "2003:a:b:cd00::/56" || list.Items[0].Count != 3 {
 		t.Errorf("%+v", list)
 	}
-	if list := into[api.ResidualList](r.call("GET", "/residual?target=region/us-east&since="+now.Add(time.Hour).Format(time.RFC3339), "").is(200)); list.Total != 0 {
+	if list := decode[api.ResidualList](r.call("GET", "/residual?target=region/us-east&since="+now.Add(time.Hour).Format(time.RFC3339), "").wantStatus(200)); list.Total != 0 {
 		t.Errorf("%+v", list)
 	}
 	for query, want := range map[string]int{
 		"": 400, "?control=c1&target=region/us-east": 400, "?control=c99999": 404, "?target=region/us-east": 400, "?target=x&since=2026-01-02T03:04:05Z": 400,
 		"?target=service/nope.example.com&since=2026-01-02T03:04:05Z": 404,
 	} {
-		r.call("GET", "/residual"+query, "").is(want)
+		r.call("GET", "/residual"+query, "").wantStatus(want)
 	}
 }
 
 func TestObservationsAreChecked(t *testing.T) {
-	r := loaded(t)
+	r := newLoadedRig(t)
 	for _, c := range []struct{ body, pointer string }{
 		{`{"observations":[]}`, "/observations"},
 		{`{"observations":[{"client":"nobody","endpoint":"192.0.2.1"}]}`, "/observations/0/client"},

@@ -26,18 +26,18 @@ import (
 )
 
 // idempotencyKeyKey is the gin context key of a write's Idempotency-Key.
-const requestKey = "request"
+const idempotencyKeyKey = "request"
 
 // Limits in bytes for a body with one small object, and with one object of any size.
 const (
-	maxSmall  = 64 << 10
-	maxObject = 4 << 20
+	maxSmallBody  = 64 << 10
+	maxObjectBody = 4 << 20
 )
 
 // readBody reads a request's whole body, which must have one of the allowed media types. It charges the body to the
 // request's memory budget.
-func readBody(c *gin.Context, limit int64, taken ...string) (data []byte, media string, err error) {
-	if media, err = contentType(c.Request, taken...); err != nil {
+func readBody(c *gin.Context, limit int64, allowed ...string) (data []byte, media string, err error) {
+	if media, err = contentType(c.Request, allowed...); err != nil {
 		return nil, "", err
 	}
 	if c.GetString(actorKey) == "" {
@@ -80,7 +80,7 @@ func checkJSON(data []byte) error {
 	}}}
 }
 
-var keyForm = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
+var idempotencyKeyPattern = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 
 // newChange returns a change without a body, filled in from the request: actor, scopes, reason, overrides, precondition
 // and request ID. content is the hash of the request body.
@@ -88,19 +88,19 @@ var keyForm = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 // The request ID is the Idempotency-Key plus a fingerprint of the actor, method, URL and content, so that a key reused
 // for another request never gets the first one's outcome. Callers leave secrets out of content, because the hash of a
 // secret must not be stored in the state.
-func (s *server) envelope(c *gin.Context, ifMatch, key string, content []byte) (change.Change, error) {
-	reason, err := header(c, "X-Reason")
-	ch := change.Change{Actor: c.GetString(actorKey), From: address(c.Request), Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason)}
+func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) (change.Change, error) {
+	reason, err := singleHeader(c, "X-Reason")
+	ch := change.Change{Actor: c.GetString(actorKey), From: clientAddress(c.Request), Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason)}
 	if err != nil {
 		return ch, err
 	}
 	if !utf8.ValidString(ch.Reason) || strings.ContainsFunc(ch.Reason, unicode.IsControl) {
 		return ch, policy.Errorf(badRequest, "X-Reason must be one line of UTF-8 text without control characters; or use the reason field, if the body has one")
 	}
-	if err := checkReason(ch.Reason); err != nil {
+	if err := validateReason(ch.Reason); err != nil {
 		return ch, err
 	}
-	if ch.Override, err = overrides(c); err != nil {
+	if ch.Override, err = parseOverrides(c); err != nil {
 		return ch, err
 	}
 	if ifMatch != "" {
@@ -112,10 +112,10 @@ func (s *server) envelope(c *gin.Context, ifMatch, key string, content []byte) (
 	}
 	if key = strings.Trim(key, `"`); key == "" {
 		key = rand.Text()
-	} else if !keyForm.MatchString(key) {
+	} else if !idempotencyKeyPattern.MatchString(key) {
 		return ch, policy.Errorf(badRequest, "Idempotency-Key must be 1 to 128 characters: letters, digits and ._:-")
 	}
-	c.Set(requestKey, key)
+	c.Set(idempotencyKeyKey, key)
 	h := sha256.New()
 	for _, part := range []string{ch.Actor, c.Request.Method, c.Request.URL.Path, c.Request.URL.RawQuery, c.GetHeader("Content-Type"), ifMatch + c.GetHeader("X-Override")} {
 		io.WriteString(h, part+"\x00")
@@ -153,8 +153,8 @@ func entityTag(rev uint64) string { return `"` + strconv.FormatUint(rev, 10) + `
 
 // propose commits a change and returns its outcome. A rejected change is an error. size is the length of the change's
 // body, which extends the timeout, because a large change is replicated in pieces.
-func (s *server) try(c *gin.Context, ch change.Change, size int) (policy.Outcome, error) {
-	if err := overBudget(c); err != nil { // the change may be incomplete
+func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Outcome, error) {
+	if err := budgetError(c); err != nil { // the change may be incomplete
 		return policy.Outcome{}, err
 	}
 	if len(ch.Override) > 0 {
@@ -163,7 +163,7 @@ func (s *server) try(c *gin.Context, ch change.Change, size int) (policy.Outcome
 		}
 	}
 	if len(ch.Scopes) > 0 { // reject an out-of-scope change here, to keep it out of the log
-		if _, _, err := s.would(ch); policy.KindOf(err) == forbidden {
+		if _, _, err := s.dryRun(ch); policy.KindOf(err) == forbidden {
 			return policy.Outcome{}, err
 		}
 	}
@@ -175,22 +175,22 @@ func (s *server) try(c *gin.Context, ch change.Change, size int) (policy.Outcome
 }
 
 // proposeOrAbort calls propose and reports whether the change was applied. If not, it has responded with the error.
-func (s *server) propose(c *gin.Context, ch change.Change, size int) (policy.Outcome, bool) {
-	out, err := s.try(c, ch, size)
+func (s *server) proposeOrAbort(c *gin.Context, ch change.Change, size int) (policy.Outcome, bool) {
+	out, err := s.propose(c, ch, size)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 	}
 	return out, err == nil
 }
 
 // awaitPublication waits until the reachable nodes serve a committed change, and returns the write's response.
-func (s *server) settle(c *gin.Context, out policy.Outcome) api.WriteResult {
-	return written(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
+func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteResult {
+	return newWriteResult(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
 }
 
 // newWriteResult builds a write's response from its outcome and each node's progress, and sets the ETag and X-Index
 // headers.
-func written(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
+func newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
 	r := api.WriteResult{
 		Revision: out.Revision, Index: out.Index, Replayed: out.Replayed,
 		Warnings: append([]string{}, out.Warnings...), WarningCodes: warningCodes(out), Nodes: renderPublications(nodes), Unpublished: []string{},
@@ -216,26 +216,26 @@ func renderPublications(nodes []policy.Publication) []api.Publication {
 }
 
 // proposeAndRespond proposes a change, waits for its publication and responds with the result.
-func (s *server) put(c *gin.Context, status int, ch change.Change, size int) {
-	if out, ok := s.propose(c, ch, size); ok {
-		s.render(c, status, s.settle(c, out))
+func (s *server) proposeAndRespond(c *gin.Context, status int, ch change.Change, size int) {
+	if out, ok := s.proposeOrAbort(c, ch, size); ok {
+		s.writeJSON(c, status, s.awaitPublication(c, out))
 	}
 }
 
 // writeJSON responds with v as JSON, after replacing the token IDs in its warnings with names.
-func (s *server) render(c *gin.Context, status int, v any) {
+func (s *server) writeJSON(c *gin.Context, status int, v any) {
 	s.displayWarnings(v)
-	c.Data(status, mediaJSON, encode(v))
+	c.Data(status, mediaJSON, encodeJSON(v))
 }
 
 // setVersionHeaders sets a response's ETag to rev and its X-Index to the state's index.
-func read(c *gin.Context, state *policy.State, rev uint64) {
+func setVersionHeaders(c *gin.Context, state *policy.State, rev uint64) {
 	c.Header("ETag", entityTag(rev))
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
 }
 
 // sha256Sum returns the SHA-256 hash of b as a slice.
-func sum(b []byte) []byte {
+func sha256Sum(b []byte) []byte {
 	h := sha256.Sum256(b)
 	return h[:]
 }

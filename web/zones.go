@@ -20,8 +20,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxZone limits the size of a zone file, in bytes. A zone in JSON is limited by maxObjectBody.
-const maxZone = zonefile.DefaultBytes
+// maxZoneFile limits the size of a zone file, in bytes. A zone in JSON is limited by maxObjectBody.
+const maxZoneFile = zonefile.DefaultBytes
 
 func (s *server) ListZones(c *gin.Context) {
 	state := s.cfg.Node.State()
@@ -33,45 +33,45 @@ func (s *server) ListZones(c *gin.Context) {
 		}
 		list.Items = append(list.Items, item)
 	}
-	read(c, state, state.Revision)
-	s.render(c, http.StatusOK, list)
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
 }
 
 // apexFromPath parses the zone name in the request's path. On failure it responds with 400.
-func (s *server) apex(c *gin.Context) (policy.Name, bool) {
+func (s *server) apexFromPath(c *gin.Context) (policy.Name, bool) {
 	n, err := policy.ParseName(c.Param("zone"))
 	if err != nil {
-		s.refuse(c, policy.Errorf(badRequest, "the path does not name a zone: %v", err))
+		s.writeError(c, policy.Errorf(badRequest, "the path does not name a zone: %v", err))
 	}
 	return n, err == nil
 }
 
 // GetZone responds with a whole zone, as JSON or as a zone file.
 func (s *server) GetZone(c *gin.Context, _ string) {
-	media, ok := s.accept(c, mediaJSON, mediaZone)
+	media, ok := s.negotiate(c, mediaJSON, mediaZone)
 	if !ok {
 		return
 	}
-	apex, ok := s.apex(c)
+	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return
 	}
 	state := s.cfg.Node.State()
 	z, ok := state.Zones.Get(apex.Key())
 	if !ok {
-		s.refuse(c, noZone(apex))
+		s.writeError(c, errNoZone(apex))
 		return
 	}
-	read(c, state, z.Rev)
+	setVersionHeaders(c, state, z.Rev)
 	write := writeZoneJSON
 	if media == mediaZone {
 		write = zonefile.Write
 	}
-	s.download(c, media, edition.Exported(state, z), write)
+	s.streamZone(c, media, edition.Exported(state, z), write)
 }
 
 // streamZone responds with a zone, which write encodes as it is sent.
-func (s *server) download(c *gin.Context, media string, z *policy.Zone, write func(io.Writer, *policy.Zone) error) {
+func (s *server) streamZone(c *gin.Context, media string, z *policy.Zone, write func(io.Writer, *policy.Zone) error) {
 	c.Header("Content-Type", media)
 	c.Status(http.StatusOK)
 	w := bufio.NewWriterSize(c.Writer, 64<<10)
@@ -81,27 +81,27 @@ func (s *server) download(c *gin.Context, media string, z *policy.Zone, write fu
 	}
 	switch {
 	case err != nil && !c.Writer.Written():
-		s.refuse(c, err)
+		s.writeError(c, err)
 	case err != nil:
 		s.cfg.Log.Debug("zone download was interrupted", "zone", z.Name.String(), "error", err)
 		panic(http.ErrAbortHandler) // a truncated zone must not look complete
 	}
 }
 
-func noZone(apex policy.Name) error {
+func errNoZone(apex policy.Name) error {
 	return policy.Errorf(policy.NotFound, "there is no zone %s; see meridian zone list", apex)
 }
 
 // writeZoneJSON writes z as an api.Zone, one RRset at a time.
 func writeZoneJSON(w io.Writer, z *policy.Zone) error {
-	fmt.Fprintf(w, "{\n  \"name\": %s,\n  \"revision\": %d,\n  \"records\": %d,\n  \"rrsets\": [", line(z.Name.String()), z.Rev, z.Records)
+	fmt.Fprintf(w, "{\n  \"name\": %s,\n  \"revision\": %d,\n  \"records\": %d,\n  \"rrsets\": [", compactJSON(z.Name.String()), z.Rev, z.Records)
 	comma := ""
 	for name, set := range z.Sets {
 		rr, err := renderRRset(name, set)
 		if err != nil {
 			return err
 		}
-		if _, err := fmt.Fprintf(w, "%s\n    %s", comma, line(rr)); err != nil {
+		if _, err := fmt.Fprintf(w, "%s\n    %s", comma, compactJSON(rr)); err != nil {
 			return err
 		}
 		comma = ","
@@ -111,7 +111,7 @@ func writeZoneJSON(w io.Writer, z *policy.Zone) error {
 }
 
 // compactJSON returns v as JSON on one line.
-func line(v any) []byte {
+func compactJSON(v any) []byte {
 	var b bytes.Buffer
 	enc := newEncoder(&b)
 	if err := enc.Encode(v); err != nil {
@@ -122,7 +122,7 @@ func line(v any) []byte {
 
 // PutZone creates or replaces a whole zone, from JSON or a zone file.
 func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
-	apex, ok := s.apex(c)
+	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return
 	}
@@ -143,12 +143,12 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		err = policy.Errorf(policy.Invalid, "the path names zone %s, but the file contains %s", apex, z.Name)
 	}
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, content)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, content)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	status, before := http.StatusOK, s.cfg.Node.State()
@@ -156,23 +156,23 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 		status = http.StatusCreated
 	}
 	ch.Body = change.PutZone{Zone: z}
-	out, ok := s.propose(c, ch, length)
+	out, ok := s.proposeOrAbort(c, ch, length)
 	if !ok {
 		return
 	}
-	r := s.settle(c, out)
-	r.Warnings = append(r.Warnings, putWarnings(before, z, warnings)...)
-	r.Warnings = append(r.Warnings, foreignServers(s.cfg.Node.State(), z)...)
+	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, zonePutWarnings(before, z, warnings)...)
+	r.Warnings = append(r.Warnings, foreignNameserverWarnings(s.cfg.Node.State(), z)...)
 	r.Warnings = append(r.Warnings, snapshot.HintWarnings(s.cfg.Node.State(), z)...)
-	r.Warnings = append(r.Warnings, s.ringWarnings(apex)...)
-	s.render(c, status, r)
+	r.Warnings = append(r.Warnings, s.nameserverCycleWarnings(apex)...)
+	s.writeJSON(c, status, r)
 }
 
 // readZoneText parses a zone file as the body arrives. It also returns the body's hash and length.
 func readZoneText(c *gin.Context, apex policy.Name) (z *policy.Zone, warnings []policy.Problem, content []byte, length int, err error) {
 	h := sha256.New()
-	body := &counter{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, maxZone), h)}
-	z, warnings, err = zonefile.Parse(body, apex, "", zonefile.Limits{Bytes: maxZone, Tally: newTally(c)})
+	body := &countingReader{r: io.TeeReader(http.MaxBytesReader(c.Writer, c.Request.Body, maxZoneFile), h)}
+	z, warnings, err = zonefile.Parse(body, apex, "", zonefile.Limits{Bytes: maxZoneFile, Tally: newTally(c)})
 	if body.err != nil { // the read error is more precise than the resulting parse error
 		var large *http.MaxBytesError
 		if err = body.err; !errors.As(err, &large) {
@@ -183,13 +183,13 @@ func readZoneText(c *gin.Context, apex policy.Name) (z *policy.Zone, warnings []
 }
 
 // countingReader counts the bytes read and keeps the last error other than io.EOF.
-type counter struct {
+type countingReader struct {
 	r   io.Reader
 	n   int
 	err error
 }
 
-func (c *counter) Read(p []byte) (int, error) {
+func (c *countingReader) Read(p []byte) (int, error) {
 	n, err := c.r.Read(p)
 	c.n += n
 	if err != nil && err != io.EOF {
@@ -201,7 +201,7 @@ func (c *counter) Read(p []byte) (int, error) {
 // readZoneJSON parses an api.ZoneWrite, and returns the zone, its warnings and the body's hash.
 func readZoneJSON(c *gin.Context, apex policy.Name) (*policy.Zone, []policy.Problem, []byte, error) {
 	var in api.ZoneWrite
-	data, err := readJSON(c, maxObject, &in)
+	data, err := readJSON(c, maxObjectBody, &in)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -213,7 +213,7 @@ func readZoneJSON(c *gin.Context, apex policy.Name) (*policy.Zone, []policy.Prob
 		}
 		z, warnings = buildZone("", apex, in.Rrsets, newTally(c), p)
 	})
-	return z, warnings, sum(data), document.Locate(data, "", p.Err("the zone is not valid"))
+	return z, warnings, sha256Sum(data), document.Locate(data, "", p.Err("the zone is not valid"))
 }
 
 // newTally returns a tally that applies the zone file limits to a whole request, and charges records to its memory
@@ -239,7 +239,7 @@ func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Ta
 	seen := map[string]bool{}
 	for i, rr := range sets {
 		at := fmt.Sprintf("%s/rrsets/%d", at, i)
-		name, set := readRRset(at, rr, p)
+		name, set := parseRRset(at, rr, p)
 		if !chargeRecords(at, tally, name, set.Data, p) {
 			return z, nil
 		}
@@ -256,9 +256,9 @@ func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Ta
 	if z.Records > zonefile.DefaultRecords {
 		p.Add(at+"/rrsets", "the zone has too many records (%d); the limit is %d", z.Records, zonefile.DefaultRecords)
 	}
-	mistakes, warnings := zonefile.Check(z)
+	problems, warnings := zonefile.Check(z)
 	if len(*p) == before {
-		for _, m := range mistakes {
+		for _, m := range problems {
 			m.Pointer = at + m.Pointer
 			p.Append(m)
 		}
@@ -267,7 +267,7 @@ func buildZone(at string, apex policy.Name, sets []api.RRset, tally *zonefile.Ta
 }
 
 // parseRRset parses one RRset. If it is invalid, parseRRset adds errors to p and returns an empty name.
-func readRRset(at string, rr api.RRset, p *policy.Problems) (policy.Name, policy.RRset) {
+func parseRRset(at string, rr api.RRset, p *policy.Problems) (policy.Name, policy.RRset) {
 	before := len(*p)
 	name, err := policy.ParseName(rr.Name)
 	if err != nil {
@@ -277,7 +277,7 @@ func readRRset(at string, rr api.RRset, p *policy.Problems) (policy.Name, policy
 	if set.Type, err = zonefile.ParseType(rr.Type); err != nil {
 		p.Add(at+"/type", "%v", err)
 	} else {
-		set.Data = readRecords(at, set.Type, rr.Records, p)
+		set.Data = parseRData(at, set.Type, rr.Records, p)
 	}
 	checkTTL(at, rr.Ttl, p)
 	if len(*p) > before {
@@ -287,15 +287,15 @@ func readRRset(at string, rr api.RRset, p *policy.Problems) (policy.Name, policy
 }
 
 func (s *server) DeleteZone(c *gin.Context, _ string, params api.DeleteZoneParams) {
-	apex, ok := s.apex(c)
+	apex, ok := s.apexFromPath(c)
 	if !ok {
 		return
 	}
-	ch, err := s.envelope(c, params.IfMatch, params.IdempotencyKey, nil)
+	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
 	if err != nil {
-		s.refuse(c, err)
+		s.writeError(c, err)
 		return
 	}
 	ch.Body = change.DeleteZone{Name: apex}
-	s.put(c, http.StatusOK, ch, 0)
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

@@ -11,23 +11,23 @@ import (
 func (n *Node) Tell(ev policy.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.tell(ev)
+	n.emit(ev)
 }
 
 // Forget drops the first events from the retained history, as an overflow would.
 func (n *Node) Forget(events uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.forgotten = events
+	n.dropped = events
 }
 
 // emit numbers an event, stores it and wakes the streams. The caller must hold n.mu.
-func (n *Node) tell(ev policy.Event) {
+func (n *Node) emit(ev policy.Event) {
 	ev.Seq, ev.Node = uint64(len(n.events)+1), "ns1"
 	ev.At = Start.Add(time.Duration(ev.Seq) * time.Second)
 	n.events = append(n.events, ev)
-	close(n.more)
-	n.more = make(chan struct{})
+	close(n.newEvent)
+	n.newEvent = make(chan struct{})
 }
 
 // Events returns a channel of the retained events after a sequence number, followed by new ones.
@@ -37,7 +37,7 @@ func (n *Node) Events(ctx context.Context, after uint64) <-chan policy.Event {
 		defer close(out)
 		for {
 			n.mu.Lock()
-			list, more := n.events[min(max(after, n.forgotten), uint64(len(n.events))):], n.more
+			list, more := n.events[min(max(after, n.dropped), uint64(len(n.events))):], n.newEvent
 			n.mu.Unlock()
 			for _, ev := range list {
 				select {

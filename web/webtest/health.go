@@ -60,7 +60,7 @@ func (n *Node) Health(take func(*policy.EndpointHealth) bool) []policy.EndpointH
 }
 
 // sampleEvidence returns the result of a probe that took 12 ms and failed if down is set.
-func seen(down bool) policy.Evidence {
+func sampleEvidence(down bool) policy.Evidence {
 	const ms = policy.Duration(time.Millisecond)
 	e := policy.Evidence{At: Start, OK: true, Took: 12 * ms, Phases: policy.Phases{Connect: 4 * ms, FirstByte: 7 * ms}, Address: "192.0.2.11:8080"}
 	if down {
@@ -85,7 +85,7 @@ func (n *Node) Evidence(_ context.Context, id string) (policy.EndpointHealth, er
 				continue
 			}
 			c.Samples = []policy.VantageEvidence{
-				{Vantage: "ns1", Samples: []policy.Evidence{seen(h.Measured == policy.Down)}},
+				{Vantage: "ns1", Samples: []policy.Evidence{sampleEvidence(h.Measured == policy.Down)}},
 				{Vantage: "ns2", Error: "cannot be asked: no answer", Samples: []policy.Evidence{}},
 				{Vantage: "ns3", Samples: []policy.Evidence{}},
 			}

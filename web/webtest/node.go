@@ -33,12 +33,12 @@ type Node struct {
 	outage      error
 	unreachable map[string]bool
 	events      []policy.Event
-	forgotten   uint64 // number of events that are no longer replayed
-	more        chan struct{}
-	moved       chan struct{} // closed when the state changes
+	dropped     uint64 // number of events that are no longer replayed
+	newEvent    chan struct{}
+	changed     chan struct{} // closed when the state changes
 	applied     int           // changes that were neither rejected nor retries
 	beacons     []string
-	said        map[string]policy.NodeWindow // each member's last window for each change, from when it was reachable
+	lastWindows map[string]policy.NodeWindow // each member's last window for each change, from when it was reachable
 	observed    []policy.Observation
 	sampling    policy.SampleRequest
 	sampled     uint64
@@ -49,20 +49,20 @@ type Node struct {
 
 // New returns a node whose cluster has been bootstrapped.
 func New() *Node {
-	n := &Node{state: policy.NewState(), unreachable: map[string]bool{}, more: make(chan struct{}), moved: make(chan struct{}), said: map[string]policy.NodeWindow{}, now: time.Now}
+	n := &Node{state: policy.NewState(), unreachable: map[string]bool{}, newEvent: make(chan struct{}), changed: make(chan struct{}), lastWindows: map[string]policy.NodeWindow{}, now: time.Now}
 	hash := sha256.Sum256([]byte(Token))
-	n.must(change.InitCluster{
-		Cluster: policy.Cluster{ID: "test"}, Member: member(1),
+	n.mustApply(change.InitCluster{
+		Cluster: policy.Cluster{ID: "test"}, Member: newMember(1),
 		Token: policy.Token{ID: "testtoke", Name: "bootstrap", Hash: hash[:], Role: "admin"},
 	})
-	n.must(change.PutMember{Member: member(2)})
-	n.must(change.PutMember{Member: member(3)})
+	n.mustApply(change.PutMember{Member: newMember(2)})
+	n.mustApply(change.PutMember{Member: newMember(3)})
 	n.state = n.state.Clone()
 	n.state.Feature = policy.FeatureLevel // set directly, so that tests need not count the leader's log entry
 	return n
 }
 
-func member(i int) policy.Member {
+func newMember(i int) policy.Member {
 	return policy.Member{
 		ID: fmt.Sprintf("id-%d", i), Node: fmt.Sprintf("ns%d", i), Region: []string{"", "us-east", "eu-central", "ap-southeast"}[i],
 		Cluster: fmt.Sprintf("192.0.2.%d:7300", i), API: fmt.Sprintf("192.0.2.%d:8080", i), DNS: []string{fmt.Sprintf("192.0.2.%d:53", i)},
@@ -71,7 +71,7 @@ func member(i int) policy.Member {
 }
 
 // mustApply applies a change and panics if that fails.
-func (n *Node) must(b change.Body) {
+func (n *Node) mustApply(b change.Body) {
 	if _, err := n.Propose(context.Background(), change.Change{Body: b}); err != nil {
 		panic(err)
 	}
@@ -106,14 +106,14 @@ func (n *Node) SetFeature(level int) {
 
 // Earlier makes the named members support only the previous feature level if the flag is true, and the current one
 // otherwise.
-func (n *Node) Earlier(is bool, labels ...string) {
+func (n *Node) Earlier(older bool, labels ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.state = n.state.Clone()
 	for id, m := range n.state.Members.All {
 		if slices.Contains(labels, m.Node) {
 			m.Feature = policy.FeatureLevel
-			if is {
+			if older {
 				m.Feature--
 			}
 			n.state.Members.Set(id, m)
@@ -162,7 +162,7 @@ func (n *Node) Return(s *policy.State) {
 func (n *Node) Changed() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.moved
+	return n.changed
 }
 
 // Propose applies a change at once, unless [Node.Outage] has set an error.
@@ -189,11 +189,11 @@ func (n *Node) Propose(_ context.Context, c change.Change) (policy.Outcome, erro
 		return out, err
 	}
 	n.state = next
-	close(n.moved)
-	n.moved = make(chan struct{})
+	close(n.changed)
+	n.changed = make(chan struct{})
 	if out.Refused == nil && !out.Replayed {
 		n.applied++
-		n.tell(policy.Event{Type: "change", Index: index, Object: out.Made, Text: change.KindOf(c.Body)})
+		n.emit(policy.Event{Type: "change", Index: index, Object: out.Made, Text: change.KindOf(c.Body)})
 	}
 	if out.Refused != nil {
 		return out, out.Refused
@@ -221,7 +221,7 @@ func (n *Node) Settle(_ context.Context, index uint64) []policy.Publication {
 
 // snapshotCache holds the last snapshot of each configuration, for all nodes in the process. As on a real node, the
 // next compilation reuses it: computing the client classes again would take most of a test's time.
-var compiled sync.Map
+var snapshotCache sync.Map
 
 // Draft compiles a state with the embedded geolocation data.
 func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
@@ -230,11 +230,11 @@ func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
 		return nil, err
 	}
 	config := [...]uint64{state.Regions.Sum(), state.Places.Sum(), state.Pools.Sum(), state.Templates.Sum(), state.Services.Sum(), state.SafetyRules.Sum(), state.Monitors.Sum(), state.Latencies.Sum()}
-	prev, _ := compiled.Load(config)
+	prev, _ := snapshotCache.Load(config)
 	before, _ := prev.(*snapshot.Snapshot)
 	next, err := snapshot.Compile(before, state, snapshot.Local{Geo: table})
 	if err == nil {
-		compiled.Store(config, next)
+		snapshotCache.Store(config, next)
 	}
 	return next, err
 }

@@ -27,7 +27,7 @@ func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) (windows 
 	for _, q := range list {
 		nodes := []policy.NodeWindow{}
 		for _, p := range n.Settle(ctx, q.Index) {
-			nodes = append(nodes, n.remembered(q, p))
+			nodes = append(nodes, n.memberWindow(q, p))
 		}
 		n.mu.Lock()
 		windows = append(windows, policy.JoinWindow(q, nodes, n.now()))
@@ -37,13 +37,13 @@ func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) (windows 
 }
 
 // memberWindow returns one member's window for q. For an unreachable member, it returns the last one reported.
-func (n *Node) remembered(q policy.WindowQuery, p policy.Publication) policy.NodeWindow {
+func (n *Node) memberWindow(q policy.WindowQuery, p policy.Publication) policy.NodeWindow {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	key := fmt.Sprint(p.ID, q.Index, q.Endpoints)
 	w := policy.NodeWindow{Publication: p}
 	if !p.Done() {
-		if old, ok := n.said[key]; ok {
+		if old, ok := n.lastWindows[key]; ok {
 			w, w.Reachable, w.Error = old, false, p.Error
 		}
 		return w
@@ -53,7 +53,7 @@ func (n *Node) remembered(q policy.WindowQuery, p policy.Publication) policy.Nod
 		w.MaxTTL, w.LastAnswer = 30, p.PublishedAt.Add(-time.Millisecond)
 		w.ClosesAt = p.PublishedAt.Add(31 * time.Second)
 	}
-	n.said[key] = w
+	n.lastWindows[key] = w
 	return w
 }
 

@@ -12,16 +12,16 @@ import (
 )
 
 func main() {
-	text, err := os.ReadFile(os.Args[1])
+	data, err := os.ReadFile(os.Args[1])
 	if err != nil {
 		log.Fatal(err)
 	}
 	var doc yaml.Node
-	if err := yaml.Unmarshal(text, &doc); err != nil {
+	if err := yaml.Unmarshal(data, &doc); err != nil {
 		log.Fatal(err)
 	}
 	var b bytes.Buffer
-	write(&b, doc.Content[0])
+	writeNode(&b, doc.Content[0])
 	b.WriteByte('\n')
 	if err := os.WriteFile(os.Args[2], b.Bytes(), 0o644); err != nil {
 		log.Fatal(err)
@@ -29,7 +29,7 @@ func main() {
 }
 
 // writeNode writes n as JSON.
-func write(b *bytes.Buffer, n *yaml.Node) {
+func writeNode(b *bytes.Buffer, n *yaml.Node) {
 	switch n.Kind {
 	case yaml.MappingNode:
 		b.WriteByte('{')
@@ -37,9 +37,9 @@ func write(b *bytes.Buffer, n *yaml.Node) {
 			if i > 0 {
 				b.WriteByte(',')
 			}
-			text(b, n.Content[i].Value)
+			writeString(b, n.Content[i].Value)
 			b.WriteByte(':')
-			write(b, n.Content[i+1])
+			writeNode(b, n.Content[i+1])
 		}
 		b.WriteByte('}')
 	case yaml.SequenceNode:
@@ -48,12 +48,12 @@ func write(b *bytes.Buffer, n *yaml.Node) {
 			if i > 0 {
 				b.WriteByte(',')
 			}
-			write(b, c)
+			writeNode(b, c)
 		}
 		b.WriteByte(']')
 	case yaml.ScalarNode:
 		if n.Tag == "!!str" {
-			text(b, n.Value)
+			writeString(b, n.Value)
 			return
 		}
 		if !json.Valid([]byte(n.Value)) {
@@ -66,7 +66,7 @@ func write(b *bytes.Buffer, n *yaml.Node) {
 }
 
 // writeString writes s as a JSON string.
-func text(b *bytes.Buffer, s string) {
+func writeString(b *bytes.Buffer, s string) {
 	enc := json.NewEncoder(b)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(s); err != nil {
