@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/gin-gonic/gin"
@@ -416,47 +415,4 @@ func (r *changesReader) putConfig(at string, in *configPut) change.Body {
 		}
 	}
 	return change.PutConfig{Config: in.Document, Merge: in.Merge, Force: in.Force}
-}
-
-// relocateProblems rewrites the JSON pointers in err, such as "/changes/2/updates/0", to point into the request body:
-// "/changes/2/editZone/updates/0". before is the state to which the batch was applied.
-func (in changesRequest) relocateProblems(err error, before *policy.State) error {
-	var refusal *policy.Error
-	if !errors.As(err, &refusal) {
-		return err
-	}
-	moved := *refusal
-	moved.Problems = slices.Clone(refusal.Problems)
-	moves := map[int]func(string) (string, string){} // by index of the change
-	for i := range moved.Problems {
-		p := &moved.Problems[i]
-		parts := strings.SplitN(p.Pointer, "/", 4) // "", "changes", "2", the rest
-		if len(parts) < 3 || parts[1] != "changes" {
-			continue
-		}
-		n, err := strconv.Atoi(parts[2])
-		if err != nil || n < 0 || n >= len(in.Changes) {
-			continue
-		}
-		item, rest := in.Changes[n], ""
-		if len(parts) == 4 {
-			rest = "/" + parts[3]
-		}
-		at := "/changes/" + parts[2] + "/" + item.keys()[0]
-		switch {
-		case item.PutObject != nil:
-			at += "/" + item.PutObject.kinds[0].Name
-		case item.Config != nil && rest != "":
-			if moves[n] == nil {
-				moves[n] = pointerMapper(resultingConfig(before, &item.Config.Document, item.Config.Merge), &item.Config.Document)
-			}
-			var elsewhere string
-			if rest, elsewhere = moves[n](rest); elsewhere != "" {
-				p.Message = elsewhere + ", which is not in this document: " + p.Message
-			}
-			at += "/document"
-		}
-		p.Pointer = at + rest
-	}
-	return &moved
 }

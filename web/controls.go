@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -16,9 +15,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// maxReason limits the length of a change's reason, in bytes.
-const maxReason = 1000
 
 // controlRequest is the body of POST /controls: an api.ControlRequest decoded into policy types.
 type controlRequest struct {
@@ -195,84 +191,6 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 	}
 	ch.Body = b
 	s.proposeAndRespond(c, http.StatusOK, ch, 0)
-}
-
-// ResumeEndpoint lets an endpoint that is waiting for an operator come up again.
-func (s *server) ResumeEndpoint(c *gin.Context, _ string, params api.ResumeEndpointParams) {
-	var in api.ResumeRequest
-	s.proposeWithReason(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
-		return in.Reason, change.ResumeEndpoint{Endpoint: "endpoint/" + strings.TrimPrefix(c.Param("endpoint"), "endpoint/")}
-	})
-}
-
-// proposeWithReason decodes a small JSON body into in, proposes the change that build returns, and responds. A reason
-// from build takes precedence over the X-Reason header.
-func (s *server) proposeWithReason(c *gin.Context, ifMatch, key string, in any, build func() (reason string, body change.Body)) {
-	data, err := readJSON(c, maxSmallBody, in)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	reason, body := build()
-	if err = validateReason(reason); err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch, err := s.newChange(c, ifMatch, key, sha256Sum(data))
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Reason, ch.Body = cmp.Or(strings.TrimSpace(reason), ch.Reason), body
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
-}
-
-// UpgradeCluster raises the cluster's feature level to that of this version.
-func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams) {
-	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
-	if f := s.cfg.Node.Cluster(c.Request.Context()).Feature; err == nil && f == nil {
-		err = policy.Errorf(policy.Unavailable, "this node has not loaded the cluster state yet; use another node")
-	} else if err == nil {
-		ch.Body, err = change.Upgrade(*f)
-	}
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
-}
-
-// RemoveMember permanently removes a member from the cluster.
-func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMemberParams) {
-	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	out, done := s.cfg.Node.State().Requests.Get(ch.Request)
-	if done && ch.Request != "" { // a retry: the member has already been removed
-		out.Replayed = true
-	} else {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), 9*time.Second) // two commits: Raft's membership, then the member's record
-		defer cancel()
-		out, err = s.cfg.Node.Expel(ctx, label, ch)
-	}
-	if err == nil && out.Refused != nil {
-		err = out.Refused
-	}
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	s.writeJSON(c, http.StatusOK, s.awaitPublication(c, out))
-}
-
-// validateReason returns an error if reason is too long.
-func validateReason(reason string) error {
-	if len(reason) > maxReason {
-		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
-	}
-	return nil
 }
 
 // creationIndex returns the log index of the change that created a control, which is part of the control's ID.

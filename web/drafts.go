@@ -3,7 +3,6 @@ package web
 import (
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -305,12 +304,4 @@ func (s *server) renderDraft(v policy.Draft) api.Draft {
 		}
 	}
 	return resp
-}
-
-// clockTime converts a reading of the state's clock to a time. It returns the zero time for 0.
-func clockTime(clock int64) time.Time {
-	if clock == 0 {
-		return time.Time{}
-	}
-	return time.Unix(0, clock).UTC()
 }

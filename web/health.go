@@ -10,6 +10,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -153,29 +154,6 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, api.PoolHealthList{Items: list})
 }
 
-// ListCertificates responds with the certificates that endpoints presented to this node's probes, earliest expiry
-// first.
-func (s *server) ListCertificates(c *gin.Context, params api.ListCertificatesParams) {
-	limit, err := pageLimit(params.Limit, maxPageSize)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	list := s.cfg.Node.Certificates()
-	slices.SortStableFunc(list, func(a, b policy.SeenCertificate) int { return a.Expires.Compare(b.Expires) })
-	more := max(len(list)-limit, 0)
-	if list = list[:len(list)-more]; list == nil {
-		list = []policy.SeenCertificate{}
-	}
-	s.writeJSON(c, http.StatusOK, certificateList{Items: list, More: more})
-}
-
-// certificateList is the response of ListCertificates. It encodes as an api.CertificateList.
-type certificateList struct {
-	Items []policy.SeenCertificate `json:"items"`
-	More  int                      `json:"more,omitempty"`
-}
-
 // GetHealth responds with one endpoint's health and the evidence for it from every vantage.
 func (s *server) GetHealth(c *gin.Context, _ string) {
 	h, err := s.cfg.Node.Evidence(c.Request.Context(), c.Param("endpoint"))
@@ -242,4 +220,12 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 		h.Checks[i].Changes = policy.ExactEdges(h.Checks[i].Changes)
 	}
 	s.writeJSON(c, http.StatusOK, h)
+}
+
+// ResumeEndpoint lets an endpoint that is waiting for an operator come up again.
+func (s *server) ResumeEndpoint(c *gin.Context, _ string, params api.ResumeEndpointParams) {
+	var in api.ResumeRequest
+	s.proposeWithReason(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
+		return in.Reason, change.ResumeEndpoint{Endpoint: "endpoint/" + strings.TrimPrefix(c.Param("endpoint"), "endpoint/")}
+	})
 }

@@ -6,8 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"time"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
 // newHealthRig returns a rig with an extra pool of five endpoints in two regions. One is down and one is drained.
@@ -136,4 +139,63 @@ func TestCertificates(t *testing.T) {
 		t.Errorf("the first two are %+v", two)
 	}
 	r.call("GET", "/certificates?limit=-1", "").wantStatus(400)
+}
+
+func TestHealthHistory(t *testing.T) {
+	r := newLoadedRig(t)
+	r.node.At(webtest.Start)
+	r.node.Verdict("web-eu/a@web", policy.Up)
+	for _, path := range []string{"/health/web-eu/a/history", "/health/web-eu%2Fa/history", "/health/endpoint%2Fweb-eu%2Fa/history", "/health/endpoint/web-eu/a/history"} {
+		h := decode[api.EndpointHistory](r.call("GET", path+"?step=1m", "").wantStatus(200))
+		if h.Endpoint != "endpoint/web-eu/a" || h.Step != "1m0s" || len(h.Checks) != 1 || len(h.Checks[0].Timeline) != 6 || h.Checks[0].Timeline[5].Status != "down" ||
+			h.Checks[0].Vantages[0].Points[0].Latency != "20ms" || h.To.Sub(h.From) != 24*time.Hour {
+			t.Errorf("%s: %+v", path, h)
+		}
+	}
+	for _, query := range []string{"from=yesterday", "step=1s", "step=91d", "step=x", "from=2025-01-02T03:04:05Z", "to=2027-01-02T03:04:05Z", "from=2026-01-02T03:00:00Z&to=2026-01-02T02:00:00Z"} {
+		r.call("GET", "/health/web-eu%2Fa/history?"+query, "").wantProblem(400, "bad-request")
+	}
+	r.call("GET", "/health/web-eu%2Fnone/history", "").wantProblem(404, "not-found")
+	r.send("PUT", "/pools/spare", `{"region":"us-east","name":"spare","endpoints":[{"name":"history","address":"192.0.2.77"}]}`).wantStatus(201)
+	if h := decode[api.EndpointHealth](r.call("GET", "/health/spare/history", "").wantStatus(200)); h.Endpoint != "endpoint/spare/history" {
+		t.Errorf("an endpoint that is called history: %+v", h)
+	}
+}
+
+func TestHealthOfOneEndpoint(t *testing.T) {
+	r := newLoadedRig(t)
+	r.node.Verdict("web-eu/a@web", policy.Down)
+	c := decode[api.Control](r.drain(drainUSEast).wantStatus(201))
+	for _, path := range []string{"/health/web-eu/a", "/health/web-eu%2Fa", "/health/endpoint/web-eu/a", "/health/endpoint%2Fweb-eu%2Fa"} {
+		h := decode[api.EndpointHealth](r.call("GET", path, "").wantStatus(200))
+		if h.Endpoint != "endpoint/web-eu/a" || h.Measured != "down" || h.Effective != "down" || len(h.Checks) != 1 || len(h.Checks[0].Verdict.Ballots) != 3 || h.Checks[0].Circuit != "open" ||
+			len(h.Checks[0].Samples) != 3 || h.Checks[0].Samples[0].Samples[0].Cause != "refused" || h.Checks[0].Samples[1].Error == "" || len(h.Checks[0].History) != 1 {
+			t.Errorf("%s: %+v", path, h)
+		}
+	}
+	h := decode[api.EndpointHealth](r.call("GET", "/health/web-us-east/b", "").wantStatus(200))
+	if h.Measured != "unknown" || h.Effective != "drained" || len(h.Controls) != 1 || h.Controls[0] != c.Id {
+		t.Errorf("the drained one: %+v", h)
+	}
+}
+
+func TestProbeNow(t *testing.T) {
+	r := newLoadedRig(t)
+	r.node.Verdict("web-eu/a@web", policy.Down)
+	post := func(path, body string) response {
+		return r.call("POST", path, body, "Content-Type", "application/json")
+	}
+	for _, path := range []string{"/health/web-us-east/b/probe", "/health/web-us-east%2Fb/probe", "/health/endpoint/web-us-east/b/probe"} {
+		p := decode[api.ProbeResult](post(path, `{"vantage":"ns1","monitor":"web"}`).wantStatus(200))
+		if p.Endpoint != "endpoint/web-us-east/b" || !p.Evidence.Ok || p.Evidence.Phases.Connect != "4ms" {
+			t.Errorf("%s: %+v", path, p)
+		}
+	}
+	if p := decode[api.ProbeResult](post("/health/web-eu/a/probe", `{}`).wantStatus(200)); p.Evidence.Ok || p.Evidence.Error == "" {
+		t.Errorf("a failed probe: %+v", p)
+	}
+	post("/health/web-us-east/x/probe", `{}`).wantProblem(404, "not-found")
+	post("/health/web-us-east/b/probe", `{"vantage":"ns9"}`).wantProblem(422, "invalid")
+	post("/health/web-us-east/b/probe", `{"target":"169.254.169.254"}`).wantProblem(422, "invalid")
+	r.call("GET", "/health/web-us-east/probe", "").wantProblem(404, "not-found") // an endpoint of that name
 }

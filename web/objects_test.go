@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // An object is read, changed and put back with its own revision as the precondition (I-03).
@@ -136,4 +138,30 @@ func TestACredentialInAURLIsNotLogged(t *testing.T) {
 	if n := r.node.Applied(); n != before {
 		t.Errorf("%d changes went into the log", n-before)
 	}
+}
+
+func TestObjectsAreRead(t *testing.T) {
+	r := newLoadedRig(t)
+	for _, path := range []string{"/regions", "/monitors", "/pools", "/services", "/health", "/cluster", "/controls", "/secrets", "/zones", "/providers", "/templates", "/safety-rules", "/places"} {
+		a := r.call("GET", path, "").wantStatus(200)
+		if a.header.Get("X-Index") == "" || a.header.Get("Content-Type") != "application/json" {
+			t.Errorf("%s: %v", path, a.header)
+		}
+		r.call("GET", path+"?limits=1", "").wantProblem(400, "bad-request")
+	}
+	if p := decode[api.Pool](r.call("GET", "/pools/web-us-east", "").wantStatus(200)); len(p.Endpoints) != 2 {
+		t.Errorf("the pool is %+v", p)
+	}
+	for _, name := range []string{"www.example.com", "WWW.example.com.", "www%2Eexample.com"} {
+		if s := decode[api.Service](r.call("GET", "/services/"+name, "").wantStatus(200)); s.Ttl != 30.0 {
+			t.Errorf("%s is %+v", name, s)
+		}
+	}
+	for _, path := range []string{"/regions/x", "/monitors/x", "/pools/x", "/services/x", "/zones/x", "/health/x", "/controls/c0", "/safety-rules/x", "/places/x", "/nothing", "/"} {
+		r.call("GET", path, "").wantProblem(404, "not-found")
+	}
+	r.call("POST", "/config", "").wantProblem(405, "method-not-allowed")
+	r.call("GET", "/zones/a..b", "").wantProblem(400, "bad-request")
+	r.call("GET", "/config", "", "Accept", "image/png").wantProblem(406, "not-acceptable")
+	r.callRaw("GET", "/nothing", "").wantProblem(404, "not-found")
 }

@@ -37,20 +37,3 @@ services:
 		}
 	}
 }
-
-// Nameservers that no other zone uses are probably those of the previous provider.
-func TestForeignNameserverWarning(t *testing.T) {
-	r := newLoadedRig(t)
-	for zone, c := range map[string]struct {
-		servers string
-		warned  bool
-	}{
-		"a.example": {"@ NS ns1.provider.example.\n@ NS ns2.provider.example.\n", true},
-		"b.example": {"@ NS ns1\n@ NS ns2.provider.test.\nns1 A 192.0.2.1\n", false},
-	} {
-		w := decode[api.WriteResult](r.call("PUT", "/zones/"+zone, "$TTL 60\n@ SOA a. b. 1 2 3 4 5\n"+c.servers, "Content-Type", "text/dns").wantStatus(201))
-		if got := strings.Contains(strings.Join(w.Warnings, "\n"), "which no other zone here uses"); got != c.warned {
-			t.Errorf("%s: %q", zone, w.Warnings)
-		}
-	}
-}

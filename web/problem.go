@@ -1,13 +1,10 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"net/http"
 	"strconv"
@@ -132,24 +129,6 @@ func writeProblem(c *gin.Context, p api.Problem) {
 	}
 	c.Header("ETag", "")
 	c.Data(p.Status, "application/problem+json", encodeJSON(p))
-}
-
-// encodeJSON returns v as indented JSON, with keys in a fixed order and a final newline.
-func encodeJSON(v any) []byte {
-	var b bytes.Buffer
-	enc := newEncoder(&b)
-	enc.SetIndent("", "  ")
-	if err := enc.Encode(v); err != nil {
-		panic("web: a value that cannot be encoded: " + err.Error()) // recoverPanic responds with 500; tests encode every response type
-	}
-	return b.Bytes()
-}
-
-// newEncoder returns a JSON encoder that does not escape HTML.
-func newEncoder(w io.Writer) *json.Encoder {
-	enc := json.NewEncoder(w)
-	enc.SetEscapeHTML(false) // JSON is never served as HTML
-	return enc
 }
 
 // formatSize formats a number of bytes, in KiB or MiB if it is a whole multiple.

@@ -1,13 +1,10 @@
 package web
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"io"
 	"net/http"
 	"regexp"
@@ -19,66 +16,15 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"cmp"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // idempotencyKeyKey is the gin context key of a write's Idempotency-Key.
 const idempotencyKeyKey = "request"
-
-// Limits in bytes for a body with one small object, and with one object of any size.
-const (
-	maxSmallBody  = 64 << 10
-	maxObjectBody = 4 << 20
-)
-
-// readBody reads a request's whole body, which must have one of the allowed media types. It charges the body to the
-// request's memory budget.
-func readBody(c *gin.Context, limit int64, allowed ...string) (data []byte, media string, err error) {
-	if media, err = contentType(c.Request, allowed...); err != nil {
-		return nil, "", err
-	}
-	if c.GetString(actorKey) == "" {
-		limit = min(limit, maxAnonymousBody)
-	}
-	data, err = io.ReadAll(chargedBody{http.MaxBytesReader(c.Writer, c.Request.Body, limit), budgetOf(c)})
-	var large *http.MaxBytesError
-	if err != nil && !errors.As(err, &large) {
-		err = policy.Errorf(badRequest, "the request body is incomplete: %v", err)
-	}
-	return data, media, err
-}
-
-// readJSON strictly decodes a JSON body into the value that into points to, and returns the body's text.
-func readJSON(c *gin.Context, limit int64, into any) ([]byte, error) {
-	data, _, err := readBody(c, limit, mediaJSON)
-	if err != nil {
-		return nil, err
-	}
-	if err := checkJSON(data); err != nil {
-		return nil, err
-	}
-	return data, document.DecodeIntoWithin(data, "", into, budgetOf(c).charge)
-}
-
-// checkJSON returns an error with the line and column of the first syntax error in data, or nil.
-func checkJSON(data []byte) error {
-	if json.Valid(data) {
-		return nil
-	}
-	var raw json.RawMessage
-	err := json.Unmarshal(data, &raw)
-	var syntax *json.SyntaxError
-	if !errors.As(err, &syntax) {
-		return err
-	}
-	read := data[:max(0, min(int(syntax.Offset)-1, len(data)))]
-	return &policy.Error{Kind: badRequest, Message: "the body is not JSON", Problems: []policy.Problem{{
-		Line: 1 + bytes.Count(read, []byte("\n")), Column: len(read) - bytes.LastIndexByte(read, '\n'), Message: syntax.Error(),
-	}}}
-}
 
 var idempotencyKeyPattern = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 
@@ -147,9 +93,6 @@ func parseRevision(tag string) (uint64, error) {
 	}
 	return rev, nil
 }
-
-// entityTag formats a revision as an ETag.
-func entityTag(rev uint64) string { return `"` + strconv.FormatUint(rev, 10) + `"` }
 
 // propose commits a change and returns its outcome. A rejected change is an error. size is the length of the change's
 // body, which extends the timeout, because a large change is replicated in pieces.
@@ -222,20 +165,41 @@ func (s *server) proposeAndRespond(c *gin.Context, status int, ch change.Change,
 	}
 }
 
-// writeJSON responds with v as JSON, after replacing the token IDs in its warnings with names.
-func (s *server) writeJSON(c *gin.Context, status int, v any) {
-	s.displayWarnings(v)
-	c.Data(status, mediaJSON, encodeJSON(v))
-}
-
-// setVersionHeaders sets a response's ETag to rev and its X-Index to the state's index.
-func setVersionHeaders(c *gin.Context, state *policy.State, rev uint64) {
-	c.Header("ETag", entityTag(rev))
-	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-}
-
 // sha256Sum returns the SHA-256 hash of b as a slice.
 func sha256Sum(b []byte) []byte {
 	h := sha256.Sum256(b)
 	return h[:]
+}
+
+// maxReason limits the length of a change's reason, in bytes.
+const maxReason = 1000
+
+// validateReason returns an error if reason is too long.
+func validateReason(reason string) error {
+	if len(reason) > maxReason {
+		return policy.Errorf(policy.Invalid, "the reason is too long (%d bytes); the limit is %d", len(reason), maxReason)
+	}
+	return nil
+}
+
+// proposeWithReason decodes a small JSON body into in, proposes the change that build returns, and responds. A reason
+// from build takes precedence over the X-Reason header.
+func (s *server) proposeWithReason(c *gin.Context, ifMatch, key string, in any, build func() (reason string, body change.Body)) {
+	data, err := readJSON(c, maxSmallBody, in)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	reason, body := build()
+	if err = validateReason(reason); err != nil {
+		s.writeError(c, err)
+		return
+	}
+	ch, err := s.newChange(c, ifMatch, key, sha256Sum(data))
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	ch.Reason, ch.Body = cmp.Or(strings.TrimSpace(reason), ch.Reason), body
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

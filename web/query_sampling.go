@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"net/http"
-	"net/netip"
 	"strconv"
 	"strings"
 	"time"
@@ -89,26 +88,4 @@ func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
 		s.longPolls.Add(-1)
 	}
 	s.writeJSON(c, http.StatusOK, out)
-}
-
-// GetDelegation asks a zone's parent how it delegates the zone.
-func (s *server) GetDelegation(c *gin.Context, _ string, params api.GetDelegationParams) {
-	apex, ok := s.apexFromPath(c)
-	if !ok {
-		return
-	}
-	var resolver netip.Addr
-	if params.Resolver != "" {
-		var err error
-		if resolver, err = netip.ParseAddr(params.Resolver); err != nil || resolver.Zone() != "" {
-			s.writeError(c, policy.Errorf(badRequest, "resolver must be an IP address, such as 9.9.9.9, not %q; the port is always 53", params.Resolver))
-			return
-		}
-	}
-	d, err := s.cfg.Node.Delegation(c.Request.Context(), apex, resolver)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	s.writeJSON(c, http.StatusOK, d)
 }

@@ -2,21 +2,14 @@ package web
 
 import (
 	"encoding/json"
-	"errors"
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -133,105 +126,4 @@ func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.Rollb
 		r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
 		s.writeJSON(c, http.StatusOK, r)
 	}
-}
-
-// dryRunForced is like dryRun, but if ch is rejected as unsafe, it tries forced instead and turns the rejection into a
-// warning. A preview should not need force.
-func (s *server) dryRunForced(ch change.Change, forced change.Body) (*policy.State, policy.Outcome, error) {
-	next, out, err := s.dryRun(ch)
-	if unsafe := new(policy.Error); errors.As(err, &unsafe) && unsafe.Kind == policy.Unsafe {
-		ch.Body = forced
-		if next, out, err = s.dryRun(ch); err != nil {
-			return next, out, unsafe
-		}
-		out.Warn(needsForceWarning(unsafe))
-	}
-	return next, out, err
-}
-
-// needsForceWarning returns the warning for a dry run that succeeded only with force.
-func needsForceWarning(refusal *policy.Error) message.Text {
-	return message.Coded(message.NeedsForce, "%s", refusal.Message)
-}
-
-// writePlan responds with the preview of a change that turns state into next. rev is the response's revision and ETag.
-func (s *server) writePlan(c *gin.Context, state, next *policy.State, out policy.Outcome, rev uint64) {
-	r, err := s.buildPlan(state, next, out, rev)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	setVersionHeaders(c, state, rev)
-	s.writeJSON(c, http.StatusOK, r)
-}
-
-// buildPlan returns the differences, effects on answers and warnings of a change that turns state into next.
-func (s *server) buildPlan(state, next *policy.State, out policy.Outcome, rev uint64) (planResponse, error) {
-	draft, err := s.cfg.Node.Draft(next)
-	if err != nil {
-		return planResponse{}, err
-	}
-	r := planResponse{ConfigResult: api.ConfigResult{
-		DryRun: true, Revision: rev, Index: state.Index,
-		Warnings: append(append([]string{}, out.Warnings...), draft.Warnings()...), WarningCodes: warningCodes(out),
-	}, Effects: []snapshot.Effect{}}
-	now, err := s.cfg.Node.Draft(state) // not Snapshot, which may include a canary or a drill
-	if err != nil {
-		return planResponse{}, err
-	}
-	effects, more := draft.EffectsFrom(now)
-	r.Effects = append(r.Effects, effects...)
-	d := diffStates(state, next)
-	r.Changes, r.More, r.Records, r.Deletes = d.edits, d.more, d.records, &d.deletes
-	r.Warnings = append(r.Warnings, slices.Concat(dependentWarnings(state, next), truncationWarnings(d.more, more))...)
-	return r, nil
-}
-
-// zoneNames returns the names of the zones in any of the states, without duplicates.
-func zoneNames(states ...*policy.State) (names []policy.Name) {
-	seen := map[policy.Name]bool{}
-	for _, s := range states {
-		for _, z := range s.Zones.All {
-			if !seen[z.Name] {
-				seen[z.Name] = true
-				names = append(names, z.Name)
-			}
-		}
-	}
-	return names
-}
-
-// rrsetEdit describes the change of an RRset from old to now, either of which may be nil.
-func rrsetEdit(zone string, owner policy.Name, old, now *policy.RRset) api.Edit {
-	e := api.Edit{Op: document.Change, Object: zone}
-	set := now
-	switch {
-	case old == nil:
-		e.Op = document.Add
-	case now == nil:
-		e.Op, set = document.Remove, old
-	}
-	e.Field = owner.String() + " " + zonefile.TypeString(set.Type)
-	e.Old, e.New = formatRRset(owner, old), formatRRset(owner, now)
-	return e
-}
-
-func renderEdits(edits []document.Edit) []api.Edit {
-	list := make([]api.Edit, 0, len(edits))
-	for _, e := range edits {
-		list = append(list, api.Edit{Op: api.EditOp(e.Op), Object: e.Object, Field: e.Field, Old: e.Old, New: e.New})
-	}
-	return list
-}
-
-// formatRRset formats an RRset on one line: its TTL in seconds, then its records separated by " | ".
-func formatRRset(owner policy.Name, set *policy.RRset) string {
-	if set == nil {
-		return ""
-	}
-	resp, err := renderRRset(owner, *set)
-	if err != nil {
-		return "records that cannot be shown as text"
-	}
-	return strconv.FormatUint(uint64(set.TTL), 10) + " " + strings.Join(resp.Records, " | ")
 }

@@ -143,3 +143,11 @@ func (r *rig) drain(body string, headers ...string) response {
 	r.t.Helper()
 	return r.call("POST", "/controls", body, append([]string{"Content-Type", "application/json"}, headers...)...)
 }
+
+const asJSON = "application/json"
+
+// send is like call, with a JSON body.
+func (r *rig) send(method, path, body string, headers ...string) response {
+	r.t.Helper()
+	return r.call(method, path, body, append([]string{"Content-Type", asJSON}, headers...)...)
+}

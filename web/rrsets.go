@@ -19,10 +19,8 @@ import (
 const (
 	maxRRsetBody = 1 << 20 // bytes in a body with one RRset
 
-	defaultPageSize = 100
-	maxPageSize     = 1000    // items on a page
-	maxPageText     = 1 << 20 // bytes of records after which a page ends
-	maxPageWalk     = 20_000  // RRsets visited for one page, when few match the type filter
+	maxPageText = 1 << 20 // bytes of records after which a page ends
+	maxPageWalk = 20_000  // RRsets visited for one page, when few match the type filter
 )
 
 // renderRRset converts an RRset to its API form, with records in presentation format.

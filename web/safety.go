@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -128,34 +127,4 @@ func (s *server) previewDrain(c *gin.Context, target string, now int64) api.Drai
 		v.Problems = append(v.Problems, s.display(p.Message))
 	}
 	return v
-}
-
-func (s *server) ListSwitches(c *gin.Context) {
-	state := s.cfg.Node.State()
-	list := api.SwitchList{Items: make([]api.Switch, 0, state.Switches.Len())}
-	for name, v := range state.Switches.All {
-		list.Items = append(list.Items, api.Switch{
-			Name: name, On: v.On, Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
-			At: time.Unix(0, v.At).UTC(), Rules: append([]string{}, state.Gates(name)...),
-		})
-	}
-	setVersionHeaders(c, state, state.Revision)
-	s.writeJSON(c, http.StatusOK, list)
-}
-
-func (s *server) PutSwitch(c *gin.Context, _ string, params api.PutSwitchParams) {
-	var in api.SwitchPut
-	s.proposeWithReason(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
-		return in.Reason, change.PutSwitch{Name: c.Param("name"), On: in.On}
-	})
-}
-
-func (s *server) DeleteSwitch(c *gin.Context, _ string, params api.DeleteSwitchParams) {
-	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = change.DeleteSwitch{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch, 0)
 }

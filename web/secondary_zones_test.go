@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"slices"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -35,5 +37,26 @@ func TestTransferSettingsRepeatNoSteeringWarnings(t *testing.T) {
 		if got := r.send("PUT", path, body).wantStatus(201).body; strings.Contains(string(got), "slow.example.com") {
 			t.Errorf("%s: %s", path, got)
 		}
+	}
+}
+
+// putShadowingCatalog adds a catalog that lists a member below example.com.
+func putShadowingCatalog(r *rig) {
+	r.send("PUT", "/secondary-zones/catalog.example", consumedCatalog).wantStatus(201)
+	list := change.Fetch{
+		Zone: policy.MustName("catalog.example"), Asked: r.node.State().Index, Done: true, Version: &policy.FetchedVersion{},
+		Listed: []change.CatalogMember{{Zone: policy.MustName("shop.example.com"), ID: "m1"}},
+	}
+	if _, err := r.node.Do(change.Change{Body: change.RecordFetches{Fetches: []change.Fetch{list}}}); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func TestCatalogStatusShowsHeldMembers(t *testing.T) {
+	r := newLoadedRig(t)
+	putShadowingCatalog(r)
+	status := decode[api.SecondaryStatus](r.send("GET", "/secondary-zones/catalog.example/status", "").wantStatus(200))
+	if status.State != "held" || !slices.Equal(status.Awaiting, []string{"shop.example.com"}) || status.Members != 0 {
+		t.Errorf("the status is %+v", status)
 	}
 }

@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"slices"
 
+	"strconv"
+	"strings"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -115,4 +119,53 @@ func countChangedRecords(old, now *policy.RRset) int {
 func withoutSerial(soa []byte) []byte {
 	serial := max(len(soa)-20, 0)
 	return slices.Delete(slices.Clone(soa), serial, min(serial+4, len(soa)))
+}
+
+// zoneNames returns the names of the zones in any of the states, without duplicates.
+func zoneNames(states ...*policy.State) (names []policy.Name) {
+	seen := map[policy.Name]bool{}
+	for _, s := range states {
+		for _, z := range s.Zones.All {
+			if !seen[z.Name] {
+				seen[z.Name] = true
+				names = append(names, z.Name)
+			}
+		}
+	}
+	return names
+}
+
+// rrsetEdit describes the change of an RRset from old to now, either of which may be nil.
+func rrsetEdit(zone string, owner policy.Name, old, now *policy.RRset) api.Edit {
+	e := api.Edit{Op: document.Change, Object: zone}
+	set := now
+	switch {
+	case old == nil:
+		e.Op = document.Add
+	case now == nil:
+		e.Op, set = document.Remove, old
+	}
+	e.Field = owner.String() + " " + zonefile.TypeString(set.Type)
+	e.Old, e.New = formatRRset(owner, old), formatRRset(owner, now)
+	return e
+}
+
+func renderEdits(edits []document.Edit) []api.Edit {
+	list := make([]api.Edit, 0, len(edits))
+	for _, e := range edits {
+		list = append(list, api.Edit{Op: api.EditOp(e.Op), Object: e.Object, Field: e.Field, Old: e.Old, New: e.New})
+	}
+	return list
+}
+
+// formatRRset formats an RRset on one line: its TTL in seconds, then its records separated by " | ".
+func formatRRset(owner policy.Name, set *policy.RRset) string {
+	if set == nil {
+		return ""
+	}
+	resp, err := renderRRset(owner, *set)
+	if err != nil {
+		return "records that cannot be shown as text"
+	}
+	return strconv.FormatUint(uint64(set.TTL), 10) + " " + strings.Join(resp.Records, " | ")
 }

@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"net/http"
-	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -62,9 +61,6 @@ func renderWindow(w policy.Window) api.Window {
 	}
 	return out
 }
-
-// apiTime returns t as responses show it: in UTC, truncated to milliseconds.
-func apiTime(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 
 // ListWindows responds with the endpoints that recently left answers, and their TTL windows.
 func (s *server) ListWindows(c *gin.Context) {

@@ -2,7 +2,6 @@ package web
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -110,16 +109,6 @@ func writeZoneJSON(w io.Writer, z *policy.Zone) error {
 	return err
 }
 
-// compactJSON returns v as JSON on one line.
-func compactJSON(v any) []byte {
-	var b bytes.Buffer
-	enc := newEncoder(&b)
-	if err := enc.Encode(v); err != nil {
-		panic("web: a value that cannot be encoded: " + err.Error())
-	}
-	return bytes.TrimSpace(b.Bytes())
-}
-
 // PutZone creates or replaces a whole zone, from JSON or a zone file.
 func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	apex, ok := s.apexFromPath(c)
@@ -180,22 +169,6 @@ func readZoneText(c *gin.Context, apex policy.Name) (z *policy.Zone, warnings []
 		}
 	}
 	return z, warnings, h.Sum(nil), body.n, err
-}
-
-// countingReader counts the bytes read and keeps the last error other than io.EOF.
-type countingReader struct {
-	r   io.Reader
-	n   int
-	err error
-}
-
-func (c *countingReader) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	c.n += n
-	if err != nil && err != io.EOF {
-		c.err = err
-	}
-	return n, err
 }
 
 // readZoneJSON parses an api.ZoneWrite, and returns the zone, its warnings and the body's hash.

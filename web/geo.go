@@ -1,17 +1,47 @@
 package web
 
 import (
-	"math"
 	"net/http"
+	"net/netip"
 	"strconv"
 	"strings"
 
 	"github.com/gin-gonic/gin"
 
+	"math"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/web/api"
 )
+
+// LookupPlace responds with the location of an IP address.
+func (s *server) LookupPlace(c *gin.Context, params api.LookupPlaceParams) {
+	a, err := netip.ParseAddr(params.Address)
+	if err != nil || a.Zone() != "" {
+		s.writeError(c, policy.Errorf(badRequest, "%q is not an IP address, such as 91.10.0.1 or 2001:db8::1", params.Address))
+		return
+	}
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeJSON(c, http.StatusOK, snap.Where(a))
+}
+
+// ListPoints responds with the coordinates of each region, so that a map needs no table of airports.
+func (s *server) ListPoints(c *gin.Context) {
+	state := s.cfg.Node.State()
+	list := []api.RegionPoint{}
+	for name, r := range state.Regions.All {
+		if lat, lon, ok := r.Spec.Place.Coordinates(); ok {
+			list = append(list, api.RegionPoint{Region: name, Lat: lat, Lon: lon})
+		}
+	}
+	c.Header("ETag", entityTag(state.ConfigRevision))
+	s.writeJSON(c, http.StatusOK, api.PointList{Items: list})
+}
 
 // ListCities searches the built-in list of cities by name, by distance, or both.
 func (s *server) ListCities(c *gin.Context, params api.ListCitiesParams) {

@@ -1,0 +1,72 @@
+package web
+
+import (
+	"net/http"
+	"strconv"
+
+	"github.com/gin-gonic/gin"
+
+	"context"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// GetCluster responds with this node's view of the members and their progress.
+func (s *server) GetCluster(c *gin.Context) {
+	status := s.cfg.Node.Cluster(c.Request.Context())
+	if status.Members == nil {
+		status.Members = []policy.MemberStatus{}
+	}
+	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
+	s.writeJSON(c, http.StatusOK, status)
+}
+
+// GetStats responds with the traffic statistics of every node.
+func (s *server) GetStats(c *gin.Context) {
+	stats := s.cfg.Node.Stats(c.Request.Context())
+	c.Header("X-Index", strconv.FormatUint(stats.Index, 10))
+	s.writeJSON(c, http.StatusOK, stats)
+}
+
+// UpgradeCluster raises the cluster's feature level to that of this version.
+func (s *server) UpgradeCluster(c *gin.Context, params api.UpgradeClusterParams) {
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
+	if f := s.cfg.Node.Cluster(c.Request.Context()).Feature; err == nil && f == nil {
+		err = policy.Errorf(policy.Unavailable, "this node has not loaded the cluster state yet; use another node")
+	} else if err == nil {
+		ch.Body, err = change.Upgrade(*f)
+	}
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.proposeAndRespond(c, http.StatusOK, ch, 0)
+}
+
+// RemoveMember permanently removes a member from the cluster.
+func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMemberParams) {
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	out, done := s.cfg.Node.State().Requests.Get(ch.Request)
+	if done && ch.Request != "" { // a retry: the member has already been removed
+		out.Replayed = true
+	} else {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Request.Context()), 9*time.Second) // two commits: Raft's membership, then the member's record
+		defer cancel()
+		out, err = s.cfg.Node.Expel(ctx, label, ch)
+	}
+	if err == nil && out.Refused != nil {
+		err = out.Refused
+	}
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeJSON(c, http.StatusOK, s.awaitPublication(c, out))
+}

@@ -1,0 +1,107 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// checkRequest is middleware that unescapes path values, and rejects unknown or repeated query parameters.
+func (s *server) checkRequest(c *gin.Context) {
+	for i := range c.Params {
+		v, err := url.PathUnescape(c.Params[i].Value)
+		if err != nil {
+			s.writeError(c, policy.Errorf(badRequest, "invalid path: %v", err))
+			return
+		}
+		c.Params[i].Value = v
+	}
+	if c.FullPath() == "" || !strings.HasPrefix(c.FullPath(), basePath) {
+		return
+	}
+	query, err := url.ParseQuery(c.Request.URL.RawQuery)
+	if err != nil {
+		s.writeError(c, policy.Errorf(badRequest, "invalid query string: %v", err))
+		return
+	}
+	allowed := allowedParameters(routeOf(c))
+	for name, values := range query {
+		switch {
+		case c.FullPath() == basePath+"/auth/oidc/callback" && !slices.Contains(allowed, name): // providers add their own
+		case !slices.Contains(allowed, name):
+			s.writeError(c, policy.Errorf(badRequest, "unknown parameter %q%s", name, parameterHint(allowed)))
+			return
+		case len(values) > 1 && name != "assume":
+			s.writeError(c, policy.Errorf(badRequest, "parameter %q appears %d times; send it once", name, len(values)))
+			return
+		}
+	}
+}
+
+// allowedParameters returns the query parameters that a route accepts.
+func allowedParameters(route string) []string {
+	allowed := queryParameters[route]
+	if pollFingerprints[route] != nil {
+		allowed = append(slices.Clip(allowed), "wait", "index")
+	}
+	if method, path, _ := strings.Cut(route, " "); method != http.MethodGet && isObjectPath(path) {
+		allowed = append(slices.Clip(allowed), "force")
+	}
+	return allowed
+}
+
+// queryParameters lists the query parameters of each route that has any. A test compares it with openapi.yaml. Unknown
+// parameters are rejected, because a misspelled dryRun would otherwise cause a write.
+var queryParameters = map[string][]string{
+	"PUT /config":    {"dryRun", "merge", "force"},
+	"POST /controls": {"dryRun"},
+	"GET /explain":   {"name", "type", "client", "assume"},
+	"POST /explain":  {"name", "type", "client", "assume"},
+
+	"GET /answers":                  {"service", "type", "assume", "draft"},
+	"GET /health":                   {"state", "pool", "region", "monitor", "q", "after", "limit"},
+	"GET /certificates":             {"limit"},
+	"GET /health/:endpoint/history": {"from", "to", "step"},
+
+	"GET /zones/:zone/delegation": {"resolver"},
+	"GET /transfers":              {"zone", "limit", "after"},
+
+	"POST /secondary-zones/:name/refresh": {"full"},
+	"POST /secondary-zones/:name/approve": {"serial", "keep"},
+
+	"GET /queries": {"limit", "wait"},
+
+	"GET /geo/cities": {"q", "near", "limit"},
+	"GET /geo/lookup": {"address"},
+	"GET /residual":   {"control", "target", "since"},
+
+	"DELETE /zones/:zone/dnssec": {"moved"},
+
+	"DELETE /controls/:id": {"over"},
+
+	"GET /auth/oidc/callback": {"code", "state", "error"},
+
+	"GET /zones/:zone/rrsets": {"name", "type", "after", "limit"},
+	"GET /latency":            {"subject", "after", "limit"},
+
+	"GET /revisions":                     {"before", "limit"},
+	"GET /revisions/:revision":           {"from"},
+	"POST /revisions/:revision/rollback": {"dryRun", "force"},
+	"POST /revisions/:revision/undo":     {"dryRun", "force"},
+	"POST /backup":                       {"history"},
+	"POST /restore":                      {"dryRun", "access", "controls", "force"},
+	"GET /audit":                         {"actor", "object", "kind", "request", "since", "until", "refused", "before", "limit"},
+}
+
+// parameterHint returns the end of an error message that lists a route's parameters.
+func parameterHint(allowed []string) string {
+	if len(allowed) == 0 {
+		return "; this route takes no parameters"
+	}
+	return "; this route takes " + strings.Join(allowed, ", ")
+}

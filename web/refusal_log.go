@@ -1,0 +1,44 @@
+package web
+
+import (
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// refusalLog records rejected and unauthenticated requests in this node's log and local audit log, never through Raft.
+// It is rate-limited to protect the disk.
+type refusalLog struct {
+	log     *slog.Logger
+	local   Local
+	now     func() time.Time
+	limiter *rateLimiter
+	mu      sync.Mutex
+	skipped int
+}
+
+func newRefusalLog(log *slog.Logger, now func() time.Time, local Local) *refusalLog {
+	return &refusalLog{log: log, local: local, now: now, limiter: newRateLimiter(1, 20, now)}
+}
+
+// record logs a rejected request, or only counts it if the rate limit is exceeded.
+func (l *refusalLog) record(r *http.Request, actor string, refusal *policy.Error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.limiter.allow("") {
+		l.skipped++
+		return
+	}
+	l.log.Warn("an API call was refused", "kind", refusal.Kind, "method", r.Method, "path", r.URL.Path, "peer", r.RemoteAddr, "unlogged", l.skipped)
+	act := policy.Act{At: l.now().UTC(), Kind: policy.ActRefused, Actor: actor, Call: r.Method + " " + r.URL.Path, Peer: r.RemoteAddr, Text: string(refusal.Kind), Missed: l.skipped}
+	if len(act.Call) > 300 {
+		act.Call = act.Call[:300]
+	}
+	if err := l.local.Note(act); err != nil {
+		l.log.Error("a refused call could not be recorded", "error", err)
+	}
+	l.skipped = 0
+}
