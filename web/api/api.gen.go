@@ -6147,9 +6147,6 @@ type SafetyRule struct {
 		// Examples: 50%
 		Capacity string `json:"capacity,omitempty,omitzero"`
 
-		// Healthy Do not count endpoints that are down or await their first verdict. Needs feature level 12.
-		Healthy bool `json:"healthy,omitempty,omitzero"`
-
 		// Providers The number of providers with an undrained endpoint.
 		//
 		// Examples: 2
@@ -6160,6 +6157,9 @@ type SafetyRule struct {
 		// Examples: 2
 		Regions int `json:"regions,omitempty,omitzero"`
 	} `json:"atLeast,omitempty,omitzero"`
+
+	// AtLeastHealthy is atLeast.healthy in JSON. If set, endpoints that are down or await their first verdict do not count.
+	AtLeastHealthy bool `json:"-"`
 
 	// AtMost The maximum that can be drained at once. A target counts as drained when all its endpoints are, or with service, all of that service's endpoints in it.
 	AtMost struct {
@@ -8277,6 +8277,11 @@ type DeleteOIDCParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutOIDCParams defines parameters for PutOIDC.
@@ -8286,6 +8291,11 @@ type PutOIDCParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // GetAnswersParams defines parameters for GetAnswers.
@@ -8367,24 +8377,50 @@ type PostChangesParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PlanChangesParams defines parameters for PlanChanges.
 type PlanChangesParams struct {
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
 	IfMatch IfMatch `json:"If-Match,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // RemoveMemberParams defines parameters for RemoveMember.
 type RemoveMemberParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // UpgradeClusterParams defines parameters for UpgradeCluster.
 type UpgradeClusterParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutConfigParams defines parameters for PutConfig.
@@ -8403,6 +8439,14 @@ type PutConfigParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // CreateControlParams defines parameters for CreateControl.
@@ -8415,6 +8459,14 @@ type CreateControlParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteControlParams defines parameters for DeleteControl.
@@ -8427,18 +8479,39 @@ type DeleteControlParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // CreateDraftParams defines parameters for CreateDraft.
 type CreateDraftParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // WithdrawDraftParams defines parameters for WithdrawDraft.
 type WithdrawDraftParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutDraftParams defines parameters for PutDraft.
@@ -8448,12 +8521,25 @@ type PutDraftParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // EndCanaryParams defines parameters for EndCanary.
 type EndCanaryParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // StartCanaryParams defines parameters for StartCanary.
@@ -8463,6 +8549,11 @@ type StartCanaryParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PublishDraftParams defines parameters for PublishDraft.
@@ -8472,6 +8563,14 @@ type PublishDraftParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // ReviewDraftParams defines parameters for ReviewDraft.
@@ -8481,6 +8580,11 @@ type ReviewDraftParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteDrillPlanParams defines parameters for DeleteDrillPlan.
@@ -8493,6 +8597,14 @@ type DeleteDrillPlanParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutDrillPlanParams defines parameters for PutDrillPlan.
@@ -8508,24 +8620,47 @@ type PutDrillPlanParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // StartDrillParams defines parameters for StartDrill.
 type StartDrillParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // AbortDrillParams defines parameters for AbortDrill.
 type AbortDrillParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // ApproveDrillParams defines parameters for ApproveDrill.
 type ApproveDrillParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // StreamEventsParams defines parameters for StreamEvents.
@@ -8627,6 +8762,11 @@ type ResumeEndpointParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // ListLatencyParams defines parameters for ListLatency.
@@ -8645,12 +8785,22 @@ type ListLatencyParams struct {
 type PutLatencyParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutLoadParams defines parameters for PutLoad.
 type PutLoadParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteMonitorParams defines parameters for DeleteMonitor.
@@ -8663,6 +8813,14 @@ type DeleteMonitorParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutMonitorParams defines parameters for PutMonitor.
@@ -8678,6 +8836,14 @@ type PutMonitorParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteNotificationParams defines parameters for DeleteNotification.
@@ -8690,6 +8856,14 @@ type DeleteNotificationParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutNotificationParams defines parameters for PutNotification.
@@ -8705,6 +8879,14 @@ type PutNotificationParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeletePlaceParams defines parameters for DeletePlace.
@@ -8717,6 +8899,14 @@ type DeletePlaceParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutPlaceParams defines parameters for PutPlace.
@@ -8732,6 +8922,14 @@ type PutPlaceParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeletePoolParams defines parameters for DeletePool.
@@ -8744,6 +8942,14 @@ type DeletePoolParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutPoolParams defines parameters for PutPool.
@@ -8759,6 +8965,14 @@ type PutPoolParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteProviderParams defines parameters for DeleteProvider.
@@ -8771,6 +8985,14 @@ type DeleteProviderParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutProviderParams defines parameters for PutProvider.
@@ -8786,6 +9008,14 @@ type PutProviderParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // GetQueriesParams defines parameters for GetQueries.
@@ -8807,6 +9037,14 @@ type DeleteRegionParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutRegionParams defines parameters for PutRegion.
@@ -8822,6 +9060,14 @@ type PutRegionParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // GetResidualParams defines parameters for GetResidual.
@@ -8858,6 +9104,14 @@ type RestoreParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutReviewRuleParams defines parameters for PutReviewRule.
@@ -8873,6 +9127,14 @@ type PutReviewRuleParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // ListRevisionsParams defines parameters for ListRevisions.
@@ -8903,6 +9165,14 @@ type RollbackParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // UndoRevisionParams defines parameters for UndoRevision.
@@ -8918,6 +9188,14 @@ type UndoRevisionParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteSafetyRuleParams defines parameters for DeleteSafetyRule.
@@ -8930,6 +9208,14 @@ type DeleteSafetyRuleParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutSafetyRuleParams defines parameters for PutSafetyRule.
@@ -8945,6 +9231,14 @@ type PutSafetyRuleParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteSecondaryZoneParams defines parameters for DeleteSecondaryZone.
@@ -8957,6 +9251,14 @@ type DeleteSecondaryZoneParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutSecondaryZoneParams defines parameters for PutSecondaryZone.
@@ -8972,6 +9274,14 @@ type PutSecondaryZoneParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // ApproveCatalogParams defines parameters for ApproveCatalog.
@@ -8984,12 +9294,22 @@ type ApproveCatalogParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // AdmitCatalogMemberParams defines parameters for AdmitCatalogMember.
 type AdmitCatalogMemberParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // RefreshSecondaryZoneParams defines parameters for RefreshSecondaryZone.
@@ -8999,12 +9319,22 @@ type RefreshSecondaryZoneParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // RemoveSecondaryZoneParams defines parameters for RemoveSecondaryZone.
 type RemoveSecondaryZoneParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteSecretParams defines parameters for DeleteSecret.
@@ -9014,6 +9344,11 @@ type DeleteSecretParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutSecretParams defines parameters for PutSecret.
@@ -9023,6 +9358,11 @@ type PutSecretParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // UnbindSecretParams defines parameters for UnbindSecret.
@@ -9032,6 +9372,11 @@ type UnbindSecretParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // BindSecretParams defines parameters for BindSecret.
@@ -9041,6 +9386,11 @@ type BindSecretParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteServiceParams defines parameters for DeleteService.
@@ -9053,6 +9403,14 @@ type DeleteServiceParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutServiceParams defines parameters for PutService.
@@ -9068,18 +9426,36 @@ type PutServiceParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteSignalParams defines parameters for DeleteSignal.
 type DeleteSignalParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutSignalParams defines parameters for PutSignal.
 type PutSignalParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteSigningPolicyParams defines parameters for DeleteSigningPolicy.
@@ -9092,6 +9468,14 @@ type DeleteSigningPolicyParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutSigningPolicyParams defines parameters for PutSigningPolicy.
@@ -9107,6 +9491,14 @@ type PutSigningPolicyParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteSwitchParams defines parameters for DeleteSwitch.
@@ -9116,6 +9508,11 @@ type DeleteSwitchParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutSwitchParams defines parameters for PutSwitch.
@@ -9125,6 +9522,11 @@ type PutSwitchParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteTemplateParams defines parameters for DeleteTemplate.
@@ -9137,6 +9539,14 @@ type DeleteTemplateParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutTemplateParams defines parameters for PutTemplate.
@@ -9152,18 +9562,36 @@ type PutTemplateParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // CreateTokenParams defines parameters for CreateToken.
 type CreateTokenParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // RevokeTokenParams defines parameters for RevokeToken.
 type RevokeTokenParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // ListTransfersParams defines parameters for ListTransfers.
@@ -9182,48 +9610,88 @@ type ListTransfersParams struct {
 type CreateTSIGKeyParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteTSIGKeyParams defines parameters for DeleteTSIGKey.
 type DeleteTSIGKeyParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // EditTSIGKeyParams defines parameters for EditTSIGKey.
 type EditTSIGKeyParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // RetireTSIGSecretParams defines parameters for RetireTSIGSecret.
 type RetireTSIGSecretParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // RollTSIGKeyParams defines parameters for RollTSIGKey.
 type RollTSIGKeyParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // CreateUserParams defines parameters for CreateUser.
 type CreateUserParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteUserParams defines parameters for DeleteUser.
 type DeleteUserParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // UpdateUserParams defines parameters for UpdateUser.
 type UpdateUserParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DeleteZoneTransferParams defines parameters for DeleteZoneTransfer.
@@ -9236,6 +9704,14 @@ type DeleteZoneTransferParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // PutZoneTransferParams defines parameters for PutZoneTransfer.
@@ -9251,6 +9727,14 @@ type PutZoneTransferParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+
+	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
+	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
 // DeleteZoneParams defines parameters for DeleteZone.
@@ -9260,6 +9744,11 @@ type DeleteZoneParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutZoneParams defines parameters for PutZone.
@@ -9269,6 +9758,11 @@ type PutZoneParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // GetDelegationParams defines parameters for GetDelegation.
@@ -9287,6 +9781,11 @@ type UnsignZoneParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // SignZoneParams defines parameters for SignZone.
@@ -9296,6 +9795,11 @@ type SignZoneParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // EditForeignKeysParams defines parameters for EditForeignKeys.
@@ -9305,6 +9809,11 @@ type EditForeignKeysParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // ImportZoneKeysParams defines parameters for ImportZoneKeys.
@@ -9314,6 +9823,11 @@ type ImportZoneKeysParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // RollZoneKeysParams defines parameters for RollZoneKeys.
@@ -9323,6 +9837,11 @@ type RollZoneKeysParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // ListRRsetsParams defines parameters for ListRRsets.
@@ -9347,6 +9866,11 @@ type DeleteRRsetParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutRRsetParams defines parameters for PutRRset.
@@ -9356,6 +9880,11 @@ type PutRRsetParams struct {
 
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // PutOIDCJSONRequestBody defines body for PutOIDC for application/json ContentType.
@@ -16249,6 +16778,15 @@ func NewDeleteOIDCRequest(server string, params *DeleteOIDCParams) (*http.Reques
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -16337,6 +16875,15 @@ func NewPutOIDCRequestWithBody(server string, params *PutOIDCParams, contentType
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -16896,6 +17443,24 @@ func NewPostChangesRequestWithBody(server string, params *PostChangesParams, con
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -16948,6 +17513,24 @@ func NewPlanChangesRequestWithBody(server string, params *PlanChangesParams, con
 		}
 
 		req.Header.Set("If-Match", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam2)
 
 	}
 
@@ -17023,6 +17606,15 @@ func NewRemoveMemberRequest(server string, node string, params *RemoveMemberPara
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -17062,6 +17654,15 @@ func NewUpgradeClusterRequest(server string, params *UpgradeClusterParams) (*htt
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -17191,6 +17792,24 @@ func NewPutConfigRequestWithBody(server string, params *PutConfigParams, content
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -17303,6 +17922,24 @@ func NewCreateControlRequestWithBody(server string, params *CreateControlParams,
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -17381,6 +18018,24 @@ func NewDeleteControlRequest(server string, id string, params *DeleteControlPara
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -17550,6 +18205,24 @@ func NewCreateDraftRequestWithBody(server string, params *CreateDraftParams, con
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam2)
+
 	}
 
 	return req, nil
@@ -17596,6 +18269,15 @@ func NewWithdrawDraftRequest(server string, id DraftPath, params *WithdrawDraftP
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -17700,6 +18382,24 @@ func NewPutDraftRequestWithBody(server string, id DraftPath, params *PutDraftPar
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -17746,6 +18446,15 @@ func NewEndCanaryRequest(server string, id DraftPath, params *EndCanaryParams) (
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -17816,6 +18525,15 @@ func NewStartCanaryRequestWithBody(server string, id DraftPath, params *StartCan
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -17871,6 +18589,24 @@ func NewPublishDraftRequest(server string, id DraftPath, params *PublishDraftPar
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -17940,6 +18676,15 @@ func NewReviewDraftRequestWithBody(server string, id DraftPath, params *ReviewDr
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -18046,6 +18791,24 @@ func NewDeleteDrillPlanRequest(server string, name string, params *DeleteDrillPl
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -18182,6 +18945,24 @@ func NewPutDrillPlanRequestWithBody(server string, name string, params *PutDrill
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -18296,6 +19077,15 @@ func NewStartDrillRequestWithBody(server string, params *StartDrillParams, conte
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -18377,6 +19167,15 @@ func NewAbortDrillRequest(server string, id DrillPath, params *AbortDrillParams)
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -18423,6 +19222,15 @@ func NewApproveDrillRequest(server string, id DrillPath, params *ApproveDrillPar
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -19097,6 +19905,15 @@ func NewResumeEndpointRequestWithBody(server string, endpoint string, params *Re
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -19216,6 +20033,15 @@ func NewPutLatencyRequestWithBody(server string, params *PutLatencyParams, conte
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -19295,6 +20121,15 @@ func NewPutLoadRequestWithBody(server string, params *PutLoadParams, contentType
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -19401,6 +20236,24 @@ func NewDeleteMonitorRequest(server string, name string, params *DeleteMonitorPa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -19537,6 +20390,24 @@ func NewPutMonitorRequestWithBody(server string, name string, params *PutMonitor
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -19669,6 +20540,24 @@ func NewDeleteNotificationRequest(server string, name string, params *DeleteNoti
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -19804,6 +20693,24 @@ func NewPutNotificationRequestWithBody(server string, name string, params *PutNo
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
 
 	}
 
@@ -20012,6 +20919,24 @@ func NewDeletePlaceRequest(server string, name string, params *DeletePlaceParams
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -20147,6 +21072,24 @@ func NewPutPlaceRequestWithBody(server string, name string, params *PutPlacePara
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -20279,6 +21222,24 @@ func NewDeletePoolRequest(server string, name string, params *DeletePoolParams) 
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -20415,6 +21376,24 @@ func NewPutPoolRequestWithBody(server string, name string, params *PutPoolParams
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -20547,6 +21526,24 @@ func NewDeleteProviderRequest(server string, name string, params *DeleteProvider
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -20682,6 +21679,24 @@ func NewPutProviderRequestWithBody(server string, name string, params *PutProvid
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
 
 	}
 
@@ -20887,6 +21902,24 @@ func NewDeleteRegionRequest(server string, name string, params *DeleteRegionPara
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -21021,6 +22054,24 @@ func NewPutRegionRequestWithBody(server string, name string, params *PutRegionPa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
 
 	}
 
@@ -21260,6 +22311,24 @@ func NewRestoreRequestWithBody(server string, params *RestoreParams, contentType
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -21421,6 +22490,24 @@ func NewPutReviewRuleRequestWithBody(server string, name string, params *PutRevi
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
 
 	}
 
@@ -21662,6 +22749,24 @@ func NewRollbackRequest(server string, revision RevisionPath, params *RollbackPa
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
+
 	}
 
 	return req, nil
@@ -21748,6 +22853,24 @@ func NewUndoRevisionRequest(server string, revision RevisionPath, params *UndoRe
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -21881,6 +23004,24 @@ func NewDeleteSafetyRuleRequest(server string, name string, params *DeleteSafety
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -22017,6 +23158,24 @@ func NewPutSafetyRuleRequestWithBody(server string, name string, params *PutSafe
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -22149,6 +23308,24 @@ func NewDeleteSecondaryZoneRequest(server string, name string, params *DeleteSec
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -22285,6 +23462,24 @@ func NewPutSecondaryZoneRequestWithBody(server string, name string, params *PutS
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -22363,6 +23558,15 @@ func NewApproveCatalogRequest(server string, name string, params *ApproveCatalog
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -22416,6 +23620,15 @@ func NewAdmitCatalogMemberRequest(server string, name string, member string, par
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -22487,6 +23700,15 @@ func NewRefreshSecondaryZoneRequest(server string, name string, params *RefreshS
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -22533,6 +23755,15 @@ func NewRemoveSecondaryZoneRequest(server string, name string, params *RemoveSec
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -22678,6 +23909,15 @@ func NewDeleteSecretRequest(server string, name Name, params *DeleteSecretParams
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -22747,6 +23987,15 @@ func NewPutSecretRequestWithBody(server string, name Name, params *PutSecretPara
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -22802,6 +24051,15 @@ func NewUnbindSecretRequest(server string, name Name, params *UnbindSecretParams
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -22871,6 +24129,15 @@ func NewBindSecretRequestWithBody(server string, name Name, params *BindSecretPa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -22977,6 +24244,24 @@ func NewDeleteServiceRequest(server string, name string, params *DeleteServicePa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -23112,6 +24397,24 @@ func NewPutServiceRequestWithBody(server string, name string, params *PutService
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
 
 	}
 
@@ -23361,6 +24664,15 @@ func NewDeleteSignalRequest(server string, name string, params *DeleteSignalPara
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -23454,6 +24766,15 @@ func NewPutSignalRequestWithBody(server string, name string, params *PutSignalPa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -23560,6 +24881,24 @@ func NewDeleteSigningPolicyRequest(server string, name string, params *DeleteSig
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -23696,6 +25035,24 @@ func NewPutSigningPolicyRequestWithBody(server string, name string, params *PutS
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -23806,6 +25163,15 @@ func NewDeleteSwitchRequest(server string, name string, params *DeleteSwitchPara
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -23874,6 +25240,15 @@ func NewPutSwitchRequestWithBody(server string, name string, params *PutSwitchPa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -23980,6 +25355,24 @@ func NewDeleteTemplateRequest(server string, name string, params *DeleteTemplate
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -24116,6 +25509,24 @@ func NewPutTemplateRequestWithBody(server string, name string, params *PutTempla
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -24196,6 +25607,15 @@ func NewCreateTokenRequestWithBody(server string, params *CreateTokenParams, con
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -24242,6 +25662,15 @@ func NewRevokeTokenRequest(server string, id string, params *RevokeTokenParams) 
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -24389,6 +25818,15 @@ func NewCreateTSIGKeyRequestWithBody(server string, params *CreateTSIGKeyParams,
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -24435,6 +25873,15 @@ func NewDeleteTSIGKeyRequest(server string, name string, params *DeleteTSIGKeyPa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -24496,6 +25943,15 @@ func NewEditTSIGKeyRequestWithBody(server string, name string, params *EditTSIGK
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -24542,6 +25998,15 @@ func NewRetireTSIGSecretRequest(server string, name string, params *RetireTSIGSe
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -24602,6 +26067,15 @@ func NewRollTSIGKeyRequestWithBody(server string, name string, params *RollTSIGK
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -24683,6 +26157,15 @@ func NewCreateUserRequestWithBody(server string, params *CreateUserParams, conte
 
 		req.Header.Set("Idempotency-Key", headerParam0)
 
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -24729,6 +26212,15 @@ func NewDeleteUserRequest(server string, name string, params *DeleteUserParams) 
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -24789,6 +26281,15 @@ func NewUpdateUserRequestWithBody(server string, name string, params *UpdateUser
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -24922,6 +26423,24 @@ func NewDeleteZoneTransferRequest(server string, name string, params *DeleteZone
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam3)
 
 	}
 
@@ -25058,6 +26577,24 @@ func NewPutZoneTransferRequestWithBody(server string, name string, params *PutZo
 
 		req.Header.Set("Idempotency-Key", headerParam2)
 
+		var headerParam3 string
+
+		headerParam3, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Override", params.XOverride, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Override", headerParam4)
+
 	}
 
 	return req, nil
@@ -25140,6 +26677,15 @@ func NewDeleteZoneRequest(server string, zone ZonePath, params *DeleteZoneParams
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -25243,6 +26789,15 @@ func NewPutZoneRequestWithBody(server string, zone ZonePath, params *PutZonePara
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -25380,6 +26935,15 @@ func NewUnsignZoneRequest(server string, zone ZonePath, params *UnsignZoneParams
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -25482,6 +27046,15 @@ func NewSignZoneRequestWithBody(server string, zone ZonePath, params *SignZonePa
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -25599,6 +27172,15 @@ func NewEditForeignKeysRequestWithBody(server string, zone ZonePath, params *Edi
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -25668,6 +27250,15 @@ func NewImportZoneKeysRequestWithBody(server string, zone ZonePath, params *Impo
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -25736,6 +27327,15 @@ func NewRollZoneKeysRequestWithBody(server string, zone ZonePath, params *RollZo
 		}
 
 		req.Header.Set("Idempotency-Key", headerParam1)
+
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
 
 	}
 
@@ -25888,6 +27488,15 @@ func NewDeleteRRsetRequest(server string, zone ZonePath, name string, pType stri
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -26019,6 +27628,15 @@ func NewPutRRsetRequestWithBody(server string, zone ZonePath, name string, pType
 
 		req.Header.Set("Idempotency-Key", headerParam1)
 
+		var headerParam2 string
+
+		headerParam2, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam2)
+
 	}
 
 	return req, nil
@@ -26070,16 +27688,4 @@ func (c *Client) applyEditors(ctx context.Context, req *http.Request, additional
 		}
 	}
 	return nil
-}
-
-// WithBaseURL overrides the baseURL.
-func WithBaseURL(baseURL string) ClientOption {
-	return func(c *Client) error {
-		newBaseURL, err := url.Parse(baseURL)
-		if err != nil {
-			return err
-		}
-		c.Server = newBaseURL.String()
-		return nil
-	}
 }

@@ -1,16 +1,34 @@
-// Package api is Meridian's REST API in Go: its types and a client. All of it is generated from
-// web/openapi.yaml, which is the contract; nothing of it is written by hand and
-// nothing here knows another package of Meridian, so that a program that talks
-// to a node needs no more than this.
+// Package api is the Go client of Meridian's REST API, with its request and
+// response types. Start at [NewClientWithResponses], whose methods decode the
+// responses; [Client] returns them unread. docs/api.md has an example.
+//
+// Nearly all of the package is generated from web/openapi.yaml. It must import
+// neither gin nor another package of Meridian, so that clients stay small. The
+// server's interface is in package routes.
 package api
 
-import _ "embed" // the contract
+import (
+	_ "embed" // for openapi.json
+	"net/http"
+)
 
 //go:generate go run ./gen ../openapi.yaml openapi.json
 //go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen.yaml ../openapi.yaml
+//go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config oapi-codegen-typed.yaml ../openapi.yaml
+//go:generate go run ./gen -optional-headers api.gen.go
 
 //go:embed openapi.json
 var document []byte
 
-// Document is the contract: web/openapi.yaml as JSON, its keys in the same order. Nobody changes it.
+// Document returns web/openapi.yaml as JSON, with its keys in the same order.
+// The caller must not modify the result.
 func Document() []byte { return document }
+
+// setOptionalHeader sets a header unless value is empty. The generated code
+// calls it for X-Reason and X-Override, which programs may also add with a
+// RequestEditorFn: the server rejects a request that has either twice.
+func setOptionalHeader(req *http.Request, name, value string) {
+	if value != "" {
+		req.Header.Set(name, value)
+	}
+}

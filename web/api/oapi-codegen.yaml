@@ -1,3 +1,4 @@
+# The types and Client. oapi-codegen-typed.yaml generates the rest.
 package: api
 output: api.gen.go
 generate: {models: true, client: true}
@@ -6,5 +7,5 @@ output-options:
   skip-enum-validate: true
   prefer-skip-optional-pointer: true
   prefer-skip-optional-pointer-with-omitzero: true
-  user-templates: {client-with-responses.tmpl: client-with-responses.tmpl}
+  user-templates: {client-with-responses.tmpl: templates/empty.tmpl}
   overlay: {path: overlay.yaml}

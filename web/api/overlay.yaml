@@ -1,8 +1,15 @@
 overlay: 1.1.0
-info: {title: What the Go client does without, version: '1'}
+info: {title: Changes to the OpenAPI document for the Go client, version: '1'}
 actions:
-  # Long polls, reasons and overrides are the business of one function each, on either side: no method of the client has an argument for them.
+  # The client's methods have no arguments for long polling. A RequestEditorFn can add them to any GET.
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Wait')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Index')]", remove: true}
-  - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Reason')]", remove: true}
-  - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Override')]", remove: true}
+  # SafetyRule.AtLeast has an unnamed struct type, which released programs spell out, so it cannot gain a field.
+  # safety_rule.go maps AtLeastHealthy to atLeast.healthy.
+  - {target: "$.components.schemas.SafetyRule.properties.atLeast.properties.healthy", remove: true}
+  - target: "$.components.schemas.SafetyRule.properties"
+    update:
+      atLeastHealthy:
+        type: boolean
+        description: is atLeast.healthy in JSON. If set, endpoints that are down or await their first verdict do not count.
+        x-go-json-ignore: true

@@ -1,10 +1,10 @@
 overlay: 1.1.0
-info: {title: What the generated routes do without, version: '1'}
+info: {title: Changes to the OpenAPI document for the server's routes, version: '1'}
 actions:
-  # As in ../api/overlay.yaml.
+  # Package web reads these parameters in one place each, so the handlers have no arguments for them.
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Wait')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/Index')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Reason')]", remove: true}
   - {target: "$.paths[*][*].parameters[?(@['$ref'] == '#/components/parameters/X-Override')]", remove: true}
-  # The objects of the configuration are routed by their kind, in web/objects.go.
+  # web/objects.go serves the configuration objects of every kind.
   - {target: "$.paths[*][?(@['x-object'])]", remove: true}

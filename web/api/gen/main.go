@@ -1,5 +1,12 @@
-// Command gen converts web/openapi.yaml to JSON, keeping the order of its keys.
-// Package api embeds the result.
+// Command gen does the steps of generating package api that oapi-codegen cannot.
+//
+//	gen openapi.yaml openapi.json
+//
+// converts the OpenAPI document to JSON, keeping the order of its keys.
+//
+//	gen -optional-headers api.gen.go
+//
+// rewrites the generated client to omit X-Reason and X-Override if they are empty.
 package main
 
 import (
@@ -7,12 +14,32 @@ import (
 	"encoding/json"
 	"log"
 	"os"
+	"regexp"
 
 	"go.yaml.in/yaml/v3"
 )
 
 func main() {
-	data, err := os.ReadFile(os.Args[1])
+	if os.Args[1] == "-optional-headers" {
+		makeHeadersOptional(os.Args[2])
+	} else {
+		convertToJSON(os.Args[1], os.Args[2])
+	}
+}
+
+func makeHeadersOptional(file string) {
+	code, err := os.ReadFile(file)
+	if err != nil {
+		log.Fatal(err)
+	}
+	set := regexp.MustCompile(`req\.Header\.Set\(("X-Reason"|"X-Override"),`)
+	if err := os.WriteFile(file, set.ReplaceAll(code, []byte("setOptionalHeader(req, $1,")), 0o644); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func convertToJSON(from, to string) {
+	data, err := os.ReadFile(from)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -23,7 +50,7 @@ func main() {
 	var b bytes.Buffer
 	writeNode(&b, doc.Content[0])
 	b.WriteByte('\n')
-	if err := os.WriteFile(os.Args[2], b.Bytes(), 0o644); err != nil {
+	if err := os.WriteFile(to, b.Bytes(), 0o644); err != nil {
 		log.Fatal(err)
 	}
 }
