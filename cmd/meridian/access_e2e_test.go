@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// page is a page of a node's own, that a browser has open.
+// browserRequest calls node i's API as the web UI does, with cookies instead of a token. It returns the status, body
+// and cookies of the response, or status 0 and the error text.
 func (c *cluster) page(i int, method, path, body string, cookies []*http.Cookie) (int, string, []*http.Cookie) {
 	req, err := http.NewRequest(method, "http://"+c.nodes[i].api+"/api/v1"+path, strings.NewReader(body))
 	c.must(err)
@@ -33,7 +34,7 @@ func (c *cluster) page(i int, method, path, body string, cookies []*http.Cookie)
 	return res.StatusCode, string(text), res.Cookies()
 }
 
-// typed runs a command with something on its standard input, and no token of its environment's own.
+// runCLIWithInput runs the CLI against node i with input on its standard input, and returns its output.
 func (c *cluster) typed(i int, input string, args ...string) (string, error) {
 	file, err := binary()
 	if err != nil {
@@ -46,9 +47,9 @@ func (c *cluster) typed(i int, input string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// TestE2EAccess: a session that one node began is good at all of them, after a restart too, and at none of them
-// when it has ended. Of passwords, cookies and tokens nothing is in any file or log (S-19). A node that is cut off can
-// be told to drain by whoever is on it, which ends as it should.
+// TestE2EAccess checks that a session created on one node is valid on all nodes, also after a restart, and on none once
+// it has ended. No file or log contains a password, cookie or token (S-19). A local operator can drain a region on a
+// node without a leader, and that drain can be lifted later.
 func TestE2EAccess(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -91,7 +92,7 @@ func TestE2EAccess(t *testing.T) {
 	c.start(2)
 	everywhere("the session outlives a restart", 200)
 
-	// The planted canaries, in everything that three nodes have written.
+	// Search every file that the nodes have written for the secrets.
 	glass := map[int]string{}
 	for i, p := range c.nodes {
 		b, err := os.ReadFile(filepath.Join(p.dataDir, "breakglass.token"))
@@ -105,7 +106,7 @@ func TestE2EAccess(t *testing.T) {
 		}
 		b, err := os.ReadFile(path)
 		if err != nil {
-			return nil // it was renamed meanwhile
+			return nil // the file was renamed during the walk
 		}
 		looked++
 		canaries := []string{password, cookies[0].Value, "$argon2id$"}
@@ -127,12 +128,12 @@ func TestE2EAccess(t *testing.T) {
 	}
 	everywhere("the session has ended", 401)
 
-	// Two of three die. The one that is left answers on, and takes no write but from whoever is on it.
+	// Two of three nodes die. The survivor keeps answering, and accepts only break-glass writes.
 	breakGlass := func(i int, args ...string) (string, error) {
 		file, err := binary()
 		c.must(err)
 		cmd := exec.Command(file, append(args, "--break-glass", "--token-file", filepath.Join(c.nodes[i].dataDir, "breakglass.token"))...)
-		cmd.Env = []string{"MERIDIAN_ADDR=http://" + c.nodes[i].api, "HTTP_PROXY=http://192.0.2.1:1"} // nothing else, and no name to look up
+		cmd.Env = []string{"MERIDIAN_ADDR=http://" + c.nodes[i].api, "HTTP_PROXY=http://192.0.2.1:1"} // no other credentials, and the proxy must be ignored
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}

@@ -27,7 +27,8 @@ import (
 	"time"
 )
 
-// serveHTTPS gives the nodes, before they start, a certificate of their own making, and a client that trusts it.
+// enableHTTPS configures the nodes, before they start, with a self-signed certificate. It returns the certificate's
+// file and a client that trusts it.
 func (c *cluster) serveHTTPS() (roots string, client *http.Client) {
 	c.t.Helper()
 	roots, keyFile := c.selfSigned("127.0.0.1")
@@ -46,7 +47,7 @@ func (c *cluster) serveHTTPS() (roots string, client *http.Client) {
 	}}
 }
 
-// selfSigned writes a certificate that is its own authority, for some names and addresses, and its key.
+// writeSelfSignedCert writes a self-signed certificate for the given names and addresses, and its key.
 func (c *cluster) selfSigned(hosts ...string) (certFile, keyFile string) {
 	c.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -73,7 +74,7 @@ func (c *cluster) selfSigned(hosts ...string) (certFile, keyFile string) {
 }
 
 // TestBenchAPI measures the API over HTTPS on three nodes: single calls, a document of 100,000 services, and 1,000
-// listeners to events. It asserts nothing. `make bench` runs it.
+// event subscribers. It asserts nothing. `make bench` runs it.
 func TestBenchAPI(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
@@ -124,7 +125,7 @@ func TestBenchAPI(t *testing.T) {
 		cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=https://"+c.nodes[0].api, "MERIDIAN_TOKEN="+token, "MERIDIAN_CA="+roots)
 		began := time.Now()
 		out, err := cmd.CombinedOutput()
-		if err != nil && cmd.ProcessState.ExitCode() != 2 { // of a plan with changes
+		if err != nil && cmd.ProcessState.ExitCode() != 2 { // 2 means that the plan has changes
 			t.Errorf("%v: %v: %s", args, err, out[:min(len(out), 1000)])
 		}
 		return string(out), time.Since(began), cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
@@ -186,21 +187,21 @@ func TestBenchAPI(t *testing.T) {
 		}
 	}
 
-	// 1,000 listeners on one node, each a connection of its own.
+	// 1,000 subscribers on one node, each with its own connection.
 	const listeners = 1000
 	pid := c.nodes[0].cmd.Process.Pid
 	resident := func() int64 { return memory(pid, "VmRSS") }
 	before := resident()
 	var open, heard sync.WaitGroup
 	var last atomic.Int64
-	h1 := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: client.Transport.(*http.Transport).TLSClientConfig.RootCAs}} // which is HTTP/1.1: a connection each
+	h1 := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: client.Transport.(*http.Transport).TLSClientConfig.RootCAs}} // HTTP/1.1, so one connection per request
 	listener := &http.Client{Transport: h1}
 	var failed atomic.Int64
 	var streams []io.Closer
 	var mu sync.Mutex
 	open.Add(listeners)
 	heard.Add(listeners)
-	gate := make(chan struct{}, 32) // at once on their way in
+	gate := make(chan struct{}, 32) // limits concurrent connection attempts
 	for range listeners {
 		go func() {
 			defer heard.Done()
@@ -234,7 +235,7 @@ func TestBenchAPI(t *testing.T) {
 	_, _, err = send(client, 0, http.MethodPost, "/controls", `{"target":"region/us-east","action":"drain","reason":"the event of the bench","expiresIn":"30s"}`)
 	c.must(err)
 	answered := time.Since(began)
-	watchdog := time.AfterFunc(time.Minute, func() { // ends those who wait in vain
+	watchdog := time.AfterFunc(time.Minute, func() { // releases subscribers that never get the event
 		mu.Lock()
 		defer mu.Unlock()
 		for _, s := range streams {
@@ -265,7 +266,7 @@ func TestBenchAPI(t *testing.T) {
 	}
 }
 
-// memory is a line of a process's status in octets, 0 where there is none.
+// procStatusBytes returns a field of /proc/PID/status, such as VmRSS, in bytes, or 0 if the field is missing.
 func memory(pid int, line string) (n int64) {
 	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	for text := range strings.Lines(string(b)) {

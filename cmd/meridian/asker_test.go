@@ -12,7 +12,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// question is www.example.com A as a client in a prefix.
+// wwwQuery returns a query for www.example.com A with the given EDNS client subnet.
 func question(client string) *dns.Msg {
 	q := new(dns.Msg).SetQuestion("www.example.com.", dns.TypeA)
 	q.RecursionDesired = false
@@ -23,6 +23,7 @@ func question(client string) *dns.Msg {
 	return q
 }
 
+// answerAddresses returns the addresses of the A records in the answer section.
 func addresses(m *dns.Msg) []string {
 	var list []string
 	for _, rr := range m.Answer {
@@ -33,7 +34,7 @@ func addresses(m *dns.Msg) []string {
 	return list
 }
 
-// ask asks a node once.
+// queryWWW queries node i once for www.example.com on behalf of a client subnet, and returns the addresses.
 func (c *cluster) ask(i int, client string) ([]string, error) {
 	a, _, err := (&dns.Client{Timeout: 2 * time.Second}).Exchange(question(client), c.nodes[i].dns)
 	if err != nil {
@@ -45,18 +46,18 @@ func (c *cluster) ask(i int, client string) ([]string, error) {
 	return addresses(a), nil
 }
 
-// asker asks one node 200 times a second, each question once, and keeps count.
+// queryLoad sends 200 queries a second to one node, without retries, and counts the outcomes.
 type asker struct {
 	node                    string
 	mu                      sync.Mutex
 	sent                    map[uint16]time.Time
 	lost, empty, bad, total int
-	last                    map[string]time.Time // when each address was last answered
+	last                    map[string]time.Time // when each address last appeared in an answer
 	errs                    []error
 }
 
-// load asks every node in nodes until the returned function is called, which
-// gives the counts when all questions under way have had two seconds.
+// startLoad queries the given nodes until stop is called. It returns once every node has answered with every region.
+// stop waits up to two seconds for outstanding queries, then returns the counts by node index.
 func (c *cluster) load(nodes ...int) (stop func() map[int]*asker) {
 	c.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -89,6 +90,7 @@ func (c *cluster) load(nodes ...int) (stop func() map[int]*asker) {
 	return stop
 }
 
+// run sends queries on conn for the regions' client subnets in turn until ctx is done, and then closes conn.
 func (a *asker) run(ctx context.Context, conn net.Conn, regions [3]*region) {
 	var packed [3][]byte
 	for i, r := range regions {
@@ -123,7 +125,7 @@ func (a *asker) run(ctx context.Context, conn net.Conn, regions [3]*region) {
 		p[0], p[1] = byte(id>>8), byte(id)
 		a.mu.Lock()
 		if _, still := a.sent[id]; still {
-			a.lost++ // a whole round of ids ago
+			a.lost++ // unanswered since the IDs last wrapped around
 		}
 		a.sent[id] = time.Now()
 		a.total++
@@ -134,6 +136,7 @@ func (a *asker) run(ctx context.Context, conn net.Conn, regions [3]*region) {
 	}
 }
 
+// recordError keeps the first five errors.
 func (a *asker) note(err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -142,6 +145,7 @@ func (a *asker) note(err error) {
 	}
 }
 
+// receive counts responses until conn is closed or its deadline passes.
 func (a *asker) receive(conn net.Conn) {
 	buf := make([]byte, 4096)
 	for {
@@ -176,14 +180,14 @@ func (a *asker) receive(conn net.Conn) {
 	}
 }
 
-// seen is when an address was last answered.
+// lastSeen returns when addr last appeared in an answer, or the zero time.
 func (a *asker) seen(addr string) time.Time {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.last[addr]
 }
 
-// clean fails the test when a question was lost, refused or answered with nothing.
+// assertNoFailedQueries fails the test if any query was lost, or was answered with an error or without an address.
 func clean(t *testing.T, askers map[int]*asker) {
 	t.Helper()
 	for _, a := range askers {
@@ -193,7 +197,8 @@ func clean(t *testing.T, askers map[int]*asker) {
 	}
 }
 
-// gone waits until no node in askers has answered an address for a while, and gives when the last one did.
+// awaitDeparture waits until no node has answered with addr for the quiet period, and returns the time of the last such
+// answer.
 func gone(t *testing.T, askers map[int]*asker, addr string, quiet, limit time.Duration) time.Time {
 	t.Helper()
 	var last time.Time

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// backupPage is followed by TestE2EBackup.
+// backupPage is the page in docs/ whose commands TestE2EBackup runs.
 const backupPage = "backup.md"
 
-// followed runs the commands of a section of a page, and wants some.
+// runDocSection runs the commands under a heading of a page. It fails the test if there are none.
 func (c *cluster) followed(page, heading, dir string) {
 	c.t.Helper()
 	text := docFiles(c.t)[filepath.Join(root, "docs", page)]
@@ -31,8 +31,8 @@ func (c *cluster) followed(page, heading, dir string) {
 	}
 }
 
-// docs/backup.md is followed word for word while each node is asked 200 times a second: no query is lost, and no name denied. Then
-// two of three nodes die, and what the third has goes into another cluster.
+// TestE2EBackup runs the commands of docs/backup.md while each node gets 200 queries a second, none of which may fail.
+// Then two of three nodes die, and the survivor's backup is restored into a new cluster.
 func TestE2EBackup(t *testing.T) {
 	t.Parallel()
 	c, dir := newCluster(t), t.TempDir()
@@ -109,7 +109,7 @@ func TestE2EBackup(t *testing.T) {
 	})
 }
 
-// nightly has a node write backups as the page says, in a directory that there is.
+// enableScheduledBackups adds the page's backup setting to node i's configuration, with its paths moved into dir.
 func (c *cluster) nightly(i int, dir string) {
 	c.t.Helper()
 	var line string
@@ -127,7 +127,7 @@ func (c *cluster) nightly(i int, dir string) {
 	}
 }
 
-// zoneText is the zone as a node has it.
+// dumpZone returns node i's RRsets of the test zone as text.
 func (c *cluster) zoneText(i int) string {
 	c.t.Helper()
 	var z struct{ Rrsets []any }

@@ -15,18 +15,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// benchQuestion is a packet, and what its answer has to say. Its place in the list is its id.
+// benchQuery is a packed query and its expected answer. Its DNS ID is its index in the list of queries.
 type benchQuestion struct {
 	packet  []byte
 	rcode   byte
-	address []byte // of the last record of the answer; nil: there is none
-	other   []byte // is as good
-	alias   bool   // a CNAME leads to it, and may be all that there is
+	address []byte // of the answer's last record; nil for a negative answer
+	other   []byte // an equally correct address
+	alias   bool   // the answer starts with a CNAME, and may end there
 	signed  bool   // the answer has an RRSIG record, or the denial has a signed SOA and proof
 }
 
-// barrage asks a server as fast as it answers, or at a rate, by system calls for many packets at once: common load
-// generators take longer for a query than the servers do. One thread does it all.
+// loadGenerator queries a server as fast as it answers, or at a fixed rate. It uses sendmmsg and recvmmsg on a single
+// thread, because common load generators spend more time on a query than the servers do.
 type barrage struct {
 	questions []benchQuestion
 	sockets   []*barrageSocket
@@ -35,20 +35,22 @@ type barrage struct {
 const (
 	volleySize     = 32
 	barrageSockets = 8
-	underWay       = 4 * volleySize // at most, of a socket
+	underWay       = 4 * volleySize // per socket
 )
 
+// mmsghdr is the kernel's struct of that name, for sendmmsg and recvmmsg.
 type multiMessage struct {
 	header unix.Msghdr
 	length uint32
 }
 
+// loadSocket is one UDP socket of a loadGenerator, with its buffers.
 type barrageSocket struct {
 	fd       int
 	next     int
 	flying   int
 	progress time.Time
-	asked    []int64 // by question: when it was sent, in Unix nanoseconds
+	asked    []int64 // by query ID, in Unix nanoseconds
 	out, in  [volleySize]multiMessage
 	outVec   [volleySize]unix.Iovec
 	inVec    [volleySize]unix.Iovec
@@ -56,13 +58,13 @@ type barrageSocket struct {
 	arrived  [volleySize]arrivalStamp
 }
 
-// arrivalStamp is the control message in which the kernel says when a packet came in.
+// receiveTimestamp is the control message with the kernel's receive time of a packet.
 type arrivalStamp struct {
 	_  unix.Cmsghdr
 	at unix.Timespec
 }
 
-// shot is what came of a barrage.
+// loadResult is the outcome of one run of a loadGenerator.
 type shot struct {
 	answered, lost int
 	took           time.Duration
@@ -77,7 +79,7 @@ func newBarrage(addr string, questions []benchQuestion) (*barrage, error) {
 		return nil, err
 	}
 	for i := range barrageSockets {
-		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0) // not net's: each packet would wake Go's poller
+		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0) // not package net, where each packet would wake Go's poller
 		if err != nil {
 			return nil, err
 		}
@@ -105,7 +107,8 @@ func (b *barrage) close() {
 	}
 }
 
-// run asks for so long, rate queries a second or, with 0, as many as are answered. It takes a processor for itself.
+// run sends rate queries a second for the given length of time. With a rate of 0 it sends as fast as the server
+// answers. It keeps one processor busy.
 func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -131,7 +134,7 @@ func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 			if rate == 0 {
 				if s.flying <= underWay-volleySize {
 					b.ask(s, volleySize, now)
-				} else if now.Sub(s.progress) > 100*time.Millisecond { // they were dropped
+				} else if now.Sub(s.progress) > 100*time.Millisecond { // the outstanding queries were dropped
 					r.lost += s.flying
 					s.flying = 0
 				}
@@ -139,7 +142,7 @@ func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 			}
 			now = time.Now()
 			scheduled := int(now.Sub(began).Seconds() * rate)
-			sent = max(sent, scheduled-volleySize) // making up for the client's own pause would be a flood
+			sent = max(sent, scheduled-volleySize) // catching up after a client pause would flood the server
 			if scheduled > sent {
 				sent += b.ask(s, scheduled-sent, now)
 			}
@@ -151,6 +154,7 @@ func (b *barrage) run(length time.Duration, rate float64) (r shot) {
 	return r
 }
 
+// inFlight returns the number of unanswered queries.
 func (b *barrage) flying() (n int) {
 	for _, s := range b.sockets {
 		n += s.flying
@@ -158,8 +162,8 @@ func (b *barrage) flying() (n int) {
 	return n
 }
 
-// ask sends the next n questions. At a rate it never waits for the server, so a query that goes late is the client's own
-// fault, and latency counts from now.
+// send sends the next n queries and returns how many were sent. At a fixed rate the generator never waits for the
+// server, so a late query is the client's fault, and latency counts from now.
 func (b *barrage) ask(s *barrageSocket, n int, now time.Time) int {
 	for i := range n {
 		at := (s.next + i) % len(b.questions)
@@ -177,7 +181,8 @@ func (b *barrage) ask(s *barrageSocket, n int, now time.Time) int {
 	return int(done)
 }
 
-// take takes in answers and looks at each. Timed answers count from their arrival, however late the client reads them.
+// receive reads and checks the pending answers. If timed, latency ends at the kernel's receive time, however late the
+// client reads the answer.
 func (b *barrage) take(s *barrageSocket, now time.Time, timed bool, r *shot) {
 	for i := 0; timed && i < volleySize; i++ {
 		s.in[i].header.Control = (*byte)(unsafe.Pointer(&s.arrived[i]))
@@ -206,7 +211,7 @@ func (b *barrage) take(s *barrageSocket, now time.Time, timed bool, r *shot) {
 	r.answered += int(done)
 }
 
-// check says what is wrong with an answer. Names are skipped as servers compress them: by pointers, or not at all.
+// check returns an error unless answer is the expected one. It skips owner names, compressed or not.
 func (q *benchQuestion) check(answer []byte) error {
 	wrong := func() error {
 		return fmt.Errorf("the answer to %x is %x, not %v with code %d", q.packet, answer, q.address, q.rcode)
@@ -256,7 +261,7 @@ func (q *benchQuestion) check(answer []byte) error {
 	return nil
 }
 
-// percentile is of a sorted list.
+// percentile returns the given quantile, from 0 to 1, of a sorted list of nanoseconds.
 func percentile(list []int64, of float64) time.Duration {
 	if len(list) == 0 {
 		return 0

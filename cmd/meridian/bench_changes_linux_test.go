@@ -11,10 +11,12 @@ import (
 	"time"
 )
 
-// benchChanging is steered questions while verdicts flip and services change, ten times a second each.
+// benchChanging is the query kind that sends steered queries while verdicts flip and services change, ten times a
+// second each.
 const benchChanging = "changing"
 
-// flipGroups is how many endpoints take turns to fail and recover. A single one would be held down by its flap penalty.
+// flipGroups is the number of endpoints that take turns to fail and recover. A single one would be held down by its
+// flap penalty.
 const flipGroups = 200
 
 // flipper changes a node's verdicts and services.
@@ -23,6 +25,7 @@ type flipper struct {
 	flips int
 }
 
+// groupService returns the JSON of service i, whose first pool is that of its flip group.
 func groupService(i, ttl int) string {
 	steer := strings.Replace(benchSteer, `"us"`, fmt.Sprintf(`"g%d"`, i%flipGroups), 1)
 	return fmt.Sprintf(`{"name": "w%05d.%s", "ttl": %d, "steer": %s}`, i, benchZone, ttl, steer)
@@ -45,7 +48,7 @@ func newFlipper(c *cluster) *flipper {
 	return &flipper{cluster: c}
 }
 
-// report says how many of the failures reached the answers, and fails unless nearly all did.
+// report logs how many failovers the flips caused, and fails the test if over a tenth are missing.
 func (f *flipper) report(t *testing.T) {
 	moved, err := f.metric(0, `meridian_failovers_total{cause="verdict"}`)
 	f.must(err)
@@ -88,7 +91,7 @@ func (f *flipper) keepChanging(t *testing.T) (stop func()) {
 	return func() { close(end); all.Wait() }
 }
 
-// floodAPI says how long the API takes while as many queries come in as are answered.
+// measureAPIUnderLoad logs the API's latency while the server answers queries at full speed.
 func (c *contender) floodAPI(t *testing.T, w *benchWorld, length time.Duration) {
 	b, err := newBarrage(c.addr, w.questions["static"])
 	if err != nil {

@@ -27,6 +27,7 @@ const (
 	detectionStandby = "127.77.0.1"
 )
 
+// detectionFailures lists the kinds of failure whose detection is timed.
 var detectionFailures = []struct {
 	name    string
 	servers int
@@ -153,7 +154,7 @@ func TestBenchDetection(t *testing.T) {
 	t.Logf("\n%s\nload average: %s", table, load)
 }
 
-// awaitFailover returns an error unless the trial's failover state is want.
+// checkFailover returns an error unless the trial's failover state is want.
 func awaitFailover(d detector, trial *detectionTrial, want bool) error {
 	got, err := d.failedOver(trial.name)
 	if err == nil && got != want {
@@ -181,6 +182,8 @@ func standbyAt(suffix string, servers ...string) func(string) (bool, error) {
 	}
 }
 
+// meridianDetectors starts a cluster that watches the trials with two monitors, with and without confirm, and returns a
+// detector for each.
 func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (list []detector) {
 	c := newCluster(t)
 	var nameservers []string
@@ -232,7 +235,8 @@ func startDetector(t *testing.T, program string, args ...string) bool {
 
 const detectionZone = "$TTL 30\n@ SOA ns hostmaster 1 3600 600 86400 30\n@ NS ns\nns A 127.0.0.1\n"
 
-// gdnsd and PowerDNS take whole seconds, so they probe every 3 s, a little more often than the others.
+// gdnsdDetector starts gdnsd, if it is installed. Like PowerDNS it takes whole seconds, so it probes every 3 s, a
+// little more often than the others.
 func gdnsdDetector(t *testing.T, trials []*detectionTrial) []detector {
 	dir, addr, zone, resources := t.TempDir(), freePort(t, "127.0.0.1"), detectionZone, ""
 	for _, trial := range trials {

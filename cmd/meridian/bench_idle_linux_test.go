@@ -24,13 +24,13 @@ func TestBenchIdle(t *testing.T) {
 			eventually(t, time.Minute, "the voters", func() error { return c.voters(nodes) })
 			c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
 			c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.tenEndpoints()), nil))
-			<-time.After(20 * time.Second) // for the first verdicts, and the memory that goes back after the start
+			<-time.After(20 * time.Second) // wait for the first verdicts, and for start-up memory to be released
 			c.reportIdle(time.Minute)
 		})
 	}
 }
 
-// tenEndpoints is the usual document, with seven more pools of one endpoint that have monitors of their own.
+// tenEndpointConfig returns the default configuration plus seven single-endpoint pools with monitors of their own.
 func (c *cluster) tenEndpoints() string {
 	monitors, pools := "monitors:\n", "pools:\n"
 	for i := range 7 {
@@ -41,6 +41,7 @@ func (c *cluster) tenEndpoints() string {
 	return strings.NewReplacer("monitors:\n", monitors, "pools:\n", pools).Replace(c.document("", 30))
 }
 
+// reportIdle logs each node's CPU use and disk writes over the given time.
 func (c *cluster) reportIdle(length time.Duration) {
 	cpu, written := make([]time.Duration, len(c.nodes)), make([]int64, len(c.nodes))
 	for i, p := range c.nodes {
@@ -53,7 +54,7 @@ func (c *cluster) reportIdle(length time.Duration) {
 	}
 }
 
-// bytesWritten is what a process has sent to its disks.
+// bytesWritten returns how many bytes a process has written to storage.
 func bytesWritten(t *testing.T, pid int) (n int64) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
 	if err == nil {

@@ -16,18 +16,20 @@ import (
 	"time"
 )
 
-// benchFigures are what was measured of a server and a kind of question.
+// benchResults holds the measurements of one server for one kind of query.
 type benchFigures struct {
-	cpu    []float64 // µs for an answer, of each round
-	rate   []float64 // answers a second, of each round
+	cpu    []float64 // µs per answer, by round
+	rate   []float64 // answers per second, by round
 	half   []shot
 	memory float64 // MiB, resident
 }
 
-// TestBenchServers loads Meridian, and other name servers where they are installed, which all have the same names and the same City database.
-// It loads them in turns, each on one core (MERIDIAN_BENCH_CORES has others), while the client has or shares the last one, and looks at every answer.
-// It reports processor time for an answer, answers a second, latency at half of that, and memory. `make bench` runs it.
-// MERIDIAN_BENCH_BEFORE names other binaries of Meridian to compare with.
+// TestBenchServers compares Meridian with the other installed nameservers, which all get the same names and City
+// database. It loads them in turns, each on one core (or MERIDIAN_BENCH_CORES), while the client runs on the last core
+// and checks every answer. It reports CPU time per answer, answers per second, latency at half that rate, and memory.
+// `make bench` runs it.
+//
+// MERIDIAN_BENCH_BEFORE lists other Meridian binaries to compare with.
 func TestBenchServers(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
@@ -57,14 +59,15 @@ func TestBenchServers(t *testing.T) {
 	}
 }
 
-// benchKind measures one kind of question. Servers take turns, and another goes first in each round. Rounds at full
-// load are many and short, so that a machine whose speed drifts treats all servers alike.
+// measureKind measures one kind of query and returns the results by server name. Servers take turns, and a different
+// one goes first in each round. Rounds at full load are many and short, so that a machine whose speed drifts treats all
+// servers alike.
 func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) map[string]*benchFigures {
 	servers = slices.DeleteFunc(slices.Clone(servers), func(c contender) bool { return !slices.Contains(c.kinds, kind) })
 	questions, found := w.questions[kind], map[string]*benchFigures{}
 	rounds, full, half := setting(t, "ROUNDS", 101), time.Duration(setting(t, "MS", 50))*time.Millisecond, time.Second
 	latencyRounds := 9
-	if kind == benchChanging { // each round is long enough to have the periodic chores
+	if kind == benchChanging { // each round must be long enough to include the node's periodic work
 		questions, rounds, full, half, latencyRounds = w.questions["steered"], 9, time.Second, 2*time.Second, 31
 	}
 	latencyRounds = setting(t, "LATENCY_ROUNDS", latencyRounds)
@@ -90,6 +93,7 @@ func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) ma
 	return found
 }
 
+// benchSetting returns the integer in the variable MERIDIAN_BENCH_name, or n if it is unset.
 func setting(t *testing.T, name string, n int) int {
 	if s := os.Getenv("MERIDIAN_BENCH_" + name); s != "" {
 		var err error
@@ -100,7 +104,8 @@ func setting(t *testing.T, name string, n int) int {
 	return n
 }
 
-// load warms a server up and then asks at a rate, or with 0 as fast as it answers. It returns the CPU time used too.
+// load warms the server up, then queries it at the given rate, or at full speed for 0. It also returns the server's CPU
+// time.
 func (c *contender) load(t *testing.T, questions []benchQuestion, length time.Duration, rate float64) (shot, time.Duration) {
 	t.Helper()
 	b, err := newBarrage(c.addr, questions)
@@ -117,14 +122,16 @@ func (c *contender) load(t *testing.T, questions []benchQuestion, length time.Du
 	return s, cpuTime(t, c.pid) - before
 }
 
+// measureFullLoad adds one round of CPU time and throughput.
 func (f *benchFigures) atFullLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
 	s, used := c.load(t, questions, length, 0)
 	f.cpu = append(f.cpu, used.Seconds()*1e6/float64(s.answered))
 	f.rate = append(f.rate, float64(s.answered)/s.took.Seconds())
 }
 
+// measureHalfLoad adds one round of latency at half the server's peak rate.
 func (f *benchFigures) atHalfLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
-	top, _ := c.load(t, questions, 50*time.Millisecond, 0) // of the moment, because the machine's speed drifts
+	top, _ := c.load(t, questions, 50*time.Millisecond, 0) // measured again, because the machine's speed drifts
 	rate := float64(top.answered) / top.took.Seconds() / 2
 	s, _ := c.load(t, questions, length, rate)
 	if sent := float64(s.answered+s.lost) / length.Seconds(); sent < 0.95*rate {
@@ -133,7 +140,7 @@ func (f *benchFigures) atHalfLoad(t *testing.T, c contender, questions []benchQu
 	f.half, f.memory = append(f.half, s), float64(resident(c.pid))/(1<<20)
 }
 
-// over is the median, over the rounds, of f's CPU time divided by other's.
+// cpuRatio returns the median, over the rounds, of f's CPU time divided by other's.
 func (f *benchFigures) over(other *benchFigures) float64 {
 	ratios := make([]float64, len(f.cpu))
 	for i := range ratios {
@@ -142,7 +149,7 @@ func (f *benchFigures) over(other *benchFigures) float64 {
 	return median(ratios)
 }
 
-// lost is the percentage of queries at half load that got no answer. The percentiles leave those out.
+// lostPercent returns the percentage of queries at half load that got no answer. The percentiles leave those out.
 func (f *benchFigures) lost() float64 {
 	lost, all := 0, 0
 	for _, s := range f.half {
@@ -151,7 +158,7 @@ func (f *benchFigures) lost() float64 {
 	return 100 * float64(lost) / float64(all)
 }
 
-// keepTo keeps this process to one processor until the test is over.
+// pinToCPU restricts this process to one processor until the test ends.
 func keepTo(t *testing.T, cpu int) {
 	run := func(cpus string) {
 		if out, err := exec.Command("taskset", "-a", "-p", "-c", cpus, strconv.Itoa(os.Getpid())).CombinedOutput(); err != nil {
@@ -167,7 +174,7 @@ func median[T cmp.Ordered](list []T) T {
 	return list[len(list)/2]
 }
 
-// latency is the median over the rounds of a percentile at half load.
+// latency returns the median, over the rounds, of a latency quantile at half load.
 func (f *benchFigures) latency(of float64) time.Duration {
 	var list []time.Duration
 	for _, h := range f.half {
@@ -176,6 +183,7 @@ func (f *benchFigures) latency(of float64) time.Duration {
 	return median(list)
 }
 
+// benchTable formats the results as a Markdown table.
 func benchTable(kinds []string, servers []contender, found map[string]map[string]*benchFigures) string {
 	var b strings.Builder
 	b.WriteString("| Query | Server | CPU per answer, µs | Meridian's ratio | Answers per second | p50, ms | p99, ms | p99.9, ms | Lost, % | Memory, MiB |\n")
@@ -193,7 +201,7 @@ func benchTable(kinds []string, servers []contender, found map[string]map[string
 	return b.String()
 }
 
-// startContenders starts those that are installed.
+// startContenders starts Meridian, the binaries in MERIDIAN_BENCH_BEFORE, and the other installed servers.
 func startContenders(t *testing.T, w *benchWorld, cores int) []contender {
 	list := []contender{benchMeridian(t, w, cores, "Meridian", "")}
 	if before := os.Getenv("MERIDIAN_BENCH_BEFORE"); before != "" {
@@ -204,7 +212,7 @@ func startContenders(t *testing.T, w *benchWorld, cores int) []contender {
 	return append(list, otherServers(t, w, cores)...)
 }
 
-// otherServers starts the other servers; MERIDIAN_BENCH_PEERS names the programs, if not all are wanted.
+// startOtherServers starts the installed benchPeers, or only the programs listed in MERIDIAN_BENCH_PEERS.
 func otherServers(t *testing.T, w *benchWorld, cores int) (list []contender) {
 	only, some := os.LookupEnv("MERIDIAN_BENCH_PEERS")
 	for _, p := range benchPeers {
@@ -231,12 +239,14 @@ func otherServers(t *testing.T, w *benchWorld, cores int) (list []contender) {
 	return list
 }
 
-// pinned has a program run on the first cores, with the priority of Meridian's workers where that is permitted.
+// pinnedCommand returns a command that runs on the first cores, with the priority of Meridian's workers where that is
+// permitted.
 func pinned(cores int, program string, args ...string) *exec.Cmd {
 	return exec.Command("taskset", append([]string{"-c", fmt.Sprintf("0-%d", cores-1), "nice", "-n", "-10", program}, args...)...)
 }
 
-// benchMeridian is one node with its defaults, but that loopback is limited as others are, with a limit that is out of reach.
+// startMeridian starts one node from file, or from the binary under test if file is empty. The node has default
+// settings, except that the rate limiter also checks loopback clients, with a limit that they cannot reach.
 func benchMeridian(t *testing.T, w *benchWorld, cores int, name, file string) contender {
 	c := newCluster(t)
 	p := c.nodes[0]

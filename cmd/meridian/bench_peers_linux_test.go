@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// benchPeers are the servers that Meridian is compared with. prepare writes what one reads, and says whether it steers.
+// benchPeers lists the servers that Meridian is compared with. prepare writes a server's configuration and reports
+// whether it can steer by location.
 var benchPeers = []struct {
 	name, program string
 	prepare       func(t *testing.T, w *benchWorld, dir, host, port string, cores int) (steers bool)
@@ -36,7 +37,7 @@ plugins => { geoip => {
 	return true
 }
 
-// knotGeo is where Debian has Knot's module.
+// knotGeoModule matches the path of Knot's geoip module on Debian.
 const knotGeo = "/usr/lib/x86_64-linux-gnu/knot/modules-*/geoip.so"
 
 func benchKnot(t *testing.T, w *benchWorld, dir, host, port string, cores int) bool {

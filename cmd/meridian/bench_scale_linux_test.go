@@ -17,7 +17,7 @@ import (
 
 const scaleZone = "$ORIGIN example.com.\n$TTL 300\n@ SOA ns1 hostmaster 1 3600 600 86400 60\n@ NS ns1\nns1 A 192.0.2.1\n"
 
-// scaleNode is one real process, measured from outside.
+// scaleNode is a single-node cluster whose process is measured from outside.
 type scaleNode struct{ *cluster }
 
 func startScaleNode(t *testing.T) scaleNode {
@@ -33,7 +33,7 @@ func startScaleNode(t *testing.T) scaleNode {
 
 func (n scaleNode) pid() int { return n.nodes[0].cmd.Process.Pid }
 
-// timed makes a request and says how long it took.
+// timedRequest calls the API and returns how long the call took.
 func (n scaleNode) timed(method, path, body string, into any) time.Duration {
 	media := "application/json"
 	if strings.HasPrefix(body, "$ORIGIN") {
@@ -44,7 +44,7 @@ func (n scaleNode) timed(method, path, body string, into any) time.Duration {
 	return time.Since(began).Round(100 * time.Microsecond)
 }
 
-// rest waits, for a minute at most, until the node has been nearly idle for a while.
+// awaitIdle waits, for a minute at most, until the node has used less than 5% of a core for the given period.
 func (n scaleNode) rest(while time.Duration) {
 	tick := time.NewTicker(while)
 	defer tick.Stop()
@@ -56,7 +56,8 @@ func (n scaleNode) rest(while time.Duration) {
 	}
 }
 
-// footprint is the resident memory at rest and at its peak, and the time from kill -9 to the first answer.
+// measureFootprint describes the resident memory at rest and at its peak, and the time from kill -9 to the first
+// answer. It restarts the node.
 func (n scaleNode) footprint() string {
 	n.rest(3 * heapEvery)
 	atRest, peak := resident(n.pid())>>20, memory(n.pid(), "VmHWM")>>20
@@ -74,6 +75,7 @@ func TestBenchLargeZone(t *testing.T) {
 	t.Logf("| import %v | %s |", took, n.footprint())
 }
 
+// largeZone returns a zone file with the given number of A records.
 func largeZone(records int) string {
 	text := bytes.NewBufferString(scaleZone)
 	for i := range records {
@@ -96,6 +98,7 @@ func TestBenchManyServices(t *testing.T) {
 	}
 }
 
+// measureManyServices loads the services, and logs the time of each kind of change and the node's footprint.
 func (n scaleNode) manyServices(services int, shared bool) {
 	n.timed(http.MethodPut, "/zones/example.com", scaleZone, nil)
 	const parts = 4 // 100,000 services are too many for one document
@@ -131,7 +134,7 @@ func (n scaleNode) manyServices(services int, shared bool) {
 	n.t.Logf("| plan new TTLs for a quarter %v |", n.timed(http.MethodPut, "/config?merge=true&dryRun=true", longer, nil))
 }
 
-// askServices queries each service once, which packs its answers.
+// queryAllServices queries each service once, which makes the node pack its answers.
 func (n scaleNode) askServices(services int) {
 	conn, err := dns.Dial("udp", n.nodes[0].dns)
 	n.must(err)
@@ -145,7 +148,7 @@ func (n scaleNode) askServices(services int) {
 	}
 }
 
-// scalePools are the numbers of a service's pools: three of its own, or the 50 that all share.
+// scalePools returns the half-open range of a service's pool numbers: three of its own, or the 50 that all share.
 func scalePools(service int, shared bool) (from, to int) {
 	if shared {
 		return 0, 50
@@ -153,6 +156,7 @@ func scalePools(service int, shared bool) (from, to int) {
 	return 3 * service, 3*service + 3
 }
 
+// scaleService returns the JSON of a service that steers to the nearest of its pools.
 func scaleService(label string, number, ttl int, shared bool) string {
 	var branches []string
 	for p, to := scalePools(number, shared); p < to; p++ {
@@ -161,7 +165,8 @@ func scaleService(label string, number, ttl int, shared bool) string {
 	return fmt.Sprintf(`{"name":"%s.example.com","ttl":%d,"steer":{"nearest":[%s]}}`, label, ttl, strings.Join(branches, ","))
 }
 
-// scaleDocument has a range of services and all that they need. No pool has a monitor: one node cannot probe so many.
+// scaleDocument returns a configuration with a range of services and their pools. No pool has a monitor, because one
+// node cannot probe so many.
 func scaleDocument(from, to int, shared bool) string {
 	var regions, pools, services []string
 	for _, r := range benchRegions {

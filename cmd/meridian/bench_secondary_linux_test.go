@@ -56,8 +56,8 @@ func TestBenchIncomingTransfer(t *testing.T) {
 	report("idle for as long")
 }
 
-// verdicts returns a function that fails an endpoint and waits until it has left the answers.
-// Each call takes another endpoint, so that flap damping plays no part.
+// prepareVerdicts returns a function that fails an endpoint and waits until it has left the answers. Each call takes
+// another endpoint, so that flap damping plays no part.
 func (n scaleNode) verdicts() func(int) error {
 	const count = 300
 	var monitors, pools, services string

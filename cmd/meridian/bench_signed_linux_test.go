@@ -69,11 +69,12 @@ func TestBenchLargeSignedZone(t *testing.T) {
 	t.Logf("| Knot DNS, nsec | %d MiB |", resident(presignedKnot(t, "example.com", largeZone(records)).pid)>>20)
 }
 
+// signingPolicyJSON returns the signing policy for a zone without a parent.
 func benchSigning(zone, denial string) []byte {
 	return fmt.Appendf(nil, `{"name":%q,"denial":%q,"parent":{"none":true}}`, zone, denial)
 }
 
-// secure sets DO in a question, and returns it.
+// requestDNSSEC sets the DO bit in the query, expects a signed answer from now on, and returns the query as a message.
 func (q *benchQuestion) secure(t *testing.T) *dns.Msg {
 	m := new(dns.Msg)
 	err := m.Unpack(q.packet)
@@ -91,6 +92,7 @@ func (q *benchQuestion) secure(t *testing.T) *dns.Msg {
 	return m
 }
 
+// awaitSigned waits until the response to q contains an RRSIG record.
 func awaitSigned(t *testing.T, addr string, q *dns.Msg) {
 	t.Helper()
 	eventually(t, time.Minute, "a signed answer", func() error {

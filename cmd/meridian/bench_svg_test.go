@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// benchSVG draws the processor time of an answer: a bar for each server, in a group for each kind of question.
+// benchSVG draws the CPU time per answer as a bar for each server, grouped by kind of query.
 func benchSVG(kinds []string, servers []contender, found map[string]map[string]*benchFigures) string {
 	const (
 		left, width  = 190, 460

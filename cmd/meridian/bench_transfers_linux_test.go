@@ -56,6 +56,7 @@ zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1], followHealth: true
 	measureTransfer(t, "Knot DNS", knot.Addr, knot.Pid(), hosts)
 }
 
+// measureTransfer logs the time, size, CPU and memory of a server's outgoing AXFR.
 func measureTransfer(t *testing.T, name, addr string, pid, records int) {
 	const rounds = 5
 	before, cpu := resident(pid), cpuTime(t, pid)
@@ -70,7 +71,8 @@ func measureTransfer(t *testing.T, name, addr string, pid, records int) {
 		((cpuTime(t, pid) - cpu) / rounds).Round(time.Millisecond), before>>20, most>>20)
 }
 
-// readTransfer reads so many records of an AXFR, and returns their size. Parsing them would cost more than sending.
+// readTransfer reads the given number of records of an AXFR, and returns their size in bytes. It does not parse them,
+// which would cost more than sending them.
 func readTransfer(t *testing.T, addr string, records int) (size int) {
 	conn, err := dns.Dial("tcp", addr)
 	if err == nil {

@@ -19,12 +19,14 @@ import (
 const (
 	benchZone  = "bench.test"
 	benchNames = 10_000 // of each kind
-	benchAsks  = 16_384 // questions of each kind, which are put again and again
-	// cityNets is such that the classes of six regions make as many ranges as with GeoLite2-City, nearly 700,000.
+	benchAsks  = 16_384 // of each kind; the load generator cycles through them
+	// cityNetworks is chosen so that six regions divide the database into as many ranges as GeoLite2-City, nearly
+	// 700,000.
 	cityNets = 800_000
 )
 
-// benchRegions are where services run. Each has one country, so that servers that go by countries give the same answers as those that go by distance.
+// benchRegions lists the regions of the services. Each has one country, so that servers that steer by country give the
+// same answers as those that steer by distance.
 var benchRegions = []struct {
 	name, iata, country, continent string
 	lat, lon                       float64
@@ -33,28 +35,30 @@ var benchRegions = []struct {
 	{"sa", "GRU", "BR", "SA", -23.43, -46.47}, {"au", "SYD", "AU", "OC", -33.95, 151.18}, {"jp", "NRT", "JP", "AS", 35.76, 140.39},
 }
 
+// regionAddress returns the address of a region's first endpoint.
 func regionAddress(region int) netip.Addr {
 	return netip.AddrFrom4([4]byte{198, 51, 100, byte(region + 1)})
 }
 
-// otherAddress is that of a region's second endpoint.
+// secondAddress returns the address of a region's second endpoint.
 func otherAddress(region int) netip.Addr {
 	return netip.AddrFrom4([4]byte{198, 51, 100, byte(region + 101)})
 }
 
+// staticAddress returns the address of static name i.
 func staticAddress(i int) netip.Addr {
 	return netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)})
 }
 
-// benchWorld is what all servers are given, and what they are asked.
+// workload is the data that all servers load, and the queries that they get.
 type benchWorld struct {
-	city      string // a City database, as MaxMind's are
+	city      string // path of a City database in MaxMind's format
 	questions map[string][]benchQuestion
 
 	moreLimits string // for Meridian's dns.rateLimit, starting with a comma
 }
 
-// benchKinds are the kinds of questions.
+// benchKinds lists the kinds of query.
 var benchKinds = []string{"static", "steered", "nxdomain", "cname", "cookie"}
 
 func newBenchWorld(t *testing.T) *benchWorld {
@@ -99,12 +103,14 @@ func newBenchWorld(t *testing.T) *benchWorld {
 	return w
 }
 
+// benchClient is a client subnet and the index of its nearest region.
 type benchClient struct {
 	subnet netip.Addr
 	region int
 }
 
-// writeCity makes the database: networks of /18 to /26 side by side, each near one of the regions. It gives some that are in them.
+// writeCityDatabase writes a database of adjacent networks from /18 to /26, each near one of the regions. It returns
+// clients in those networks.
 func (w *benchWorld) writeCity(t *testing.T) (clients []benchClient) {
 	r := rand.New(rand.NewPCG(3, 7))
 	tree, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "GeoLite2-City", DisableIPv4Aliasing: true, IncludeReservedNetworks: true, KeyGenerator: byCityName{}})
@@ -132,7 +138,7 @@ func (w *benchWorld) writeCity(t *testing.T) (clients []benchClient) {
 		if err := tree.Insert(&net.IPNet{IP: first.AsSlice(), Mask: net.CIDRMask(bits, 32)}, records[at]); err != nil {
 			t.Fatal(err)
 		}
-		if first := first.As4(); bits <= 24 && !slices.Contains([]byte{10, 100, 127, 169, 172, 192, 198, 203}, first[0]) { // some of those are nowhere
+		if first := first.As4(); bits <= 24 && !slices.Contains([]byte{10, 100, 127, 169, 172, 192, 198, 203}, first[0]) { // these contain reserved ranges without a location
 			clients = append(clients, benchClient{netip.AddrFrom4(first), at % len(benchRegions)})
 		}
 		if next += 1 << (32 - bits); next>>24 >= 224 {
@@ -150,14 +156,15 @@ func (w *benchWorld) writeCity(t *testing.T) (clients []benchClient) {
 	return clients
 }
 
-// byCityName tells records apart, which is cheaper than a hash of them.
+// byCityName keys database records by city name, which is cheaper than hashing them.
 type byCityName struct{}
 
 func (byCityName) Key(v mmdbtype.DataType) ([]byte, error) {
 	return []byte(v.(mmdbtype.Map)["city"].(mmdbtype.Map)["names"].(mmdbtype.Map)["en"].(mmdbtype.String)), nil
 }
 
-// zone is the zone as a master file; steered gives the record of a steered name, where the server has them in its zones.
+// zone returns the zone file. For servers that keep steered names in their zones, steered returns the record of such a
+// name.
 func (w *benchWorld) zone(steered func(name string) string) string {
 	var b strings.Builder
 	b.WriteString("$TTL 300\n@ IN SOA ns1 hostmaster 1 3600 900 1209600 60\n@ IN NS ns1\nns1 IN A 192.0.2.1\n")
@@ -175,7 +182,7 @@ const (
 	benchSteer  = `{"nearest": [{"pool": "us"}, {"pool": "eu"}, {"pool": "ap"}, {"pool": "sa"}, {"pool": "au"}, {"pool": "jp"}]}`
 )
 
-// document is Meridian's configuration.
+// document returns Meridian's configuration.
 func (w *benchWorld) document() string {
 	var b strings.Builder
 	b.WriteString("regions:\n")
@@ -184,7 +191,7 @@ func (w *benchWorld) document() string {
 	}
 	fmt.Fprintf(&b, "monitors: [{name: %s, signal: {name: %s}}]\npools:\n", benchSignal, benchSignal)
 	for i, r := range benchRegions {
-		// The other endpoint is no part of the answers until the signal is given.
+		// The second endpoint stays out of the answers until the signal is set.
 		fmt.Fprintf(&b, "- {name: %s, region: %s, endpoints: [{name: a, address: %s}, {name: b, address: %s, monitor: %s}]}\n", r.name, r.name, regionAddress(i), otherAddress(i), benchSignal)
 	}
 	b.WriteString("services:\n")

@@ -103,7 +103,7 @@ func (k *kubelet) boot() {
 	k.whole()
 }
 
-// whole waits until every pod votes, and answers with a record newly added to the original zone.
+// awaitCluster waits until every pod votes, and answers with a record newly added to the original zone.
 func (k *kubelet) whole() {
 	k.t.Helper()
 	name := fmt.Sprintf("start%d.example.com.", k.starts)
@@ -124,6 +124,7 @@ func (k *kubelet) whole() {
 	}
 }
 
+// raftIDs returns each pod's Raft server ID.
 func (k *kubelet) identities() (ids []string) {
 	for _, p := range k.pods {
 		id, err := os.ReadFile(filepath.Join(p.dataDir, "raft/server-id"))

@@ -56,7 +56,7 @@ type podContainer struct {
 // manifests are a release's objects by "Kind/name".
 type manifests map[string]manifest
 
-// outputOf runs a command, and fails the test if the command fails.
+// mustOutput returns the standard output of a command, and fails the test if the command fails.
 func outputOf(t *testing.T, cmd *exec.Cmd) string {
 	t.Helper()
 	var stderr strings.Builder
@@ -82,6 +82,7 @@ func shellBlocks(t *testing.T, page, heading string) (blocks []string) {
 	return blocks
 }
 
+// helm returns a helm command that runs in the repository root. It skips the test if helm is not installed.
 func helm(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	built, _ := filepath.Abs(filepath.Join(root, "bin/tools/helm"))
@@ -151,7 +152,8 @@ func newKubelet(t *testing.T, subnet int) *kubelet {
 	return k
 }
 
-// documented runs a section of docs/kubernetes.md and renders what each helm command would apply. kubectl does nothing.
+// documentedReleases runs a section of docs/kubernetes.md and renders the release that each helm command would apply.
+// kubectl does nothing.
 func (k *kubelet) documented(heading string) (releases []manifests) {
 	script := "kubectl() { :; }; helm() { echo \"$@\"; }\n" + shellBlocks(k.t, "docs/kubernetes.md", heading)[0]
 	for line := range strings.Lines(outputOf(k.t, exec.Command("sh", "-ec", script))) {
@@ -254,7 +256,7 @@ func (k *kubelet) exec(p *pod, line, want string, count int) {
 	})
 }
 
-// probe is a liveness or readiness probe.
+// probe makes a liveness or readiness probe.
 func (k *kubelet) probe(p *pod, path string) error {
 	res, err := k.client.Get("http://" + p.api + path)
 	if err != nil {

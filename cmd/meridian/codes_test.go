@@ -11,9 +11,8 @@ import (
 	"testing"
 )
 
-// TestCodes: every code that a tracked file cites (a letter, a dash and two
-// digits, or a range of them) is defined in docs/requirements.md, and every one
-// defined there is cited somewhere.
+// TestCodes checks that docs/requirements.md defines every requirement code that a tracked file cites (a letter, a dash
+// and two digits, or a range of them), and that every defined code is cited somewhere.
 func TestCodes(t *testing.T) {
 	const page = "docs/requirements.md"
 	text, err := os.ReadFile(filepath.Join(root, page))

@@ -8,15 +8,16 @@ import (
 	"github.com/miekg/dns"
 )
 
-// verdict is a response as servers are compared by it: each part as text, records
-// as sets, names in lower case.
+// responseSummary is a response in the form in which servers are compared: each section is text, with records sorted
+// and names in lower case.
 type verdict struct {
 	header     string // RCODE, AA, TC
 	answer     string
 	authority  string
-	additional string // of referrals only: glue
+	additional string // glue; set only for referrals
 }
 
+// summarize returns the summary of a packed response, and the parsed message if it is valid.
 func verdictOf(packet []byte) (verdict, *dns.Msg) {
 	if packet == nil {
 		return verdict{header: "no response"}, nil
@@ -40,10 +41,10 @@ func verdictOf(packet []byte) (verdict, *dns.Msg) {
 	return v, m
 }
 
-// truncated stands for what is left in a truncated response, which is anybody's choice.
+// truncated replaces the sections of a truncated response, whose contents each server may choose.
 const truncated = "truncated"
 
-// recordSet is records as a set, one a line; what is there twice shows.
+// recordSet returns the records sorted, one per line, without OPT. Duplicates remain.
 func recordSet(list []dns.RR) string {
 	var lines []string
 	for _, rr := range list {
@@ -55,8 +56,8 @@ func recordSet(list []dns.RR) string {
 	return strings.Join(lines, "\n")
 }
 
-// majority is what at least two of the peers agree on, part by part; a part
-// where they do not is nil.
+// majority returns the header, answer, authority and glue that most of the responses agree on. A part without a
+// majority is nil.
 func majority(list []verdict) (parts [4]*string) {
 	for i, part := range [...]func(*verdict) *string{
 		func(v *verdict) *string { return &v.header },
@@ -75,7 +76,7 @@ func majority(list []verdict) (parts [4]*string) {
 	return parts
 }
 
-// differs names the parts in which a verdict is not the majority's.
+// differingParts returns the names of the parts in which v differs from the majority.
 func (v *verdict) differs(parts [4]*string) (list []string) {
 	own := [...]struct{ name, text string }{{"header", v.header}, {"answer", v.answer}, {"authority", v.authority}, {"glue", v.additional}}
 	for i, p := range parts {

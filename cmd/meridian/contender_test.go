@@ -13,17 +13,17 @@ import (
 	"github.com/miekg/dns"
 )
 
-// contender is a name server under load.
+// contender is a nameserver being benchmarked.
 type contender struct {
 	name  string
 	addr  string
 	pid   int
-	kinds []string // of questions that it has answers to
+	kinds []string // the kinds of query that it can answer
 
-	changes *cluster // Meridian itself, whose configuration can be changed meanwhile
+	changes *cluster // set only for Meridian, so that a benchmark can use its API
 }
 
-// daemon starts a server and waits until it has an address for a name.
+// startDNSServer runs cmd until the test ends, and waits until the server at addr has an address for the name ready.
 func daemon(t *testing.T, name, addr, ready string, cmd *exec.Cmd) contender {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
@@ -46,6 +46,7 @@ func daemon(t *testing.T, name, addr, ready string, cmd *exec.Cmd) contender {
 	return contender{name: name, addr: addr, pid: cmd.Process.Pid}
 }
 
+// awaitAddress waits until the server at addr answers an A query for ready. name identifies the server in errors.
 func awaitAddress(t *testing.T, name, addr, ready string) {
 	t.Helper()
 	eventually(t, 120*time.Second, name+" answers", func() error {
@@ -57,7 +58,7 @@ func awaitAddress(t *testing.T, name, addr, ready string) {
 	})
 }
 
-// family is a process and all below it.
+// processTree returns pid and the IDs of all its descendants.
 func family(pid int) []int {
 	list := []int{pid}
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
@@ -79,7 +80,7 @@ func family(pid int) []int {
 	return list
 }
 
-// cpuTime is the time that all threads of a server have had on processors.
+// cpuTime returns the CPU time used by all threads of a process and its descendants.
 func cpuTime(t *testing.T, pid int) (sum time.Duration) {
 	t.Helper()
 	for _, p := range family(pid) {
@@ -100,6 +101,7 @@ func cpuTime(t *testing.T, pid int) (sum time.Duration) {
 	return sum
 }
 
+// residentBytes returns the resident memory of a process and its descendants.
 func resident(pid int) (sum int64) {
 	for _, p := range family(pid) {
 		sum += memory(p, "VmRSS")

@@ -8,7 +8,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// cookie asks a node about a DNS cookie and gives its RCODE and the cookie to use from now on.
+// queryCookie sends a DNS cookie to node i, and returns the RCODE and the cookie to use from now on.
 func (c *cluster) cookie(i int, option string) (rcode int, next string, err error) {
 	q := new(dns.Msg)
 	q.Id = dns.Id()
@@ -25,8 +25,8 @@ func (c *cluster) cookie(i int, option string) (rcode int, next string, err erro
 	return 0, "", fmt.Errorf("node %d gives no cookie: %v", i, m)
 }
 
-// All nodes accept each other's DNS cookies, and one that starts with no leader
-// and no peers still accepts those that others made before.
+// All nodes accept each other's DNS cookies. A node that restarts without a leader or peers still accepts earlier
+// cookies of the others.
 func TestE2ECookies(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

@@ -13,8 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// corners is testdata/corners.zone with what is too dull to write by hand:
-// the record types, the longest names, sets of any size.
+// cornerZone returns testdata/corners.zone plus generated records: every type, the longest names, and RRsets of many
+// sizes.
 func corners(t *testing.T) zoneText {
 	t.Helper()
 	read := func(file string) string {
@@ -33,7 +33,7 @@ func corners(t *testing.T) zoneText {
 		}
 	}
 	label := strings.Repeat("l", 63)
-	long := strings.Join([]string{label, label, label, strings.Repeat("m", 45)}, ".") // 255 octets with corner.test
+	long := strings.Join([]string{label, label, label, strings.Repeat("m", 45)}, ".") // 255 bytes with corner.test
 	fmt.Fprintf(&b, "%s A 192.0.2.70\n%s TXT deep\n", long, strings.TrimSuffix(strings.Repeat("a.", 119), "."))
 	fmt.Fprintf(&b, "far DNAME %s\n", strings.Join([]string{label, label, label, "m"}, ".")) // most names below it grow too long
 	for i := range 11 {                                                                      // BIND gives up after 12
@@ -43,7 +43,7 @@ func corners(t *testing.T) zoneText {
 	for i := range 2000 {
 		fmt.Fprintf(&b, "many%d A 10.%d.%d.%d\n", []int{10, 30, 70, 80, 500, 2000}[sizeOf(i)], i>>16, i>>8&255, i&255)
 	}
-	text := strings.Repeat(`"`+strings.Repeat("t", 255)+`" `, 250) // 64,000 octets
+	text := strings.Repeat(`"`+strings.Repeat("t", 255)+`" `, 250) // 64,000 bytes
 	fmt.Fprintf(&b, "large TXT %s\nmedium TXT %s\nalarge CNAME large\n", text, text[:258*4])
 	for i := range 13 {
 		fmt.Fprintf(&b, "wide NS ns%d.wide\nns%d.wide A 192.0.2.%d\nns%d.wide AAAA 2001:db8::%d\n", i, i, i, i, i)
@@ -52,6 +52,7 @@ func corners(t *testing.T) zoneText {
 	return zoneText{"corner.test", b.String()}
 }
 
+// sizeClass returns which of the six generated RRsets record i belongs to.
 func sizeOf(i int) int {
 	for k, n := range []int{10, 40, 110, 190, 690} {
 		if i < n {
@@ -61,7 +62,7 @@ func sizeOf(i int) int {
 	return 5
 }
 
-// TestCorners asks for everything in a zone made by hand, of the same four servers.
+// TestCorners queries every name of a zone of corner cases, and compares Meridian with BIND, NSD and Knot DNS.
 func TestCorners(t *testing.T) {
 	zone := corners(t)
 	d := newDifferential(t, []zoneText{zone})

@@ -17,7 +17,7 @@ func TestE2ECrashLoop(t *testing.T) {
 	sick := c.nodes[0]
 	alarmed := func(want bool) func() error {
 		return func() error {
-			out, _ := c.run(0, "cluster", "check") // its exit code says that there are problems
+			out, _ := c.run(0, "cluster", "check") // it exits nonzero when there are problems
 			if err := c.voters(3); err != nil {
 				return err
 			}

@@ -31,7 +31,7 @@ var demoZone []byte
 //go:embed demo_config.yaml
 var demoDocument []byte
 
-// demoRegions are the regions of the demo, one node and one backend each.
+// demoRegions lists the regions of the demo, with one node and one backend each.
 var demoRegions = []struct {
 	name, client, city string
 	backend            string
@@ -42,7 +42,7 @@ var demoRegions = []struct {
 	{"ap-southeast", "165.21.0.1", "Singapore", "127.0.3.1", "127.0.0.1:5303", "127.0.0.1:8082", "127.0.0.1:7303"},
 }
 
-// demoFaults is where backends are broken and healed.
+// demoFaultsAddr is the address of the server that breaks and heals backends.
 const demoFaults = "127.0.0.1:8090"
 
 func demoCommand() *cobra.Command {
@@ -93,6 +93,7 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 	return c
 }
 
+// demo is one run of `meridian demo`: three nodes and their backends in this process.
 type demo struct {
 	dir   string
 	token string
@@ -100,7 +101,7 @@ type demo struct {
 	up    [3]faultable
 }
 
-// node runs one of the three nodes. The second and third wait for the first one's token.
+// runNode runs node i until ctx is done. The second and third nodes wait for the first one's token.
 func (d *demo) node(ctx context.Context, i int, opts node.Options) error {
 	r := demoRegions[i]
 	cfg := &node.Config{
@@ -129,7 +130,7 @@ func (d *demo) node(ctx context.Context, i int, opts node.Options) error {
 	return n.Run(ctx)
 }
 
-// adminToken is the token of the first node, once it has made one.
+// adminToken returns the configured token, or else waits until the first node has generated one.
 func (d *demo) adminToken(ctx context.Context) (string, error) {
 	if d.token != "" {
 		return d.token, nil
@@ -144,7 +145,7 @@ func (d *demo) adminToken(ctx context.Context) (string, error) {
 	return token, err
 }
 
-// until tries again until it works or ctx ends.
+// retry calls try every 100 ms until it succeeds or ctx is done.
 func until(ctx context.Context, try func() error) error {
 	for {
 		err := try()
@@ -159,7 +160,8 @@ func until(ctx context.Context, try func() error) error {
 	}
 }
 
-// prepare loads zone and configuration through the API, as an operator would, and says what to try.
+// configure loads the zone and configuration through the API, as an operator would, unless an earlier run has done so.
+// It prints the welcome text once the cluster is ready.
 func (d *demo) prepare(ctx context.Context) error {
 	token, err := d.adminToken(ctx)
 	if err != nil {
@@ -186,10 +188,12 @@ func (d *demo) prepare(ctx context.Context) error {
 	return nil
 }
 
+// put sends a PUT request to the first node.
 func (d *demo) put(ctx context.Context, token, path, media string, body []byte) error {
 	return d.request(ctx, http.MethodPut, "http://"+demoRegions[0].api+path, token, media, body, nil)
 }
 
+// request calls the API and decodes the JSON response into into, unless that is nil.
 func (d *demo) request(ctx context.Context, method, url, token, media string, body []byte, into any) error {
 	req, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
@@ -215,7 +219,7 @@ func (d *demo) request(ctx context.Context, method, url, token, media string, bo
 	return json.Unmarshal(answer, into)
 }
 
-// settled is nil when all three nodes vote, every backend is up, and each node gives every region's clients its own region.
+// checkReady returns nil if all three nodes vote, and each node steers every region's clients to that region's backend.
 func (d *demo) settled(ctx context.Context, token string) error {
 	var c struct {
 		Leader  string `json:"leader"`

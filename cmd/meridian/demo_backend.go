@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// faultable is a region's backend: a real HTTP server that can be taken away, socket and all.
+// demoBackend is a region's HTTP server. Breaking it closes its listening socket too.
 type faultable struct {
 	mu     sync.Mutex
 	server *http.Server // nil while broken
 }
 
-// backend runs a region's HTTP server on an address of its own until ctx ends.
+// runBackend runs region i's HTTP server on its own address until ctx is done.
 func (d *demo) backend(ctx context.Context, i int) error {
 	if err := d.heal(i); err != nil {
 		return err
@@ -27,7 +27,7 @@ func (d *demo) backend(ctx context.Context, i int) error {
 	return nil
 }
 
-// heal starts the region's server, if it is broken.
+// healBackend starts region i's server, unless it is running.
 func (d *demo) heal(i int) error {
 	f, r := &d.up[i], demoRegions[i]
 	f.mu.Lock()
@@ -53,7 +53,7 @@ func (d *demo) heal(i int) error {
 	return nil
 }
 
-// breaks closes the region's server and every connection to it.
+// breakBackend closes region i's server and all connections to it.
 func (d *demo) breaks(i int) {
 	f := &d.up[i]
 	f.mu.Lock()
@@ -64,7 +64,7 @@ func (d *demo) breaks(i int) {
 	}
 }
 
-// faults serves POST /break/REGION and POST /heal/REGION.
+// serveFaults serves POST /break/REGION and POST /heal/REGION until ctx is done.
 func (d *demo) faults(ctx context.Context) error {
 	l, err := net.Listen("tcp", demoFaults)
 	if err != nil {

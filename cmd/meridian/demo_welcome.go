@@ -45,7 +45,7 @@ Data is in {dir}. Press Ctrl-C to stop.
 ready
 `
 
-// welcome prints how to log in and what to try.
+// printWelcome prints how to log in and which commands to try.
 func (d *demo) welcome(token string) {
 	api := "http://" + demoRegions[0].api
 	exports := fmt.Sprintf("  export MERIDIAN_ADDR=%s\n  export MERIDIAN_TOKEN=%s\n", api, client.Quote(token))
@@ -63,14 +63,14 @@ func (d *demo) welcome(token string) {
 	).Replace(demoWelcome))
 }
 
-// demoQuery is the dig command that queries a region's node as a client in that region.
+// demoQuery returns the dig command that queries a region's node as a client in that region.
 func demoQuery(region int) string {
 	r := demoRegions[region]
 	host, port, _ := net.SplitHostPort(r.dns)
 	return fmt.Sprintf("dig +short @%s -p %s www.example.com A +subnet=%s/24", host, port, r.client)
 }
 
-// ownProgram returns this program's name and, unless PATH already finds it, its directory.
+// executableName returns this program's name and, unless PATH already finds it, its directory.
 func ownProgram() (name, dir string) {
 	file, err := os.Executable()
 	if err != nil {

@@ -21,7 +21,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
-// onLoopback are the documentation's networks (RFC 5737), and where a test has their addresses: it probes nothing else.
+// toLoopback maps the documentation networks (RFC 5737) to loopback addresses, so that the test probes nothing outside
+// this machine.
 var onLoopback = strings.NewReplacer("192.0.2.", "127.192.2.", "198.51.100.", "127.198.51.", "203.0.113.", "127.203.0.")
 
 const exampleReadme = "deploy/examples/three-nodes/README.md"
@@ -64,7 +65,7 @@ func startExample(t *testing.T, dir, readme string) (env []string) {
 // TestExampleThreeNodes follows the example's README in a copy of its directory. Only the endpoints' addresses differ.
 func TestExampleThreeNodes(t *testing.T) {
 	dir := t.TempDir()
-	for _, name := range []string{"ns1.yaml", "ns2.yaml", "ns3.yaml", "example.com.zone"} { // not a reader's data directory
+	for _, name := range []string{"ns1.yaml", "ns2.yaml", "ns3.yaml", "example.com.zone"} { // leaves out any data directory from a manual run
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(deployFile(t, "deploy/examples/three-nodes/"+name)), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -106,7 +107,7 @@ func TestExampleThreeNodes(t *testing.T) {
 	if ran := (docSession{env}).follow(t, dir, filepath.Join(root, exampleReadme), readme); ran < 4 {
 		t.Errorf("only %d commands were found; is the search broken?", ran)
 	}
-	// Each place gets its region's endpoints, or, since they do not exist, what is left in order: never nothing.
+	// The endpoints do not exist, so any of them may be chosen, but the answer must never be empty.
 	known := exampleAddresses(t, text)
 	for i, p := range c.nodes {
 		for _, client := range []string{"8.8.8.0/24", "91.10.0.0/24", "165.21.0.0/24"} {
@@ -129,7 +130,7 @@ func TestExampleThreeNodes(t *testing.T) {
 	}
 }
 
-// exampleAddresses are the endpoints' addresses in a document.
+// exampleAddresses returns the endpoint addresses in a configuration document.
 func exampleAddresses(t *testing.T, text string) []string {
 	t.Helper()
 	var doc struct {
@@ -147,6 +148,7 @@ func exampleAddresses(t *testing.T, text string) []string {
 	return list
 }
 
+// readRepoFile returns the contents of a file, given its path from the repository root.
 func deployFile(t *testing.T, path string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(root, path))
@@ -156,7 +158,7 @@ func deployFile(t *testing.T, path string) string {
 	return string(b)
 }
 
-// parses says whether the binary takes a command line, and gives the file it would read.
+// parseConfigFlag returns the value of --config in a command line, or an error if the binary would reject the line.
 func parses(args []string) (config string, err error) {
 	cmd, rest, err := rootCommand().Find(args)
 	if err != nil {
@@ -171,7 +173,7 @@ func parses(args []string) (config string, err error) {
 	return cmd.Flag("config").Value.String(), nil
 }
 
-// The unit runs the binary with flags that it has, and hands it the file that it reads.
+// The unit runs the binary with valid flags, and passes it the configuration file that systemd provides.
 func TestSystemdUnit(t *testing.T) {
 	unit := deployFile(t, "deploy/systemd/meridian.service")
 	setting := func(key string) string {
@@ -204,7 +206,7 @@ func TestSystemdUnit(t *testing.T) {
 	}
 }
 
-// verify has systemd itself read the unit, with the binary where this test has one.
+// verifyUnit has systemd-analyze check the unit, with the binary under test in place of the installed one.
 func verify(t *testing.T, systemdAnalyze, unit, installed string) {
 	t.Helper()
 	file, err := binary()
@@ -221,7 +223,8 @@ func verify(t *testing.T, systemdAnalyze, unit, installed string) {
 	}
 }
 
-// The image has the binary where it is started from, a file it can be given, and the ports and the folder of that file's defaults.
+// The Dockerfile installs the binary at its entry point, documents the configuration file, and exposes the default
+// ports.
 func TestDockerfile(t *testing.T) {
 	text := deployFile(t, "deploy/container/Dockerfile")
 	list := func(key string) (words []string) {

@@ -14,7 +14,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// single starts one real node.
+// startSingleNode starts a cluster of one node, and waits until that node leads.
 func single(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t)
@@ -29,10 +29,12 @@ func single(t *testing.T) *cluster {
 	return c
 }
 
+// putZone imports a zone through the first node.
 func (c *cluster) putZone(z zoneText) error {
 	return c.do(0, http.MethodPut, "/zones/"+z.name, "text/dns", []byte(z.text), nil)
 }
 
+// envUint returns the number in an environment variable, or otherwise if it is unset.
 func number(t *testing.T, variable string, otherwise uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(variable)
@@ -46,9 +48,9 @@ func number(t *testing.T, variable string, otherwise uint64) uint64 {
 	return n
 }
 
-// TestDifferential asks the same questions about the same random zones of a
-// real node, BIND, NSD and Knot DNS, and holds the node to what two of the three
-// agree on (M-10). MERIDIAN_DIFF_SEED and MERIDIAN_DIFF_ZONES ask for other and more zones.
+// TestDifferential sends the same queries about random zones to a real node, BIND, NSD and Knot DNS. The node must give
+// the response that two of the other three agree on (M-10). MERIDIAN_DIFF_SEED and MERIDIAN_DIFF_ZONES select other and
+// more zones.
 func TestDifferential(t *testing.T) {
 	seed, n := number(t, "MERIDIAN_DIFF_SEED", 1), int(number(t, "MERIDIAN_DIFF_ZONES", 60))
 	for name, related := range map[string]int{"apart": 0, "related": 30} {
@@ -75,17 +77,20 @@ func TestDifferential(t *testing.T) {
 	}
 }
 
+// differential compares Meridian's responses with those of the reference servers, and counts the outcomes.
 type differential struct {
 	t       *testing.T
 	zones   []zoneText
 	servers []peer // Meridian is the first
 	loads   [][]bool
-	usable  []bool // loaded by Meridian, and its parents and children by all
+	usable  []bool // by zone: Meridian loaded it, and all servers loaded its related zones
 
 	loaded, questions, split, crossing, wrong int
 	classes                                   map[string]int
 }
 
+// newDifferential starts all servers with the zones. It fails the test if Meridian and the majority disagree on whether
+// a zone is valid.
 func newDifferential(t *testing.T, zones []zoneText) *differential {
 	t.Helper()
 	d := &differential{t: t, zones: zones, classes: map[string]int{}}
@@ -128,7 +133,7 @@ func newDifferential(t *testing.T, zones []zoneText) *differential {
 	return d
 }
 
-// relatives are the zones above and below a zone.
+// relatedZones returns the indexes of the zones above and below a zone.
 func (d *differential) relatives(at int) (list []int) {
 	own := d.zones[at].name + "."
 	for i, z := range d.zones {
@@ -139,7 +144,7 @@ func (d *differential) relatives(at int) (list []int) {
 	return list
 }
 
-// zoneOf is the zone that a name is in.
+// zoneOf returns the closest zone that contains name, or "".
 func (d *differential) zoneOf(name string) string {
 	for n := strings.ToLower(name); n != "."; n = parentOf(n) {
 		if slices.ContainsFunc(d.zones, func(z zoneText) bool { return z.name+"." == n }) {
@@ -149,8 +154,8 @@ func (d *differential) zoneOf(name string) string {
 	return ""
 }
 
-// crosses says whether a chain of aliases goes from one zone to another. A DS
-// at an apex is in the zone above.
+// crossesZones reports whether a CNAME chain in m leads from one zone to another. A DS record at an apex belongs to the
+// parent zone.
 func (d *differential) crosses(m *dns.Msg) bool {
 	return m != nil && slices.ContainsFunc(m.Answer, func(rr dns.RR) bool {
 		c, ok := rr.(*dns.CNAME)
@@ -159,9 +164,9 @@ func (d *differential) crosses(m *dns.Msg) bool {
 	})
 }
 
-// sizes takes out of what is expected what only comes of sizes: what fits here
-// though the majority's does not, because names are compressed better; and TC on a
-// referral whose glue does not fit, which RFC 9471 demands, and of the three only Knot DNS does.
+// ignoreSizeDifferences clears the expectations where only message size explains a difference. Meridian compresses
+// names better, so a response may fit that the majority truncates. It also sets TC on a referral whose glue does not
+// fit, as RFC 9471 demands and, of the three, only Knot DNS does.
 func sizes(own verdict, parts *[4]*string) {
 	if parts[0] == nil {
 		return
@@ -173,8 +178,8 @@ func sizes(own verdict, parts *[4]*string) {
 	}
 }
 
-// beginning is what is expected of an answer that goes from zone to zone, where BIND
-// and Knot DNS end with the first: that what they have of it is in it.
+// expectAnswerPrefix returns the expectations for an answer that crosses zones. BIND and Knot DNS stop at the end of
+// the first zone, so Meridian's answer need only contain their records.
 func beginning(own verdict, answer *string) (parts [4]*string) {
 	if answer == nil {
 		return parts
@@ -188,12 +193,13 @@ func beginning(own verdict, answer *string) (parts [4]*string) {
 	return parts
 }
 
-// withoutTwins takes out the records that NSD and Knot DNS give twice when an
-// alias leads to itself (RFC 2181 section 5 asks servers not to).
+// withoutDuplicates removes the records that NSD and Knot DNS repeat when an alias leads to itself (RFC 2181 section 5
+// asks servers not to).
 func withoutTwins(lines string) string {
 	return strings.Join(slices.Compact(strings.Split(lines, "\n")), "\n")
 }
 
+// packQuery returns a non-recursive query in wire format.
 func packed(t *testing.T, name string, typ uint16, edns bool) []byte {
 	t.Helper()
 	q := new(dns.Msg).SetQuestion(name, typ)
@@ -208,7 +214,8 @@ func packed(t *testing.T, name string, typ uint16, edns bool) []byte {
 	return b
 }
 
-// compare asks all servers and reports where Meridian is not with the majority of those that have the zone.
+// compare queries all servers, and fails the test where Meridian differs from the majority of those that loaded the
+// zone.
 func (d *differential) compare(questions []zoneQuestion, tcp bool) {
 	d.t.Helper()
 	how := volley

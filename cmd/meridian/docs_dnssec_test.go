@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// TestDocsDNSSEC follows the page, with a parent zone in the same cluster.
+// TestDocsDNSSEC runs the commands of docs/dnssec.md, with a parent zone in the same cluster.
 func TestDocsDNSSEC(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -45,6 +45,7 @@ func TestDocsDNSSEC(t *testing.T) {
 	c.showsMetric(`meridian_metrics_omitted{kind="zone"} 0`)
 }
 
+// awaitMetric waits until the first node's metrics contain line.
 func (c *cluster) showsMetric(line string) {
 	eventually(c.t, time.Minute, "a metric is shown", func() error {
 		if !strings.Contains(get(c.t, "http://"+c.nodes[0].api+"/metrics"), line) {
@@ -54,7 +55,8 @@ func (c *cluster) showsMetric(line string) {
 	})
 }
 
-// playRegistrar does in the parent zone what the status of example.org asks for. A failed write is tried again.
+// playRegistrar keeps the DS records in the parent zone as the status of example.org requests, until ctx is done. It
+// retries failed writes.
 func (c *cluster) playRegistrar(ctx context.Context) {
 	const path = "/zones/org/rrsets/example.org/DS"
 	for tick := time.Tick(200 * time.Millisecond); ctx.Err() == nil; <-tick {

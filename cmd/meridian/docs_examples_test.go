@@ -16,7 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// root is the top of the checkout.
 const root = "../.."
 
 // Every example configuration in the documentation and in deploy/ loads.
@@ -55,10 +54,13 @@ func TestHouseExamples(t *testing.T) {
 	}
 }
 
+// example is a YAML document or a zone file from the documentation. kind is "yaml" or "dns".
 type example struct{ kind, text string }
 
 var fence = regexp.MustCompile("(?ms)^( *)```(yaml|dns)\n(.*?)^ *```")
 
+// findExamples returns the examples in a file: the whole of a .yaml or .zone file, or the yaml and dns blocks of a
+// page.
 func examples(file, text string) []example {
 	switch filepath.Ext(file) {
 	case ".yaml":
@@ -75,7 +77,7 @@ func examples(file, text string) []example {
 	return nil
 }
 
-// loads reads an example as what it is: a zone, a node's file, or a part of the document.
+// loadExample parses an example as a zone, a node's configuration file, or all or part of the configuration document.
 func loads(e example) error {
 	if strings.HasPrefix(e.text, "apiVersion:") || strings.HasPrefix(e.text, "# external-dns-values.yaml") { // for Kubernetes
 		return nil
@@ -95,6 +97,7 @@ func loads(e example) error {
 	return err
 }
 
+// The node's metric names follow Prometheus's conventions.
 func TestHouseMetricNames(t *testing.T) {
 	cfg := &node.Config{Node: "lint", DataDir: t.TempDir(), DNS: node.DNS{Listen: []string{freePort(t, "127.0.0.1")}},
 		API: node.API{Listen: freePort(t, "127.0.0.1")}, Cluster: node.Cluster{Listen: freePort(t, "127.0.0.1"), Bootstrap: true}}

@@ -32,7 +32,7 @@ const elision = "..."
 var (
 	consoleFence = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
 	exitComment  = regexp.MustCompile(`# exit code (\d+)$`)
-	// readOnly commands are safe to repeat.
+	// readOnlyCommand matches the commands that are safe to repeat.
 	readOnly = regexp.MustCompile(`^meridian (get|describe|explain|dig|probe|plan|cluster status|drill (report|preflight))\b`)
 )
 
@@ -84,6 +84,7 @@ func docShell(ctx context.Context, dir, script string, env ...string) (*exec.Cmd
 // docSession holds one environment per node that commands may use. The first is the default.
 type docSession [][]string
 
+// docSession returns the environments with which commands reach each node.
 func (c *cluster) docSession() (s docSession) {
 	for _, p := range c.nodes {
 		s = append(s, []string{"MERIDIAN_ADDR=http://" + p.api, "MERIDIAN_TOKEN=" + token})
@@ -91,7 +92,7 @@ func (c *cluster) docSession() (s docSession) {
 	return s
 }
 
-// run runs the command against the cluster and reports how it differs from the page.
+// run runs the command against the first node, and returns an error if the result differs from the page.
 func (d docCommand) run(c *cluster, dir string) error {
 	_, err := d.check(c.t, c.docSession()[:1], dir)
 	return err
@@ -117,7 +118,7 @@ func (d docCommand) check(t *testing.T, s docSession, dir string) (printed []str
 	return printed, err
 }
 
-// once checks the exit code and returns the output without warnings, which depend on the machine.
+// runOnce runs the command, checks the exit code, and returns the output without warnings, which depend on the machine.
 func (d docCommand) once(t *testing.T, env []string, dir string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -154,7 +155,8 @@ func maskSample(line string) string {
 	return strings.TrimSpace(line)
 }
 
-// sampleDrift reports the first line of a sample that the program does not print. Order and extra lines are ignored.
+// sampleDrift returns an error for the first line of a sample that the program did not print. Order and extra lines are
+// ignored.
 func sampleDrift(sample, printed []string) error {
 	found := map[string]bool{elision: true}
 	for _, l := range printed {
@@ -184,7 +186,8 @@ func withSamples(text string, commands []docCommand, printed [][]string) string 
 	return strings.Join(lines, "\n")
 }
 
-// follow runs the commands of a page in dir and returns how many ran. With -update, it rewrites the page's samples.
+// runCommands runs the commands of a page in dir and returns how many ran. With -update, it rewrites the page's
+// samples.
 func (s docSession) follow(t *testing.T, dir, file, text string) (ran int) {
 	t.Helper()
 	_, noCurl := exec.LookPath("curl")

@@ -22,6 +22,7 @@ var (
 	section    = regexp.MustCompile(`(?m)^#+ (.*)$`)
 )
 
+// docFiles returns the text of README.md and of every page in docs/, by path.
 func docFiles(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -40,7 +41,7 @@ func docFiles(t *testing.T) map[string]string {
 	return texts
 }
 
-// steadyMonitor keeps endpoints up however slow the machine is.
+// steadyMonitor is a monitor's timing that keeps endpoints up however slow the machine is.
 const steadyMonitor = "interval: 1s, timeout: 1s, fall: 100, rise: 1"
 
 // TestDocsCommands runs the commands of docs/ against three real nodes, page by page, and checks the list of metrics.
@@ -76,10 +77,10 @@ func TestDocsCommands(t *testing.T) {
 	}
 }
 
-// gameDay is the page that has a cluster of its own: what other pages declare would keep its windows open for long.
+// gameDayPage gets a cluster of its own, because the services of other pages would keep its TTL windows open for long.
 const gameDay = "first-game-day.md"
 
-// TestFirstGameDay does what the page says, to the report.
+// TestFirstGameDay runs the commands of the page, up to the drill's report.
 func TestFirstGameDay(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -98,7 +99,7 @@ func runPage(t *testing.T, c *cluster, file, text string) int {
 	return c.docSession().follow(t, pageDir(t, text), file, text)
 }
 
-// pageDir is a new directory with the named blocks of a page.
+// pageDir returns a new directory that holds the named blocks of a page as files.
 func pageDir(t *testing.T, text string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -115,6 +116,7 @@ func pageDir(t *testing.T, text string) string {
 	return dir
 }
 
+// httpGet returns the body at url, and fails the test unless the status is 200.
 func get(t *testing.T, url string) string {
 	t.Helper()
 	res, err := http.Get(url)
@@ -129,7 +131,7 @@ func get(t *testing.T, url string) string {
 	return string(b)
 }
 
-// TestDocsLinks follows every link from one file of the checkout to another, and to its sections.
+// TestDocsLinks checks that every link between files of the repository has a target, including its section.
 func TestDocsLinks(t *testing.T) {
 	pages := docFiles(t)
 	for _, name := range []string{"CHANGELOG.md", exampleReadme} {

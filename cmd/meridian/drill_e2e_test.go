@@ -14,22 +14,23 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// drillCase is a plan, and the moment of its run in which the leader dies.
+// drillCase is a drill plan, and the moment in its run at which the leader is killed.
 type drillCase struct {
 	name    string
-	plan    string                  // JSON without its name: REGION, NODE, HOOK and SIGNAL stand for those of the run
-	leads   bool                    // NODE is the leader, not one that survives
-	pauses  bool                    // the third node stands still until the leader is dead, so that preflight waits for it
-	moment  func(d *drillRun) bool  // the leader dies now
-	help    func(d *drillRun) error // what the run needs from outside then; tried until it goes through
-	soon    bool                    // the killed node is back before the run is over
-	result  string                  // "" is done
-	near    int                     // controls that only lower TTLs
-	force   int                     // controls that take the region out
-	feigned string                  // the note of what else it feigns
-	check   func(d *drillRun)       // what else is so while the drill goes on, without the leader
+	plan    string                  // JSON without the name; REGION, NODE, HOOK and SIGNAL are placeholders
+	leads   bool                    // NODE is the leader rather than a survivor
+	pauses  bool                    // the third node is paused until the leader is dead, so that preflight waits
+	moment  func(d *drillRun) bool  // reports whether to kill the leader now
+	help    func(d *drillRun) error // outside action that the run needs after the kill; retried until it succeeds
+	soon    bool                    // the killed node restarts before the run ends
+	result  string                  // "" means "done"
+	near    int                     // expected number of controls that only lower TTLs
+	force   int                     // expected number of controls that remove the region
+	feigned string                  // expected timeline note about a simulated fault
+	check   func(d *drillRun)       // further assertions right after the kill
 }
 
+// inPhase returns a condition that holds while a run is in the given phase.
 func at(phase string) func(*drillRun) bool {
 	return func(d *drillRun) bool { return string(d.run.Phase) == phase }
 }
@@ -50,7 +51,7 @@ var drillCases = []drillCase{
 	{name: "running a webhook", force: 1, check: (*drillRun).isOut, moment: func(d *drillRun) bool { return d.hook.called(d.id+"/call") > 0 },
 		plan: `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"call","webhook":{"url":"HOOK"}},{"name":"settled","window":true},{"name":"back","restore":"out"}]`},
 	{name: "running a wait-for", force: 1, check: (*drillRun).isOut, moment: func(d *drillRun) bool { return d.running("told") },
-		plan: `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"settled","window":true},{"name":"told","waitFor":"signal:SIGNAL"}]`, // what no step restores is restored at its end
+		plan: `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"settled","window":true},{"name":"told","waitFor":"signal:SIGNAL"}]`, // the drill's end lifts the drain, as no step does
 		help: func(d *drillRun) error {
 			return d.c.do(d.others[0], http.MethodPut, "/signals/"+d.signal, "application/json", []byte(`{"status":"up","maxAge":"1h","reason":"go on"}`), nil)
 		}},
@@ -66,11 +67,11 @@ var drillCases = []drillCase{
 	{name: "silenced leader", plan: `"simulate":{"nameserver":"NODE"},"hold":"15s"`, leads: true, soon: true, moment: at("holding"), feigned: "silence-node: NODE stopped answering queries", check: (*drillRun).isSilent},
 }
 
-// usualDrills are those of `make test`.
+// shortDrillCases names the cases that `make test` runs.
 var usualDrills = []string{"window", "running a webhook", "silence-node"}
 
-// TestE2EDrill kills the leader at each phase of a drill: another goes on with it or takes everything back, each step is
-// done once, and there is one report that says so, at the killed node too.
+// TestE2EDrill kills the leader in each phase of a drill. The next leader continues the drill or reverts it, each step
+// happens once, and all nodes, including the killed one, end up with the same single report.
 func TestE2EDrill(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -95,7 +96,7 @@ func TestE2EDrill(t *testing.T) {
 	}
 }
 
-// upDrills is up with services that have a range of TTLs, and gives the token of a second operator.
+// startForDrills starts the cluster with a service that has a TTL range, and returns the token of a second operator.
 func (c *cluster) upDrills() (second string) {
 	c.t.Helper()
 	c.up(fast, 2)
@@ -114,7 +115,8 @@ func (c *cluster) upDrills() (second string) {
 	return made.Token
 }
 
-// start has a run of the case's plan begin, at a node that the leader's death leaves. The run is known when this returns, not begun.
+// start creates the case's plan and starts a run of it through a follower. When start returns, the run exists but may
+// not have begun.
 func (d *drillRun) start(plan string) {
 	c := d.c
 	c.t.Helper()
@@ -131,7 +133,7 @@ func (d *drillRun) start(plan string) {
 		c.must(c.nodes[d.others[1]].cmd.Process.Signal(syscall.SIGSTOP))
 	}
 	failed := make(chan error, 1)
-	go func() { // it is answered when all nodes have published it, or after two seconds
+	go func() { // the call returns when all nodes have published the run, or after two seconds
 		failed <- c.do(d.others[0], http.MethodPost, "/drills", "application/json", fmt.Appendf(nil, `{"plan":%q}`, plan), nil)
 	}()
 	eventually(c.t, 30*time.Second, "the run", func() error {
@@ -156,7 +158,7 @@ func (d *drillRun) start(plan string) {
 	})
 }
 
-// comes waits for a moment of the run.
+// awaitMoment waits until the condition holds, and fails the test if the run ends first.
 func (d *drillRun) comes(moment func(*drillRun) bool) {
 	c := d.c
 	c.t.Helper()
@@ -171,7 +173,8 @@ func (d *drillRun) comes(moment func(*drillRun) bool) {
 	})
 }
 
-// killed goes through a run in which the leader dies, and gives how long after that it went on.
+// runAndKillLeader runs the case, kills the leader at its moment, and checks the outcome. It returns how long the drill
+// stalled.
 func (d *drillRun) killed(plan string) time.Duration {
 	c := d.c
 	c.t.Helper()

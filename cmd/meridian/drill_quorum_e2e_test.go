@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestE2EDrillWithoutQuorum kills two of three nodes, the leader among them, while a drill holds: the node that is left
-// ends what the drill does by its own clock, and when the others are back the run is expired, with its report.
+// TestE2EDrillWithoutQuorum kills two of three nodes, including the leader, while a drill holds. The survivor ends the
+// drill's effects by its own clock. Once the others are back, the run is expired and has a report.
 func TestE2EDrillWithoutQuorum(t *testing.T) {
 	if runs() == 1 {
 		t.Skip("part of make e2e: it waits for the hard end of a drill, a minute at the least")
@@ -35,7 +35,7 @@ func TestE2EDrillWithoutQuorum(t *testing.T) {
 			killed.Go(c.nodes[i].kill)
 		}
 		killed.Wait()
-		d.others = []int{d.node} // the only one that is left
+		d.others = []int{d.node} // the only survivor
 		d.look(d.node)
 		took = append(took, d.endsAlone(silent))
 		c.start(d.dead)
@@ -49,7 +49,8 @@ func TestE2EDrillWithoutQuorum(t *testing.T) {
 	percentiles(t, "hard end of a drill to the only node that is left answering as without it", took)
 }
 
-// endsAlone wants the drill in force at the node that is left until its hard end, and gives how long after that it was not any more.
+// awaitExpiryAlone checks that the drill stays in force on the surviving node until it expires, and returns how long
+// after that the node answered normally.
 func (d *drillRun) endsAlone(silent bool) time.Duration {
 	c, t := d.c, d.c.t
 	t.Helper()

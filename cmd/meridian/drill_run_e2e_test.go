@@ -18,24 +18,24 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// drillRun is a run of a drillCase.
+// drillRun is one run of a drillCase.
 type drillRun struct {
 	c      *cluster
 	kind   *drillCase
-	second string // token of somebody who approves
+	second string // of the operator who approves
 	hook   *drillHook
-	region *region // that is taken out
+	region *region // the region that the drill removes
 	signal string
-	fill   *strings.Replacer // names for the case's placeholders
+	fill   *strings.Replacer // fills in the case's placeholders
 
 	id         string
-	dead, node int   // the leader that dies, and who is silenced or not heard
-	others     []int // who is left
+	dead, node int   // indexes of the killed leader, and of the node that is silenced or ignored
+	others     []int // indexes of the surviving nodes
 	run        api.Drill
-	tag        string // of the run: another after each step
+	tag        string // changes after each step
 }
 
-// look reads the run at a node.
+// refresh reads the run from node i.
 func (d *drillRun) look(i int) {
 	d.c.t.Helper()
 	res, b, err := d.c.call(i, http.MethodGet, "/drills/"+d.id, "", nil)
@@ -47,18 +47,19 @@ func (d *drillRun) look(i int) {
 	d.run, d.tag = run, res.Header.Get("ETag")
 }
 
+// isRunning reports whether the named step is running.
 func (d *drillRun) running(step string) bool {
 	return slices.ContainsFunc(d.run.Steps, func(st api.DrillStepRun) bool { return st.Name == step && st.State == "running" })
 }
 
-// acts says whether the region is taken out.
+// hasRemovedRegion reports whether a step has drained the region or forced it down.
 func (d *drillRun) acts() bool {
 	return slices.ContainsFunc(d.run.Steps, func(st api.DrillStepRun) bool {
 		return (st.Kind == "drain" || st.Kind == "force-down") && len(st.Controls) > 0
 	})
 }
 
-// due is when the last of the steps that go on is over, where that is known.
+// stepsEnd returns when the last of the running timed steps ends, or the zero time.
 func (d *drillRun) due() (until time.Time) {
 	for _, st := range d.run.Steps {
 		if st.State == "running" && (st.Kind == "wait" || st.Kind == "window" || st.Kind == "lower-ttl") && st.Until.After(until) {
@@ -68,7 +69,7 @@ func (d *drillRun) due() (until time.Time) {
 	return until
 }
 
-// post asks a node that is left to do something with the run, with a key by which it happens once.
+// post sends an action on the run to a surviving node, with a token and an idempotency key.
 func (d *drillRun) post(what, as string) error {
 	res, b, err := d.c.call(d.others[0], http.MethodPost, "/drills/"+d.id+"/"+what, "", map[string]string{"Authorization": "Bearer " + as, "Idempotency-Key": d.id + "-" + what})
 	if err == nil && res.StatusCode/100 != 2 {
@@ -80,7 +81,7 @@ func (d *drillRun) post(what, as string) error {
 	return err
 }
 
-// isOut wants no answer with the region at those that are left, while it is out.
+// assertRegionOut checks that no surviving node answers with the region while the drill has removed it.
 func (d *drillRun) isOut() {
 	d.c.t.Helper()
 	if !d.acts() {
@@ -89,7 +90,7 @@ func (d *drillRun) isOut() {
 	for _, i := range d.others {
 		a, err := d.c.ask(i, d.region.client)
 		if d.look(i); !d.acts() {
-			return // it went on meanwhile
+			return // the drill has moved on
 		}
 		if err != nil || len(a) != 1 || a[0] == d.region.host() {
 			d.c.t.Errorf("node %d answers %v, %v while %s is out", i, a, err, d.region.name)
@@ -97,7 +98,7 @@ func (d *drillRun) isOut() {
 	}
 }
 
-// isSilent wants no answer of the silenced node, and all of the others.
+// assertNodeSilent checks that the silenced node does not answer, and that the other survivor does.
 func (d *drillRun) isSilent() {
 	d.c.t.Helper()
 	for _, i := range d.others {
@@ -111,7 +112,7 @@ func (d *drillRun) isSilent() {
 	}
 }
 
-// back wants the silenced node to be silent again when it is back, while the drill still holds.
+// assertSilentAfterRestart checks that the silenced node stays silent after its restart, if the drill still holds.
 func (d *drillRun) back() {
 	d.c.t.Helper()
 	eventually(d.c.t, 60*time.Second, "the killed node is back", func() error {
@@ -126,7 +127,7 @@ func (d *drillRun) back() {
 	}
 }
 
-// over waits for the end of the run at the nodes that are left.
+// awaitEnd waits until a surviving node reports that the run is over.
 func (d *drillRun) over() {
 	d.c.t.Helper()
 	eventually(d.c.t, 90*time.Second, "the run is over", func() error {
@@ -137,8 +138,8 @@ func (d *drillRun) over() {
 	})
 }
 
-// proven wants all nodes to hold the same, and that to be: one report of a run in which each thing happened once and of
-// which nothing is left.
+// assertOutcome checks that all nodes have the same run and report, that each step happened once, and that no effect of
+// the drill remains.
 func (d *drillRun) proven() {
 	c, t := d.c, d.c.t
 	t.Helper()
@@ -187,7 +188,7 @@ func (d *drillRun) proven() {
 	})
 }
 
-// told looks at the report.
+// assertReport checks the report's result, timeline, steps and times.
 func (d *drillRun) told(report *api.Report) {
 	c, t := d.c, d.c.t
 	t.Helper()
@@ -245,7 +246,7 @@ func (d *drillRun) told(report *api.Report) {
 	d.hook.one(t, d.id)
 }
 
-// once reads in the audit what controls the run made and took away.
+// assertControlsOnce checks in the audit log that the run created and removed each expected control exactly once.
 func (d *drillRun) once() {
 	c, t := d.c, d.c.t
 	t.Helper()
@@ -293,7 +294,7 @@ func (d *drillRun) once() {
 	}
 }
 
-// drillHook is a receiver of a drill's webhooks. The first call with a key hangs until its caller is dead.
+// drillHook receives a drill's webhooks. The first call with each idempotency key hangs until its caller dies.
 type drillHook struct {
 	url  string
 	mu   sync.Mutex
@@ -303,7 +304,7 @@ type drillHook struct {
 func startDrillHook(t *testing.T) *drillHook {
 	h := &drillHook{keys: map[string]int{}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		_, _ = io.Copy(io.Discard, req.Body) // so that the server sees the end of whoever calls
+		_, _ = io.Copy(io.Discard, req.Body) // so that the server notices when the caller disconnects
 		h.mu.Lock()
 		key := req.Header.Get("Idempotency-Key")
 		h.keys[key]++
@@ -321,13 +322,15 @@ func startDrillHook(t *testing.T) *drillHook {
 	return h
 }
 
+// callCount returns the number of calls with an idempotency key.
 func (h *drillHook) called(key string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.keys[key]
 }
 
-// one wants the calls of a run to have one key, and to be two: the one that hung and another leader's.
+// assertRetriedWithSameKey checks that a run's calls share one key, and that there are at least two: the one that hung,
+// and the next leader's.
 func (h *drillHook) one(t *testing.T, id string) {
 	t.Helper()
 	h.mu.Lock()

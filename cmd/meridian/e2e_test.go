@@ -14,10 +14,10 @@ import (
 	"time"
 )
 
-// fast is the monitor of most tests.
+// fastMonitor is the monitor timing of most tests.
 const fast = "interval: 1s, timeout: 500ms, fall: 3, rise: 2"
 
-// runs is how often each scenario is repeated: once in `make test`, 30 times in `make e2e`.
+// e2eRuns returns how often to repeat each scenario: once in `make test`, 30 times in `make e2e`.
 func runs() int {
 	if n, err := strconv.Atoi(os.Getenv("MERIDIAN_E2E_RUNS")); err == nil && n > 0 {
 		return n
@@ -25,7 +25,7 @@ func runs() int {
 	return 1
 }
 
-// percentiles logs what was measured; tests assert nothing of it.
+// logPercentiles sorts the measurements and logs their percentiles. It asserts nothing.
 func percentiles(t *testing.T, what string, list []time.Duration) {
 	t.Helper()
 	slices.Sort(list)
@@ -35,15 +35,15 @@ func percentiles(t *testing.T, what string, list []time.Duration) {
 	t.Logf("%s: p50 %v, p90 %v, p99 %v, max %v (n=%d)", what, at(.5), at(.9), at(.99), list[len(list)-1].Round(time.Millisecond), len(list))
 }
 
-// (a) and (f) of the first milestone: a region whose backends die leaves every
-// node's answers without one lost or empty answer, and comes back when they do.
+// A region whose backends die leaves every node's answers without a lost or empty answer, and returns when they
+// recover.
 func TestE2EFailover(t *testing.T) {
 	t.Parallel()
 	var detect, total []time.Duration
 	var c *cluster
 	end := func() {}
 	for run := range runs() {
-		if run%3 == 0 { // each region once: the second failure of one would earn it a flap penalty
+		if run%3 == 0 { // a new cluster, because a region's second failure would earn it a flap penalty
 			end()
 			c = newCluster(t)
 			c.up(fast, 5)
@@ -65,8 +65,8 @@ func TestE2EFailover(t *testing.T) {
 		if len(probes) < 2 {
 			t.Fatalf("the region was left after %d failed probes; two vantages must have seen it", len(probes))
 		}
-		// Each vantage probes once in an interval, so the second failed probe is the
-		// first of the vantage that makes the majority.
+		// Each vantage probes once per interval, so the second failed probe is the first one of the vantage that
+		// completes the majority.
 		detect = append(detect, last.Sub(probes[1]))
 		total = append(total, last.Sub(began))
 		r.heal(t)
@@ -84,7 +84,7 @@ func TestE2EFailover(t *testing.T) {
 	percentiles(t, "backend stopped to the last answer at any node", total)
 }
 
-// (b) kill -9 of the leader: no question to the others is lost, another leads, no verdict changes.
+// After kill -9 of the leader, the other nodes lose no query, elect a new leader and change no verdict.
 func TestE2ELeaderKilled(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -129,7 +129,8 @@ func TestE2ELeaderKilled(t *testing.T) {
 	percentiles(t, "kill -9 of the leader to a new one", took)
 }
 
-// quiet fails when a verdict changes within a time, and wants to have seen the leader go.
+// assertOnlyLeaderChanges reads events for the duration d. It fails the test if a verdict changes, or if the leader
+// does not.
 func (c *cluster) quiet(events <-chan event, began time.Time, d time.Duration) {
 	c.t.Helper()
 	moved := false
@@ -138,7 +139,7 @@ func (c *cluster) quiet(events <-chan event, began time.Time, d time.Duration) {
 		select {
 		case e := <-events:
 			if e.At.Before(began) {
-				continue // what was before is told first
+				continue // the stream starts with past events
 			}
 			if e.Type == "verdict" {
 				c.t.Errorf("a verdict changed: %s", e.Text)
@@ -153,8 +154,8 @@ func (c *cluster) quiet(events <-chan event, began time.Time, d time.Duration) {
 	}
 }
 
-// (c) write, drain last, kill all three at once, start each alone: it answers as
-// before with the drain in force, and a write fails soon. The same without Raft's directory.
+// All nodes are killed right after a write and a drain. Each one, restarted alone, answers with the drain in force and
+// promptly refuses writes. The same holds without its Raft directory.
 func TestE2EColdAndAlone(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -203,7 +204,8 @@ func TestE2EColdAndAlone(t *testing.T) {
 	}
 }
 
-// (d) two of three regions die together, backends, vantage and voter: the survivor drops both.
+// Two of three regions die together, each with its backend, vantage and voter. The survivor removes both from its
+// answers.
 func TestE2ETwoRegionsDie(t *testing.T) {
 	t.Parallel()
 	var took []time.Duration

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestE2ETwoEditors: who reads, changes and writes back with If-Match, and does so
-// anew on 412, loses nothing of another's, whether they edit one object or two.
+// TestE2ETwoEditors checks that two clients that read, modify and write with If-Match, and retry on 412, lose no
+// update, whether they edit the same object or different ones.
 func TestE2ETwoEditors(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -21,12 +21,13 @@ func TestE2ETwoEditors(t *testing.T) {
 	for _, path := range []string{"/pools/shared", "/pools/own-0", "/pools/own-1"} {
 		c.must(c.do(0, http.MethodPut, path, "application/json", fmt.Appendf(nil, `{"name":%q,"endpoints":[{"name":"editor-0","address":"10.1.0.0"},{"name":"editor-1","address":"10.2.0.0"}]}`, strings.TrimPrefix(path, "/pools/")), nil))
 	}
-	// RRsets of one zone share its revision: two editors of different names are in each other's way, and lose nothing either.
+	// The RRsets of a zone share its revision, so editors of different names conflict too, and must not lose updates
+	// either.
 	for _, name := range []string{"shared", "own-0", "own-1"} {
 		c.must(c.do(0, http.MethodPut, "/zones/example.com/rrsets/"+name+".example.com/TXT", "application/json", []byte(`{"ttl":60,"records":["\"0 0\""]}`), nil))
 	}
 	var refused atomic.Int64
-	// add counts one up of a field, and says whether it was taken.
+	// add applies an edit to an object, and retries until its precondition holds.
 	add := func(node int, path, field string, edit func(string) (string, error)) {
 		for {
 			res, b, err := c.call(node, http.MethodGet, path, "", nil)
@@ -53,7 +54,7 @@ func TestE2ETwoEditors(t *testing.T) {
 			refused.Add(1)
 		}
 	}
-	pool := func(editor int) func(string) (string, error) { // the last octet of an address counts
+	pool := func(editor int) func(string) (string, error) { // the last byte of an address is the counter
 		return func(text string) (string, error) {
 			var p struct {
 				Name      string `json:"name"`

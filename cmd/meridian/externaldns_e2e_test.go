@@ -23,6 +23,7 @@ type sourceEndpoint struct {
 	ProviderSpecific    []struct{ Name, Value string }
 }
 
+// wantedAddress returns an A record with the given "key=value" webhook annotations.
 func wantedAddress(name, address string, annotations ...string) sourceEndpoint {
 	e := sourceEndpoint{DNSName: name, RecordType: "A", Targets: []string{address}, Labels: map[string]string{"resource": "service/default/app"}}
 	for _, a := range annotations {

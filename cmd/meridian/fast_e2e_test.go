@@ -13,8 +13,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Meridian at a fast setting beside gdnsd and PowerDNS at their fastest, where
-// they are installed: how long a killed backend is answered still.
+// TestE2EFast measures how long a killed backend stays in the answers, for Meridian with fast monitors, and for gdnsd
+// and PowerDNS at their fastest where they are installed.
 func TestE2EFast(t *testing.T) {
 	if runs() == 1 {
 		t.Skip("part of make e2e: a timeout of 150 ms wants a machine that does nothing else")
@@ -48,7 +48,8 @@ func TestE2EFast(t *testing.T) {
 	}
 }
 
-// fastGdnsd has one address behind the other for each target, and looks every 2 s, the most often that it does.
+// startFastGdnsd starts gdnsd with a primary and a spare address for each target. It probes every 2 s, its shortest
+// interval.
 func fastGdnsd(t *testing.T, program string, list []*target, port string) contender {
 	dir := t.TempDir()
 	addr := freePort(t, "127.0.0.1")
@@ -68,7 +69,7 @@ plugins => { simplefo => { service_types => fast
 	return daemon(t, "gdnsd (tcp_connect, interval 2 s, down_thresh 1)", addr, "mail.example.com", exec.Command(program, "-c", dir, "start"))
 }
 
-// fastPowerDNS asks ifportup for each target, with the spare as its equal, at the shortest interval that it takes.
+// startFastPowerDNS starts PowerDNS with an ifportup record for each target and the spare, at its shortest interval.
 func fastPowerDNS(t *testing.T, program string, list []*target, port string) contender {
 	dir := t.TempDir()
 	addr := freePort(t, "127.0.0.1")

@@ -17,7 +17,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 )
 
-// alter puts other octets into a file of a node that is stopped.
+// corruptFiles rewrites the files that match pattern in the data directory of a stopped node. The edit must change each
+// file.
 func (f *faulty) alter(i int, pattern string, edit func(b []byte) []byte) {
 	f.t.Helper()
 	files, err := filepath.Glob(filepath.Join(f.nodes[i].dataDir, pattern))
@@ -36,20 +37,20 @@ func (f *faulty) alter(i int, pattern string, edit func(b []byte) []byte) {
 	}
 }
 
-// isReady waits until a node answers by what the others have.
+// awaitReady waits until node i reports that it is ready.
 func (f *faulty) isReady(i int) {
 	f.t.Helper()
 	eventually(f.t, 60*time.Second, f.nodes[i].name+" is ready", func() error { return f.ready(i) })
 }
 
-// A flipped bit in Raft's log comes into no answer: not at the node that has it, nor at one that is built from that.
+// A flipped bit in the Raft log reaches no answer, neither on the damaged node nor on a node that replicates from it.
 func TestFaultFlippedBitInTheLog(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.bank(0, bank)
 	f.writes(20, 0, 1, 2)
 	sick := (f.leader() + 1) % 3
 	f.nodes[sick].kill()
-	f.alter(sick, "raft/raft.db", func(b []byte) []byte { // as the log has 192.0.2.3 and 192.0.2.2
+	f.alter(sick, "raft/raft.db", func(b []byte) []byte { // 192.0.2.3 and 192.0.2.2, as the log encodes them
 		return bytes.ReplaceAll(b, []byte("wAACAw"), []byte("wAACAv"))
 	})
 	w := f.watch(sick)
@@ -60,7 +61,7 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 		if l == sick {
 			break
 		}
-		_ = f.nodes[l].cmd.Process.Signal(syscall.SIGTERM) // gives leadership to another one
+		_ = f.nodes[l].cmd.Process.Signal(syscall.SIGTERM) // transfers leadership
 		<-f.nodes[l].exited
 		f.leader()
 		f.start(l)
@@ -86,7 +87,7 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 	}
 }
 
-// A node whose journal is damaged answers by what it has besides, be it among others or alone.
+// A node whose journal is damaged answers from its other copy of the state, with or without its peers.
 func TestFaultDamagedJournal(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.bank(0, bank)
@@ -109,7 +110,7 @@ func TestFaultDamagedJournal(t *testing.T) {
 	w.only(t, "it, alone", bank)
 }
 
-// journalled is the state in the journal of a node that is stopped.
+// journalState returns the state in the journal of a stopped node.
 func (f *faulty) journalled(i int) *policy.State {
 	f.t.Helper()
 	_, s, err := journal.Open(filepath.Join(f.nodes[i].dataDir, "journal"), slog.New(slog.DiscardHandler))
@@ -117,8 +118,9 @@ func (f *faulty) journalled(i int) *policy.State {
 	return s
 }
 
-// A node has another state than the others at the same place, with all checksums right: memory has lied to it, or an
-// earlier version has believed its disk. It stops answering by that, and takes the state of the others. It may lead.
+// A node has a different state from the others at the same index, with valid checksums, as after memory corruption or a
+// disk error that an earlier version missed. It stops serving that state and takes over the others', even if it is the
+// leader.
 func TestFaultWrongState(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.bank(0, closed)
@@ -128,7 +130,7 @@ func TestFaultWrongState(t *testing.T) {
 	f.start(sick)
 	f.isReady(sick)
 	f.bank(sick, bank)
-	for _, p := range f.nodes { // all, so that it may come to lead
+	for _, p := range f.nodes { // all of them, so that the diverged node may be elected
 		p.kill()
 	}
 	wrong.Header = f.journalled(sick).Header
@@ -140,7 +142,7 @@ func TestFaultWrongState(t *testing.T) {
 	f.must(errors.Join(change.WriteState(file, wrong), file.Close()))
 	w := f.watch(sick)
 	f.start(sick)
-	w.answers(t) // alone it cannot know better
+	w.answers(t) // alone, it cannot detect the divergence
 	for i := range f.nodes {
 		if i != sick {
 			f.start(i)

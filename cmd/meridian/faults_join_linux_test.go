@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	burnt, closed, bank = "192.0.2.1", "192.0.2.2", "192.0.2.3" // where bank.example.com was, was then, and is
+	burnt, closed, bank = "192.0.2.1", "192.0.2.2", "192.0.2.3" // successive addresses of bank.example.com
 	manyChanges         = 1500
 )
 
-// history has bank.example.com move twice, with many changes in between.
+// writeHistory changes the address of bank.example.com twice, with many other changes in between.
 func (f *faulty) history() {
 	f.bank(0, burnt)
 	f.writes(manyChanges, 0, 1, 2)
@@ -25,8 +25,7 @@ func (f *faulty) history() {
 	f.bank(0, bank)
 }
 
-// A node that joins goes through all that ever was, and answers by none of it. When it is
-// ready it has all that the others have, and takes writes.
+// A joining node replays the whole log without serving any past state. Once ready, it is up to date and accepts writes.
 func TestFaultNodeJoins(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.history()
@@ -39,7 +38,7 @@ func TestFaultNodeJoins(t *testing.T) {
 	w.only(t, "the new node", bank)
 }
 
-// One that dies while it joins has no state, so when it comes back and reaches nobody it answers nobody.
+// A node that dies while joining has no state, so it answers nothing if it restarts and cannot reach its peers.
 func TestFaultNodeDiesWhileItJoins(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.history()
@@ -57,7 +56,7 @@ func TestFaultNodeDiesWhileItJoins(t *testing.T) {
 		p.kill()
 	}
 	f.start(i)
-	time.Sleep(12 * time.Second) // longer than a node waits that has a state
+	time.Sleep(12 * time.Second) // longer than a node with a state waits for its peers
 	if err := f.ready(i); err == nil || len(w.saw()) > 0 {
 		t.Errorf("it is ready (%v) and answers %v", err, w.saw())
 	}
@@ -69,7 +68,7 @@ func TestFaultNodeDiesWhileItJoins(t *testing.T) {
 	w.only(t, "the new node", bank)
 }
 
-// A node that was away answers by nothing that is over, and one that reaches nobody by what it has.
+// A restarted node serves no outdated state if it can reach its peers, and serves its own state if it cannot.
 func TestFaultNodeComesBack(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.bank(0, burnt)
@@ -77,7 +76,7 @@ func TestFaultNodeComesBack(t *testing.T) {
 	f.bank(0, closed)
 	f.writes(manyChanges, 0, 1)
 	f.bank(0, bank)
-	time.Sleep(12 * time.Second) // a node may answer by what was true 10 s ago, so as not to be silent without a leader
+	time.Sleep(12 * time.Second) // to keep answering without a leader, a node may serve a state that is 10 s old
 	w := f.watch(2)
 	f.start(2)
 	eventually(t, 30*time.Second, "it is ready", func() error { return f.ready(2) })
@@ -93,7 +92,8 @@ func TestFaultNodeComesBack(t *testing.T) {
 	w.only(t, "a node that is alone", bank)
 }
 
-// A node that was cut off answers on by what it had, and then by what is true, with nothing in between.
+// A partitioned node keeps serving its last state. After the partition it moves to the current state, skipping those in
+// between.
 func TestFaultNodeIsCutOff(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.bank(0, burnt)
@@ -103,7 +103,7 @@ func TestFaultNodeIsCutOff(t *testing.T) {
 	f.bank(0, closed)
 	f.writes(manyChanges, 0, 1)
 	f.bank(0, bank)
-	time.Sleep(6 * time.Second) // until it knows that it has no leader
+	time.Sleep(6 * time.Second) // until it notices that it has no leader
 	f.power(2, true)
 	eventually(t, 30*time.Second, "it has the news", func() error {
 		if _, ok := w.saw()[bank]; !ok {
@@ -117,7 +117,7 @@ func TestFaultNodeIsCutOff(t *testing.T) {
 	}
 }
 
-// Nodes are restarted one after the other, without waiting, while changes come in: clients always find one that answers.
+// Nodes restart one after another, without pause, while changes arrive. Clients always find one that answers.
 func TestFaultRollingRestart(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.bank(0, bank)
@@ -129,7 +129,7 @@ func TestFaultRollingRestart(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for k := range 300 { // some are refused while there is no leader
+		for k := range 300 { // some fail while there is no leader
 			_ = f.do(k%3, http.MethodPut, fmt.Sprintf("/zones/example.com/rrsets/w%d.example.com/TXT", k), "application/json", []byte(`{"ttl":60,"records":["\"1\""]}`), nil)
 		}
 	}()
@@ -148,7 +148,7 @@ func TestFaultRollingRestart(t *testing.T) {
 	}
 }
 
-// A machine that is off is named at once by every write, and none waits for it.
+// Every write reports an unreachable node at once, and none waits for it.
 func TestFaultMachineIsOff(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.power(2, false)
@@ -183,7 +183,8 @@ func TestFaultMachineIsOff(t *testing.T) {
 	t.Logf("a drain that is refused takes %v: %v %s", time.Since(began), err, out)
 }
 
-// The first node of a cluster loses its disk, and its file still says bootstrap: true. It makes no second cluster.
+// The first node loses its disk while its configuration still says bootstrap: true. It must not create a second
+// cluster.
 func TestFaultFirstNodeLosesItsDisk(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.bank(0, bank)
@@ -205,7 +206,7 @@ func TestFaultFirstNodeLosesItsDisk(t *testing.T) {
 	eventually(t, 60*time.Second, "it votes again", func() error { return f.voters(3) })
 }
 
-// A node that was removed comes back with its old disk. It is told, and answers nobody from then on.
+// A removed node comes back with its old disk. It learns of its removal, and never answers again.
 func TestFaultRemovedNodeComesBack(t *testing.T) {
 	f := newFaulty(t, 4)
 	f.bank(0, burnt)

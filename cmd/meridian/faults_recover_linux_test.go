@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// steer has bank.example.com steered to an address.
+// steerBankTo makes bank.example.com a service with one endpoint at address.
 func (f *faulty) steer(address string) {
 	f.t.Helper()
 	f.must(f.do(0, http.MethodPut, "/config", "application/yaml", fmt.Appendf(nil, `
@@ -22,13 +22,13 @@ services: [{name: bank.example.com, ttl: 3600, steer: {pool: bank}}]
 `, address), nil))
 }
 
-// stop ends a node as its supervisor does.
+// terminate sends SIGTERM, as a supervisor does, and waits for the node to exit.
 func (p *process) stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	<-p.exited
 }
 
-// transcript is what a section of a page shows at a prompt, in order, up to the command that runs the node.
+// docTranscript returns the terminal session in a section of a page, up to the command that starts the node.
 func transcript(t *testing.T, page, section string) string {
 	t.Helper()
 	_, text, found := strings.Cut(docFiles(t)[filepath.Join(root, "docs", page)], "\n"+section+"\n")
@@ -45,12 +45,13 @@ var (
 	blanks  = regexp.MustCompile(`\s+`)
 )
 
-// plain is a text whatever figures are in it, and wherever its lines end.
+// maskNumbers replaces every number with 0 and every run of white space with one space.
 func plain(text string) string {
 	return strings.TrimSpace(blanks.ReplaceAllString(figures.ReplaceAllString(text, "0"), " "))
 }
 
-// types runs the one command of a transcript on a node's machine, gives the answers that it shows, and wants the same to be printed.
+// replayTranscript runs a transcript's only command on node i's machine, confirms its prompt, and checks that the
+// output matches.
 func (f *faulty) types(i int, transcript string) {
 	f.t.Helper()
 	command, shown, _ := strings.Cut(strings.TrimPrefix(transcript, "$ "), "\n")
@@ -59,7 +60,7 @@ func (f *faulty) types(i int, transcript string) {
 	dir := f.t.TempDir()
 	f.must(os.Symlink(file, filepath.Join(dir, "meridian")))
 	f.must(os.Symlink(f.nodes[i].config, filepath.Join(dir, "node.yaml")))
-	cmd := f.nodes[i].ns.command("script", "-qec", "PATH=.:$PATH "+command, "/dev/null") // at a terminal
+	cmd := f.nodes[i].ns.command("script", "-qec", "PATH=.:$PATH "+command, "/dev/null") // provides a terminal
 	cmd.Dir, cmd.Stdin = dir, strings.NewReader("y\n")
 	out, err := cmd.CombinedOutput()
 	if err != nil || !strings.Contains(plain(string(out)), plain(strings.ReplaceAll(shown, "[y/N] y\n", "[y/N] \n"))) {
@@ -67,8 +68,8 @@ func (f *faulty) types(i int, transcript string) {
 	}
 }
 
-// The majority is lost for good. A node that is left is recovered as docs/cluster.md has it. Another one lives, cut off, and
-// joins by itself later; nobody who asks it loses a query. Nobody is ever denied a steered name.
+// The majority is lost for good, and one survivor is recovered as docs/cluster.md describes. Another survivor is
+// partitioned, rejoins by itself later, and loses no query. No node ever denies a steered name.
 func TestFaultMajorityIsLost(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.steer(bank)
@@ -113,7 +114,8 @@ func TestFaultMajorityIsLost(t *testing.T) {
 	clean(t, askers)
 }
 
-// All machines get other addresses at once. With the same list of them in each file they find each other, and nothing is lost.
+// All machines get new addresses at once. With the full list in each configuration file, the nodes find each other and
+// lose nothing.
 func TestFaultAllMachinesMove(t *testing.T) {
 	f := newFaulty(t, 3)
 	f.steer(bank)

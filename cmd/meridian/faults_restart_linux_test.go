@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// asks begins to ask nodes for www.example.com, 200 times a second each. stop gives the counts.
+// startLoad sends 200 queries a second for www.example.com to each of the nodes. stop returns the counts by node index.
 func (f *faulty) asks(nodes ...int) (stop func() map[int]*asker) {
 	f.t.Helper()
 	f.must(f.do(0, http.MethodPut, "/zones/example.com/rrsets/www.example.com/A", "application/json", []byte(`{"ttl":60,"records":["192.0.2.80"]}`), nil))
@@ -38,7 +38,7 @@ func (f *faulty) asks(nodes ...int) (stop func() map[int]*asker) {
 	return stop
 }
 
-// succeed waits until a node's process has another in its place, which is the one to kill from then on.
+// adoptSuccessor waits until a graceful restart has replaced node i's process, and tracks the new process from then on.
 func (f *faulty) succeed(i int) {
 	f.t.Helper()
 	p := f.nodes[i]
@@ -64,7 +64,7 @@ func (f *faulty) succeed(i int) {
 	}(p.exited)
 }
 
-// Nodes start anew one after the other, and once by a file that is wrong. Nobody loses a query.
+// Nodes restart gracefully one after another, and then with an invalid configuration file. No query is lost.
 func TestFaultRestarts(t *testing.T) {
 	f := newFaulty(t, 3)
 	stop := f.asks(0, 1, 2)
@@ -105,7 +105,7 @@ func TestFaultRestarts(t *testing.T) {
 	}
 }
 
-// size is how long a node's log is.
+// logSize returns the size of node i's log file.
 func (f *faulty) size(i int) int64 {
 	info, err := os.Stat(f.nodes[i].log.Name())
 	f.must(err)

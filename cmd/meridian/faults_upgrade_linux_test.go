@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// upgradeFences are the commands of docs/install.md for an upgrade: of a node that can be reloaded, of one that cannot, and of the cluster in the end.
+// upgradeCommands returns the upgrade commands in docs/install.md: for a node that can reload, for one that must
+// restart, and for the cluster at the end.
 func upgradeFences(t *testing.T) (reload, restart, finish []string) {
 	t.Helper()
 	page := docFiles(t)[filepath.Join(root, "docs", "install.md")]
@@ -30,7 +31,8 @@ func upgradeFences(t *testing.T) (reload, restart, finish []string) {
 	return fences[0], fences[1], fences[2]
 }
 
-// machine gives a node its own /usr/local/bin and /etc, with a program in the former, and a checkout with that under test.
+// prepareMachine gives node i its own /usr/local/bin with program in it, its own /etc, and a checkout with the binary
+// under test.
 func (f *faulty) machine(i int, program string) {
 	f.t.Helper()
 	p := f.nodes[i]
@@ -47,7 +49,7 @@ func (f *faulty) machine(i int, program string) {
 	f.install(i, program)
 }
 
-// install puts a program in the place that the node is started from.
+// install copies program to the path that node i starts from.
 func (f *faulty) install(i int, program string) {
 	f.t.Helper()
 	p := f.nodes[i]
@@ -62,8 +64,8 @@ func (f *faulty) install(i int, program string) {
 	f.must(errors.Join(err, out.Close()))
 }
 
-// follow does on a node's machine what the documentation says. Only where files and the API are is another
-// place, and what systemd does by the unit is done here.
+// runDocumented runs commands from the documentation on node i's machine. It changes only the paths and the API
+// address, and emulates systemctl.
 func (f *faulty) follow(i int, commands []string) {
 	f.t.Helper()
 	p := f.nodes[i]
@@ -90,9 +92,9 @@ func (f *faulty) follow(i int, commands []string) {
 	}
 }
 
-// A cluster of the earlier version is upgraded by the book, while clients ask every node 200 times a second. The nodes that are not
-// being upgraded lose no query, nobody is denied anything, and until the end a node can go back. After
-// each step come writes and refusals, which must leave equal hashes and an audit log that verifies.
+// A cluster of an earlier version is upgraded as documented, while every node gets 200 queries a second. The nodes that
+// are not being upgraded lose no query, no name is denied, and a node can be downgraded until the last step. Each step
+// is followed by accepted and rejected writes, which must leave equal state hashes and an audit log that verifies.
 func TestFaultRollingUpgrade(t *testing.T) {
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
 		t.Skip("make faults runs it")
@@ -173,7 +175,7 @@ func rollingUpgrade(t *testing.T, old string) {
 	}
 }
 
-// refusals sends every node changes that regexp, cron and Meridian itself refuse in the log.
+// sendInvalidChanges sends every node changes that regexp, cron and Meridian itself reject when the log is applied.
 func (f *faulty) refusals() {
 	f.t.Helper()
 	for i := range f.nodes {
@@ -201,7 +203,7 @@ func (f *faulty) auditHead(i int, flags ...string) string {
 	return head
 }
 
-// agree is nil when all members have the same state, as a node knows it.
+// checkSameState returns nil if node i sees the same state hash on all members.
 func (f *faulty) agree(i int) error {
 	st, err := f.status(i)
 	if err != nil {

@@ -13,10 +13,11 @@ import (
 	"time"
 )
 
-// released are the versions that clusters are upgraded from. Nodes of the first ask nobody how far the others are when they start.
+// releasedCommits lists the versions that clusters are upgraded from, oldest first. Nodes of the first one do not ask
+// for their peers' log positions when they start.
 var released = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c", "2cb4030"}
 
-// fromEach runs a test from each version that was released, with its binary.
+// forEachRelease builds each released version, and runs test with its binary.
 func fromEach(t *testing.T, test func(t *testing.T, old string)) {
 	for _, commit := range released {
 		t.Run(commit, func(t *testing.T) {
@@ -30,8 +31,9 @@ func fromEach(t *testing.T, test func(t *testing.T, old string)) {
 	}
 }
 
-// A cluster of the earlier version takes in a node of this one, is upgraded node by node, and takes in one of the earlier
-// version again; both are sent raft snapshots of the other version. Nodes of this version answer by nothing old at any time.
+// A cluster of an earlier version admits a node of this version, is upgraded node by node, and then admits a node of
+// the earlier version. Both new nodes get Raft snapshots from the other version. Nodes of this version never serve an
+// outdated state.
 func TestFaultVersionsAreMixed(t *testing.T) {
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
 		t.Skip("make faults runs it")
@@ -76,12 +78,12 @@ func versionsAreMixed(t *testing.T, old string) {
 	f.snapshotCame(k)
 }
 
-// compacted makes so many changes that members hold the first of them in a raft snapshot alone, and waits until they do.
+// forceLogCompaction writes until every member has a Raft snapshot and has dropped the first entries of its log.
 func (f *faulty) compacted() {
 	f.t.Helper()
-	f.writes(21_000, 0, 1, 2) // members keep 20,480 beside a snapshot
+	f.writes(21_000, 0, 1, 2) // members keep 20,480 entries besides a snapshot
 	large := strings.Repeat("x IN TXT "+strings.Repeat("y", 200)+"\n", 900)
-	for n := range 400 { // 64 MiB make one
+	for n := range 400 { // 64 MiB of entries trigger a snapshot
 		text := fmt.Sprintf("$ORIGIN large.example.\n$TTL 60\n@ IN SOA ns1.example.net. h.example.net. %d 3600 600 86400 60\n@ IN NS ns1.example.net.\n%s", n+1, unique(large))
 		f.must(f.do(n%3, http.MethodPut, "/zones/large.example", "text/dns", []byte(text), nil))
 	}
@@ -95,7 +97,7 @@ func (f *faulty) compacted() {
 	})
 }
 
-// unique gives each line a name of its own.
+// withUniqueOwners prefixes each line of a zone file, so that every record has a different owner name.
 func unique(lines string) string {
 	var b strings.Builder
 	for l := range strings.Lines(lines) {
@@ -104,13 +106,13 @@ func unique(lines string) string {
 	return b.String()
 }
 
-// snapshots are the raft snapshots on a node's disk.
+// raftSnapshots returns the paths of the node's Raft snapshots.
 func (p *process) snapshots() []string {
 	list, _ := filepath.Glob(filepath.Join(p.dataDir, "raft/snapshots/[0-9]*[0-9]"))
 	return list
 }
 
-// snapshotCame says that a node that has joined just now was sent a raft snapshot.
+// assertGotSnapshot checks that a node that has just joined was sent a Raft snapshot.
 func (f *faulty) snapshotCame(i int) {
 	f.t.Helper()
 	if len(f.nodes[i].snapshots()) == 0 {

@@ -15,7 +15,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// regional starts three nodes, each with the endpoint of its region on the same machine. more is for each node's file.
+// startRegions starts three nodes, each with its region's endpoint on the same machine. more is appended to each node's
+// configuration file.
 func (f *faulty) regional(more string) (endpoints []net.Listener) {
 	f.t.Helper()
 	var regions, pools, steer strings.Builder
@@ -42,10 +43,10 @@ func (f *faulty) regional(more string) (endpoints []net.Listener) {
 	return endpoints
 }
 
-// endpointOf is the address of a region's endpoint.
+// endpointOf returns the address of a region's endpoint.
 func endpointOf(region int) string { return fmt.Sprintf("45.33.%d.80", 11+region) }
 
-// extend adds to a node's file.
+// appendConfig appends text to node i's configuration file.
 func (f *faulty) extend(i int, text string) {
 	f.t.Helper()
 	old, err := os.ReadFile(f.nodes[i].config)
@@ -53,7 +54,7 @@ func (f *faulty) extend(i int, text string) {
 	writeFile(f.t, f.nodes[i].config, string(old)+text)
 }
 
-// accepting takes connections on a machine, and does no more.
+// acceptAndClose listens in a namespace, and closes every connection at once.
 func accepting(t *testing.T, ns *namespace, addr string) net.Listener {
 	t.Helper()
 	l, err := ns.listen(addr)
@@ -73,7 +74,7 @@ func accepting(t *testing.T, ns *namespace, addr string) net.Listener {
 	return l
 }
 
-// local is nil when a client in a region is sent to an address by a node. It asks on the node's own machine.
+// checkLocalAnswer returns nil if node i steers a region's clients to want. It queries from the node's own machine.
 func (f *faulty) local(i, region int, want string) error {
 	conn, err := f.nodes[i].ns.dial("udp", f.nodes[i].dns)
 	if err != nil {
@@ -90,7 +91,8 @@ func (f *faulty) local(i, region int, want string) error {
 	return nil
 }
 
-// check runs meridian cluster check on a node's machine.
+// checkClusterCheck runs `meridian cluster check` on node i's machine, and returns nil if it exits with code and prints
+// want.
 func (f *faulty) check(i, code int, says string) error {
 	text, err := f.run(i, "cluster", "check")
 	got := 0
@@ -103,8 +105,8 @@ func (f *faulty) check(i, code int, says string) error {
 	return nil
 }
 
-// Three agents of six vantages die at once, and then a region: it leaves the answers when the agents are
-// absent. They count again when they are back.
+// Three agents out of six vantages die at once, and then a region fails. The region leaves the answers once the agents
+// are marked absent. The agents vote again when they return.
 func TestFaultDeadAgents(t *testing.T) {
 	f := noMachines(t)
 	endpoints := f.regional("")
@@ -135,8 +137,9 @@ func TestFaultDeadAgents(t *testing.T) {
 	eventually(t, 30*time.Second, "the agents count again", func() error { return f.check(0, 1, "can lose 2 more vantages") })
 }
 
-// A node that is cut off with its own region goes on answering as before, by the two reference
-// targets that it does not reach. When it reaches them and still nobody else, the others are dead, and it sends all clients to its region.
+// A node that is cut off together with its region keeps its answers, because it cannot reach the two reference targets
+// either. When it reaches them but still no peer, it concludes that the other regions are dead, and steers all clients
+// to its own.
 func TestFaultCutOff(t *testing.T) {
 	const outside1, outside2 = "45.33.97.1", "45.33.98.1"
 	f := noMachines(t)
@@ -147,7 +150,7 @@ func TestFaultCutOff(t *testing.T) {
 
 	line := func(state string) { f.net.hub.must("ip", "link", "set", f.nodes[2].name, state) }
 	line("down")
-	inside := *f.cluster // as who asks on that machine
+	inside := *f.cluster // calls the API from the node's own machine
 	inside.client = &http.Client{Transport: &http.Transport{DialContext: f.nodes[2].ns.dialContext}}
 	eventually(t, 60*time.Second, "it has been without a leader for twice as long as it waits", func() error {
 		var st struct{ StateAge string }

@@ -15,15 +15,15 @@ import (
 	"github.com/miekg/dns"
 )
 
-// faulty is nodes in network namespaces of their own, in which `make faults` has
-// machines die, lose their disks and come back. Nothing of it is in the network of whoever runs it.
+// faultCluster is a cluster whose nodes each have a network namespace, so that machines can die, lose their disks and
+// come back. It does not touch the host's network.
 type faulty struct {
 	*cluster
 	net  *lan
-	here *namespace // from where clients ask
+	here *namespace // where queries and API calls come from
 }
 
-// noMachines is a network for a cluster, with clients and no node yet.
+// newEmptyFaultCluster returns a network with a client machine and no nodes. It skips the test outside `make faults`.
 func noMachines(t *testing.T) *faulty {
 	t.Helper()
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
@@ -36,7 +36,8 @@ func noMachines(t *testing.T) *faulty {
 	return f
 }
 
-// newFaulty starts a cluster of some nodes with a zone, and waits until all vote. program may be none, for that under test.
+// newFaultCluster starts the given number of nodes, waits until all vote, and loads the demo zone. The nodes run
+// program, or else the binary under test.
 func newFaulty(t *testing.T, nodes int, program ...string) *faulty {
 	t.Helper()
 	f := noMachines(t)
@@ -54,7 +55,8 @@ func newFaulty(t *testing.T, nodes int, program ...string) *faulty {
 	return f
 }
 
-// add makes a machine with a node that is not started yet. how is what its file says of the cluster.
+// addMachine adds a machine with a node that is not started yet, and returns its index. clusterSettings goes into the
+// cluster section of its configuration.
 func (f *faulty) add(how string) int {
 	f.t.Helper()
 	i := len(f.nodes)
@@ -67,7 +69,7 @@ func (f *faulty) add(how string) int {
 	return i
 }
 
-// configure writes a node's file.
+// writeConfig writes node i's configuration file.
 func (f *faulty) configure(i int, how string) {
 	f.t.Helper()
 	p := f.nodes[i]
@@ -75,13 +77,13 @@ func (f *faulty) configure(i int, how string) {
 		p.name, p.dataDir, p.dns, p.api, p.cluster, how))
 }
 
-// lose takes a node's disk away.
+// wipeDisk deletes node i's data directory.
 func (f *faulty) lose(i int) {
 	f.t.Helper()
 	f.must(os.RemoveAll(f.nodes[i].dataDir))
 }
 
-// power is that of a machine's network card: without it packets vanish.
+// setLink brings a machine's network interface up or down. While it is down, packets are dropped silently.
 func (f *faulty) power(i int, on bool) {
 	f.t.Helper()
 	state := "down"
@@ -89,12 +91,12 @@ func (f *faulty) power(i int, on bool) {
 		state = "up"
 	}
 	f.nodes[i].ns.must("ip", "link", "set", "eth0", state)
-	if on { // the kernel has taken it out
+	if on { // the kernel removed the route when the link went down
 		f.nodes[i].ns.must("ip", "route", "replace", "default", "dev", "eth0")
 	}
 }
 
-// ready is what a node says on /readyz; nil is 200.
+// checkReady returns nil if node i's /readyz answers 200.
 func (f *faulty) ready(i int) error {
 	res, err := f.client.Get("http://" + f.nodes[i].api + "/readyz")
 	if err != nil {
@@ -109,13 +111,14 @@ func (f *faulty) ready(i int) error {
 	return nil
 }
 
-// bank sets the address of bank.example.com, which clients must never be sent from to an earlier one.
+// setBankAddress sets the address of bank.example.com through node i. Clients must never get an earlier address
+// afterwards.
 func (f *faulty) bank(i int, address string) {
 	f.t.Helper()
 	f.must(f.do(i, http.MethodPut, "/zones/example.com/rrsets/bank.example.com/A", "application/json", fmt.Appendf(nil, `{"ttl":3600,"records":[%q]}`, address), nil))
 }
 
-// writes makes many changes, at all nodes that run.
+// writeMany makes count changes concurrently, spread over the given nodes.
 func (f *faulty) writes(many int, nodes ...int) {
 	f.t.Helper()
 	var all sync.WaitGroup
@@ -139,18 +142,18 @@ func (f *faulty) writes(many int, nodes ...int) {
 	}
 }
 
-// watcher asks a node for bank.example.com all the time.
+// bankWatcher continuously queries a node for bank.example.com, and records the distinct answers.
 type watcher struct {
 	mu    sync.Mutex
 	began time.Time
-	first map[string]time.Duration // when each answer first came
+	first map[string]time.Duration // by answer: the time until it first came
 
 	last    time.Time
-	longest time.Duration // without an answer, after the first
+	longest time.Duration // the longest time between two answers
 	stop    func()
 }
 
-// watch begins to ask a node, 200 times a second.
+// watchBank starts querying node i 200 times a second.
 func (f *faulty) watch(i int) *watcher {
 	f.t.Helper()
 	w := &watcher{began: time.Now(), first: map[string]time.Duration{}}
@@ -169,7 +172,7 @@ func (f *faulty) watch(i int) *watcher {
 			case <-tick.C:
 			}
 			q, _ := new(dns.Msg).SetQuestion("bank.example.com.", dns.TypeA).Pack()
-			_, _ = conn.Write(q) // refused while nobody is there
+			_, _ = conn.Write(q) // fails while the node is down
 		}
 	})
 	all.Go(func() { w.listen(conn, over) })
@@ -178,6 +181,7 @@ func (f *faulty) watch(i int) *watcher {
 	return w
 }
 
+// receive records responses until over is closed.
 func (w *watcher) listen(conn net.Conn, over <-chan struct{}) {
 	buf := make([]byte, 4096)
 	for {
@@ -188,7 +192,7 @@ func (w *watcher) listen(conn net.Conn, over <-chan struct{}) {
 		default:
 		}
 		m := new(dns.Msg)
-		if err != nil || m.Unpack(buf[:n]) != nil || m.Truncated { // those that waited come all at once, which is limited
+		if err != nil || m.Unpack(buf[:n]) != nil || m.Truncated { // queued queries are answered in a burst, which is rate-limited
 			continue
 		}
 		answer := dns.RcodeToString[m.Rcode]
@@ -208,7 +212,7 @@ func (w *watcher) listen(conn net.Conn, over <-chan struct{}) {
 	}
 }
 
-// saw is the answers that came, with when each first did.
+// answers returns the distinct answers so far, each with the time until it first came.
 func (w *watcher) saw() map[string]time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -219,7 +223,7 @@ func (w *watcher) saw() map[string]time.Duration {
 	return list
 }
 
-// answers waits until there is one.
+// awaitAnswer waits for the first answer.
 func (w *watcher) answers(t *testing.T) {
 	t.Helper()
 	eventually(t, 20*time.Second, "it answers", func() error {
@@ -230,7 +234,7 @@ func (w *watcher) answers(t *testing.T) {
 	})
 }
 
-// only fails the test when a node gave another answer than one, or none.
+// assertOnly stops the watcher, and fails the test unless the node gave exactly this one answer.
 func (w *watcher) only(t *testing.T, who, answer string) {
 	t.Helper()
 	w.stop()

@@ -14,8 +14,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// ferret is one case of the Ferret dataset: what at least three of BIND, NSD,
-// Knot DNS and PowerDNS answer alike.
+// ferretCase is one case of the Ferret dataset: a zone, a query, and the response that at least three of BIND, NSD,
+// Knot DNS and PowerDNS agree on.
 type ferret struct {
 	ID        int
 	Origin    string
@@ -30,7 +30,7 @@ type ferret struct {
 
 const ferretFile = "../../../shared/conformance/ferret-sample.jsonl"
 
-// A few cases of the same kind, for where the dataset is not.
+// builtinFerretCases run even where the dataset is missing.
 var ferretByHand = []ferret{
 	{1, "bar.", []string{"bar. 500 IN SOA ns. root. 3 4 5 6 600", "bar. 500 IN NS ns.outside.", "*.bar. 500 IN DNAME foo.bar.", "a.*.foo.bar. 500 IN A 192.0.2.1"},
 		"x.bar.", "DNAME", "NOERROR", true, []string{"x.bar. 500 IN DNAME foo.bar."}, nil},
@@ -42,8 +42,7 @@ var ferretByHand = []ferret{
 		"b.bar.", "A", "NOERROR", true, nil, []string{"bar. 500 IN SOA ns. root. 3 4 5 6 600"}},
 }
 
-// TestFerret puts every case's zone into a real node, asks its question over
-// UDP and takes the zone out again.
+// TestFerret imports each case's zone into a real node, sends its query over UDP, and deletes the zone again.
 func TestFerret(t *testing.T) {
 	cases := ferretByHand
 	f, err := os.Open(ferretFile)
@@ -81,6 +80,7 @@ func TestFerret(t *testing.T) {
 	t.Logf("%d cases, %d wrong, %v", len(cases), bad, time.Since(start).Round(time.Millisecond))
 }
 
+// run reports whether the node gives the expected response, and fails the test if not.
 func (f *ferret) run(c *cluster) bool {
 	t := c.t
 	t.Helper()
@@ -105,7 +105,7 @@ func (f *ferret) run(c *cluster) bool {
 	return ok
 }
 
-// records are the records of a case as recordSet gives them.
+// records parses a case's records, and returns them in the format of recordSet.
 func (f *ferret) records(t *testing.T, texts []string) string {
 	t.Helper()
 	var list []dns.RR

@@ -16,21 +16,22 @@ import (
 
 const ordersRW, ordersRO = "orders-rw.example.com", "orders-ro.example.com"
 
-// patient is for monitors here: a drill is aborted when a loaded machine has a replica miss some probes.
+// tolerantMonitor is the monitor timing of this test. With a stricter one, a replica that misses probes on a loaded
+// machine would abort the drill.
 const patient = "interval: 1s, timeout: 950ms, fall: 5, rise: 1"
 
-// handover is a real Patroni cluster with a member in each region, of which the one with the primary is taken out.
+// handoverTest is a Meridian cluster and a real Patroni cluster with one member in each region.
 type handover struct {
 	*cluster
 	t *testing.T
 	p *peertest.Patroni
 	w *watch
-	// seen are the reports that there were already.
+	// seenReports holds the IDs of the reports that earlier steps have matched.
 	seen map[string]bool
 }
 
-// TestE2EHandover drains, rehearses and loses the region of the primary, there and back. Each time writers end with a
-// primary that takes writes, and there is a report of it.
+// TestE2EHandover drains, evacuates and kills the region of the primary, and restores it. Each time, writers must end
+// up at a primary that accepts writes, and there must be a report.
 func TestE2EHandover(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -64,10 +65,10 @@ func TestE2EHandover(t *testing.T) {
 	v.w.judge()
 }
 
-// regionOf is the region of a member.
+// regionOf returns the name of a Patroni member's region.
 func (c *cluster) regionOf(m *peertest.Member) string { return c.regions[m.Name[2]-'1'].name }
 
-// onDrain declares the pool, with one member in each region, by what a drain does with its primary.
+// configurePool declares the pool, with one member in each region and the given onDrain setting.
 func (v *handover) onDrain(how string) {
 	v.t.Helper()
 	var b strings.Builder
@@ -87,7 +88,8 @@ func (v *handover) onDrain(how string) {
 	v.declare(v.t, b.String())
 }
 
-// ends wants writers at another member than the old primary, which takes writes, and gives that one and the report of it.
+// awaitHandover waits until writers go to a new primary that accepts writes, and until there is a new report whose
+// title contains title. It returns both.
 func (v *handover) ends(old *peertest.Member, title string) (*peertest.Member, api.Report) {
 	v.t.Helper()
 	now := v.p.AwaitOther(v.t, old)
@@ -112,7 +114,7 @@ func (v *handover) ends(old *peertest.Member, title string) (*peertest.Member, a
 	return now, report
 }
 
-// promoted is the title of a report of a promotion from one member to another.
+// awaitPromotion waits for a new primary, checks the report of its promotion, and returns it.
 func (v *handover) promoted(old *peertest.Member) (now *peertest.Member) {
 	v.t.Helper()
 	now, report := v.ends(old, "took over from "+old.Name)
@@ -122,7 +124,7 @@ func (v *handover) promoted(old *peertest.Member) (now *peertest.Member) {
 	return now
 }
 
-// whole waits until all members but those of a drained region serve readers or writers.
+// awaitAllMembers waits until the primary serves writers and both replicas serve readers.
 func (v *handover) whole() (primary *peertest.Member) {
 	v.t.Helper()
 	primary, replicas := v.p.AwaitAll(v.t)
@@ -131,7 +133,7 @@ func (v *handover) whole() (primary *peertest.Member) {
 	return primary
 }
 
-// allowed waits until a command that only checks has no objection. Probes see a replica's new timeline after Patroni does.
+// awaitAllowed repeats a dry run until it succeeds. Probes see a replica's new timeline later than Patroni does.
 func (v *handover) allowed(args ...string) {
 	v.t.Helper()
 	eventually(v.t, 60*time.Second, strings.Join(args, " "), func() error {
@@ -142,7 +144,8 @@ func (v *handover) allowed(args ...string) {
 	})
 }
 
-// waits drains a primary that somebody else has to replace.
+// drainAndSwitchManually drains the primary's region, checks that the drain waits, and then switches over through
+// Patroni.
 func (v *handover) waits(old *peertest.Member) {
 	v.t.Helper()
 	region := "region/" + v.regionOf(old)
@@ -164,6 +167,7 @@ func (v *handover) waits(old *peertest.Member) {
 	v.undrain(region, successor)
 }
 
+// undrain lifts the drain, and checks that the primary stays the same.
 func (v *handover) undrain(region string, primary *peertest.Member) {
 	v.t.Helper()
 	if out, err := v.run(0, "undrain", region); err != nil {
@@ -174,7 +178,7 @@ func (v *handover) undrain(region string, primary *peertest.Member) {
 	}
 }
 
-// drains has Meridian replace the primary of a region.
+// drainWithSwitchover drains the primary's region, so that Meridian itself requests the switchover.
 func (v *handover) drains() {
 	v.t.Helper()
 	old := v.whole()
@@ -191,7 +195,7 @@ func (v *handover) drains() {
 	v.undrain(region, v.promoted(old))
 }
 
-// drills evacuates the region of the primary by a plan.
+// evacuateByDrill evacuates the primary's region with a drill.
 func (v *handover) drills() {
 	v.t.Helper()
 	old := v.whole()
@@ -209,7 +213,7 @@ func (v *handover) drills() {
 	}
 }
 
-// fails kills all of the region of the primary, and brings it back.
+// killPrimary kills the primary, waits for the failover, and revives the old primary.
 func (v *handover) fails() {
 	v.t.Helper()
 	old := v.whole()

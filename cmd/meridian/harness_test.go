@@ -47,9 +47,11 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
+// adminToken is the admin token of every test cluster.
 const token = "e2e-token-0123456789"
 
-// cluster is real `meridian serve` processes, three but where a test says otherwise, with their regions' backends.
+// cluster is a set of real `meridian serve` processes, three unless a test changes that, and one HTTP backend per
+// region. Its methods identify nodes by index.
 type cluster struct {
 	t       *testing.T
 	dir     string
@@ -57,51 +59,53 @@ type cluster struct {
 	nodes   []*process
 	regions [3]*region
 	zone    string
-	askers  map[int]*asker // of the load that was started last
+	askers  map[int]*asker // by node index, from the latest startLoad
 }
 
+// process is one node: its addresses, its files, and its process while it runs.
 type process struct {
 	name              string
-	ns                *namespace // nil is the network of this process
+	ns                *namespace // nil means the test's own network
 	dns, api, cluster string
 	config            string
-	workDir           string // what it is started in; "" is here
-	binary            string // "" is that under test
+	workDir           string // "" means the test's working directory
+	binary            string // "" means the binary under test
 	dataDir           string
-	env               []string // beside that of the test
+	env               []string // added to the test's environment
 	cmd               *exec.Cmd
 	log               *os.File
 	exited            chan struct{}
 }
 
-// region is a region's HTTP backend, with its own log.
+// region is a region's HTTP backend, which records its requests.
 type region struct {
 	name, iata, client string
 	addr               string // address:port
 	mu                 sync.Mutex
 	server             *http.Server
-	hits               []time.Time // of requests that are not probes
-	refused            []time.Time // connections closed while broken
+	hits               []time.Time // times of the requests that are not probes
+	refused            []time.Time // times of the connections that were reset while broken
 	refuser            net.Listener
 }
 
+// testRegions lists the regions of every test cluster, each with a client subnet that is located there.
 var regionSeeds = [3]struct{ name, iata, client string }{
 	{"us-east", "IAD", "8.8.8.0/24"}, {"eu-central", "FRA", "91.10.0.0/24"}, {"ap-southeast", "SIN", "165.21.0.0/24"},
 }
 
-// loopbacks hands out addresses in 127.0.0.0/8 that no other cluster of this process uses.
 var loopbacks struct {
 	sync.Mutex
 	next int
 }
 
-// freePort returns an address on host that stays reserved for the test, also while its server restarts.
+// freeAddr returns an address on host whose port stays reserved for the test, across all test processes and also while
+// its server restarts.
 func freePort(t *testing.T, host string) string {
 	t.Helper()
 	return peertest.Addr(t, host)
 }
 
-// newCluster makes the regions and the nodes' configurations, and starts nothing.
+// newCluster starts the regions' backends and writes the nodes' configuration files. It starts no node.
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{t: t, dir: t.TempDir(), client: http.DefaultClient, nodes: make([]*process, len(regionSeeds)), zone: "example.com"}
@@ -141,7 +145,7 @@ func newCluster(t *testing.T) *cluster {
 	return c
 }
 
-// killAll ends the nodes, and shows their logs when the test has failed.
+// killAll kills the nodes, and prints their logs if the test has failed.
 func (c *cluster) killAll() {
 	for _, p := range c.nodes {
 		p.kill()
@@ -152,6 +156,7 @@ func (c *cluster) killAll() {
 	}
 }
 
+// tail returns the last n bytes of b.
 func tail(b []byte, n int) []byte {
 	if len(b) > n {
 		return b[len(b)-n:]
@@ -159,7 +164,7 @@ func tail(b []byte, n int) []byte {
 	return b
 }
 
-// start runs a node.
+// start starts node i, without waiting for it to be ready.
 func (c *cluster) start(i int) {
 	c.t.Helper()
 	p := c.nodes[i]
@@ -190,11 +195,11 @@ func (c *cluster) start(i int) {
 func (p *process) kill() {
 	p.crash()
 	if p.dataDir != "" {
-		_ = os.Remove(filepath.Join(p.dataDir, crashloop.File)) // there may be none
+		_ = os.Remove(filepath.Join(p.dataDir, crashloop.File)) // the file may not exist
 	}
 }
 
-// crash is kill -9.
+// crash kills the node with SIGKILL, and waits for it to exit.
 func (p *process) crash() {
 	if p.cmd != nil && p.cmd.Process != nil {
 		_ = p.cmd.Process.Signal(syscall.SIGKILL)
@@ -202,7 +207,7 @@ func (p *process) crash() {
 	}
 }
 
-// eventually polls until fn gives nil.
+// eventually polls until fn returns nil. After limit, it fails the test with what and the last error.
 func eventually(t *testing.T, limit time.Duration, what string, fn func() error) {
 	t.Helper()
 	deadline := time.Now().Add(limit)
@@ -214,11 +219,12 @@ func eventually(t *testing.T, limit time.Duration, what string, fn func() error)
 		if time.Now().After(deadline) {
 			t.Fatalf("%s: not within %v: %v", what, limit, err)
 		}
-		time.Sleep(20 * time.Millisecond) // the poll's pace; the deadline decides
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
-// up starts three nodes, loads zone and configuration, and waits until all of them answer by it.
+// startAndConfigure starts three nodes and loads the demo zone and the default configuration. It waits until all nodes
+// steer by it and see every endpoint up.
 func (c *cluster) up(monitor string, ttl int) {
 	c.t.Helper()
 	for i := range c.nodes {
@@ -244,7 +250,7 @@ func (c *cluster) up(monitor string, ttl int) {
 	eventually(c.t, 60*time.Second, "every endpoint is up by the cluster's verdict", c.healthy)
 }
 
-// voters is nil when the first node knows of so many, and of a leader.
+// checkVoters returns nil if the first node knows a leader and exactly want voters.
 func (c *cluster) voters(want int) error {
 	st, err := c.status(0)
 	if err != nil {
@@ -262,10 +268,10 @@ func (c *cluster) voters(want int) error {
 	return nil
 }
 
-// healthy is nil when every node holds every endpoint to be up.
+// checkHealthy returns nil if every node has one endpoint per region, and sees all of them up.
 func (c *cluster) healthy() error { return c.allUp(len(c.regions)) }
 
-// allUp is healthy with so many endpoints.
+// checkEndpointsUp returns nil if every node has the given number of endpoints, and sees all of them up.
 func (c *cluster) allUp(endpoints int) error {
 	for i := range c.nodes {
 		var h struct {
@@ -286,6 +292,8 @@ func (c *cluster) allUp(endpoints int) error {
 	return nil
 }
 
+// defaultConfig returns a configuration in which www.example.com steers to the nearest region's backend. monitor holds
+// the monitor's timing, such as [FastMonitor].
 func (c *cluster) document(monitor string, ttl int) string {
 	var b strings.Builder
 	_, port, _ := net.SplitHostPort(c.regions[0].addr)
@@ -304,6 +312,7 @@ func (c *cluster) document(monitor string, ttl int) string {
 	return b.String()
 }
 
+// must fails the test if err is not nil.
 func (c *cluster) must(err error) {
 	c.t.Helper()
 	if err != nil {
@@ -311,7 +320,7 @@ func (c *cluster) must(err error) {
 	}
 }
 
-// httpError is an answer that is not 2xx.
+// httpError is an HTTP response with an unexpected status.
 type httpError struct {
 	status int
 	body   string
@@ -319,7 +328,8 @@ type httpError struct {
 
 func (e *httpError) Error() string { return fmt.Sprintf("status %d: %s", e.status, e.body) }
 
-// do calls a node's API.
+// callAPI calls node i's API as the admin, and decodes the JSON response into into, unless that is nil. A status of 300
+// or more is an [HTTPError].
 func (c *cluster) do(i int, method, path, media string, body []byte, into any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -349,6 +359,7 @@ func (c *cluster) do(i int, method, path, media string, body []byte, into any) e
 	return json.Unmarshal(b, into)
 }
 
+// clusterStatus holds the fields of GET /cluster that the tests read.
 type clusterStatus struct {
 	Leader, Role, Problem string
 	Members               []struct {
@@ -359,13 +370,14 @@ type clusterStatus struct {
 	}
 }
 
+// status returns node i's view of the cluster.
 func (c *cluster) status(i int) (clusterStatus, error) {
 	var st clusterStatus
 	err := c.do(i, http.MethodGet, "/cluster", "", nil, &st)
 	return st, err
 }
 
-// leader is the index of the node that leads.
+// leader waits until a node reports that it leads, and returns its index.
 func (c *cluster) leader() int {
 	c.t.Helper()
 	at := -1
@@ -382,7 +394,7 @@ func (c *cluster) leader() int {
 	return at
 }
 
-// run runs the CLI against a node and gives what it printed.
+// runCLI runs the CLI against node i, and returns its combined output.
 func (c *cluster) run(i int, args ...string) (string, error) {
 	file, err := binary()
 	if err != nil {
@@ -394,14 +406,14 @@ func (c *cluster) run(i int, args ...string) (string, error) {
 	return string(out), err
 }
 
-// event is one line of /events.
+// event is one event from GET /events.
 type event struct {
 	Type, Text, Object string
 	Index              uint64
 	At                 time.Time
 }
 
-// events reads a node's events from now on until the test ends.
+// events streams node i's events until the test ends. The stream starts with recent past events.
 func (c *cluster) events(i int) <-chan event {
 	c.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -431,6 +443,7 @@ func (c *cluster) events(i int) <-chan event {
 	return out
 }
 
+// host returns the backend's IP address.
 func (r *region) host() string {
 	host, _, _ := net.SplitHostPort(r.addr)
 	return host
@@ -460,7 +473,7 @@ func (r *region) heal(t *testing.T) {
 	go func(s *http.Server) { _ = s.Serve(l) }(r.server)
 }
 
-// breaks ends the region's server; what comes is accepted, noted and reset.
+// fail stops the region's HTTP server. New connections are accepted, recorded and reset.
 func (r *region) breaks(t *testing.T) {
 	t.Helper()
 	r.mu.Lock()

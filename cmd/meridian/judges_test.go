@@ -10,10 +10,9 @@ import (
 	"time"
 )
 
-// Two programs that judge name servers as registries and operators do are let
-// loose on a zone. They want port 53, a root and a delegation, so all of it
-// lives in a network namespace: NSD is the root and the domain above, and
-// Meridian serves the zone on two addresses of each family.
+// Zonemaster and DNSViz check a zone as registries and operators do. They need port 53, a root and a delegation, so
+// everything runs in a network namespace: NSD serves the root and the parent zone, and Meridian serves the zone on two
+// addresses of each family.
 
 const (
 	rootAddr  = "45.33.1.1"
@@ -43,7 +42,7 @@ www	IN CNAME @
 old	IN DNAME www
 `}
 
-// judgedWorld starts the servers, with the zone loaded.
+// startDelegatedZone starts NSD and Meridian in a new namespace, and imports the zone.
 func judgedWorld(t *testing.T) *namespace {
 	t.Helper()
 	nsd := lookPeer(t, "nsd")
@@ -132,7 +131,7 @@ func TestDNSViz(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		// grok prints what there is to say at a level, and above.
+		// grok prints the findings at the given level and above.
 		if text := strings.TrimSpace(string(out)); level == "info" && !strings.Contains(text, "x.old."+judgedZone.name) || level == "warning" && text != "" {
 			t.Errorf("at level %s:\n%s", level, text)
 		}

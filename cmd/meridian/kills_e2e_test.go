@@ -15,7 +15,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// many is how often something is done in `make e2e`; in `make test` it is done a few times.
+// repeatCount returns n in `make e2e`, and 3 in `make test`.
 func many(n int) int {
 	if runs() > 1 {
 		return n
@@ -23,9 +23,9 @@ func many(n int) int {
 	return 3
 }
 
-// target is a backend that serves HTTP until it is killed.
+// killableBackend serves HTTP until it is killed or made to hang.
 type target struct {
-	name string // of its pool and of its service, which answers it while it is up, and the spare after that
+	name string // of its pool and its service, which fails over to spareAddress
 	host string
 	l    net.Listener
 	mu   sync.Mutex
@@ -33,10 +33,10 @@ type target struct {
 	hung bool
 }
 
-// spare is what services answer when their target is down.
+// spareAddress is the answer of a service whose backend is down.
 const spare = "192.0.2.99"
 
-// startTargets starts backends at addresses of their own and one port.
+// startBackends starts one backend per name, on different addresses with a common port.
 func startTargets(t *testing.T, names []string) (list []*target, port string) {
 	t.Helper()
 	loopbacks.Lock()
@@ -87,12 +87,12 @@ func (k *target) serve() {
 				fmt.Fprint(conn, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
 				return
 			}
-			_, _ = conn.Read(make([]byte, 1)) // until whoever asks gives up
+			_, _ = conn.Read(make([]byte, 1)) // blocks until the client gives up
 		}()
 	}
 }
 
-// kill ends it as kill -9 does: what comes is refused.
+// kill closes the listener and all connections, as kill -9 would.
 func (k *target) kill() {
 	k.l.Close()
 	k.mu.Lock()
@@ -102,14 +102,14 @@ func (k *target) kill() {
 	}
 }
 
-// hang lets it take connections and answer nothing any more.
+// hang makes the backend accept connections but never respond.
 func (k *target) hang() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.hung = true
 }
 
-// killDocument is a document with a service for each target.
+// failoverConfig returns a configuration with a failover service for each backend.
 func killDocument(list []*target, port, monitor string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "monitors:\n  - {name: web, http: {port: %s, path: /}, %s}\npools:\n  - {name: spare, endpoints: [{name: a, address: %s}]}\n", port, monitor, spare)
@@ -123,7 +123,7 @@ func killDocument(list []*target, port, monitor string) string {
 	return b.String()
 }
 
-// upWith starts the nodes with a service for each target, and waits until all of them answer all targets by verdicts.
+// startWithBackends starts the nodes with a service for each backend, and waits until all backends are up.
 func (c *cluster) upWith(list []*target, port, monitor string) {
 	c.t.Helper()
 	for i := range c.nodes {
@@ -135,6 +135,7 @@ func (c *cluster) upWith(list []*target, port, monitor string) {
 	c.targetsUp(list)
 }
 
+// awaitBackendsUp waits until every node has the verdict "up" for every backend.
 func (c *cluster) targetsUp(list []*target) {
 	c.t.Helper()
 	eventually(c.t, 60*time.Second, "every target is up by the cluster's verdict", func() error {
@@ -159,7 +160,7 @@ func (c *cluster) targetsUp(list []*target) {
 	})
 }
 
-// lastNamed asks a server until it has not answered an address for half a second, and gives when it last did.
+// lastAnswerWith queries a server until it has not answered with host for half a second, and returns when it last did.
 func lastNamed(server, name, host string, limit time.Duration) (time.Time, error) {
 	client := &dns.Client{Timeout: 200 * time.Millisecond}
 	q := new(dns.Msg).SetQuestion(name+".example.com.", dns.TypeA)
@@ -169,7 +170,7 @@ func lastNamed(server, name, host string, limit time.Duration) (time.Time, error
 		q.Id = dns.Id()
 		a, _, err := client.Exchange(q, server)
 		switch {
-		case err != nil: // a lost question says nothing
+		case err != nil: // a lost query proves nothing
 		case len(addresses(a)) == 0:
 			return last, fmt.Errorf("%s: an empty answer for %s", server, name)
 		case addresses(a)[0] == host:
@@ -178,12 +179,13 @@ func lastNamed(server, name, host string, limit time.Duration) (time.Time, error
 		if time.Now().After(end) {
 			return last, fmt.Errorf("%s still answers %s for %s after %v", server, host, name, limit)
 		}
-		time.Sleep(10*time.Millisecond - time.Since(asked)%(10*time.Millisecond)) // the pace of asking
+		time.Sleep(10*time.Millisecond - time.Since(asked)%(10*time.Millisecond)) // one query every 10 ms
 	}
 	return last, nil
 }
 
-// watchLeave gives how long after a moment the last server still named a target, when all have left it.
+// timeDeparture waits until a backend has left the answers of all servers, and returns the time from began to the last
+// answer with it.
 func watchLeave(t *testing.T, servers []string, k *target, began time.Time) time.Duration {
 	t.Helper()
 	times := make([]time.Time, len(servers))
@@ -206,13 +208,14 @@ func watchLeave(t *testing.T, servers []string, k *target, began time.Time) time
 	return last.Sub(began)
 }
 
-// killEach kills targets one after the other, half of them by silence if silent, and lists how long each was answered.
+// killEach kills the backends one after another, and returns how long each stayed in the answers. If silent is set,
+// every second one hangs instead.
 func killEach(t *testing.T, servers []string, list []*target, silent bool, spacing time.Duration) []time.Duration {
 	t.Helper()
 	took := make([]time.Duration, len(list))
 	var all sync.WaitGroup
 	for i, k := range list {
-		time.Sleep(spacing/2 + time.Duration(rand.Int64N(int64(spacing)))) // another moment of the interval each time
+		time.Sleep(spacing/2 + time.Duration(rand.Int64N(int64(spacing)))) // a random moment in the probe interval
 		began := time.Now()
 		if silent && i%2 == 1 {
 			k.hang()
@@ -225,6 +228,7 @@ func killEach(t *testing.T, servers []string, list []*target, silent bool, spaci
 	return took
 }
 
+// numberedNames returns n names such as k000 and k001.
 func named(prefix string, n int) (list []string) {
 	for i := range n {
 		list = append(list, fmt.Sprintf("%s%03d", prefix, i))
@@ -232,6 +236,7 @@ func named(prefix string, n int) (list []string) {
 	return list
 }
 
+// dnsAddrs returns the nodes' DNS addresses.
 func (c *cluster) servers() (list []string) {
 	for _, p := range c.nodes {
 		list = append(list, p.dns)
@@ -239,7 +244,8 @@ func (c *cluster) servers() (list []string) {
 	return list
 }
 
-// A killed endpoint leaves every node's answers, whether it refuses or is silent. Each is killed once, so that no penalty has a part in it.
+// A killed endpoint leaves every node's answers, whether it refuses connections or hangs. Each is killed only once, so
+// that flap penalties play no part.
 func TestE2EKills(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -249,8 +255,8 @@ func TestE2EKills(t *testing.T) {
 	percentiles(t, "killed (half refuse, half are silent) to the last answer at any node (interval 1s, fall 3, timeout 500ms)", took)
 }
 
-// The backend, the vantage and the leader of one region die together: the other
-// nodes leave it all the same.
+// A region's backend and its node, which is the leader, die together. The other nodes still remove the backend from
+// their answers.
 func TestE2ERegionKills(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -275,7 +281,7 @@ func TestE2ERegionKills(t *testing.T) {
 				others = append(others, p.dns)
 			}
 		}
-		time.Sleep(time.Duration(rand.Int64N(int64(time.Second)))) // another moment of the interval each time
+		time.Sleep(time.Duration(rand.Int64N(int64(time.Second)))) // a random moment in the probe interval
 		k := list[3*i+dead]
 		began := time.Now()
 		k.kill()

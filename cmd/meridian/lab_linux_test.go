@@ -33,6 +33,7 @@ var (
 	labNodes   = []string{"45.33.11.53", "45.33.12.53", "45.33.13.53"}
 )
 
+// lab is the cluster together with the DNS hierarchy and the validating resolvers around it.
 type lab struct {
 	*cluster
 	ns         *namespace
@@ -45,7 +46,7 @@ type lab struct {
 	ds         map[string]string   // by zone: its DS records in com
 }
 
-// wholeLab is set by `make e2e` and `make dnssec`. Otherwise only the short test runs, and without Knot Resolver.
+// fullLab is set by `make e2e` and `make dnssec`. Otherwise only the short test runs, and without Knot Resolver.
 var wholeLab = os.Getenv("MERIDIAN_E2E_RUNS") != ""
 
 func longLab(t *testing.T) {
@@ -54,6 +55,7 @@ func longLab(t *testing.T) {
 	}
 }
 
+// newLab starts the hierarchy, the validators and three nodes without zones.
 func newLab(t *testing.T) *lab {
 	t.Helper()
 	for _, name := range []string{"nsd", "ldns-signzone", "delv"} {
@@ -91,9 +93,10 @@ cluster: {listen: "%[3]s:7300", %[5]s}
 probing: {allow: [45.33.0.0/16]}
 `
 
+// path returns the path of a file in the lab's directory.
 func (l *lab) path(name string) string { return filepath.Join(l.dir, name) }
 
-// try runs a shell command in the lab's network and directory.
+// trySh runs a shell command in the lab's network and directory, and returns its output.
 func (l *lab) try(script string) (string, error) {
 	shell, err := docShell(l.t.Context(), l.dir, "PATH=$PATH:/usr/sbin; "+script, "MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+token)
 	if err != nil {
@@ -108,7 +111,7 @@ func (l *lab) try(script string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// sh runs a command that must succeed.
+// sh formats and runs a shell command that must succeed, and returns its output.
 func (l *lab) sh(format string, args ...any) string {
 	l.t.Helper()
 	out, err := l.try(fmt.Sprintf(format, args...))
@@ -116,7 +119,7 @@ func (l *lab) sh(format string, args ...any) string {
 	return out
 }
 
-// refuses runs a command that must fail, and give a reason.
+// assertFails runs a shell command that must fail and print reason.
 func (l *lab) refuses(script, reason string) {
 	l.t.Helper()
 	if out, err := l.try(script); err == nil || !strings.Contains(out, reason) {
@@ -124,7 +127,7 @@ func (l *lab) refuses(script, reason string) {
 	}
 }
 
-// daemon runs a server until the test ends.
+// startDaemon runs a server in the lab until the test ends.
 func (l *lab) daemon(name string, args ...string) (cmd *exec.Cmd, stop func()) {
 	cmd = l.ns.command(append([]string{peertest.Program(l.t, name)}, args...)...)
 	return cmd, peertest.Start(l.t, cmd, syscall.SIGTERM)
@@ -158,9 +161,10 @@ func (l *lab) awaitSerial(host, zone string, serial uint32) {
 	})
 }
 
-// labServerName is the hostname of a nameserver.
+// labServerName returns the host name of the nameserver at an address.
 func labServerName(host string) string { return "ns" + strings.Split(host, ".")[2] + ".nic.com." }
 
+// labNS returns NS records that delegate owner to the nameservers at hosts.
 func labNS(owner string, hosts ...string) (text string) {
 	for _, host := range hosts {
 		text += fmt.Sprintf("%s IN NS %s\n", owner, labServerName(host))
@@ -168,6 +172,7 @@ func labNS(owner string, hosts ...string) (text string) {
 	return text
 }
 
+// labAddresses returns the A records of the nameservers at hosts.
 func labAddresses(hosts ...string) (text string) {
 	for _, host := range hosts {
 		text += fmt.Sprintf("%s 3600 IN A %s\n", labServerName(host), host)
@@ -175,18 +180,19 @@ func labAddresses(hosts ...string) (text string) {
 	return text
 }
 
-// labApex starts a zone file.
+// labApex returns the start of a zone file: its directives, SOA and NS records.
 func labApex(zone string, serial uint32, ttl int, hosts ...string) string {
 	return fmt.Sprintf("$ORIGIN %s\n$TTL %d\n@ IN SOA %s hostmaster.nic.com. %d 14400 3600 604800 %d\n",
 		dns.Fqdn(zone), ttl, labServerName(hosts[0]), serial, labTTL) + labNS("@", hosts...)
 }
 
-// ldnsKey makes a key for a zone that Meridian has no part in.
+// ldnsKey generates a key with ldns, and returns its base file name and DS record.
 func (l *lab) ldnsKey(zone string) (key, ds string) {
 	key = l.sh("ldns-keygen -k -a ECDSAP256SHA256 %s", zone)
 	return key, l.sh("cat %s.ds", key) + "\n"
 }
 
+// ldnsSign returns a zone file signed with key.
 func (l *lab) ldnsSign(key, text string) string {
 	writeFile(l.t, l.path("unsigned"), text)
 	return l.sh("ldns-signzone -i 20200101 -f - unsigned %s", key) + "\n"
@@ -219,6 +225,7 @@ func (l *lab) startHierarchy() {
 	writeFile(l.t, l.path("root.conf"), fmt.Sprintf("trust-anchors { . static-ds %s %s %s %q; };\n", f[3], f[4], f[5], f[6]))
 }
 
+// parentZone returns the signed com zone with the current delegations and DS records.
 func (l *lab) parentZone() zoneText {
 	text := labApex("com", l.serial, 3600, labParents...) + fmt.Sprintln("$TTL", labTTL) +
 		labAddresses(slices.Concat(labNodes, labParents, []string{labRoot, labChildren, labProvider})...)
@@ -232,7 +239,7 @@ func (l *lab) parentZone() zoneText {
 	return zoneText{"com", l.ldnsSign(l.parentKey, text)}
 }
 
-// publish brings some servers of com up to date.
+// publishParent loads the current com zone into the given parent servers, and waits until they serve it.
 func (l *lab) publish(hosts ...string) {
 	l.serial++
 	zone := l.parentZone()

@@ -61,7 +61,7 @@ zone:
 `},
 }
 
-// move is a secure zone at another provider, with validators watching.
+// migration moves a signed zone between another provider and Meridian, while validators watch.
 type move struct {
 	*audience
 	provider
@@ -71,6 +71,8 @@ type move struct {
 	secondary    bool // Meridian transfers the zone from the provider
 }
 
+// forEachProvider runs test with BIND and with Knot DNS as the other provider, each signing with its entry in
+// algorithms.
 func eachProvider(t *testing.T, algorithms [2]string, test func(*move)) {
 	longLab(t)
 	for _, tool := range []string{"knotd", "keymgr", "dnssec-keygen", "nsupdate"} {
@@ -98,6 +100,7 @@ func eachProvider(t *testing.T, algorithms [2]string, test func(*move)) {
 	}
 }
 
+// fill replaces the placeholders of a provider's commands and configuration.
 func (m *move) fill(text string) string {
 	return strings.NewReplacer("DIR", m.home, "HOST", labProvider, "ALG", m.algorithm).Replace(text)
 }
@@ -117,10 +120,10 @@ func (m *move) startProvider() {
 	})
 }
 
-// waitsForCaches are the commands that the page says are refused at first.
+// waitsForCaches matches the commands that, as the page says, are refused until caches have expired.
 var waitsForCaches = regexp.MustCompile(`^meridian zone (ds|delete) `)
 
-// follow runs the commands under a heading of the page. A comment restricts a command to one provider.
+// runSection runs the commands under a heading of the migration page. A comment restricts a command to one provider.
 func (m *move) follow(heading string) {
 	m.t.Helper()
 	m.t.Log(time.Now().Format(time.TimeOnly), heading)
@@ -174,7 +177,7 @@ func (m *move) delegate(hosts ...string) {
 	m.follow("Change the delegation")
 }
 
-// register publishes the DS records that Meridian gives out.
+// publishDS publishes the DS records that Meridian asks for, of which there must be want.
 func (m *move) register(want int) {
 	ds := m.signing(movedZone).DS
 	if len(ds) != want {
@@ -185,7 +188,7 @@ func (m *move) register(want int) {
 	m.outlastCaches()
 }
 
-// join makes Meridian the second signer.
+// addSecondSigner makes Meridian the zone's second signer.
 func (m *move) join() {
 	m.follow("Copy the zone")
 	m.follow("Exchange keys")
@@ -196,7 +199,8 @@ func (m *move) join() {
 	m.delegate(labProvider, labNodes[0], labNodes[1])
 }
 
-// movedTooEarly claims that a zone has moved while it is still delegated to Meridian, which must keep its keys.
+// assertWaitsForDelegation claims that a zone has moved while it is still delegated to Meridian, and checks that
+// Meridian keeps waiting for the parent.
 func (l *lab) movedTooEarly(zone string) {
 	l.sh("meridian zone unsign %s --moved", zone)
 	eventually(l.t, labPatience, "the zone waits for its delegation", func() error {

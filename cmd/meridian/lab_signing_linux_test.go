@@ -100,6 +100,7 @@ func (a *audience) rollWithLaggingParent() {
 	a.drive(labZones, "secure", a.killLeader)
 }
 
+// restartLeader kills the leader, waits for a new one, and restarts the killed node.
 func (l *lab) killLeader() {
 	i := l.leader()
 	l.nodes[i].kill()
@@ -139,7 +140,7 @@ func TestE2ELabOutages(t *testing.T) {
 		a.listen(labTTL * time.Second)
 	}
 
-	a.stop() // nobody can answer while all nodes are down
+	a.stop() // no query can succeed while all nodes are down
 	for _, p := range l.nodes {
 		p.kill()
 	}
@@ -152,7 +153,7 @@ func TestE2ELabOutages(t *testing.T) {
 	a.listen(3 * labValidity)
 }
 
-// TestE2ELabJudges has the tools of registries and operators examine each kind of denial.
+// TestE2ELabCheckers runs the checking tools of registries and operators on each kind of denial.
 func TestE2ELabJudges(t *testing.T) {
 	longLab(t)
 	peertest.Program(t, "dnsviz")
@@ -172,6 +173,7 @@ func TestE2ELabJudges(t *testing.T) {
 	}
 }
 
+// checkWithDelv checks that delv validates the answer to every lab question.
 func (l *lab) delv(zone string) {
 	for _, q := range labQuestions {
 		want := "fully validated"
@@ -185,6 +187,7 @@ func (l *lab) delv(zone string) {
 	}
 }
 
+// checkWithDNSViz checks that DNSViz finds the zone secure and without errors.
 func (l *lab) dnsviz(zone string) {
 	names := map[string]string{}
 	for _, q := range labQuestions {
@@ -199,6 +202,7 @@ func (l *lab) dnsviz(zone string) {
 	}
 }
 
+// checkWithZonemaster checks that Zonemaster reports no error and no DNSSEC warning.
 func (l *lab) zonemaster(zone string) {
 	var report []struct {
 		Level, Module, Tag string

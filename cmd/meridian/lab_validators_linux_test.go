@@ -74,28 +74,30 @@ func (l *lab) startValidators() {
 	}
 }
 
-// labQuestion is a question and what its answer must be. A # in the name stands for a random number.
+// labQuestion is a query and the kind of answer that it must get. A # in the name stands for a random number.
 type labQuestion struct {
 	name string
 	typ  uint16
 	want labOutcome
 }
 
+// labOutcome is the kind of answer that a labQuestion expects.
 type labOutcome int
 
 const (
 	labData     labOutcome = iota // records of the type
-	labNoData                     // none
+	labNoData                     // NODATA
 	labNoName                     // NXDOMAIN, which compact denial turns into NODATA
 	labEither                     // records or none, as steering decides
 	labUnsigned                   // records from below an insecure delegation
 )
 
+// nameIn returns the question's fully qualified name in a zone.
 func (q labQuestion) in(zone string) string {
 	return strings.TrimPrefix(strings.ReplaceAll(q.name, "#", fmt.Sprint(rand.N(1000)))+"."+zone+".", ".")
 }
 
-// fault says what is wrong with a resolver's response, if anything.
+// problem describes what is wrong with a resolver's response, or returns "".
 func (q labQuestion) fault(m *dns.Msg, secure bool) string {
 	found := false
 	for _, rr := range m.Answer {
@@ -112,7 +114,7 @@ func (q labQuestion) fault(m *dns.Msg, secure bool) string {
 	return ""
 }
 
-// audience keeps asking every validator, and fails the test on any bad answer.
+// validatorWatch keeps querying every validator, and fails the test on any bad answer.
 type audience struct {
 	*lab
 	zones     []string
@@ -123,6 +125,7 @@ type audience struct {
 	stop      func()
 }
 
+// watchValidators starts sending the questions about each zone to every validator, and waits for the first round.
 func (l *lab) watch(zones []string, questions []labQuestion) *audience {
 	a := &audience{lab: l, zones: zones, questions: questions}
 	ctx, cancel := context.WithCancel(l.t.Context())
@@ -178,7 +181,7 @@ func (a *audience) askOnce(v validator, zone string, q labQuestion) error {
 	return nil
 }
 
-// listen waits while each validator answers rounds of questions: one, or as many as fill the given time.
+// awaitRounds waits while each validator answers whole rounds of questions: one, or as many as fill the given time.
 func (a *audience) listen(atLeast time.Duration) {
 	a.t.Helper()
 	var goal [len(a.answers)]int64
@@ -198,5 +201,5 @@ func (a *audience) listen(atLeast time.Duration) {
 	}
 }
 
-// outlastCaches listens until a delegation, and whatever was fetched through it, has expired.
+// outlastCaches keeps checking answers until a delegation, and everything fetched through it, has expired.
 func (a *audience) outlastCaches() { a.listen((2*labTTL + 2) * time.Second) }

@@ -8,7 +8,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// labRecords has every corner of a zone. NEXT is another zone of the cluster.
+// labRecords covers the corner cases of a zone. NEXT stands for another zone of the cluster.
 const labRecords = `
 @           MX    10 Mail
 @           TXT   "v=spf1 mx -all"
@@ -46,10 +46,10 @@ var labQuestions = []labQuestion{
 	{"open", dns.TypeDS, labNoData}, {"host.open", dns.TypeA, labUnsigned},
 }
 
-// labZones are named after the denial that they get.
+// labZones are named after their kind of denial.
 var labZones = []string{"nsec.com", "nsec3.com", "compact.com"}
 
-// host serves labZones from the cluster, unsigned, each with a secure and an insecure child.
+// hostZones serves labZones from the cluster, unsigned, each with a secure and an insecure child.
 func (l *lab) host() {
 	regions, pools, services := "regions:\n", "pools:\n", "services:"
 	for _, s := range l.sites {
@@ -103,7 +103,8 @@ const (
 	labCheckFlags = " --resolver " + labResolver + " --trust-anchor root.key"
 )
 
-// each runs a meridian command for each of labZones, in place of ZONE. DENIAL stands for the zone's kind of denial.
+// runForEachZone runs a meridian command for each of labZones, in place of ZONE. DENIAL stands for the zone's kind of
+// denial.
 func (l *lab) each(command string) {
 	l.t.Helper()
 	l.t.Log(time.Now().Format(time.TimeOnly), command)
@@ -112,6 +113,7 @@ func (l *lab) each(command string) {
 	}
 }
 
+// signingStatus holds the fields of a zone's DNSSEC status that the tests read.
 type labStatus struct {
 	State, Step, Waiting string
 	DS                   []string
@@ -124,8 +126,8 @@ func (l *lab) signing(zone string) (s labStatus) {
 	return s
 }
 
-// drive plays the registrar until the zones are in a state: it publishes DS records as soon as Meridian gives them out.
-// inStep, if set, is called once in each step of the first zone.
+// driveToState acts as the registrar until the zones are in the given state: it publishes DS records as soon as
+// Meridian asks for them. inStep, if set, is called once in each step of the first zone.
 func (l *lab) drive(zones []string, state string, inStep func()) {
 	l.t.Helper()
 	last := ""

@@ -16,22 +16,22 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// put is a write of an object, or a look at it that cannot be outdated.
+// operation is the input of a write to an object, or of a final read that cannot be stale.
 type put struct {
 	object string
-	mark   string // what it writes, which nothing else does
-	based  uint64 // its If-Match; 0 is none
+	mark   string // the unique value that it writes
+	based  uint64 // the revision in If-Match, or 0
 	look   bool
 }
 
-// outcome is what a client knows of a put.
+// operationResult is what a client knows about the result of an operation.
 type outcome struct {
-	revision uint64 // of the object after it; 0 when nobody has seen that
+	revision uint64 // of the object afterwards; 0 if no client has seen it
 	stale    bool
 	unknown  bool
 }
 
-// objectModel is an object as a client may think of it: its state is the revision that last changed it.
+// objectModel is the sequential specification of an object. Its state is the revision that last changed it.
 var objectModel = porcupine.NondeterministicModel{
 	Init: func() []any { return []any{uint64(0)} },
 	Step: func(state, input, output any) []any {
@@ -64,18 +64,18 @@ var objectModel = porcupine.NondeterministicModel{
 	DescribeOperation: func(input, output any) string { return fmt.Sprintf("%+v: %+v", input, output) },
 }
 
-// history is what clients of a cluster did and saw.
+// operationLog records the operations of a cluster's clients and their results.
 type history struct {
 	c     *cluster
 	began time.Time
 
 	mu    sync.Mutex
 	puts  []porcupine.Operation
-	marks map[string]uint64 // the revision of each that was seen
-	index []uint64          // the latest X-Index that each node has given
+	marks map[string]uint64 // by written value: the revision at which it was read
+	index []uint64          // by node: the highest X-Index so far
 }
 
-// read looks at an object at a node, and checks that the node has not gone back.
+// read returns an object's revision on node i, and checks that the node's index has not decreased.
 func (h *history) read(i int, object string) (revision uint64, err error) {
 	h.mu.Lock()
 	least := h.index[i]
@@ -105,7 +105,7 @@ func (h *history) read(i int, object string) (revision uint64, err error) {
 	return revision, err
 }
 
-// write makes a put at a node, and notes what is known of it.
+// write sends a write to node i, and records its result.
 func (h *history) write(client, i int, in put) {
 	headers := map[string]string{}
 	if in.based != 0 {
@@ -118,7 +118,7 @@ func (h *history) write(client, i int, in put) {
 	out := outcome{}
 	switch {
 	case err != nil && strings.Contains(err.Error(), "connection refused"):
-		return // it was never sent
+		return // the write was never sent
 	case err != nil || res.StatusCode == http.StatusServiceUnavailable:
 		out.unknown, done = true, math.MaxInt64 // it may take effect at any time from now on
 	case res.StatusCode == http.StatusPreconditionFailed:
@@ -133,8 +133,8 @@ func (h *history) write(client, i int, in put) {
 	h.puts = append(h.puts, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: int64(call), Return: int64(done)})
 }
 
-// Conditional and other writes take effect one after the other, each between its call and its answer, though nodes are killed
-// and come back all the while; and no node's reads go back.
+// Writes, conditional or not, are linearizable while nodes are killed and restarted, and no node's reads go back in
+// time.
 func TestE2ELinearizable(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -164,7 +164,7 @@ func TestE2ELinearizable(t *testing.T) {
 	for client := range 4 {
 		loop(func(n int) {
 			in := put{object: objects[rand.IntN(len(objects))], mark: fmt.Sprintf("w%d-%d", client, n)}
-			if client > 0 { // the others' are conditional
+			if client > 0 { // only client 0 writes unconditionally
 				revision, err := h.read(rand.IntN(len(c.nodes)), in.object)
 				if err != nil {
 					return
@@ -179,7 +179,7 @@ func TestE2ELinearizable(t *testing.T) {
 	}
 	for range 4 {
 		i := rand.IntN(len(c.nodes))
-		time.Sleep(rand.N(time.Second)) // another moment each time
+		time.Sleep(rand.N(time.Second)) // a random moment
 		c.nodes[i].kill()
 		time.Sleep(rand.N(time.Second))
 		c.start(i)

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// lossy drops 5 % of the packets to and from targets, at random and both ways, until the test ends.
+// dropPackets drops a random 5% of the packets to and from the backends until the test ends.
 func lossy(t *testing.T, list []*target, port string) {
 	t.Helper()
 	nft := lookPeer(t, "nft")
@@ -44,8 +44,8 @@ func lossy(t *testing.T, list []*target, port string) {
 	})
 }
 
-// Ten endpoints over paths that lose 5 % both ways: none fails over in 30 minutes
-// (MERIDIAN_E2E_LOSS sets another time). Not in `make test`: beside other tests a probe may be late for want of a processor.
+// No endpoint out of ten fails over in 30 minutes (or MERIDIAN_E2E_LOSS) with 5% packet loss in both directions. `make
+// test` skips this, because other tests could delay probes by competing for the CPU.
 func TestE2ELoss(t *testing.T) {
 	if runs() == 1 {
 		t.Skip("part of make e2e")
@@ -81,10 +81,10 @@ func TestE2ELoss(t *testing.T) {
 	failed2, total2 := c.samples()
 	failed, total = failed2-failed, total2-total
 	p := failed / total
-	// A vantage goes down after three failures in a row, begun by one in each success,
-	// and is back after two successes in a row. Two of three must be down at once.
-	rate := math.Pow(p, 3) * (1 - p) // a second and vantage
-	away := 2 / (1 - p) / (1 - p)    // seconds, at the most
+	// A vantage's opinion turns down after a success and three failures in a row, and up after two successes in a row.
+	// A failover needs two of the three down at once.
+	rate := math.Pow(p, 3) * (1 - p) // of turning down, per second and vantage
+	away := 2 / (1 - p) / (1 - p)    // seconds until it is up again, at most
 	expected := last.Seconds() * float64(len(list)) * 6 * rate * rate * away
 	t.Logf("5 %% loss both ways for %v, %d endpoints: %d false failovers; %.0f of %.0f probes failed (%.2f %%), by which %.2g are to be expected",
 		last, len(list), downs, failed, total, 100*p, expected)
@@ -92,7 +92,7 @@ func TestE2ELoss(t *testing.T) {
 
 var sampleLine = regexp.MustCompile(`(?m)^meridian_probe_samples_total\{kind="http",result="(\w+)"\} (\S+)$`)
 
-// samples counts the probes that all nodes have made.
+// countProbes returns how many HTTP probes have failed, and how many were made, on all nodes.
 func (c *cluster) samples() (failed, total float64) {
 	c.t.Helper()
 	for _, p := range c.nodes {

@@ -1,5 +1,8 @@
-// Command meridian is a node of Meridian, the demo of a whole cluster, and the
-// client that operators use.
+// Command meridian runs a node or probe agent, the three-region demo, and the client commands for operators.
+//
+// This package holds only the parts that belong to the process: flags, signals, inherited sockets, systemd
+// notifications and memory limits. It knows nothing about DNS serving, Raft or the API's routes, which are behind the
+// packages node and client. Start with serve.go. Tests that run the built binary are under test/.
 package main
 
 import (
@@ -17,15 +20,16 @@ func main() {
 	os.Exit(client.Run(context.Background(), rootCommand(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
+// rootCommand returns the whole command tree: the client's commands plus serve, recover and demo.
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
 	return client.Command(version, commit, serveCommand(), recoverCommand(), demoCommand())
 }
 
-// version is set by the linker (make build); otherwise the build's own record is asked.
+// version is set by the linker in `make build`. If it is empty, the build information is used.
 var version string
 
-// buildVersion is the version and the commit it was built from, as far as the build knows them.
+// buildVersion returns the program's version and its commit, which is empty if unknown.
 func buildVersion() (name, commit string) {
 	if version != "" {
 		return version, ""

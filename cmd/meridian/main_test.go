@@ -11,7 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 )
 
-// TestEveryCommandTeaches holds every command to its help: what it does, at length where it changes something, and examples.
+// TestEveryCommandHasHelp checks that every command has a summary and help lines that fit, and that the main commands
+// have examples.
 func TestEveryCommandTeaches(t *testing.T) {
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {

@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// What is measured is taken by any node, read back from every other, and gone
-// from all when it is too old; a member killed and started again has it from its disk.
+// Any node accepts latency and load measurements, every node returns them, and all drop them when they expire. A
+// restarted node recovers them from its disk.
 func TestE2EMeasured(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

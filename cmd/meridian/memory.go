@@ -11,14 +11,15 @@ import (
 
 const (
 	heapEvery = 2 * time.Second
-	// A burst, such as an import, allocates burstBytes or more. It is over when less than calmBytes were allocated in heapEvery.
+	// A burst, such as an import, allocates burstBytes or more. It ends when less than calmBytes are allocated in one
+	// heapCheckInterval.
 	burstBytes = 128 << 20
 	calmBytes  = 16 << 20
 )
 
-// tendHeap keeps the process near the size of its state until ctx ends. Answers leave no garbage, so Go alone
-// would keep the garbage of a large change for minutes. memory is what the process may use, or 0 if that is
-// unknown. GOGC in the environment turns this off.
+// manageHeap keeps the process's memory close to the size of its state until ctx is done. Queries allocate nothing, so
+// the runtime alone would keep the garbage of a large change for minutes. memory is the number of bytes that the
+// process may use, or 0 if unknown. Setting GOGC in the environment disables manageHeap.
 func tendHeap(ctx context.Context, memory int64) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -41,7 +42,7 @@ func tendHeap(ctx context.Context, memory int64) {
 	}
 }
 
-// paceCollector sets the room for garbage, now and after each collection until ctx ends.
+// paceCollector sets the GC percentage and the soft memory limit, now and after each collection until ctx is done.
 func paceCollector(ctx context.Context, memory int64) {
 	if ctx.Err() != nil {
 		return
@@ -55,7 +56,7 @@ func paceCollector(ctx context.Context, memory int64) {
 	runtime.AddCleanup(new(*byte), func(memory int64) { paceCollector(ctx, memory) }, memory)
 }
 
-// gauge reads one of the runtime's sizes in bytes, less some others.
+// readRuntimeBytes returns the runtime metric name minus the metrics in less, in bytes.
 func gauge(name string, less ...string) int64 {
 	samples := []metrics.Sample{{Name: name + ":bytes"}}
 	for _, part := range less {
@@ -69,19 +70,21 @@ func gauge(name string, less ...string) int64 {
 	return size
 }
 
-// leastRoom keeps collections of a small heap rare, because each delays answers. Such a heap triples at most.
+// minHeapGrowth keeps collections of a small heap rare, because each one delays answers. Such a heap still triples at
+// most.
 const leastRoom = 96 << 20
 
-// garbagePercent is how far a heap may grow until the next collection: by half, but at least by leastRoom.
+// gcPercent returns how far a heap of live bytes may grow until the next collection: by half, but at least by
+// minHeapGrowth, and by 200% at most.
 func garbagePercent(live int64) int {
 	return int(min(100*max(live/2, leastRoom)/max(live, 1), 200))
 }
 
-// softLimit is what Go may take from the system, given the memory that the process may use. Unlike the room for
-// garbage, it also covers the overhead: gaps in the heap, stacks and bookkeeping.
+// softLimit returns the runtime's soft memory limit, given the memory that the process may use. Unlike the GC
+// percentage, the limit also covers the overhead: heap fragmentation, stacks and bookkeeping.
 //
-// The aim is half of the memory, because a restart runs two processes. The limit rises quickly for a heap that does not
-// fit into that half, and always leaves room for garbage, so that collections never follow each other without pause.
+// The target is half of the memory, because a graceful restart runs two processes. The limit rises quickly for a heap
+// that does not fit into that half, and always leaves space for garbage, so that collections never run back to back.
 func softLimit(memory, live, overhead int64) int64 {
 	usable := memory - memory/16 // the program and Raft's mapped log take the rest
 	half := usable / 2
@@ -89,10 +92,11 @@ func softLimit(memory, live, overhead int64) int64 {
 	return max(min(half+3*max(0, live-full), usable), live+overhead+min(leastRoom/2, memory/16))
 }
 
-// burst follows how many bytes the process has allocated since it started.
+// burstDetector detects the end of an allocation burst. Its fields hold the total of allocated bytes at the last calm
+// reading and at the last reading.
 type burst struct{ calm, last uint64 }
 
-// ended takes the next reading, and says whether it is the first calm one after a burst.
+// ended records the total of allocated bytes, and reports whether this is the first calm reading after a burst.
 func (b *burst) ended(allocated uint64) (ended bool) {
 	if allocated-b.last < calmBytes {
 		ended = allocated-b.calm >= burstBytes

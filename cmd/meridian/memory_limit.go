@@ -61,6 +61,7 @@ func memoryCgroups(root fs.FS) (dirs []string) {
 	return dirs
 }
 
+// readLines returns the lines of a file, or one empty line if it cannot be read.
 func readLines(root fs.FS, file string) []string {
 	text, _ := fs.ReadFile(root, file) // a missing file sets no limit
 	return strings.Split(string(text), "\n")

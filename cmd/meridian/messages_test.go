@@ -13,7 +13,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// packet is a message by hand: flags, the four counts, and what follows.
+// rawMessage builds a DNS message from its flags, its four section counts and its body. It validates nothing.
 func handmade(flags uint16, qd, an, ns, ar int, parts ...[]byte) []byte {
 	b := []byte{0, 0}
 	for _, v := range []uint16{flags, uint16(qd), uint16(an), uint16(ns), uint16(ar)} {
@@ -22,6 +22,7 @@ func handmade(flags uint16, qd, an, ns, ar int, parts ...[]byte) []byte {
 	return append(b, bytes.Join(parts, nil)...)
 }
 
+// rawQuestion returns a question section entry in wire format.
 func ask(name string, typ, class uint16) []byte {
 	b := make([]byte, 300)
 	n, err := dns.PackDomainName(name, b, 0, nil, false)
@@ -31,7 +32,7 @@ func ask(name string, typ, class uint16) []byte {
 	return be.BigEndian.AppendUint16(be.BigEndian.AppendUint16(b[:n], typ), class)
 }
 
-// edns is an OPT record with a version, flags, and options in hexadecimal.
+// rawOPT returns an OPT record with a version, flags, and options given in hexadecimal.
 func edns(version uint8, flags uint16, options string) []byte {
 	data, err := hex.DecodeString(strings.ReplaceAll(options, " ", ""))
 	if err != nil {
@@ -53,9 +54,8 @@ var (
 	askA   = ask("ns.msg.test.", dns.TypeA, 1)
 )
 
-// messages are D-01 to D-38: what BIND, NSD and Knot DNS are asked as well. Where
-// the three do not agree, or Meridian differs from them, own says what it does
-// and why; the same is in docs/conformance.md.
+// messageCases covers D-01 to D-38. BIND, NSD and Knot DNS get the same messages. Where they disagree, or Meridian
+// differs from them, own is Meridian's response and why is the reason. docs/conformance.md lists the same differences.
 var messages = []struct {
 	id     string
 	packet []byte
@@ -123,12 +123,12 @@ var messages = []struct {
 	{"EDNS option of no octets cut off", handmade(0, 1, 0, 0, 1, askSOA, edns(0, 0, "0064")), "", ""},
 }
 
-// outline is a response as messages compare it.
+// describeResponse returns the RCODE, flags, counts and EDNS fields of a response as text for comparison.
 func outline(b []byte) string {
 	if b == nil {
 		return "no response"
 	}
-	if len(b) == 12 { // the same error, with the question or without
+	if len(b) == 12 { // an error counts the same with or without the question
 		return dns.RcodeToString[int(b[3]&15)]
 	}
 	m := new(dns.Msg)
@@ -185,7 +185,7 @@ func TestMessages(t *testing.T) {
 	}
 }
 
-// once sends a packet and waits for the response, for long enough where none is due.
+// exchangeRaw sends a packet over UDP, twice at most, and returns the response, or nil if none comes.
 func once(t *testing.T, addr string, packet []byte) []byte {
 	t.Helper()
 	conn, err := net.Dial("udp", addr)

@@ -22,13 +22,13 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// pageShell follows a page of the manual in a network namespace, where its fixed ports are free.
+// pageShell runs the commands of a documentation page in a network namespace, where the page's fixed ports are free.
 type pageShell struct {
 	t        *testing.T
 	network  *namespace
 	dir      string
 	env      []string
-	commands []docCommand // that have not run yet
+	commands []docCommand // not yet run
 }
 
 func newPageShell(t *testing.T, page, dir string, peers ...string) *pageShell {
@@ -50,7 +50,7 @@ func newPageShell(t *testing.T, page, dir string, peers ...string) *pageShell {
 	return s
 }
 
-// next takes the page's next command.
+// next removes and returns the page's next command.
 func (s *pageShell) next() string {
 	c := s.commands[0]
 	s.commands = s.commands[1:]
@@ -115,7 +115,7 @@ func TestPrometheusWatchesTheDemo(t *testing.T) {
 	peertest.Start(t, s.command(s.next()), os.Interrupt)
 	s.awaitData(`sum(meridian_endpoint_state{state="up"}) == 9`, `min(meridian_node_spare_voters) == 1`)
 
-	const outage = `alertname=~"Meridian.*Down"` // a busy machine may rightly set off others
+	const outage = `alertname=~"Meridian.*Down"` // a busy machine may rightly trigger other alerts
 	s.run(s.next())
 	s.awaitData(
 		`ALERTS{alertstate="firing", alertname="MeridianRegionDown", region="us-east"}`,
@@ -154,7 +154,7 @@ END`)
 	}
 }
 
-// TestDnstapPage follows docs/dnstap.md. The node starts before its collector, and wants a token for its metrics.
+// TestDnstapPage follows docs/dnstap.md. The node starts before its collector, and requires a token for its metrics.
 func TestDnstapPage(t *testing.T) {
 	t.Parallel()
 	s := newPageShell(t, "dnstap.md", t.TempDir(), "fstrm_capture", "dnstap-read", "dig")

@@ -12,13 +12,14 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// peerPages have tests of their own, because their commands need other servers.
+// pagesWithOwnTests lists the pages that TestDocsCommands skips, because their commands need other servers or a cluster
+// of their own.
 var peerPages = map[string]bool{"dnssec.md": true, "dnssec-migration.md": true, updatesPage: true, certificatesPage: true, "transfers.md": true, "monitoring.md": true, "secondary.md": true, "dnstap.md": true}
 
 const alertRules = "deploy/prometheus/alerts.yml"
 
-// declaredMetrics finds possible names in the source, whole or after their file's prefix.
-// Some metrics appear only once their feature is in use.
+// declaredMetrics returns every string literal in the source that could be a metric name, alone or after its file's
+// prefix. Some metrics are exported only once their feature is in use.
 func declaredMetrics(t *testing.T) map[string]bool {
 	t.Helper()
 	names, literal := map[string]bool{}, regexp.MustCompile(`"([a-z_]+)"`)
@@ -58,7 +59,7 @@ func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
 	}
 }
 
-// TestDocsCommands checks that the documented metrics exist.
+// Alert rules and dashboards use only documented metrics. TestDocsCommands checks that those exist.
 func TestRulesAndDashboardsUseDocumentedMetrics(t *testing.T) {
 	panels, annotations := dashboardQueries(t)
 	reference, used := deployFile(t, "docs/metrics.md"), deployFile(t, alertRules)+strings.Join(append(panels, annotations...), " ")
@@ -74,7 +75,7 @@ func TestPrometheusExample(t *testing.T) {
 	peertest.Run(t, exec.Command(peertest.Program(t, "promtool"), "check", "config", "--syntax-only", file))
 }
 
-// dashboardQueries lists the PromQL of all dashboards, with variables filled in as Grafana does for "All".
+// dashboardQueries returns the PromQL of all dashboards, with variables filled in as Grafana does for "All".
 func dashboardQueries(t *testing.T) (panels, annotations []string) {
 	t.Helper()
 	fill := strings.NewReplacer("$job", "meridian", "$service", ".*", "$pool", ".*", "$instance", ".*",

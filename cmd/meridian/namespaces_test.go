@@ -11,15 +11,17 @@ import (
 	"testing"
 )
 
-// namespace is a network of its own, gone with the test.
+// namespace is a Linux network namespace that is deleted when the test ends. Its name contains the process ID, so that
+// test processes do not collide.
 type namespace struct {
 	t    *testing.T
 	name string
 }
 
+// namespaceDir is where iproute2 keeps named namespaces.
 const namespaceDir = "/run/netns"
 
-// newNamespace makes one with addresses on its loopback interface. Who may not make one skips the test.
+// newNamespace creates a namespace with addrs on its loopback interface. It skips the test if that is not permitted.
 func newNamespace(t *testing.T, name string, addrs ...string) *namespace {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -41,7 +43,7 @@ func newNamespace(t *testing.T, name string, addrs ...string) *namespace {
 	return n
 }
 
-// sweepNamespaces removes what a test process that was killed has left, daemons in it included.
+// removeStaleNamespaces deletes the namespaces of test processes that were killed, and kills the daemons in them.
 func sweepNamespaces() {
 	list, _ := filepath.Glob(filepath.Join(namespaceDir, "meridian-*"))
 	for _, file := range list {
@@ -60,6 +62,7 @@ func sweepNamespaces() {
 	}
 }
 
+// addAddress assigns an IPv4 or IPv6 address to a device.
 func (n *namespace) address(addr, device string) {
 	n.t.Helper()
 	if strings.Contains(addr, ":") {
@@ -69,13 +72,14 @@ func (n *namespace) address(addr, device string) {
 	}
 }
 
-// lan is hosts on one bridge, which has a namespace of its own as each of them
-// does: nothing of it is in the network of whoever runs the test.
+// lan is a set of hosts on one bridge. The bridge and each host have their own namespace, so the machine's own network
+// is untouched.
 type lan struct {
 	t   *testing.T
 	hub *namespace
 }
 
+// newLAN creates a bridge without hosts.
 func newLAN(t *testing.T) *lan {
 	t.Helper()
 	l := &lan{t, newNamespace(t, "hub")}
@@ -84,7 +88,7 @@ func newLAN(t *testing.T) *lan {
 	return l
 }
 
-// host adds one, which reaches every other directly, whatever its address.
+// addHost adds a host, which reaches every other host directly, whatever its address.
 func (l *lan) host(name, addr string) *namespace {
 	l.t.Helper()
 	n := newNamespace(l.t, name)
@@ -96,7 +100,7 @@ func (l *lan) host(name, addr string) *namespace {
 	return n
 }
 
-// command is a command that runs in the namespace; without one it runs here.
+// command returns a command that runs in the namespace, or in the test's own network if n is nil.
 func (n *namespace) command(args ...string) *exec.Cmd {
 	if n != nil {
 		args = append([]string{"ip", "netns", "exec", n.name}, args...)
@@ -104,6 +108,7 @@ func (n *namespace) command(args ...string) *exec.Cmd {
 	return exec.Command(args[0], args[1:]...)
 }
 
+// mustRun runs a command in the namespace, and fails the test if it fails.
 func (n *namespace) must(args ...string) {
 	n.t.Helper()
 	if out, err := n.command(args...).CombinedOutput(); err != nil {
@@ -111,7 +116,7 @@ func (n *namespace) must(args ...string) {
 	}
 }
 
-// start runs a daemon until the test ends.
+// start runs a daemon in the namespace until the test ends.
 func (n *namespace) start(env []string, args ...string) {
 	n.t.Helper()
 	cmd := n.command(args...)

@@ -9,12 +9,13 @@ import (
 	"text/tabwriter"
 )
 
-// normaliser takes out of what is printed what differs from run to run.
+// normalizer replaces the parts of the CLI's output that differ between runs with fixed values.
 type normaliser struct {
-	known *strings.Replacer // addresses and ports of this run
+	known *strings.Replacer // replaces this run's addresses and ports
 	rules []rule
 }
 
+// replacement replaces the matches of a regular expression.
 type rule struct {
 	find *regexp.Regexp
 	put  string
@@ -46,7 +47,7 @@ func (c *cluster) normaliser() *normaliser {
 		{`revisions \d+ and \d+`, "revisions 11 and 12"},
 		{`(?m)^#\d+  `, "#12  "},
 		{`(?m)^Entries \d+ to \d+ (.*) \d+:[0-9a-f]{64}`, "Entries 1 to 12 $1 12:7b92e4f4e3a58541..."},
-		{`--for \d+h\d+m\d+s`, "--for 2h0m0s"}, // what is left of it
+		{`--for \d+h\d+m\d+s`, "--for 2h0m0s"}, // the remaining time
 		{`-r\d+\.(zone|yaml|backup)`, "-r12.$1"},
 		{`of cluster [0-9a-f]{16}`, "of cluster 5c0a1e2f3b4d5c6e"},
 		{`; \d+ (KiB|bytes)`, "; 12 KiB"},
@@ -70,11 +71,12 @@ var (
 	duration = regexp.MustCompile(`^\d[\d.]*(ns|µs|ms|s)$`)
 	voteList = regexp.MustCompile(`^(us-east|eu-central|ap-southeast) (up|down|pending)(, \S+ \S+)*$`)
 	tookLine = regexp.MustCompile(`(?m)^  (dns|connect|tls|first byte|took) +\S+.*$`)
-	// headingLine is tableHeading with headings such as 1ST BYTE.
+	// headingLine matches a table's heading line, including headings such as 1ST BYTE.
 	headingLine = regexp.MustCompile(`^[A-Z]{2,}( [A-Z]+)*(  +[A-Z0-9 ]+)+$`)
 	anyGap      = regexp.MustCompile(`  +`)
 )
 
+// normalize returns text with fixed values, and with $HOME in place of the directory work.
 func (n *normaliser) normal(text, work string) string {
 	text = n.known.Replace(strings.ReplaceAll(text, work, "$HOME"))
 	for _, r := range n.rules {
@@ -99,7 +101,7 @@ func (n *normaliser) normal(text, work string) string {
 	return strings.Join(out, "\n")
 }
 
-// aligned is a table of which the cells that differ from run to run are others, in columns again.
+// normalizeTable replaces the cells of a table that differ between runs, and realigns its columns.
 func aligned(lines []string) []string {
 	var rows [][]string
 	for _, l := range lines {
@@ -126,7 +128,7 @@ func aligned(lines []string) []string {
 				row[i] = "1.23ms"
 			case h == "VOTED" && cell == "pending":
 				row[i] = "up"
-			case voteList.MatchString(cell): // who votes last is chance
+			case voteList.MatchString(cell): // the order of the votes is random
 				status := "down"
 				if strings.Contains(cell+",", " up,") {
 					status = "up"
@@ -135,7 +137,7 @@ func aligned(lines []string) []string {
 			}
 		}
 	}
-	rows = slices.CompactFunc(rows, slices.Equal[[]string]) // how many samples there are by now is chance
+	rows = slices.CompactFunc(rows, slices.Equal[[]string]) // the number of samples so far is random
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, row := range rows {

@@ -19,22 +19,22 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 )
 
-// told is a notice as a webhook gets it.
+// notice is one notification in a webhook's body.
 type told struct {
 	ID, Event, What, Key, Text string
 	Firing, Resolves           bool
 }
 
-// hook is a receiver of signed webhooks that a test runs.
+// webhookReceiver receives signed webhooks and records their notices.
 type hook struct {
 	url     string
 	mu      sync.Mutex
 	refuses bool
-	asked   int // requests, taken or not
+	asked   int // accepted or not
 	bad     []string
-	notices map[string]told   // by id
-	bodies  map[string]string // of messages, by id
-	again   int               // messages that came more than once
+	notices map[string]told   // by ID
+	bodies  map[string]string // of messages, by ID
+	again   int               // messages that arrived more than once
 }
 
 const hookSecret = "hook-secret-0123456789"
@@ -47,6 +47,7 @@ func startHook(t *testing.T) *hook {
 	return h
 }
 
+// handle checks a message's signature and IDs, and records it.
 func (h *hook) take(w http.ResponseWriter, req *http.Request) {
 	body, err := io.ReadAll(req.Body)
 	h.mu.Lock()
@@ -83,13 +84,14 @@ func (h *hook) take(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
+// setRefusing makes the receiver answer 503, or stop doing so, and resets its request count.
 func (h *hook) refuse(yes bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.refuses, h.asked = yes, 0
 }
 
-// count is how many notices came of something, each once.
+// count returns the number of distinct notices with the given key and kind of change.
 func (h *hook) count(key, what string) (n int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -101,8 +103,8 @@ func (h *hook) count(key, what string) (n int) {
 	return n
 }
 
-// TestE2ENotifications: a webhook is told of a backend that stops and is back, whichever node leads, whatever dies
-// between: at least once, and by ids exactly once.
+// TestE2ENotifications checks that a webhook learns of each failure and recovery of a backend, even if leaders die in
+// between: at least once, and always under the same ID.
 func TestE2ENotifications(t *testing.T) {
 	t.Parallel()
 	h := startHook(t)
@@ -123,7 +125,7 @@ func TestE2ENotifications(t *testing.T) {
 			return nil
 		})
 	}
-	// Each region once, as the second failure of one would earn it a flap penalty.
+	// Each region fails once, because a second failure would earn it a flap penalty.
 	name := func(i int) string { return "endpoint/web-" + c.regions[i].name + "/a" }
 	c.regions[0].breaks(t)
 	comes(name(0), "down", 1)
@@ -133,7 +135,7 @@ func TestE2ENotifications(t *testing.T) {
 	comes(name(0), "up", 1)
 	comes("region/"+c.regions[0].name, "up", 1)
 
-	// The leader dies: it is told who leads, and of what happens then.
+	// The leader dies. The webhook learns of the new leader and of later events.
 	dead := c.leader()
 	c.nodes[dead].kill()
 	comes("leader", "changed", 1)
@@ -146,7 +148,7 @@ func TestE2ENotifications(t *testing.T) {
 	comes(name(1), "up", 1)
 	eventually(t, 60*time.Second, "all is well", c.healthy)
 
-	// It dies again with news that nobody has taken: the next leader has it.
+	// The leader dies with undelivered notices, which the next leader must deliver.
 	h.refuse(true)
 	dead = c.leader()
 	c.regions[2].breaks(t)

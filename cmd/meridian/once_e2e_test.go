@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// call makes a call with headers, and gives the answer's own and its body, whatever its status.
+// rawRequest calls node i's API with extra headers, and returns the response and its body, whatever the status.
 func (c *cluster) call(i int, method, path, body string, headers map[string]string) (*http.Response, []byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
 	defer cancel()
@@ -39,15 +39,15 @@ func (c *cluster) call(i int, method, path, body string, headers map[string]stri
 	return res, b, err
 }
 
-// onceWrite is a write that is sent with a key until it is acknowledged.
+// idempotentWrite is a write that is retried with the same idempotency key until it is acknowledged.
 type onceWrite struct {
-	key, kind          string // kind of change
+	key, kind          string // idempotency key, and kind of change
 	method, path, body string
 	index              uint64
 	replayed           bool
 }
 
-// onceWrites are writes of several kinds. Each leaves what only it can have left.
+// newIdempotentWrites returns n writes of several kinds. Each leaves a unique trace in the state.
 func onceWrites(run, n int) (list []*onceWrite) {
 	for i := range n {
 		w := &onceWrite{key: fmt.Sprintf("once-%d-%d", run, i)}
@@ -58,7 +58,7 @@ func onceWrites(run, n int) (list []*onceWrite) {
 		case 1:
 			w.kind, w.method, w.path = "object.put", http.MethodPut, "/pools/"+w.key
 			w.body = fmt.Sprintf(`{"name":%q,"endpoints":[{"name":"a","address":"10.%d.%d.%d"}]}`, w.key, run, i/250, i%250)
-		default: // another control for each time that it is done
+		default: // each application would create another control
 			w.kind, w.method, w.path = "control.put", http.MethodPost, "/controls"
 			w.body = fmt.Sprintf(`{"target":"region/us-east","action":"drain","reason":%q,"expiresIn":"2h"}`, w.key)
 		}
@@ -67,9 +67,10 @@ func onceWrites(run, n int) (list []*onceWrite) {
 	return list
 }
 
-// errAgain is of a write that has to be sent again: it failed, or what became of it is not known.
+// errRetry marks a write that must be sent again, because it failed or its outcome is unknown.
 var errAgain = errors.New("not acknowledged")
 
+// sendWrite sends w to node i once. If w was acknowledged before, the response must be a replay with the same index.
 func (c *cluster) send(i int, w *onceWrite) error {
 	res, b, err := c.call(i, w.method, w.path, w.body, map[string]string{"Idempotency-Key": w.key})
 	if err != nil {
@@ -92,7 +93,7 @@ func (c *cluster) send(i int, w *onceWrite) error {
 	return nil
 }
 
-// audited are the entries of the audit from an index on, of what was done, by their keys.
+// auditedKinds returns the kinds of the accepted changes in node i's audit log after an index, by idempotency key.
 func (c *cluster) audited(i int, after uint64) map[string][]string {
 	c.t.Helper()
 	res, b, err := c.call(i, http.MethodGet, "/audit?refused=false", "", map[string]string{"Accept": "application/x-ndjson"})
@@ -116,7 +117,7 @@ func (c *cluster) audited(i int, after uint64) map[string][]string {
 	return found
 }
 
-// sameState waits until all nodes hold the same state, and gives its index.
+// awaitSameState waits until all nodes hold the same state, and returns its index.
 func (c *cluster) sameState() (index uint64) {
 	c.t.Helper()
 	eventually(c.t, 60*time.Second, "all nodes hold the same state", func() error {
@@ -148,7 +149,7 @@ func (c *cluster) sameState() (index uint64) {
 	return index
 }
 
-// upAudited is up, and waits until writes are audited.
+// startWithAudit starts and configures the cluster, and waits until writes are audited.
 func (c *cluster) upAudited() {
 	c.t.Helper()
 	c.up(fast, 5)
@@ -165,8 +166,8 @@ func (c *cluster) upAudited() {
 	})
 }
 
-// TestE2EOnce: of many writes at once through all nodes, while the leader is killed,
-// each that was acknowledged is in the state exactly once, and nothing that nobody sent (R-06).
+// TestE2EOnce sends many concurrent writes through all nodes while the leader is killed. Each acknowledged write must
+// be in the state exactly once, and the state must hold nothing else (R-06).
 func TestE2EOnce(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -184,7 +185,7 @@ func TestE2EOnce(t *testing.T) {
 		var all sync.WaitGroup
 		for i, w := range writes {
 			all.Go(func() {
-				lose := i%10 == 0 // its first answer does not reach whoever sent it
+				lose := i%10 == 0 // pretend that the first response was lost
 				deadline := time.Now().Add(90 * time.Second)
 				for at := i % 3; ; at = (at + 1) % 3 {
 					err := c.send(at, w)
@@ -202,7 +203,7 @@ func TestE2EOnce(t *testing.T) {
 						return
 					default:
 						again.Add(1)
-						time.Sleep(20 * time.Millisecond) // the pace of a client that tries again
+						time.Sleep(20 * time.Millisecond) // the client's retry interval
 					}
 				}
 			})
@@ -211,7 +212,7 @@ func TestE2EOnce(t *testing.T) {
 		go func() { all.Wait(); close(done) }()
 		select {
 		case <-kill:
-		case <-done: // with errors, or they would have come so far
+		case <-done: // all writers failed before the kill was due
 		}
 		c.nodes[dead].kill()
 		<-done
@@ -236,7 +237,7 @@ func TestE2EOnce(t *testing.T) {
 	}
 }
 
-// onlyOnce looks for each write, and for what none of them is, at a node.
+// assertAppliedOnce checks that node i's audit log and objects contain each write once, and no others.
 func (c *cluster) onlyOnce(i int, before uint64, run int, writes []*onceWrite) {
 	t := c.t
 	t.Helper()

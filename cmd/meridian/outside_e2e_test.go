@@ -16,7 +16,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// foreignDNS is a resolver that the nodes are configured with. It knows what a test says: records by name, "SERVFAIL", or else nothing (NXDOMAIN).
+// fakeResolver is the nodes' resolver for external names. It answers with the records that a test has set, or else with
+// NXDOMAIN.
 type foreignDNS struct {
 	addr string
 	mu   sync.Mutex
@@ -37,6 +38,7 @@ func newForeignDNS(t *testing.T) *foreignDNS {
 	return f
 }
 
+// set replaces the records of a name. The single record "SERVFAIL" makes queries for it fail.
 func (f *foreignDNS) say(name string, records ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -55,7 +57,7 @@ func (f *foreignDNS) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 		r.Rcode = dns.RcodeServerFailure
 	}
 	for _, text := range records {
-		if !strings.Contains(text, ". ") { // else it has a name of its own, as behind a CNAME
+		if !strings.Contains(text, ". ") { // otherwise it has its own owner name, as after a CNAME
 			text = q.Question[0].Name + " " + text
 		}
 		if rr, err := dns.NewRR(text); err == nil && rr != nil && rr.Header().Rrtype == q.Question[0].Qtype {
@@ -65,8 +67,8 @@ func (f *foreignDNS) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	_ = w.WriteMsg(r)
 }
 
-// A host name that others serve stands at the apex, by its addresses. All nodes follow it, keep its last addresses when
-// it cannot be resolved, and one that starts quite alone answers the same.
+// An external host name is flattened into addresses at the apex. All nodes follow its changes and keep its last
+// addresses when it cannot be resolved. A node that restarts alone gives the same answer.
 func TestE2EOutside(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

@@ -53,6 +53,7 @@ func TestPackages(t *testing.T) {
 	t.Run("image", func(t *testing.T) { imageServes(t, filepath.Join(dir, "1.0.0")) })
 }
 
+// hostShell runs a script in dir on this machine, and fails the test if the script fails.
 func hostShell(t *testing.T, dir, script string, env ...string) {
 	t.Helper()
 	cmd := exec.Command("sh", "-exc", script)
@@ -61,13 +62,14 @@ func hostShell(t *testing.T, dir, script string, env ...string) {
 	outputOf(t, cmd)
 }
 
-// debian is a booted system with no network but loopback. The packages are under /mnt.
+// debian is a booted Debian container with no network but loopback. The packages are under /mnt.
 type debian struct {
 	t    *testing.T
 	net  *namespace
 	init string // systemd's process ID
 }
 
+// bootDebian boots a copy of the tree base with systemd-nspawn.
 func bootDebian(t *testing.T, base, packages string) *debian {
 	d, dir := &debian{t: t, net: newNamespace(t, "debian")}, t.TempDir()
 	hostShell(t, dir, `cp -a $BASE/. .; chmod 755 .; echo localhost > etc/hostname
@@ -98,6 +100,7 @@ func bootDebian(t *testing.T, base, packages string) *debian {
 	return d
 }
 
+// shell returns a command that runs a script in the container.
 func (d *debian) shell(script string) *exec.Cmd {
 	cmd := exec.Command("nsenter", "--all", "--target="+d.init, "sh", "-exc", script)
 	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin", "HOME=/root"}
@@ -150,6 +153,7 @@ func (d *debian) upgradeWithoutLoss() {
 	d.expect("journalctl --sync; journalctl -u meridian", "the new process has taken over")
 }
 
+// debLifeCycle installs, reloads, upgrades, removes and purges the deb package.
 func debLifeCycle(d *debian) {
 	blocks := shellBlocks(d.t, "docs/install.md", "Packages")
 	d.expect("cd /mnt/1.0.0\n"+blocks[0], "Edit /etc/meridian/node.yaml")
@@ -173,6 +177,7 @@ func debLifeCycle(d *debian) {
 	d.expect("echo left=$(find /etc /usr -name '*meridian*').", "left=.")
 }
 
+// debFromOldest upgrades from the oldest supported version to the current packages.
 func debFromOldest(d *debian) {
 	d.expect(`dpkg -i /mnt/old.deb; dpkg -x /mnt/1.0.0/*.deb /opt
 		install -D -m 0640 /opt/usr/share/meridian/node.yaml /etc/meridian/node.yaml; systemctl enable --now meridian`, "")

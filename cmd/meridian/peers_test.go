@@ -17,17 +17,17 @@ import (
 	"github.com/miekg/dns"
 )
 
-// zoneText is a zone as a master file.
+// zoneText is a zone's name and zone file.
 type zoneText struct {
-	name, text string // name without the final dot
+	name, text string // the name has no final dot
 }
 
-// peer is a name server that Meridian is compared with.
+// nameserver is a running server whose responses are compared.
 type peer struct {
 	name, addr string
 }
 
-// peerPrograms are the servers that are compared with, and how each is told its zones.
+// referencePrograms lists the servers that Meridian is compared with, and how to configure and start each.
 var peerPrograms = []struct {
 	program string
 	config  func(dir, host, port string, zones []zoneText) string
@@ -38,8 +38,8 @@ var peerPrograms = []struct {
 	{"knotd", knotConfig, func(dir string) []string { return []string{"-c", dir + "/conf"} }},
 }
 
-// startPeers runs BIND, NSD and Knot DNS on loopback with the zones; a zone
-// that one of them refuses it answers with SERVFAIL or REFUSED. The test is skipped where one is missing.
+// startReferenceServers runs BIND, NSD and Knot DNS on loopback with the zones. A server answers SERVFAIL or REFUSED
+// for a zone that it rejects. The test is skipped if a server is not installed.
 func startPeers(t *testing.T, zones []zoneText) []peer {
 	t.Helper()
 	var programs []string
@@ -54,7 +54,7 @@ func startPeers(t *testing.T, zones []zoneText) []peer {
 		}
 		addr := freePort(t, "127.0.0.1")
 		host, port, _ := net.SplitHostPort(addr)
-		// The last zone is for knowing when a server is ready: it has them all by then.
+		// readyZone comes last, so a server that answers for it has loaded all the others.
 		writeFile(t, zoneFile(dir, readyZone), readyZone.text)
 		writeFile(t, filepath.Join(dir, "conf"), p.config(dir, host, port, append(zones[:len(zones):len(zones)], readyZone)))
 		runPeer(t, p.program, addr, programs[i], p.args(dir)...)
@@ -65,6 +65,7 @@ func startPeers(t *testing.T, zones []zoneText) []peer {
 
 var readyZone = zoneText{"ready.invalid", "@ 60 IN SOA ns.invalid. h.invalid. 1 60 60 60 60\n@ 60 IN NS ns.invalid.\n"}
 
+// startReferenceServer runs a server until the test ends, and waits until it has loaded its zones.
 func runPeer(t *testing.T, name, addr, program string, args ...string) {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
@@ -100,7 +101,8 @@ func runPeer(t *testing.T, name, addr, program string, args ...string) {
 	})
 }
 
-// stop ends a daemon; NSD has children, which it ends itself.
+// stopProcess sends SIGTERM, so that NSD can end its children, and kills the process if it still runs after ten
+// seconds.
 func stop(cmd *exec.Cmd) {
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	timer := time.AfterFunc(10*time.Second, func() { _ = cmd.Process.Kill() })
@@ -108,6 +110,7 @@ func stop(cmd *exec.Cmd) {
 	timer.Stop()
 }
 
+// writeFile writes a file, and creates its directory if needed.
 func writeFile(t *testing.T, file, text string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
@@ -118,6 +121,7 @@ func writeFile(t *testing.T, file, text string) {
 	}
 }
 
+// zoneFile returns the path of a zone's file under a server's directory.
 func zoneFile(dir string, z zoneText) string { return filepath.Join(dir, "zones", z.name) }
 
 func namedConfig(dir, host, port string, zones []zoneText) string {
@@ -133,6 +137,7 @@ controls { };
 	return b.String()
 }
 
+// nsdConfig returns the configuration of an NSD that serves the zones without rate limits.
 func nsdConfig(dir, host, port string, zones []zoneText) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `server:
@@ -168,11 +173,11 @@ func knotConfig(dir, host, port string, zones []zoneText) string {
 	return b.String()
 }
 
-// window is how many questions to one server are under way.
+// queryWindow is the most queries that are outstanding at one server.
 const window = 64
 
-// volley sends packets over UDP and gives the responses by place; nil is none,
-// after three tries. Ids are the places.
+// exchangeAllUDP sends the packets over UDP, and returns the responses in the same order. A response is nil if three
+// tries got none. It overwrites each packet's ID with its index.
 func volley(addr string, packets [][]byte) ([][]byte, error) {
 	conn, err := net.Dial("udp", addr)
 	if err != nil {
@@ -212,7 +217,8 @@ func volley(addr string, packets [][]byte) ([][]byte, error) {
 	return out, nil
 }
 
-// volleyTCP is volley over one TCP connection, pipelined.
+// exchangeAllTCP pipelines the packets over one TCP connection, and returns the responses in the same order. It
+// overwrites each packet's ID with its index.
 func volleyTCP(addr string, packets [][]byte) ([][]byte, error) {
 	conn, err := net.DialTimeout("tcp", addr, 5*time.Second)
 	if err != nil {
@@ -244,7 +250,7 @@ func volleyTCP(addr string, packets [][]byte) ([][]byte, error) {
 	return out, nil
 }
 
-// askAll puts the same packets to every server at once.
+// queryAllServers sends the same packets to all servers concurrently, and returns the responses by server and packet.
 func askAll(t *testing.T, servers []peer, packets [][]byte, how func(string, [][]byte) ([][]byte, error)) [][][]byte {
 	t.Helper()
 	out := make([][][]byte, len(servers))

@@ -16,18 +16,17 @@ import (
 	"time"
 )
 
-// manyEndpoints are probed by one vantage, every 5 s.
+// probedEndpoints is the number of endpoints that one vantage probes every 5 s.
 const manyEndpoints = 10_000
 
-// TestBenchProbing measures what it costs one node, the leader, to be the only
-// vantage of 10,000 endpoints, and whether it costs more, of anything, when all of
-// them fail at once (A-04, A-05). It asserts nothing. `make bench` runs it.
+// TestBenchProbing measures what it costs the leader to be the only vantage of 10,000 endpoints, and whether any cost
+// rises when all of them fail at once (A-04, A-05). It asserts nothing. `make bench` runs it.
 func TestBenchProbing(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
 	var failing atomic.Bool
-	var hits [1 << 12]atomic.Int64 // of each 100 ms
+	var hits [1 << 12]atomic.Int64 // per 100 ms
 	began := time.Now()
 	l, err := net.Listen("tcp", "0.0.0.0:0")
 	if err != nil {
@@ -64,7 +63,7 @@ func TestBenchProbing(t *testing.T) {
 		})
 	}
 	ups("up")
-	time.Sleep(100 * time.Second) // the bulk write and its raft snapshot are over, and as many samples are kept as ever will be
+	time.Sleep(100 * time.Second) // until the bulk write and its Raft snapshot are over, and the sample history is full
 	const window = 60 * time.Second
 	type reading struct{ cpu, entries, octets float64 }
 	read := func() (r reading) {
@@ -103,7 +102,8 @@ func TestBenchProbing(t *testing.T) {
 	}
 }
 
-// manyDocument has all endpoints probed from one node's region alone, each at an address of its own.
+// probingConfig returns a configuration in which only the leader's region probes the endpoints, each at its own
+// address.
 func manyDocument(c *cluster, lead int, l net.Listener) string {
 	var b strings.Builder
 	for i, r := range c.regions {
@@ -128,7 +128,7 @@ func manyDocument(c *cluster, lead int, l net.Listener) string {
 	return b.String()
 }
 
-// metric reads a metric of a node, by an expression for its name and labels.
+// readMetric returns the value of a metric of node i. name is a regular expression for its name and labels.
 func (c *cluster) metric(i int, name string) (float64, error) {
 	res, err := http.Get("http://" + c.nodes[i].api + "/metrics")
 	if err != nil {

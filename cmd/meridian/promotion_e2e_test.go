@@ -16,16 +16,15 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// pair is a PostgreSQL primary and its replica, as endpoints of the pool and the services of their number.
+// postgresPair is a PostgreSQL primary and its replica. n numbers their pools and services.
 type pair struct {
 	n                int
 	primary, replica *peertest.PG
 	addr             [2]string
 }
 
-// A service follows a promotion of PostgreSQL from the old primary to the new one,
-// another leaves the server that is no replica any more, and when the old primary
-// comes back and claims to be one still, the answer stays and both are named.
+// The writers' service follows a PostgreSQL promotion, and the readers' service falls back to the new primary. When the
+// old primary returns and still claims the role, the answer stays, and both are reported as rivals.
 func TestE2EPromotion(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -98,7 +97,7 @@ func TestE2EPromotion(t *testing.T) {
 	percentiles(t, "pg_ctl promote begun to the last answer at any node that named the old primary (interval 1s, fall 2, rise 1)", took)
 
 	p := pairs[0]
-	p.primary.Restart(t) // it knows of no promotion
+	p.primary.Restart(t) // it does not know of the promotion
 	eventually(t, 60*time.Second, "both are named as rivals", func() error {
 		for i := range 2 {
 			var h api.EndpointHealth
@@ -117,7 +116,7 @@ func TestE2EPromotion(t *testing.T) {
 	}
 }
 
-// databaseDocument has each pair in two pools, one for those who write and one for those who read.
+// databaseConfig returns a configuration with two pools for each pair, one for writers and one for readers.
 func databaseDocument(pairs []pair) string {
 	var b strings.Builder
 	const login = "user: postgres, password: {secret: pg}, tls: disable"

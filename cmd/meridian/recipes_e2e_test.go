@@ -17,10 +17,11 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// Clients in the places of regionSeeds.
+// Client subnets of the first two test regions.
 const inVirginia, inFrankfurt = "8.8.8.0/24", "91.10.0.0/24"
 
-// newKitchen starts a cluster that takes its own certificate for valid, and asks foreign for names that are not its own.
+// newRecipeEnv starts a cluster that trusts the mock servers' certificate, and resolves external names through the
+// given resolver.
 func newKitchen(t *testing.T, foreign *foreignDNS) *kitchen {
 	t.Helper()
 	k := &kitchen{cluster: newCluster(t)}
@@ -50,19 +51,20 @@ func newKitchen(t *testing.T, foreign *foreignDNS) *kitchen {
 	return k
 }
 
-// dish is a recipe that is served. All of a page is tried: its document, its rehearsal, and then what it says may fail.
+// runningRecipe is a recipe whose configuration is loaded, with the checks for its rehearsal and its failures.
 type dish struct {
 	page      string
-	rehearsed func(t *testing.T) // how answers are then; nil: as before
-	fails     func(t *testing.T) // nil: another one has it
+	rehearsed func(t *testing.T) // checks the answers after the rehearsal; nil if they do not change
+	fails     func(t *testing.T) // breaks servers and checks the answers; nil if another recipe covers that
 }
 
-// TestE2ERecipes starts each recipe of docs/recipes, types its rehearsal, and breaks what its page says may break.
+// TestE2ERecipes loads each recipe of docs/recipes, runs its rehearsal, and causes the failures that its page
+// describes.
 func TestE2ERecipes(t *testing.T) {
 	t.Parallel()
 	foreign := newForeignDNS(t)
 	k := newKitchen(t, foreign)
-	// What refuses drains comes last.
+	// Recipes that refuse drains come last.
 	recipes := []func(t *testing.T) []dish{k.distributedSQL, k.objectStores, k.circuitBreaker, func(t *testing.T) []dish { return k.twoClouds(t, foreign) }, k.rings}
 	if runs() > 1 {
 		recipes = append(recipes, k.patroniRecipes, k.sessions, func(t *testing.T) []dish { return k.postgresRecipes(t, foreign) })
@@ -85,13 +87,14 @@ func TestE2ERecipes(t *testing.T) {
 	}
 }
 
+// putSecret stores a secret in the cluster.
 func (c *cluster) secret(name, value string) {
 	c.t.Helper()
 	body, _ := json.Marshal(map[string]string{"value": value})
 	c.must(c.do(0, http.MethodPut, "/secrets/"+name, "application/json", body, nil))
 }
 
-// distributedSQL has mocks of CockroachDB's health endpoint.
+// startDistributedSQL starts the recipe with mocks of CockroachDB's health endpoint.
 func (k *kitchen) distributedSQL(t *testing.T) []dish {
 	const ready = "/health?ready=1"
 	us, eu, ap := []string{"192.0.2.81", "192.0.2.82"}, []string{"198.51.100.81", "198.51.100.82"}, []string{"203.0.113.81", "203.0.113.82"}
@@ -113,7 +116,7 @@ func (k *kitchen) distributedSQL(t *testing.T) []dish {
 	}}}
 }
 
-// objectStores has mocks of MinIO's health endpoints.
+// startObjectStores starts the recipe with mocks of MinIO's health endpoints.
 func (k *kitchen) objectStores(t *testing.T) []dish {
 	const us, eu, writes = "192.0.2.91", "198.51.100.91", "/minio/health/cluster"
 	s := k.mockSites(t, true, []string{us, eu}, writes, writes+"/read")
@@ -130,7 +133,7 @@ func (k *kitchen) objectStores(t *testing.T) []dish {
 	}}}
 }
 
-// circuitBreaker has mocks of a service that becomes slow.
+// startCircuitBreaker starts the recipe with mocks of a service that becomes slow.
 func (k *kitchen) circuitBreaker(t *testing.T) []dish {
 	a, b, c, cache := "192.0.2.111", "192.0.2.112", "192.0.2.113", "198.51.100.111"
 	s := k.mockSites(t, false, []string{a, b, c}, "/healthz")
@@ -148,7 +151,7 @@ func (k *kitchen) circuitBreaker(t *testing.T) []dish {
 	}}}
 }
 
-// twoClouds has mocks of two load balancers, one behind a host name that changes.
+// startTwoClouds starts the recipe with mocks of two load balancers, one behind a host name whose address changes.
 func (k *kitchen) twoClouds(t *testing.T, foreign *foreignDNS) []dish {
 	const aws, moved, gcp, lb = "192.0.2.101", "192.0.2.102", "203.0.113.101", "shop-1234.us-east-1.elb.amazonaws.com."
 	s := k.mockSites(t, true, []string{aws, moved, gcp}, "/healthz")
@@ -166,7 +169,7 @@ func (k *kitchen) twoClouds(t *testing.T, foreign *foreignDNS) []dish {
 	}}}
 }
 
-// rings has mocks of Cassandra: they answer each frame of its protocol as a node does that wants no password.
+// startRings starts the recipe with mocks of Cassandra.
 func (k *kitchen) rings(t *testing.T) []dish {
 	us, eu := []string{"192.0.2.71", "192.0.2.72", "192.0.2.73"}, []string{"198.51.100.71", "198.51.100.72", "198.51.100.73"}
 	hosts, stop, port := map[string]string{}, map[string]func(){}, 0
@@ -203,6 +206,7 @@ func (k *kitchen) rings(t *testing.T) []dish {
 	}}}
 }
 
+// mockCassandra answers each frame as a Cassandra node without authentication does.
 func mockCassandra(c net.Conn) {
 	defer c.Close()
 	head := make([]byte, 9) // version, flags, stream (2), opcode, length (4)
@@ -222,7 +226,8 @@ func mockCassandra(c net.Conn) {
 	}
 }
 
-// postgresRecipes has a primary and a replica: what RDS does is a change of its host name and a promotion.
+// startPostgresRecipes starts two recipes with a real primary and replica. It emulates an RDS failover by changing a
+// host name's address and promoting the replica.
 func (k *kitchen) postgresRecipes(t *testing.T, foreign *foreignDNS) []dish {
 	const rds, copied = "billing.abcdef.us-east-1.rds.amazonaws.com.", "billing-copy.abcdef.eu-central-1.rds.amazonaws.com."
 	a, standby, b := k.host(t), k.host(t), k.host(t)
@@ -239,7 +244,7 @@ func (k *kitchen) postgresRecipes(t *testing.T, foreign *foreignDNS) []dish {
 	const billing, writers, readers, fresh = "billing-db.example.com", "ledger-rw.example.com", "ledger-ro.example.com", "ledger-fresh.example.com"
 	k.up(t, "ledger", "billing")
 	k.becomes(t, billing, inVirginia, a)
-	return []dish{{"read-replicas", nil, nil}, {"active-passive", nil, func(t *testing.T) { // of both: they have the same servers
+	return []dish{{"read-replicas", nil, nil}, {"active-passive", nil, func(t *testing.T) { // covers both recipes, which share their servers
 		foreign.say(rds, "5 A "+standby)
 		k.becomes(t, billing, inVirginia, standby)
 		k.becomes(t, writers, inVirginia, a)
@@ -257,7 +262,8 @@ func (k *kitchen) postgresRecipes(t *testing.T, foreign *foreignDNS) []dish {
 	}}}
 }
 
-// patroniRecipes has a cluster, and poolers in two regions that HAProxy leads to its primary.
+// startPatroniRecipes starts two recipes with a real Patroni cluster, and poolers in two regions that reach its primary
+// through HAProxy.
 func (k *kitchen) patroniRecipes(t *testing.T) []dish {
 	const us, eu, pooled = "192.0.2.61", "198.51.100.61", "orders.example.com"
 	p := peertest.StartPatroni(t, false)
@@ -290,7 +296,7 @@ func (k *kitchen) patroniRecipes(t *testing.T) []dish {
 	}}}
 }
 
-// sessions has web servers, and Redis with its Sentinels.
+// startSessions starts the recipe with mock web servers, and a real Redis with Sentinels.
 func (k *kitchen) sessions(t *testing.T) []dish {
 	const us, eu, app, sessions = "192.0.2.11", "198.51.100.11", "app.example.com", "sessions.example.com"
 	s, r := k.mockSites(t, false, []string{us, eu}, "/healthz"), peertest.StartRedis(t, "sessions")
@@ -313,7 +319,7 @@ func (k *kitchen) sessions(t *testing.T) []dish {
 	}}}
 }
 
-// tlsFiles are the certificate and its key, for PostgreSQL's user.
+// postgresTLSFiles returns copies of the certificate and its key that PostgreSQL's user owns.
 func (k *kitchen) tlsFiles(t *testing.T) (certificate, key string) {
 	t.Helper()
 	var files [2]string

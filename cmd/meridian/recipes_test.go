@@ -33,8 +33,8 @@ var (
 // everySecond keeps the timeout long: probes that fail on a loaded machine earn a flap penalty that outlasts the test.
 const everySecond = "interval: 1s, timeout: 950ms"
 
-// recipe is the document of a page under docs/recipes, with a test's servers in the place of the addresses and ports that it
-// names, a probe each second and TTLs of 3 s. A port or an address that the test does not know is a mistake.
+// recipeConfig returns the configuration in a page of docs/recipes, with the test's servers in place of its addresses
+// and ports, a probe each second and TTLs of 3 s. An address or port without a replacement fails the test.
 func recipe(t *testing.T, page string, hosts map[string]string, ports map[int]int) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "recipes", page+".md"))
@@ -62,7 +62,7 @@ func recipe(t *testing.T, page string, hosts map[string]string, ports map[int]in
 	})
 }
 
-// rehearse types what a page says, as far as it is said to Meridian, and gives what was printed.
+// rehearse runs the meridian commands in a page's rehearsal section.
 func (k *kitchen) rehearse(t *testing.T, page string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "recipes", page+".md"))
@@ -82,7 +82,7 @@ func (k *kitchen) rehearse(t *testing.T, page string) {
 	}
 }
 
-// undone lifts what a rehearsal has drained or forced.
+// liftControls lifts all controls that a rehearsal has left.
 func (k *kitchen) undone(t *testing.T) {
 	t.Helper()
 	var list struct{ Items []struct{ ID string } }
@@ -96,7 +96,8 @@ func (k *kitchen) undone(t *testing.T) {
 	}
 }
 
-// mockSite is an HTTP server at an address of a recipe. It says 200 for the paths that the real one has, until it is told otherwise.
+// mockSite is an HTTP server at one of a recipe's addresses. It answers 200 on the real server's paths until a test
+// changes that.
 type mockSite struct {
 	mu     sync.Mutex
 	status map[string]int // by path, with its query
@@ -130,13 +131,14 @@ func (m *mockSite) takes(d time.Duration) {
 	m.delay = d
 }
 
-// mockSites are those of a recipe, by the addresses that it names, all at one port. Without a certificate they speak clear text.
+// mockSites holds a recipe's mock servers, by the addresses that the page uses. They share one port.
 type mockSites struct {
 	hosts map[string]string
 	port  int
 	at    map[string]*mockSite
 }
 
+// startMockSites starts a server for each address, with TLS if secure is set.
 func (k *kitchen) mockSites(t *testing.T, secure bool, addresses []string, paths ...string) *mockSites {
 	t.Helper()
 	s := &mockSites{hosts: map[string]string{}, at: map[string]*mockSite{}}
@@ -157,7 +159,7 @@ func (k *kitchen) mockSites(t *testing.T, secure bool, addresses []string, paths
 		for _, p := range paths {
 			m.status[p] = http.StatusOK
 		}
-		m.server = &http.Server{Handler: m, ErrorLog: log.New(io.Discard, "", 0)} // probes end handshakes early, too
+		m.server = &http.Server{Handler: m, ErrorLog: log.New(io.Discard, "", 0)} // probes abort some handshakes
 		go func() { _ = m.server.Serve(l) }()
 		t.Cleanup(func() { m.server.Close() })
 		s.at[a] = m
@@ -165,15 +167,16 @@ func (k *kitchen) mockSites(t *testing.T, secure bool, addresses []string, paths
 	return s
 }
 
-// kitchen is where recipes are tried: a cluster, and addresses that its certificate is valid for.
+// recipeEnv is the cluster that runs the recipes, with a certificate and the loopback addresses that it is valid for.
 type kitchen struct {
 	*cluster
 	certificate       tls.Certificate
 	certFile, keyFile string
 	mu                sync.Mutex
-	hosts             []string // not given away yet
+	hosts             []string // not yet taken
 }
 
+// takeHost returns an unused address that the certificate is valid for.
 func (k *kitchen) host(t *testing.T) string {
 	t.Helper()
 	k.mu.Lock()
@@ -186,7 +189,7 @@ func (k *kitchen) host(t *testing.T) string {
 	return host
 }
 
-// up waits until all endpoints of some pools are up: before the first verdict nothing that is answered says anything.
+// awaitPoolsUp waits until all endpoints of the pools are up. Before the first verdicts, the answers prove nothing.
 func (k *kitchen) up(t *testing.T, pools ...string) {
 	t.Helper()
 	eventually(t, 60*time.Second, fmt.Sprintf("%v are up", pools), func() error {
@@ -211,7 +214,8 @@ func (k *kitchen) up(t *testing.T, pools ...string) {
 	})
 }
 
-// becomes waits until every node gives a client one of these addresses each time, and each of them some time.
+// awaitAnswers waits until every node gives a client only these addresses, and each of them at least once in 30
+// answers.
 func (k *kitchen) becomes(t *testing.T, name, client string, hosts ...string) {
 	t.Helper()
 	slices.Sort(hosts)

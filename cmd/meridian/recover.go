@@ -73,7 +73,8 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 	return c
 }
 
-// findings tells what a node has, and gives what its recovery costs.
+// printRecoveryStatus prints the node's revision and which members it reaches. It returns the warning that the operator
+// must confirm.
 func findings(out io.Writer, cfg *node.Config, r *node.Recovery) string {
 	s := r.State()
 	fmt.Fprintf(out, "%s is at revision %d, last changed %s.\n", cfg.Node, s.Revision, time.Unix(0, s.Clock).UTC().Format(time.DateTime+" MST"))

@@ -13,25 +13,25 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// brisk are the times of monitors here: a loaded machine misses one probe, not two.
+// databaseMonitor is the monitor timing of these tests. A loaded machine may miss one probe, but not two.
 const brisk = "interval: 1s, timeout: 800ms, fall: 2, rise: 1"
 
-// TestE2ERoles runs real databases behind three nodes, breaks them in every way there is, and looks at all that was
-// answered meanwhile: writers get the primary or, while there is none, the last one; readers get a living member while
-// there is one; nobody gets an empty answer.
+// TestE2ERoles runs real databases behind three nodes, breaks them in many ways, and checks every answer given
+// meanwhile. Writers get the primary, or the last one while there is none. Readers get a live member while there is
+// one. No answer is empty.
 func TestE2ERoles(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.ready(t)
 	// Each kind of database declares its own monitors, pools and services beside the others.
-	if runs() > 1 { // TestE2EHandover has Patroni too
+	if runs() > 1 { // TestE2EHandover also covers Patroni
 		t.Run("patroni", func(t *testing.T) { t.Parallel(); c.patroniRoles(t) })
 	}
 	t.Run("mariadb", func(t *testing.T) { t.Parallel(); c.mariadbRoles(t) })
 	t.Run("redis", func(t *testing.T) { t.Parallel(); c.redisRoles(t) })
 }
 
-// ready starts the nodes, with the zone and the databases' password.
+// startForDatabases starts the nodes, and loads the demo zone and the databases' password.
 func (c *cluster) ready(t *testing.T) {
 	t.Helper()
 	for i := range c.nodes {
@@ -43,7 +43,7 @@ func (c *cluster) ready(t *testing.T) {
 	c.must(c.do(0, http.MethodPut, "/secrets/db", "application/json", secret, nil))
 }
 
-// declare puts objects of a document into the configuration, and leaves what others have declared.
+// mergeConfig merges a document into the configuration, and retries until the feature level allows it.
 func (c *cluster) declare(t *testing.T, document string) {
 	t.Helper()
 	eventually(t, 60*time.Second, "the feature level is raised", func() error {
@@ -56,7 +56,8 @@ func (c *cluster) declare(t *testing.T, document string) {
 	})
 }
 
-// patroniDocument has two pools of the same servers: one by Patroni's REST API, one by asking PostgreSQL itself.
+// patroniConfig returns a configuration with two pools of the same servers, one probed through Patroni's REST API and
+// one through SQL.
 func patroniDocument(p *peertest.Patroni) string {
 	var endpoints strings.Builder
 	for _, m := range p.Members {
@@ -76,6 +77,7 @@ services:
 `, brisk, p.API, p.Port, endpoints.String())
 }
 
+// testPatroniRoles takes a Patroni cluster through a switchover, lag, a crash, a split brain and a partition.
 func (c *cluster) patroniRoles(t *testing.T) {
 	p := peertest.StartPatroni(t, false)
 	pg1, pg2, pg3 := p.Members[0], p.Members[1], p.Members[2]
@@ -126,7 +128,7 @@ func (c *cluster) patroniRoles(t *testing.T) {
 	w.returns(pg2.Host)
 	pg2.Revive(t)
 
-	second.KillPatroni() // its server goes on taking writes, and nobody fences it
+	second.KillPatroni() // its server keeps accepting writes, unfenced
 	third := p.AwaitOther(t, second)
 	state("Patroni died alone, and there are two primaries", third, other(p, second, third))
 	if got := second.Query(t, "SELECT pg_is_in_recovery()"); got != "f" {
@@ -134,14 +136,14 @@ func (c *cluster) patroniRoles(t *testing.T) {
 	}
 	second.Revive(t)
 
-	second.AwaitReplica(t) // or Patroni might let it lead again, which lacks what the third has confirmed
+	second.AwaitReplica(t) // or Patroni might promote it again, without the writes that the third has confirmed
 	other(p, second, third).AwaitReplica(t)
 	third.Freeze()
 	fourth := p.AwaitOther(t, third)
 	state("the primary is cut off", fourth, other(p, third, fourth))
 	all(func(name string) { w.leaves(name, third.Host) }, readers)
 	w.returns(third.Host)
-	third.Thaw() // for a moment it knows of no other, and Patroni may let it be the primary again
+	third.Thaw() // it briefly knows of no other primary, and Patroni may promote it again
 	last, replicas := p.AwaitAll(t)
 	state("it is back", last, replicas...)
 
@@ -149,12 +151,12 @@ func (c *cluster) patroniRoles(t *testing.T) {
 	all(func(name string) { w.followed(name, primaries) }, writers)
 }
 
-// other is the member that is neither of two.
+// thirdMember returns the member that is neither a nor b.
 func other(p *peertest.Patroni, a, b *peertest.Member) *peertest.Member {
 	return p.Members[slices.IndexFunc(p.Members, func(m *peertest.Member) bool { return m != a && m != b })]
 }
 
-// measured is nil when a node holds an endpoint to be up, or down.
+// checkMeasured returns nil if the first node's measured status of an endpoint is want.
 func (c *cluster) measured(endpoint, want string) error {
 	var h struct{ Measured string }
 	if err := c.do(0, http.MethodGet, "/health/"+endpoint, "", nil, &h); err != nil {
@@ -166,7 +168,8 @@ func (c *cluster) measured(endpoint, want string) error {
 	return nil
 }
 
-// mariadbRoles is a group that nobody manages: an operator promotes, and an old primary that comes back takes writes too.
+// testMariaDBRoles tests a group without a cluster manager: an operator promotes a replica, and the old primary accepts
+// writes again when it returns.
 func (c *cluster) mariadbRoles(t *testing.T) {
 	group := peertest.StartMariaDB(t)
 	sql1, sql2, sql3 := group[0], group[1], group[2]
@@ -199,7 +202,7 @@ services:
 	w.settles(writers, sql2.Host)
 	w.settles(readers, sql3.Host)
 
-	sql1.Revive(t) // it knows of no other primary, and takes writes
+	sql1.Revive(t) // it knows of no other primary, and accepts writes
 	eventually(t, 60*time.Second, "it is seen", func() error { return c.measured("shop/sql1", "up") })
 	w.settles(writers, sql2.Host)
 	sql1.Follow(t, sql2)
@@ -208,7 +211,8 @@ services:
 	w.followed(writers, []string{sql1.Host, sql2.Host})
 }
 
-// redisRoles is a group that Sentinels manage: what was primary comes back as one, and they make a replica of it after ten seconds.
+// testRedisRoles tests a group with Sentinels. The old primary returns as a primary, and they demote it after ten
+// seconds.
 func (c *cluster) redisRoles(t *testing.T) {
 	s := peertest.StartRedis(t, "cache")
 	first := s.Members[0]

@@ -16,7 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-// TestRolesFollowed has Patroni switch over again and again, and measures how long answers take to follow.
+// TestRolesFollowed has Patroni switch over repeatedly, and measures how long the answers take to follow.
 func TestRolesFollowed(t *testing.T) {
 	times, err := strconv.Atoi(os.Getenv("MERIDIAN_ROLES"))
 	if err != nil {
@@ -53,10 +53,10 @@ func TestRolesFollowed(t *testing.T) {
 	}
 }
 
-// stretch is when a server was first and last seen to take writes.
+// writableSpan holds when a server was first and last seen to accept writes.
 type stretch struct{ first, last time.Time }
 
-// writable asks a server every 5 ms whether it takes writes, until the returned function is called, which may be done again.
+// watchWritable asks a server every 5 ms whether it accepts writes, until the returned function is first called.
 func writable(t *testing.T, m *peertest.Member) func() stretch {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -14,18 +14,18 @@ import (
 	"github.com/miekg/dns"
 )
 
-// sample is what a node answered a question with.
+// answerSample is the result of one query.
 type sample struct {
-	at        time.Time // when the answer was there
+	at        time.Time // when the response arrived
 	addresses []string
 	err       error
 }
 
-// stream is the answers of one node for one name.
+// answerStream identifies the answers of one node for one name.
 type stream struct{ node, name string }
 
-// watch asks every node for some names, 50 times a second each, and keeps all that is answered: what must never be is
-// looked for in the whole of it.
+// answerWatch queries every node for some names, 50 times a second each, and keeps all answers, so that invariants can
+// be checked over the whole test.
 type watch struct {
 	t       *testing.T
 	stop    func()
@@ -34,13 +34,13 @@ type watch struct {
 	away    []absence
 }
 
-// absence is a time in which no node may answer a name with an address.
+// absence is a period in which no node may answer a name with an address.
 type absence struct {
 	name, address string
 	from, to      time.Time
 }
 
-// watchNames begins once every name is answered with something.
+// watchNames waits until every node answers every name, and starts recording.
 func (c *cluster) watchNames(t *testing.T, names ...string) *watch {
 	t.Helper()
 	w := &watch{t: t, answers: map[stream][]sample{}}
@@ -81,7 +81,7 @@ func (w *watch) run(ctx context.Context, server string, of stream) {
 	}
 }
 
-// askOnce asks for the addresses of a name; an answer without any is an error.
+// queryOnce queries the addresses of a name. An answer without any is an error.
 func askOnce(server, name string) sample {
 	m, _, err := (&dns.Client{Timeout: 5 * time.Second}).Exchange(new(dns.Msg).SetQuestion(name+".", dns.TypeA), server)
 	s := sample{at: time.Now(), err: err}
@@ -93,7 +93,7 @@ func askOnce(server, name string) sample {
 	return s
 }
 
-// lately is what a node answered within the last half second; nothing, when it is not asked for as long yet.
+// recentAddresses returns the addresses in a stream's last half second, or nil if the stream is shorter than that.
 func (w *watch) lately(of stream) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -121,7 +121,7 @@ func (w *watch) streams(name string) []stream {
 	return list
 }
 
-// settles waits until every node answers a name with these addresses and no others.
+// awaitAnswers waits until every node answers a name with exactly these addresses.
 func (w *watch) settles(name string, hosts ...string) {
 	w.t.Helper()
 	slices.Sort(hosts)
@@ -139,14 +139,14 @@ func (w *watch) settles(name string, hosts ...string) {
 	})
 }
 
-// forget drops what was answered so far: until the first verdicts nobody knows who the primary is.
+// reset drops the answers so far. Until the first verdicts, the nodes do not know the primary.
 func (w *watch) forget() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	clear(w.answers)
 }
 
-// leaves waits until no node answers a name with an address any more. From then on none may, until it returns.
+// awaitAbsence waits until no node answers a name with an address. From then on none may, until endAbsence.
 func (w *watch) leaves(name, address string) {
 	w.t.Helper()
 	eventually(w.t, 60*time.Second, address+" leaves "+name, func() error {
@@ -160,7 +160,7 @@ func (w *watch) leaves(name, address string) {
 	w.away = append(w.away, absence{name: name, address: address, from: time.Now()})
 }
 
-// returns ends the absences of an address, before it comes back.
+// endAbsence allows an address in the answers again. Call it before the server comes back.
 func (w *watch) returns(address string) {
 	for i := range w.away {
 		if a := &w.away[i]; a.address == address && a.to.IsZero() {
@@ -169,7 +169,7 @@ func (w *watch) returns(address string) {
 	}
 }
 
-// judge ends the watch. No answer may have been empty or lost, and none may have named who was away.
+// stopAndVerify stops recording, and checks that no answer was lost, was empty, or had an address during its absence.
 func (w *watch) judge() {
 	w.t.Helper()
 	w.stop()
@@ -194,7 +194,7 @@ func (w *watch) judge() {
 	}
 }
 
-// followed wants every node to have answered a name with these addresses, one after another, and with nothing else between them.
+// assertSequence checks that every node answered a name with these addresses in this order, and with no others.
 func (w *watch) followed(name string, hosts []string) {
 	w.t.Helper()
 	for of, list := range w.answers {
@@ -213,7 +213,7 @@ func (w *watch) followed(name string, hosts []string) {
 	}
 }
 
-// last is when any node last answered a name with an address.
+// lastAnswerWith returns when any node last answered a name with an address.
 func (w *watch) last(name, address string) (at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -228,7 +228,7 @@ func (w *watch) last(name, address string) (at time.Time) {
 	return at
 }
 
-// lastToChange is when the last node began to answer a name with an address, from a time on.
+// lastToChange returns when the slowest node first answered a name with an address after from.
 func (w *watch) lastToChange(name, address string, from time.Time) (at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

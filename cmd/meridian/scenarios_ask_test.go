@@ -16,17 +16,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// asking is a question and its explanation.
+// lastQuery is the query of the latest ask step, and its explanation.
 type asking struct {
 	name   policy.Name
 	typ    uint16
 	client netip.Prefix
 	ecs    bool
-	assume []string // only explain can
+	assume []string // only Explain supports assumptions
 	x      *snapshot.Explanation
 }
 
-// asked does the steps that are about answers.
+// answerStep runs the steps that query and check answers.
 func (s *scenario) asked(verb, rest string, args []string) {
 	switch verb {
 	case "ask":
@@ -56,6 +56,7 @@ func (s *scenario) asked(verb, rest string, args []string) {
 	}
 }
 
+// ask runs the step "ask NAME TYPE [from PLACE] [assuming ...]".
 func (s *scenario) ask(args []string) {
 	name := args[0]
 	if !strings.HasSuffix(name, ".") && !strings.Contains(name, ".") {
@@ -86,14 +87,15 @@ func (s *scenario) ask(args []string) {
 	}
 }
 
-// expected is what "=" says.
+// expectation is the parsed form of an "=" step.
 type expected struct {
 	result     string
 	answers    map[string]float64
-	ttl, scope int // -1: not said
+	ttl, scope int // -1 if not specified
 	own        string
 }
 
+// sharePattern matches an answer followed by its probability, such as 25% or 3/4.
 var share = regexp.MustCompile(`^(.*\S) ([0-9.]+)(%|/[0-9.]+)$`)
 
 func (s *scenario) expected(text string) expected {
@@ -139,13 +141,14 @@ func (s *scenario) expected(text string) expected {
 	return e
 }
 
-// together is the records of one answer as one text, whatever their order.
+// joinRecords returns the records of one answer as a string that does not depend on their order.
 func together(records []string) string {
 	list := slices.Clone(records)
 	slices.Sort(list)
 	return strings.Join(list, " + ")
 }
 
+// expect runs an "=" step, over UDP or against Explain and Decide.
 func (s *scenario) expect(text string) {
 	e := s.expected(text)
 	if s.dns != nil {
@@ -169,7 +172,7 @@ func (s *scenario) expect(text string) {
 	s.expectDecide(e)
 }
 
-// service is the one that was asked for, or nil, and its place in the snapshot.
+// service returns the service of the last query and its index in the snapshot, or nil.
 func (s *scenario) service() (*snapshot.Service, int32) {
 	for i, svc := range s.snap.Services.All() {
 		if s.last.x.Service != "" && svc.ID == s.last.x.Service {
@@ -179,7 +182,7 @@ func (s *scenario) service() (*snapshot.Service, int32) {
 	return nil, 0
 }
 
-// expectDecide weighs the thresholds of the compiled outcome by going evenly over all that Rand may be.
+// expectDecide checks the probabilities of Decide's answers by sweeping Query.Rand evenly over its range.
 func (s *scenario) expectDecide(e expected) {
 	svc, _ := s.service()
 	if svc == nil || s.last.assume != nil || s.last.x.Result != "answer" {
@@ -200,6 +203,7 @@ func (s *scenario) expectDecide(e expected) {
 	}
 }
 
+// decide returns Decide's answer to the last query for a client and a random number.
 func (s *scenario) decide(client netip.Prefix, rand uint64) string {
 	svc, place := s.service()
 	kind, ok := svc.Kind(s.last.typ)
@@ -225,7 +229,7 @@ func (s *scenario) decide(client netip.Prefix, rand uint64) string {
 	return together(list)
 }
 
-// exchange asks over UDP once.
+// exchange sends the last query over UDP, and returns the response, its records and its ECS scope, or -1 for none.
 func (s *scenario) exchange(client netip.Prefix) (m *dns.Msg, records string, scope int) {
 	q := new(dns.Msg).SetQuestion(s.last.name.FQDN(), s.last.typ)
 	q.RecursionDesired = false
@@ -256,7 +260,7 @@ func (s *scenario) exchange(client netip.Prefix) (m *dns.Msg, records string, sc
 	return m, together(list), scope
 }
 
-// expectUDP asks until every expected answer should have come, and takes no other.
+// expectUDP repeats the query until every expected answer should have come, and fails on any other answer.
 func (s *scenario) expectUDP(e expected) {
 	rcode := map[string]int{"nxdomain": dns.RcodeNameError, "refused": dns.RcodeRefused}[e.result]
 	svc, _ := s.service()
@@ -267,7 +271,7 @@ func (s *scenario) expectUDP(e expected) {
 	}
 	n := 5
 	if least < 1 && !sticky {
-		n = min(int(30/least), 3000) // each is missed once in e^30
+		n = min(int(30/least), 3000) // misses an answer with a probability of e^-30
 	}
 	seen := map[string]bool{}
 	for range n {
@@ -293,7 +297,7 @@ func (s *scenario) expectUDP(e expected) {
 	}
 }
 
-// crowd asks for each /24 of a place, by Decide or over UDP.
+// crowd runs the step of that name: it queries for each /24 of a place, by Decide or over UDP.
 func (s *scenario) crowd(args []string) {
 	s.ask(args)
 	answers := map[string]string{}
@@ -314,6 +318,7 @@ func (s *scenario) crowd(args []string) {
 	s.crowds[key] = answers
 }
 
+// checkMoved runs the step "moved", which compares the last two crowd steps.
 func (s *scenario) move(args []string) {
 	moved, had := 0, 0
 	for client, a := range s.moved {

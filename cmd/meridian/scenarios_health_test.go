@@ -15,28 +15,27 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
-// look is the time between a leader's looks while an endpoint flaps.
+// evaluationInterval is the time between the leader's evaluations while an endpoint flaps.
 const look = 500 * time.Millisecond
 
-// machine is a node as far as clocks go: what it knows of the State clock, and by
-// how much somebody has set its wall clock.
+// nodeClock is a simulated node's view of the State clock, and the offset of its wall clock.
 type machine struct {
 	keeper *raftstore.Timekeeper
 	set    time.Duration
 }
 
-// leading is who leads, and since when.
+// leadership holds the simulated leader and the nodes' clocks.
 type leading struct {
 	machines map[string]*machine
-	passed   time.Duration // the time that has really passed since the start
+	passed   time.Duration // true time since the start
 	leader   string
-	base     int64           // State clock when it began to lead
-	began    time.Duration   // and what had passed then
-	reported map[string]bool // vantages that it has heard of; nil: of all
-	edges    map[string]int  // changes of status by check since somebody asked
-	list     []policy.Check  // of the configuration at a revision: they are costly to make
+	base     int64           // the State clock when the leader took over
+	began    time.Duration   // elapsed at that moment
+	reported map[string]bool // vantages that the leader has reports from; nil means all
+	edges    map[string]int  // verdict changes by check since the last "edges" step
+	list     []policy.Check  // cached for the configuration at revision, as they are costly to build
 	revision uint64
-	each     bool // another leader takes over after each step that moves time or samples
+	each     bool // change the leader after each step that advances time or takes samples
 }
 
 func newLeading(start int64, each bool) leading {
@@ -47,7 +46,7 @@ func newLeading(start int64, each bool) leading {
 	return l
 }
 
-// every lists all checks.
+// allChecks returns all checks of the current configuration.
 func (s *scenario) every() []policy.Check {
 	if s.list == nil || s.revision != s.state.ConfigRevision {
 		s.list, s.revision = s.state.Checks(), s.state.ConfigRevision
@@ -55,25 +54,25 @@ func (s *scenario) every() []policy.Check {
 	return s.list
 }
 
-// clocks is what a node's machine shows.
+// clockReading returns a node's wall and monotonic clocks.
 func (s *scenario) clocks(node string) raftstore.Reading {
 	return raftstore.Reading{Wall: s.start + int64(s.passed+s.machines[node].set), Mono: s.passed}
 }
 
-// saw lets all nodes take note of a state.
+// observeClock shows the State clock to every node's Timekeeper.
 func (s *scenario) saw() {
 	for node, m := range s.machines {
 		m.keeper.Saw(s.state.Clock, s.clocks(node))
 	}
 }
 
-// pass lets time go by. The leader's clock goes with it.
+// advance moves time forward, including the leader's clock.
 func (s *scenario) pass(d time.Duration) {
 	s.passed += d
 	s.now = s.base + int64(s.passed-s.began)
 }
 
-// leaders reads "[NODE] [clock +1h]" of leader.
+// leaderStep runs the step "leader [NODE] [clock +1h]".
 func (s *scenario) leaders(args []string) {
 	next := s.successor()
 	if len(args) > 0 && args[0] != "clock" {
@@ -88,7 +87,7 @@ func (s *scenario) leaders(args []string) {
 	s.lead(next)
 }
 
-// successor is the next node that is heard, or "".
+// nextLeader returns the next node that is not silent, or "".
 func (s *scenario) successor() string {
 	at := slices.Index(vantages, s.leader)
 	for i := range vantages {
@@ -100,15 +99,15 @@ func (s *scenario) successor() string {
 	return ""
 }
 
-// midst puts another leader into the midst of what goes on, where the run is one with such.
+// maybeChangeLeader hands leadership to the next node, in the variants that change leaders.
 func (s *scenario) midst() {
 	if next := s.successor(); s.each && next != "" && s.down == nil {
 		s.lead(next)
 	}
 }
 
-// lead makes another node leader. It has the State in the form that Raft's snapshots
-// have, and has heard of no vantage yet; their reports come in one by one.
+// changeLeader makes next the leader. It restores the State from a Raft snapshot, starts without reports, and then gets
+// them one by one.
 func (s *scenario) lead(next string) {
 	var image bytes.Buffer
 	if err := change.WriteState(&image, s.state); err != nil {
@@ -141,7 +140,7 @@ func (s *scenario) lead(next string) {
 	s.reported = nil
 }
 
-// count keeps account of the verdicts that change.
+// countEdges counts the verdicts that change between up and down.
 func (s *scenario) count(edges []policy.Edge) {
 	for _, e := range edges {
 		if e.Was != policy.Unknown && e.Was != e.Status {
@@ -150,7 +149,7 @@ func (s *scenario) count(edges []policy.Edge) {
 	}
 }
 
-// edged reads "TARGET <= 6": how often verdicts have changed since it was asked last.
+// edgesStep runs the step "edges TARGET <= 6", which checks how often verdicts have changed since the last such step.
 func (s *scenario) edged(args []string) {
 	if len(args) != 3 {
 		s.Fatal("write edges TARGET <= 6, or = 6")
@@ -168,13 +167,14 @@ func (s *scenario) edged(args []string) {
 	}
 }
 
-// sample lets a vantage take one sample, as its prober does.
+// sample has a vantage take one sample, as its prober does.
 func (s *scenario) sample(vantage string, c policy.Check, ok bool) {
 	key := trackOf(vantage, c)
 	s.tracks[key] = s.tracks[key].Next(policy.Sample{OK: ok, Blind: s.voice[vantage] == health.Abstains, Error: "no answer"}, c.Monitor)
 }
 
-// outcome reads what becomes of samples: "ok", "fail" or "lose 30%", and what is left of the arguments.
+// parseOutcome parses "ok", "fail" or "lose 30%". It returns a function that draws a sample's result, and the remaining
+// arguments.
 func (s *scenario) outcome(args []string) (draw func(*rand.Rand) bool, rest []string) {
 	switch {
 	case args[0] == "ok" || args[0] == "fail":
@@ -190,6 +190,7 @@ func (s *scenario) outcome(args []string) (draw func(*rand.Rand) bool, rest []st
 	return nil, nil
 }
 
+// parseVantages parses "all" or a comma-separated list of vantages.
 func names(list string) []string {
 	if list == "all" {
 		return vantages
@@ -197,7 +198,7 @@ func names(list string) []string {
 	return strings.Split(list, ",")
 }
 
-// seeded reads "seed 7" at the end of a step.
+// parseSeed returns a generator for the optional "seed 7" at the end of a step.
 func (s *scenario) seeded(args []string) *rand.Rand {
 	seed := uint64(1)
 	if len(args) == 2 && args[0] == "seed" {
@@ -211,7 +212,7 @@ func (s *scenario) seeded(args []string) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, seed))
 }
 
-// probe lets vantages take samples, an interval apart, and judges after each round.
+// probe has vantages take samples, one interval apart, and evaluates the reports after each round.
 func (s *scenario) probe(args []string) {
 	draw, rest := s.outcome(args[2:])
 	rounds := 1
@@ -236,9 +237,8 @@ func (s *scenario) probe(args []string) {
 	}
 }
 
-// flap reads "VANTAGES TARGET every 0.5 for 10m [seed 7]": the target fails and is well
-// in turn, each for so many intervals, while vantages sample it once an interval,
-// each from a moment of its own on.
+// flap runs the step "flap VANTAGES TARGET every 0.5 for 10m [seed 7]". The target alternates between failing and
+// healthy, each for that many intervals. Each vantage samples it once per interval, at its own offset.
 func (s *scenario) flap(args []string) {
 	if len(args) < 6 || args[2] != "every" || args[4] != "for" {
 		s.Fatal("write flap VANTAGES TARGET every 0.5 for 10m")
@@ -268,14 +268,14 @@ func (s *scenario) flap(args []string) {
 			next[v] += interval
 			samples++
 		}
-		if s.judge(); samples/4 > before/4 { // at each vantage in turn, and at each phase of the flapping
+		if s.judge(); samples/4 > before/4 { // after each vantage in turn, and in each phase of the flapping
 			s.midst()
 		}
 	}
 }
 
-// variants are the ways a scenario of a group is run: by Explain and over UDP, and
-// those of health also with another leader in the midst of each step.
+// variants returns the ways to run the scenarios of a group: by Explain and over UDP, and for the health group also
+// with a leader change in each step.
 func variants(group string) (list []string) {
 	for _, by := range []string{"explain", "udp"} {
 		list = append(list, by)

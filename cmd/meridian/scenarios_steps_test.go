@@ -18,34 +18,36 @@ import (
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
-// scenario is a script on its way: a cluster of three vantages and a leader, without sockets between them.
+// scenario is a running script: a simulated cluster of three vantages and a leader, without sockets between them.
 type scenario struct {
 	*testing.T
 	files   map[string]string
-	places  map[string]place // of geo.csv
+	places  map[string]place // from geo.csv
 	table   *geo.Table
 	state   *policy.State
 	start   int64 // State clock at 0s
 	now     int64
 	snap    *snapshot.Snapshot
 	view    *dnsserver.View
-	dns     *loopback // nil: Explain and Decide are asked
-	refused string    // why the last step was, if it was
+	dns     *loopback // nil to use Explain and Decide
+	refused string    // why the last step was rejected, or ""
 
 	tracks     map[string]health.Track    // by vantage, check and its revision
 	voice      map[string]string          // vantages that do not vote: "silent" or "abstains"
-	down       map[string]bool            // what an island holds to be down
+	down       map[string]bool            // checks that an island considers down
 	near       map[string]policy.Duration // how soon verdicts may change
 	generation uint64                     // generation of down and near
 	leading
 
 	last   asking
-	crowds map[string]map[string]string // the answers of each network, by question
-	moved  map[string][2]string         // those that changed with the last crowd
+	crowds map[string]map[string]string // by query: the answer for each client subnet
+	moved  map[string][2]string         // by client subnet: the answers of the previous and the latest crowd step
 }
 
 var vantages = []string{"ns1", "ns2", "ns3"}
 
+// runScenario runs a script's steps on top of the files of base. With udp it queries a real server, and with leaders it
+// changes the leader in each step.
 func runScenario(t *testing.T, world, script script, udp, leaders bool) {
 	s := &scenario{T: t, files: maps.Clone(world.files), state: policy.NewState(), start: 1_800_000_000e9,
 		tracks: map[string]health.Track{}, voice: map[string]string{}, crowds: map[string]map[string]string{}}
@@ -78,7 +80,7 @@ func runScenario(t *testing.T, world, script script, udp, leaders bool) {
 	s.settled("the end")
 }
 
-// settled fails when a step was refused and nobody said so.
+// assertNotRefused fails the test if a step was rejected and no "refused" step expected that.
 func (s *scenario) settled(before string) {
 	if s.Helper(); s.refused != "" {
 		s.Fatalf("before %s: refused: %s", before, s.refused)
@@ -87,6 +89,7 @@ func (s *scenario) settled(before string) {
 
 var stepToken = regexp.MustCompile(`"[^"]*"|\S+`)
 
+// step runs one line of a script.
 func (s *scenario) step(line string) {
 	verb, rest, _ := strings.Cut(line, " ")
 	args := stepToken.FindAllString(rest, -1)
@@ -148,7 +151,7 @@ func (s *scenario) step(line string) {
 	}
 }
 
-// apply makes a change as the leader does, through its encoding, and publishes what becomes of it.
+// apply encodes, decodes and applies a change, as the leader does, and publishes the result.
 func (s *scenario) apply(reason string, body change.Body) {
 	b, err := change.Encode(change.Change{Actor: "operator", Reason: reason, Clock: s.now, Body: body})
 	if err != nil {
@@ -171,12 +174,14 @@ func (s *scenario) apply(reason string, body change.Body) {
 	s.publish()
 }
 
+// recordRefusal keeps err, if any, for the next "refused" step.
 func (s *scenario) refuse(err error) {
 	if err != nil {
 		s.refused = strings.TrimSpace(s.refused + "\n" + err.Error())
 	}
 }
 
+// publish compiles the state, and hands it to the DNS server if there is one.
 func (s *scenario) publish() {
 	snap, err := snapshot.Compile(s.snap, s.state, snapshot.Local{Geo: s.table, Down: s.down, Near: s.near, Generation: s.generation})
 	if err != nil {
@@ -198,7 +203,7 @@ func (s *scenario) duration(text string) int64 {
 	return int64(d)
 }
 
-// clock goes on to a time, and does what the leader does when it has come.
+// clockStep runs the steps "at" and "wait": it advances time, and does the leader's periodic work.
 func (s *scenario) clock(verb, text string) {
 	by := time.Duration(s.duration(text))
 	if verb == "at" {
@@ -212,7 +217,7 @@ func (s *scenario) clock(verb, text string) {
 	s.judge()
 }
 
-// expire does what the leader does when the time of something has come.
+// expire removes the controls and measurements that have expired, as the leader does.
 func (s *scenario) expire() {
 	if change.Overdue(s.state, s.now) || change.Unsteady(s.state, s.now) {
 		s.apply("", change.ExpireControls{})
@@ -229,8 +234,8 @@ func (s *scenario) config(file string, merge bool) {
 	}
 }
 
-// control reads "region/us [20] for 1h steps 50,0 every 1m pause signal:x back signal:y "why"" of what makes one,
-// and "region/us over 1m" of lift.
+// parseControl parses the arguments of a step that creates a control, `region/us [20] for 1h steps 50,0 every 1m pause
+// signal:x back signal:y "why"`, or of lift, `region/us over 1m`.
 func (s *scenario) control(verb string, args []string) (reason string, body change.Body) {
 	if verb == "lift" {
 		b := change.DeleteControl{ID: args[0]}
@@ -283,6 +288,7 @@ func (s *scenario) control(verb string, args []string) (reason string, body chan
 	return strings.Join(args, " "), b
 }
 
+// batch applies several control steps, separated by semicolons, as one change.
 func (s *scenario) batch(text string) {
 	var b change.Batch
 	for one := range strings.SplitSeq(text, ";") {
@@ -293,7 +299,7 @@ func (s *scenario) batch(text string) {
 	s.apply("", b)
 }
 
-// measured tells what was measured, as the programs do that feed it.
+// measurementStep runs the steps "latency" and "load", which submit measurements.
 func (s *scenario) measured(verb string, args []string) {
 	number := func(text string) float64 {
 		f, err := strconv.ParseFloat(text, 64)
@@ -315,7 +321,7 @@ func (s *scenario) measured(verb string, args []string) {
 	s.apply("", b)
 }
 
-// signal gives "billing-ok down for 30s", as a program does, or takes it back: "billing-ok deleted".
+// signal runs the steps "signal billing-ok down for 30s" and "signal billing-ok deleted".
 func (s *scenario) signal(args []string) {
 	if args[1] == "deleted" {
 		s.apply("", change.DeleteSignal{Name: args[0]})
@@ -333,7 +339,7 @@ func (s *scenario) signal(args []string) {
 	s.judge()
 }
 
-// checks are those of a target.
+// checksOf returns the checks of a pool, of an endpoint, or of "all".
 func (s *scenario) checks(target string) (list []policy.Check) {
 	for _, c := range s.every() {
 		endpoint, _, _ := strings.Cut(c.ID, "@")
@@ -347,11 +353,12 @@ func (s *scenario) checks(target string) (list []policy.Check) {
 	return list
 }
 
+// trackKey returns the key of a vantage's track of a check.
 func trackOf(vantage string, c policy.Check) string {
 	return vantage + " " + c.ID + " " + strconv.FormatUint(c.Revision, 36)
 }
 
-// decree makes verdicts as if all vantages had come to them, and lets their tracks say so.
+// setVerdicts records verdicts as if all vantages had voted for them, and sets their tracks to match.
 func (s *scenario) decree(verb string, targets []string) {
 	var status policy.Status
 	if err := status.UnmarshalText([]byte(verb)); err != nil {
@@ -376,7 +383,7 @@ func (s *scenario) decree(verb string, targets []string) {
 	s.apply("", change.RecordVerdicts{Edges: edges})
 }
 
-// heard is what the leader has of each vantage that is not silent.
+// reports returns the leader's reports from those of the named vantages that are not silent, and the voting rule.
 func (s *scenario) heard(names []string) (list []health.Heard, rule health.Rule) {
 	rule.Reachable = true
 	for _, v := range names {
@@ -393,7 +400,7 @@ func (s *scenario) heard(names []string) (list []health.Heard, rule health.Rule)
 	return list, rule
 }
 
-// judge is the leader's look at the reports.
+// evaluate turns the vantages' reports into verdicts, as the leader does.
 func (s *scenario) judge() {
 	list, rule := s.heard(vantages)
 	if edges := health.Step(s.state, s.every(), list, rule, s.now); len(edges) > 0 {
@@ -403,7 +410,7 @@ func (s *scenario) judge() {
 	if s.state.Ahead() == 0 {
 		return
 	}
-	// and each node's, for services with a range of TTLs
+	// Each node also predicts verdict changes, for services with a TTL range.
 	checks := s.every()
 	all := make([]bool, len(checks))
 	for i := range all {
@@ -416,6 +423,7 @@ func (s *scenario) judge() {
 	}
 }
 
+// assertVerdict checks the verdicts of all checks of a target.
 func (s *scenario) is(target, want string) {
 	for _, c := range s.checks(target) {
 		if v, _ := s.state.Verdicts.Get(c.ID); v.Status.String() != want {
@@ -424,7 +432,8 @@ func (s *scenario) is(target, want string) {
 	}
 }
 
-// island judges as a node without a leader does (cmd/meridian/node): over the vantages it hears, and only to take out.
+// island evaluates as a node without a leader does: it uses only the reachable vantages, and only marks checks down.
+// Without vantages it ends island mode.
 func (s *scenario) island(hears []string) {
 	s.down = nil
 	if len(hears) > 0 {

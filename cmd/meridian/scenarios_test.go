@@ -12,47 +12,10 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// Scenarios are what other traffic managers do in a situation, each with an id,
-// and what Meridian does in it. A script in policy/testdata/scenarios shows
-// Meridian's part. It is run twice: against the compiled snapshot (Explain and
-// Decide), and against a real DNS server on the loopback. Those of health are run
-// twice more, with another leader in the midst of each step that moves time, samples or
-// what vantages say: it has State as a raft snapshot carries it, and has heard of nobody yet.
-//
-// A script is a txtar archive. Its comment says what the other system does and,
-// after "Meridian:", what Meridian does; docs/comparison.md summarises the differences.
-// Files it does not have are those of world.txtar. The lines of "steps" are the
-// methods of [scenario] in scenarios_steps_test.go:
-//
-//	at 10s | wait 10s                       the State's clock, from the start or on from now; drains expire by it
-//	up|down|unknown TARGETS                 verdicts, as all three vantages have them; TARGET is POOL, POOL/ENDPOINT or all
-//	probe VANTAGES TARGET ok|fail [x3]      probes, an interval apart, through the real rise, fall and quorum
-//	probe VANTAGES TARGET lose 30% [x3] [seed 7]   each of them fails by chance
-//	flap VANTAGES TARGET every 0.5 for 10m [seed 7]   it fails and is well in turn, each for so many intervals; vantages
-//	                                        probe it each in a rhythm of its own
-//	silent|abstain|votes VANTAGES           ns1, ns2 and ns3 are the vantages
-//	is TARGET up|down|unknown               the verdict
-//	edges TARGET <= 6 | edges TARGET = 0    how often verdicts went up or down by probes since this was asked last
-//	leader [NODE] [clock +1h]               another node leads, here after somebody has set its wall clock
-//	island VANTAGES | mainland              be a node without a leader that hears these; be one with a leader again
-//	drain TARGET [for 1h] "reason" | lift TARGET
-//	batch STEP ; STEP                       drains and lifts as one change
-//	switch NAME on|off
-//	config FILE | replace FILE | zone FILE  config is merged by name
-//	latency SUBJECT us=12 eu=80 | load TARGET 95
-//	signal NAME up|down [for 30s] | signal NAME deleted
-//	refused "text"                          the step before was, with this in the message
-//	ask NAME TYPE [from PLACE|PREFIX] [assuming down:TARGET]   without from: no EDNS Client Subnet
-//	= 192.0.2.1 25%, 192.0.2.2+192.0.2.3 3/4; ttl 30; scope 16; own 192.0.2.1
-//	= nodata|nxdomain|refused|static ADDRESS
-//	why "text" | why not "text"             the explanation of the last ask has it
-//	warns "text"                            the snapshot's warnings have it
-//	longest REGION 30                       the largest TTL that answers of a region have
-//	crowd NAME TYPE from PLACE              ask for each /24 of the place, and compare with the last time
-//	moved none | moved from ANSWER | moved to ANSWER
+// scenarioDir holds the scripts, whose format the package comment describes.
 const scenarioDir = root + "/policy/testdata/scenarios"
 
-// scenarioGroups are all ids there are: GROUP-1 to GROUP-N.
+// scenarioGroups defines all scenario IDs: GROUP-1 to GROUP-N for each group.
 var scenarioGroups = []struct {
 	id, system string
 	n          int
@@ -65,7 +28,7 @@ var scenarioGroups = []struct {
 	{"signal", "External signals", 1}, {"safety", "Safety rules", 4}, {"control", "Controls of every kind", 2},
 }
 
-// notApplying are the ids that have no script, each with the reason.
+// inapplicable lists the IDs that have no script, each with the reason.
 var notApplying = map[string]string{}
 
 func scenarioIDs() (ids []string) {
@@ -84,9 +47,9 @@ func scenarioID(group string, n int) string {
 	return fmt.Sprintf("%s-%d", group, n)
 }
 
-// script is a scenario as its file has it.
+// scenarioScript is a parsed scenario file.
 type script struct {
-	id, there, here string // what others do, and what Meridian does
+	id, there, here string // the ID, what the other system does, and what Meridian does
 	files           map[string]string
 }
 
@@ -108,6 +71,7 @@ func readScript(t *testing.T, id string) script {
 	return s
 }
 
+// toSentence collapses white space and capitalizes the first letter.
 func sentence(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	if text == "" {
@@ -140,7 +104,7 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// No script is forgotten, and none is excused that is there.
+// Every script has a known ID, and no ID with a script is listed as inapplicable.
 func TestScenarioFiles(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(scenarioDir, "*"))
 	if err != nil {

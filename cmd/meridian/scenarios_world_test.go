@@ -19,10 +19,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-// place is a row of geo.csv.
+// place is a network from geo.csv, and a client subnet in it.
 type place struct{ net, client netip.Prefix }
 
-// geoOf makes geographic data of geo.csv, by way of the files that operators have.
+// loadGeo converts geo.csv to MaxMind databases, and loads them as an operator's files would be loaded.
 func geoOf(t *testing.T, text string) (map[string]place, *geo.Table) {
 	t.Helper()
 	r := csv.NewReader(strings.NewReader(text))
@@ -42,7 +42,7 @@ func geoOf(t *testing.T, text string) (map[string]place, *geo.Table) {
 			if err := w.Insert(&net.IPNet{IP: p.Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())}, record(row)); err != nil {
 				t.Fatal("geo.csv:", err)
 			}
-			client := p.Addr().AsSlice() // in the third /24 or /48 of it
+			client := p.Addr().AsSlice() // use the network's third /24 or /48
 			bits := map[int]int{4: 24, 16: 48}[len(client)]
 			client[bits/8-1] += 2
 			a, _ := netip.AddrFromSlice(client)
@@ -84,7 +84,7 @@ func geoOf(t *testing.T, text string) (map[string]place, *geo.Table) {
 	return places, table.WithASNs(asns)
 }
 
-// loopback is a DNS server on the loopback, and a client of it.
+// loopbackServer is a DNS server on loopback, and a connection to it.
 type loopback struct {
 	*dnsserver.Server
 	conn *dns.Conn

@@ -21,18 +21,18 @@ import (
 
 var updateTranscripts = flag.Bool("update-transcripts", false, "write what the commands print into testdata/script")
 
-// TestScripts runs the scripts of testdata/script, one after the other, on a
-// cluster of three real nodes, and compares what each command prints with what the
-// script says (-update-transcripts writes what it is now). Beside testscript's own
-// commands there are
+// TestScripts runs the scripts in testdata/script, one after another, on a cluster of three real nodes. It compares each
+// command's output with the script; -update-transcripts rewrites the scripts instead. Besides testscript's own
+// commands, scripts can use:
 //
-//	meridian ARGS            run it; what it prints, with the exit code unless that is 0, is stdout for cmp
-//	until FILE TEXT          wait until a file has a text
-//	settled                  heal all, lift all, and wait until every node holds all endpoints to be up
-//	break REGION, heal REGION
-//	remember NAME            keep stdout in a variable of the environment
-//	primary                  serve each file ZONE.zone for transfers, at the address $PRIMARY
-//	normal FILE              take out of a file what differs from run to run
+//	meridian ARGS      run the CLI; stdout is its normalized output, plus the exit code unless that is 0
+//	until FILE TEXT    wait until a file contains a text
+//	settled            heal all backends, lift all controls, and wait until every endpoint is up
+//	break REGION       stop a region's backend
+//	heal REGION        start it again
+//	remember NAME      save stdout in an environment variable
+//	primary            serve each file ZONE.zone for transfers, at the address $PRIMARY
+//	normal FILE        normalize the parts of a file that differ between runs
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -103,7 +103,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// within polls until fn gives nil, and gives its last error when it does not in time.
+// poll calls fn until it returns nil. After limit, it returns the last error.
 func within(limit time.Duration, fn func() error) error {
 	deadline := time.Now().Add(limit)
 	for {
@@ -111,11 +111,11 @@ func within(limit time.Duration, fn func() error) error {
 		if err == nil || time.Now().After(deadline) {
 			return err
 		}
-		time.Sleep(20 * time.Millisecond) // the poll's pace; the deadline decides
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
-// inTurn runs scripts one after the other: they share a cluster.
+// sequentialT makes testscript run the scripts one after another, because they share a cluster.
 type inTurn struct{ *testing.T }
 
 func (inTurn) Parallel()     {}
@@ -124,6 +124,7 @@ func (t inTurn) Run(name string, f func(testscript.T)) {
 	t.T.Run(name, func(t *testing.T) { f(inTurn{t}) })
 }
 
+// regionNamed returns the backend of a region.
 func (c *cluster) region(name string) *region {
 	i := slices.IndexFunc(c.regions[:], func(r *region) bool { return r.name == name })
 	if i < 0 {
@@ -132,7 +133,8 @@ func (c *cluster) region(name string) *region {
 	return c.regions[i]
 }
 
-// scripted is the scripts' configuration: addresses of the documentation, probed at the regions' backends.
+// sampleConfig returns the configuration that scripts and documentation samples expect. Its endpoints have
+// documentation addresses, and are probed at the regions' backends.
 func (c *cluster) scripted(monitor string) string {
 	addresses := []string{"192.0.2.10", "198.51.100.10", "203.0.113.10"}
 	providers := []string{"aws, azs: [a, b]", "gcp", "azure"}
@@ -148,7 +150,7 @@ func (c *cluster) scripted(monitor string) string {
 		"pools:\n" + pools.String() + "services:\n  - name: www.example.com\n    ttl: 30\n    steer:\n      nearest:\n" + steer.String()
 }
 
-// agreed is nil when every node holds every endpoint to be up, all vantages see it so, and nothing is drained.
+// checkUnanimouslyUp returns nil if every vantage sees every endpoint up, all nodes agree, and nothing is drained.
 func (c *cluster) agreed() error {
 	if err := c.healthy(); err != nil {
 		return err
@@ -183,7 +185,7 @@ func (c *cluster) agreed() error {
 	return nil
 }
 
-// settle takes back what the script before left.
+// resetCluster heals all backends, lifts all controls, and waits until every endpoint is up.
 func (c *cluster) settle() error {
 	for _, r := range c.regions {
 		r.mu.Lock()
@@ -243,7 +245,7 @@ func TestEveryCommandIsScripted(t *testing.T) {
 		}
 		path := c.CommandPath()
 		if c.HasSubCommands() || !c.Runnable() || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns"}, path) || strings.HasPrefix(path, "meridian import ") {
-			return // they run for long, and have tests of their own
+			return // long-running commands and importers have tests of their own
 		}
 		found := false
 		for _, command := range shown {

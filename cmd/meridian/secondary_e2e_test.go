@@ -16,9 +16,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// transferKey is the TSIG key of all transfers in these tests.
 var upstreamKey = &peertest.Key{Name: "transfer", Secret: "c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0c2U="}
 
-// upstreamSize is full under `make e2e`, and small otherwise.
+// testSize returns full under `make e2e`, and small otherwise.
 func upstreamSize(small, full int) int {
 	if os.Getenv("MERIDIAN_E2E_RUNS") == "" {
 		return small
@@ -26,7 +27,8 @@ func upstreamSize(small, full int) int {
 	return full
 }
 
-// upstreamZone has a few records that depend on the serial. Its refresh timer is too long to play a part.
+// serialZone returns a zone file with the given number of hosts, and a few records that depend on the serial. Its
+// refresh timer is too long to play a part.
 func upstreamZone(serial, hosts int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "$TTL 300\n@ SOA ns hostmaster %[1]d 3600 600 86400 60\n@ NS ns\n@ MX %[1]d ns\nns A 127.0.0.1\nv%[1]d CNAME ns\n", serial)
@@ -37,6 +39,7 @@ func upstreamZone(serial, hosts int) string {
 	return b.String()
 }
 
+// catalogZone returns the zone file of a catalog with the given members.
 func upstreamCatalog(serial int, members ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "$TTL 0\n@ SOA invalid. invalid. %d 3600 600 86400 0\n@ NS invalid.\nversion TXT \"2\"\n", serial)
@@ -46,7 +49,7 @@ func upstreamCatalog(serial int, members ...string) string {
 	return b.String()
 }
 
-// downstream is a cluster that is a secondary of other servers.
+// secondaryCluster is a cluster that transfers zones from other servers.
 type downstream struct{ *cluster }
 
 func startDownstream(t *testing.T, nodes int) downstream {
@@ -63,7 +66,7 @@ func (c downstream) importKey() {
 	c.must(c.do(0, http.MethodPost, "/tsig-keys", "application/json", fmt.Appendf(nil, `{"name":%q,"secret":%q}`, upstreamKey.Name, upstreamKey.Secret), nil))
 }
 
-// says runs a `meridian zone secondary` command until its output contains a text.
+// awaitOutput repeats a `meridian zone secondary` command until its output contains want.
 func (c downstream) says(want string, args ...string) {
 	c.t.Helper()
 	eventually(c.t, time.Minute, want, func() error {
@@ -74,7 +77,7 @@ func (c downstream) says(want string, args ...string) {
 	})
 }
 
-// answers waits until a node's response to an A query contains a text.
+// awaitResponse waits until a node's response to an A query, as text, contains want.
 func (c downstream) answers(node int, name, want string) {
 	c.t.Helper()
 	eventually(c.t, time.Minute, name+" gives "+want, func() error {
@@ -86,7 +89,7 @@ func (c downstream) answers(node int, name, want string) {
 	})
 }
 
-// unserved queries a node for each of the primary's records, and returns those that it does not answer.
+// missingRecords queries a node for each of the primary's records, and returns those that it does not serve.
 func (c downstream) unserved(node int, ns *peertest.Nameserver, zone string) (missing []string) {
 	records, err := peertest.Transfer(ns.Addr, zone, ns.Key)
 	c.must(err)

@@ -105,7 +105,7 @@ binary and configuration file, and takes over once it is serving.`,
 	return c
 }
 
-// uiAddress is the URL at which a browser on this machine finds the web UI.
+// uiAddress returns the URL at which a browser on this machine reaches the web UI.
 func uiAddress(cfg *node.Config) string {
 	addr := cfg.API.Listen
 	if host, port, err := net.SplitHostPort(addr); err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
@@ -117,6 +117,7 @@ func uiAddress(cfg *node.Config) string {
 	return "http://" + addr
 }
 
+// newLogger returns a text logger for the level named by --log-level.
 func logger(w io.Writer, level string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
-// fileWith reads a file, and fails unless it contains a text.
+// readFileContaining returns a file's contents, and an error unless they contain want.
 func fileWith(name, want string) (string, error) {
 	text, err := os.ReadFile(name)
 	if err == nil && !strings.Contains(string(text), want) {

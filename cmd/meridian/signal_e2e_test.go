@@ -10,8 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A signal that any node is given moves every node's verdict, outlives a member
-// that is killed, and makes of the verdict what whenStale says when it is not given again.
+// A signal sent to any node changes the verdict on every node, and survives a node's restart. When it is not renewed,
+// the verdict follows whenStale.
 func TestE2ESignals(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -22,7 +22,7 @@ func TestE2ESignals(t *testing.T) {
 	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
 	doc := c.document(fast, 5)
 	doc = strings.Replace(doc, "\npools:\n", "\n  - {name: lease, signal: {name: lease-ok, whenStale: down}}\npools:\n", 1)
-	doc = strings.Replace(doc, "monitor: web,", "monitors: {all: [web, lease]},", 1) // of the first region
+	doc = strings.Replace(doc, "monitor: web,", "monitors: {all: [web, lease]},", 1) // only in the first region's pool
 	eventually(t, 30*time.Second, "the feature level is raised", func() error {
 		return c.do(0, http.MethodPut, "/config", "application/yaml", []byte(doc), nil)
 	})

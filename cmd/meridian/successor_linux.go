@@ -15,19 +15,21 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
-// firstFile is the first descriptor that a process is given beside its input and outputs.
+// firstInheritedFD is the first file descriptor after standard input, output and error.
 const firstFile = 3
 
-// lineVariable names, to a successor, the descriptor of the line to the process before. The sockets are those below it.
+// predecessorEnv names the environment variable that gives a new process the descriptor of its connection to the old
+// one. The inherited sockets are the descriptors below that one.
 const lineVariable = "MERIDIAN_PREDECESSOR"
 
-// succession starts the program anew, as it is on the disk by then, at a SIGUSR2.
+// gracefulRestart returns the hooks with which SIGUSR2 replaces this process by the binary that is then on disk.
 func succession() node.Succession {
 	wanted := make(chan os.Signal, 1)
 	signal.Notify(wanted, syscall.SIGUSR2)
 	return node.Succession{Wanted: wanted, Start: startSuccessor}
 }
 
+// startSuccessor starts the new process with this one's arguments and sockets, and returns a connection to it.
 func startSuccessor(sockets []*os.File) (io.ReadWriteCloser, error) {
 	if os.Getpid() == 1 {
 		return nil, errors.New("this process is PID 1, so replacing it would stop the container; restart the container instead")
@@ -50,11 +52,12 @@ func startSuccessor(sockets []*os.File) (io.ReadWriteCloser, error) {
 		line.Close()
 		return nil, err
 	}
-	go func() { _ = cmd.Wait() }() // it says itself what is wrong
+	go func() { _ = cmd.Wait() }() // the new process logs its own errors
 	return line, nil
 }
 
-// inherited is what this process was given at its start: by the process before, or by systemd, which keeps sockets over a restart.
+// inheritedFiles returns the sockets passed in by the old process or by systemd, which keeps them across a restart. It
+// also returns the connection to the old process, or nil if there is none.
 func inherited() (sockets []*os.File, line io.ReadWriteCloser) {
 	last, err := strconv.Atoi(os.Getenv(lineVariable))
 	if err == nil {
@@ -67,11 +70,12 @@ func inherited() (sockets []*os.File, line io.ReadWriteCloser) {
 		sockets = append(sockets, inheritedFile(fd))
 	}
 	for _, name := range []string{lineVariable, "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"} {
-		os.Unsetenv(name) // probes may start programs
+		os.Unsetenv(name) // programs that probes start must not see it
 	}
 	return sockets, line
 }
 
+// inheritedFile wraps an inherited descriptor, and keeps it from leaking to child processes.
 func inheritedFile(fd int) *os.File {
 	unix.CloseOnExec(fd)
 	return os.NewFile(uintptr(fd), "inherited")

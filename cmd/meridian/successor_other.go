@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
-// Elsewhere a node is stopped and started again.
+// Other systems have no graceful restart and no systemd: a node is stopped and started again.
 
 func succession() node.Succession { return node.Succession{} }
 

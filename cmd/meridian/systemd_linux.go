@@ -10,11 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// atOnce is how many descriptors go with a message; the kernel takes 253.
+// maxFDsPerMessage is the most descriptors sent in one message. The kernel's limit is 253.
 const atOnce = 200
 
-// tellSystemd says that this process is the service, and has the sockets kept: over a restart queries
-// wait in them, and would else be lost. Where systemd has not started the service this does nothing.
+// notifySystemdReady tells systemd that this process is the service's main process and is ready. It also stores the
+// sockets in systemd, so that queries wait in them during a restart instead of being lost. It does nothing outside
+// systemd.
 func tellSystemd(sockets []*os.File) error {
 	err := errors.Join(sdNotify(fmt.Sprintf("MAINPID=%d\nREADY=1", os.Getpid())), dropSockets())
 	for some := range slices.Chunk(sockets, atOnce) {
@@ -23,9 +24,11 @@ func tellSystemd(sockets []*os.File) error {
 	return err
 }
 
-// dropSockets has systemd close the sockets, so that resolvers are told at once that nobody answers.
+// releaseStoredSockets has systemd close the stored sockets, so that resolvers get an error at once instead of a
+// timeout.
 func dropSockets() error { return sdNotify("FDSTOREREMOVE=1\nFDNAME=dns") }
 
+// sdNotify sends a message, and optionally descriptors, to NOTIFY_SOCKET if that is set. See sd_notify(3).
 func sdNotify(text string, files ...*os.File) error {
 	path := os.Getenv("NOTIFY_SOCKET")
 	if path == "" {

@@ -17,13 +17,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// manager does for one node what systemd does by the unit: it passes sockets on, hears what the node says, and keeps what it is given.
+// fakeSystemd supervises one node as systemd does under the unit: it passes sockets in, receives notifications, and
+// stores descriptors.
 type manager struct {
 	t      *testing.T
 	notify *net.UnixConn
-	main   int        // the process that is the service
-	ready  bool       // it answers
-	kept   []*os.File // the store
+	main   int        // the service's main process
+	ready  bool       // READY=1 has arrived
+	kept   []*os.File // the file descriptor store
 }
 
 func newManager(t *testing.T) *manager {
@@ -49,7 +50,7 @@ func closeFiles(list []*os.File) {
 	}
 }
 
-// start runs a node with the sockets of a .socket unit and those that are kept.
+// start runs a node with the sockets of a .socket unit and the stored ones.
 func (m *manager) start(c *cluster, p *process, listening ...*os.File) {
 	m.t.Helper()
 	file, err := binary()
@@ -73,7 +74,7 @@ func (m *manager) start(c *cluster, p *process, listening ...*os.File) {
 	m.main, m.ready = cmd.Process.Pid, false
 }
 
-// hear takes messages in until what they say is enough.
+// receiveUntil processes notifications until done returns true.
 func (m *manager) hear(what string, enough func() bool) {
 	m.t.Helper()
 	m.notify.SetReadDeadline(time.Now().Add(30 * time.Second))
@@ -112,7 +113,7 @@ func (m *manager) hear(what string, enough func() bool) {
 	}
 }
 
-// ended waits for the end of a process that need not be a child of this one.
+// awaitExit calls trigger, and waits for a process to exit. The process need not be a child of this one.
 func ended(t *testing.T, pid int, then func()) {
 	t.Helper()
 	fd, err := unix.PidfdOpen(pid, 0)
@@ -126,7 +127,7 @@ func ended(t *testing.T, pid int, then func()) {
 	}
 }
 
-// By the unit a node takes over sockets that are open, is reloaded, and loses no query over a restart.
+// Under the unit, a node takes over open sockets, reloads, and loses no query during a restart.
 func TestSystemdKeepsTheSockets(t *testing.T) {
 	c := newCluster(t)
 	p := c.nodes[0]

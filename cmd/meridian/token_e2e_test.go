@@ -11,8 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A token that one node made is good at all of them at once, for what its role may,
-// and no more at any of them when the command that revokes it returns.
+// A token created on one node is valid on all nodes at once, within its role. It is invalid on all of them when the
+// revoke command returns.
 func TestE2ETokens(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// primary is a cluster that other servers copy zones from.
+// primaryCluster is a cluster that other servers transfer zones from.
 type primary struct{ downstream }
 
 func startPrimary(t *testing.T, nodes int) primary {
@@ -27,6 +27,7 @@ func startPrimary(t *testing.T, nodes int) primary {
 	return c
 }
 
+// runZoneCommand runs `meridian zone` with args against the first node, and fails the test if it fails.
 func (c primary) zoneCommand(args ...string) {
 	c.t.Helper()
 	if out, err := c.run(0, append([]string{"zone"}, args...)...); err != nil {
@@ -34,7 +35,7 @@ func (c primary) zoneCommand(args ...string) {
 	}
 }
 
-// current waits until a zone's secondary has its serial.
+// awaitCurrent waits until a zone's secondary has the current serial, and returns its status.
 func (c primary) current(zone string) (p policy.TransferPeer) {
 	c.t.Helper()
 	eventually(c.t, 3*time.Minute, "the secondary has "+zone, func() error {
@@ -48,6 +49,7 @@ func (c primary) current(zone string) (p policy.TransferPeer) {
 	return p
 }
 
+// recordsAt transfers the test zone from a server.
 func (c primary) recordsAt(addr string) []string {
 	c.t.Helper()
 	records, err := peertest.Transfer(addr, c.zone, upstreamKey)
@@ -130,7 +132,8 @@ func TestE2EProducedCatalog(t *testing.T) {
 	}
 }
 
-// TestE2ESecondProvider has a plain NSD leave a dead region and then a drained one, in a signed zone.
+// TestE2ESecondProvider checks that a plain NSD, as secondary of a signed zone, stops answering with a dead region and
+// then with a drained one.
 func TestE2ESecondProvider(t *testing.T) {
 	t.Parallel()
 	ns, verify := peertest.NewNameserver(t, peertest.NSD), peertest.Program(t, "ldns-verify-zone")
@@ -223,7 +226,7 @@ services: [{name: app.example.com, ttl: 2s, steer: {pool: web}}]`), nil))
 	says("unlisted secondary", "get", "control", drain().Id, "-o", "json")
 }
 
-// TestDocsTransfers follows the page, with its configuration of NSD.
+// TestDocsTransfers runs the commands of docs/transfers.md, with its configuration of NSD.
 func TestDocsTransfers(t *testing.T) {
 	t.Parallel()
 	ns, c := peertest.NewNameserver(t, peertest.NSD), startPrimary(t, 1)

@@ -17,7 +17,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// lookPeer finds a real peer's program, or skips the test and says so.
+// requireProgram returns the path of a program, or skips the test if it is not installed.
 func lookPeer(t *testing.T, name string) string {
 	t.Helper()
 	file, ok := program(name)
@@ -27,7 +27,7 @@ func lookPeer(t *testing.T, name string) string {
 	return file
 }
 
-// program finds a program, also where daemons are.
+// findProgram looks for a program in PATH and in the sbin directories.
 func program(name string) (file string, ok bool) {
 	for _, dir := range append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/usr/local/sbin") {
 		file := filepath.Join(dir, name)
@@ -38,7 +38,7 @@ func program(name string) (file string, ok bool) {
 	return "", false
 }
 
-// unbound runs a Debian unbound that asks the cluster's nodes for example.com.
+// startUnbound starts an unbound that queries the cluster's nodes for example.com, and returns its address.
 func (c *cluster) unbound() string {
 	c.t.Helper()
 	program := lookPeer(c.t, "unbound")
@@ -68,7 +68,7 @@ func (c *cluster) unbound() string {
 	return addr
 }
 
-// unboundConfig is that of a cache which asks servers for example.com.
+// unboundConfig returns the configuration of a caching unbound that queries servers for example.com.
 func unboundConfig(dir, host, port string, servers []string) string {
 	var stubs strings.Builder
 	for _, s := range servers {
@@ -95,6 +95,7 @@ stub-zone:
 %s`, host, port, dir, filepath.Join(dir, "unbound.pid"), host, stubs.String())
 }
 
+// resolveWWW returns the addresses of www.example.com from a resolver.
 func resolve(addr string) ([]string, error) {
 	q := new(dns.Msg).SetQuestion("www.example.com.", dns.TypeA)
 	a, _, err := (&dns.Client{Timeout: 5 * time.Second}).Exchange(q, addr)
@@ -107,9 +108,8 @@ func resolve(addr string) ([]string, error) {
 	return addresses(a), nil
 }
 
-// (e) and (f): behind a real caching resolver no client is sent to the region
-// later than the TTL and two seconds after the drain has returned, by the
-// region's own log; undrain brings it back.
+// Behind a real caching resolver, the region's own log shows no client later than the TTL plus two seconds after the
+// drain command returns. Undraining brings the clients back.
 func TestE2EDrainBehindUnbound(t *testing.T) {
 	t.Parallel()
 	lookPeer(t, "unbound")
@@ -119,7 +119,7 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 	addr := c.unbound()
 	var late []time.Duration
 	for range runs() {
-		// Loopback has no place, so the first region of the document is the one to go.
+		// Loopback clients have no location, so they get the configuration's first region.
 		r := c.regions[0]
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan struct{})
@@ -149,7 +149,7 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 	percentiles(t, "drain returned to the last client of unbound at the region (TTL 5s)", late)
 }
 
-// visited is nil when the region's log has a client after a time.
+// checkVisited returns nil if a client has reached the region after the given time.
 func visited(r *region, after time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -159,7 +159,8 @@ func visited(r *region, after time.Time) error {
 	return nil
 }
 
-// visit is clients that resolve through unbound and then go where the answer points, 20 a second.
+// runClients simulates 20 clients a second until ctx is done. Each resolves the name and sends a request to the answer,
+// at the port of backendAddr.
 func visit(ctx context.Context, t *testing.T, resolver, like string) {
 	_, port, _ := net.SplitHostPort(like)
 	client := &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}

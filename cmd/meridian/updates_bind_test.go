@@ -64,6 +64,7 @@ func compareUpdates(t *testing.T, c *cluster, seed uint64, rounds int) {
 	}
 }
 
+// checkSameZone returns nil if BIND and the node transfer the same records.
 func sameUpdatedZone(key peertest.Key, bind, node string) error {
 	var zones [2]string
 	for i, addr := range []string{bind, node} {
@@ -79,7 +80,7 @@ func sameUpdatedZone(key peertest.Key, bind, node string) error {
 	return nil
 }
 
-// randomUpdate draws from few names and values, so that edits often meet.
+// randomUpdate returns a random update. It draws from few names and values, so that edits often collide.
 func randomUpdate(t *testing.T, random *rand.Rand, serial uint32) *dns.Msg {
 	pick := func(list ...string) string { return list[random.IntN(len(list))] }
 	record := func() []dns.RR {

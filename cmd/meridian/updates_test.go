@@ -23,7 +23,8 @@ const (
 	certificatesPage = "certificates.md"
 )
 
-// runDNSCommand runs a command of those pages. It repeats it after SERVFAIL, which a busy machine can cause.
+// runDNSCommand runs a documented command with a node's DNS address in $NS and $PORT. It retries after SERVFAIL, which
+// a busy machine can cause.
 func (c *cluster) runDNSCommand(t *testing.T, d docCommand, node int, dir string) (err error) {
 	host, port, _ := net.SplitHostPort(c.nodes[node].dns)
 	session := docSession{append(c.docSession()[node], "NS="+host, "PORT="+port)}
@@ -36,7 +37,7 @@ func (c *cluster) runDNSCommand(t *testing.T, d docCommand, node int, dir string
 	return err
 }
 
-// tsig runs "meridian tsig", and returns the first line of its output.
+// runTSIGCommand runs `meridian tsig`, and returns the first line of its output.
 func (c *cluster) tsig(args ...string) string {
 	c.t.Helper()
 	out, err := c.run(0, append([]string{"tsig"}, args...)...)
@@ -47,6 +48,7 @@ func (c *cluster) tsig(args ...string) string {
 	return first
 }
 
+// createUpdateKey creates a TSIG key, and waits until every node has it.
 func (c *cluster) updateKey(name string, flags ...string) peertest.Key {
 	c.t.Helper()
 	key := peertest.Key{Name: name, Secret: c.tsig(append([]string{"create", name, "--format", "secret"}, flags...)...)}
@@ -94,14 +96,14 @@ func (u signedUpdate) send(t *testing.T, addr string) (rcode string) {
 	return rcode
 }
 
-// txtUpdate applies one of dns.Msg's update methods to a TXT record in example.com.
+// txtUpdate returns an update that applies one of dns.Msg's update methods to a TXT record in example.com.
 func txtUpdate(label string, op func(*dns.Msg, []dns.RR)) *dns.Msg {
 	m := new(dns.Msg).SetUpdate("example.com.")
 	op(m, []dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: label + ".example.com.", Rrtype: dns.TypeTXT, Ttl: 60}, Txt: []string{"x"}}})
 	return m
 }
 
-// awaitTXT waits until a node has so many TXT records at a name in example.com.
+// awaitTXT waits until a node has count TXT records at a name in example.com.
 func (c *cluster) awaitTXT(t *testing.T, node int, label string, count int) {
 	t.Helper()
 	eventually(t, time.Minute, "the TXT records of "+label, func() error {
@@ -187,6 +189,7 @@ func TestUpdates(t *testing.T) {
 	t.Run("signed zone", func(t *testing.T) { updateSignedZone(t, c) })
 }
 
+// updateSignedZone checks that an update to a signed zone is signed, and that CDS records cannot be updated.
 func updateSignedZone(t *testing.T, c *cluster) {
 	zone := "@ 3600 SOA ns.invalid. ops 1 3600 600 86400 301\n@ 3600 NS ns.invalid.\n"
 	c.must(c.do(0, http.MethodPut, "/zones/signed.test", "text/dns", []byte(zone), nil))

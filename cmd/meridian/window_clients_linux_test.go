@@ -15,13 +15,15 @@ import (
 	"github.com/miekg/dns"
 )
 
+// resolverProgram describes how to configure and start a caching resolver.
 type resolver struct {
 	program string
 	config  func(dir, host string, servers []string) string
 	args    func(file string) []string
 }
 
-// resolvers are caching resolvers that abide by TTLs, each told to ask servers for example.com.
+// resolverPrograms lists caching resolvers that honor TTLs. Each is configured to query the given servers for
+// example.com.
 var resolvers = []resolver{
 	{"unbound", func(dir, host string, servers []string) string {
 		return strings.Replace(unboundConfig(dir, host, "53", servers), "server:\n", "server:\n  minimal-responses: no\n", 1)
@@ -30,8 +32,8 @@ var resolvers = []resolver{
 	{"named", cachingNamedConfig, func(file string) []string { return []string{"-g", "-4", "-c", file} }},
 }
 
-// kresdConfig takes TTLs as they come: by default kresd makes 5 s of what is
-// less. It forwards, because it caches nothing of a STUB.
+// kresdConfig returns a configuration that keeps short TTLs, which kresd raises to 5 s by default. It uses FORWARD,
+// because kresd does not cache answers from a STUB.
 func kresdConfig(_, host string, servers []string) string {
 	var list []string
 	for _, s := range servers {
@@ -60,34 +62,34 @@ zone "example.com" { type static-stub; server-addresses { %s}; };
 `, dir, host, list.String())
 }
 
-// callers are the clients behind one resolver. They ask it for names that
-// nobody has asked for, 50 a second, and for the latest of these again and again;
-// and they send a request to every address that they are given.
+// resolverClients simulates the clients behind one resolver. They query 50 new names a second, keep repeating the most
+// recent ones, and send a request to every address that they get.
 type callers struct {
 	w    *world
 	name string // the resolver's program
-	addr string // where it is asked
+	addr string // the resolver's address
 	ns   *namespace
 	http *http.Client
 
 	mu      sync.Mutex
-	fetched map[string][]fetch // the latest that named a site's address, by its host, the last keepFetches
-	problem error              // since trouble was asked for last
+	fetched map[string][]fetch // by site address: the last keepFetches that returned it
+	problem error              // since the last takeErrors
 }
 
-// fetch is a question that the resolver had to ask a node for.
+// fetch is a query for a new name, which the resolver had to pass on to a node.
 type fetch struct {
 	name     string
 	qtype    uint16
 	asked    time.Time
 	answered time.Time
-	direct   bool // the address is in the answer to the question, not in what came along
+	direct   bool // the address was in the answer section
 }
 
-// keepFetches is how many names of each site are asked for again: the last
-// 100 ms have no more, so that what is fetched last before a publication is among them.
+// keepFetches is the number of names per site that are queried repeatedly. No more than that are fetched in 100 ms, so
+// the last fetch before a publication is among them.
 const keepFetches = 4
 
+// newResolverClients starts a resolver at host. Its clients do not query yet.
 func newCallers(w *world, r resolver, ns *namespace, host string) *callers {
 	dir := w.t.TempDir()
 	var servers []string
@@ -104,7 +106,7 @@ func newCallers(w *world, r resolver, ns *namespace, host string) *callers {
 	}
 }
 
-// start lets them ask until the test ends, when the resolver has shown that it caches.
+// start waits until the resolver has shown that it caches, and then runs the clients until the test ends.
 func (c *callers) start() {
 	c.w.t.Helper()
 	conn, err := c.ns.dial("udp", c.addr)
@@ -125,6 +127,7 @@ func (c *callers) start() {
 	c.w.t.Cleanup(func() { cancel(); running.Wait() })
 }
 
+// repeat calls do with a connection to the resolver at the interval d until ctx is done, and records its errors.
 func (c *callers) every(ctx context.Context, d time.Duration, do func(*dns.Conn) error) {
 	conn, err := c.ns.dial("udp", c.addr)
 	if err != nil {
@@ -146,7 +149,7 @@ func (c *callers) every(ctx context.Context, d time.Duration, do func(*dns.Conn)
 	}
 }
 
-// fresh asks for one name after the other, in several ways.
+// newNameQuerier returns a function that queries a new name on each call, cycling through services and record types.
 func (c *callers) fresh() func(*dns.Conn) error {
 	ways := []struct {
 		below string
@@ -175,7 +178,7 @@ func (c *callers) fresh() func(*dns.Conn) error {
 	}
 }
 
-// again asks for the latest names once more, for as long as they name what they did.
+// requeryRecent repeats the most recent queries that returned one of the first two sites.
 func (c *callers) again(conn *dns.Conn) error {
 	c.mu.Lock()
 	var list []fetch
@@ -191,7 +194,7 @@ func (c *callers) again(conn *dns.Conn) error {
 	return nil
 }
 
-// call asks the resolver, and sends a request to each address of a site that the answer has anywhere.
+// queryAndVisit queries the resolver, and sends a request to each site whose address is in any section of the response.
 func (c *callers) call(conn *dns.Conn, f *fetch) (hosts []string, err error) {
 	q := new(dns.Msg).SetQuestion(f.name, f.qtype)
 	q.SetEdns0(1232, false)
@@ -201,7 +204,7 @@ func (c *callers) call(conn *dns.Conn, f *fetch) (hosts []string, err error) {
 		return nil, err
 	}
 	var m *dns.Msg
-	for m == nil || m.Id != q.Id { // what is late is of a question before
+	for m == nil || m.Id != q.Id { // skip late responses to earlier queries
 		if m, err = conn.ReadMsg(); err != nil {
 			return nil, fmt.Errorf("%s does not answer %s %s: %w", c.name, f.name, dns.TypeToString[f.qtype], err)
 		}
@@ -230,7 +233,7 @@ func (c *callers) call(conn *dns.Conn, f *fetch) (hosts []string, err error) {
 	return hosts, nil
 }
 
-// hostsIn are the addresses that a client finds in a record.
+// hostsIn returns the IPv4 addresses in an A or HTTPS record.
 func hostsIn(rr dns.RR) (list []string) {
 	switch rr := rr.(type) {
 	case *dns.A:
@@ -247,6 +250,7 @@ func hostsIn(rr dns.RR) (list []string) {
 	return list
 }
 
+// visit sends a site a request that identifies the resolver and the query.
 func (c *callers) visit(host string, f *fetch) error {
 	req, err := http.NewRequest(http.MethodGet, "http://"+host+"/", nil)
 	if err != nil {
@@ -268,7 +272,7 @@ func (c *callers) note(err error) {
 	c.problem = errors.Join(c.problem, err)
 }
 
-// trouble is what went wrong since it was asked for last.
+// takeErrors returns and clears the recorded errors.
 func (c *callers) trouble() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -277,7 +281,7 @@ func (c *callers) trouble() error {
 	return err
 }
 
-// latest is the last fetch that gave a site's address in answer to the very question.
+// lastDirectFetch returns the last fetch that had a site's address in its answer section.
 func (c *callers) latest(host string) (last fetch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -289,18 +293,19 @@ func (c *callers) latest(host string) (last fetch) {
 	return last
 }
 
-// lookout asks one node 200 times a second for a name of each kind, and notes when its answers changed.
+// nodeObserver sends a node 200 queries a second, for one name of each service, and records when its answers change.
 type lookout struct {
 	mu    sync.Mutex
-	spans map[string][]span // by the name asked for, in order
+	spans map[string][]span // by query name, in time order
 }
 
-// span is answers with one address, the first and the last.
+// answerSpan is a period in which a node gave the same address.
 type span struct {
 	host        string
 	first, last time.Time
 }
 
+// observeNode starts observing node i, and returns a function that stops it.
 func (w *world) lookout(i int) (*lookout, func()) {
 	w.t.Helper()
 	conn, err := w.caches[0].ns.dial("udp", w.nodes[i].dns)
@@ -317,7 +322,7 @@ func (w *world) lookout(i int) (*lookout, func()) {
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
 		for n := 0; ctx.Err() == nil; n++ {
-			_, _ = conn.Write(packets[n%len(packets)]) // what is lost, the next makes up for
+			_, _ = conn.Write(packets[n%len(packets)]) // the next query makes up for a lost one
 			<-tick.C
 		}
 		conn.Close()
@@ -349,7 +354,8 @@ func (o *lookout) saw(name, host string, at time.Time) {
 	o.spans[name] = append(list, span{host, at, at})
 }
 
-// left is when a node's answers with an address ended, and the first without it came; zero when they did not.
+// departure returns the times of the node's last answer with an address and its first without it. Both are zero if the
+// address has not left.
 func (o *lookout) left(host string) (last, without time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

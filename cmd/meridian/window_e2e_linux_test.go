@@ -12,31 +12,34 @@ import (
 	"github.com/miekg/dns"
 )
 
-// The promise of a TTL window, on five nodes behind three kinds of resolvers:
-// after it no client of a resolver that abides by TTLs comes to what was drained
-// or has failed, and it is no longer than that takes. `make e2e` repeats it;
-// MERIDIAN_E2E_RUNS=100 is what it is released by.
+// These tests check the guarantee of a TTL window on five nodes behind three kinds of resolver. After the window, no
+// client of a resolver that honors TTLs reaches a drained or failed region, and the window is no longer than necessary.
+// `make e2e` repeats them; a release needs MERIDIAN_E2E_RUNS=100.
 
 const (
-	// unpadded is how long before a window closes its last client comes, where a resolver
-	// fetched within lately before the publication: that, and a client's 50 ms, and
-	// resolvers that count whole seconds.
+	// maxPadding is the longest that a window may outlast its last client, if a resolver fetched within recentFetch
+	// before the publication. It allows for recentFetch, the clients' 50 ms interval, and resolvers that count whole
+	// seconds.
 	unpadded = 1250 * time.Millisecond
 	lately   = 100 * time.Millisecond
-	// agree is how far reported and observed times may be apart.
+	// tolerance is the most that reported and observed times may differ.
 	agree = 250 * time.Millisecond
 )
 
-// windowKind is a way in which regions leave answers.
+// departureKind is one way in which regions leave the answers.
 type windowKind struct {
 	name    string
 	regions func(w *world, run int) []*site
-	// begin does it, and gives what the API reports of each region, and how to undo it.
+	// begin removes the regions. It returns functions that read a region's window from the API and that undo the
+	// removal.
 	begin func(w *world, run int, regions []*site) (report func(*site) (windowReport, error), undo func())
 }
 
+// oneRegion selects one of the two preferred sites, alternating between runs.
 func one(w *world, run int) []*site { return w.sites[run%2 : run%2+1] }
 func both(w *world, _ int) []*site  { return w.sites[:2] }
+
+// byDrain returns a begin function that drains the target that it computes from the regions.
 func drains(target func([]*site) string) func(*world, int, []*site) (func(*site) (windowReport, error), func()) {
 	return func(w *world, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
 		id, _ := w.drain(0, target(regions))
@@ -44,6 +47,7 @@ func drains(target func([]*site) string) func(*world, int, []*site) (func(*site)
 	}
 }
 
+// byFailure is a begin function that makes the regions' health checks fail.
 func fails(w *world, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
 	began := time.Now()
 	for _, s := range regions {
@@ -57,7 +61,7 @@ func fails(w *world, _ int, regions []*site) (func(*site) (windowReport, error),
 	}
 }
 
-// drilled evacuates by a drill, which goes on until it is aborted.
+// byDrill is a begin function that evacuates a region with a drill, which lasts until it is aborted.
 func drilled(w *world, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
 	plan := "away-" + regions[0].name
 	w.must(w.do(0, http.MethodPut, "/drill-plans/"+plan, "application/json", fmt.Appendf(nil, `{"name":%q,"evacuate":["region/%s"],"hold":"5m"}`, plan, regions[0].name), nil))
@@ -85,7 +89,7 @@ func drilled(w *world, _ int, regions []*site) (func(*site) (windowReport, error
 	}
 }
 
-// reported holds what a report says the nodes saw of each other against when each says it published.
+// awaitAndCheckReport waits for a report, and checks its nodes' observations.
 func (w *world) reported(id string) {
 	w.t.Helper()
 	var r evacuation
@@ -93,7 +97,7 @@ func (w *world) reported(id string) {
 	w.seen(&r)
 }
 
-// evacuation is what a report says.
+// evacuationReport holds the fields of a drill or failover report that the tests read.
 type evacuation struct {
 	ID, Kind string
 	At       struct{ First, Decided, Published, Closed time.Time }
@@ -104,6 +108,8 @@ type evacuation struct {
 	}
 }
 
+// checkObservations checks that each node answered all of its peers' queries, and was not seen with the old answer
+// after its reported publication.
 func (w *world) seen(r *evacuation) {
 	w.t.Helper()
 	if len(r.Nodes) != len(w.nodes) {
@@ -119,7 +125,7 @@ func (w *world) seen(r *evacuation) {
 	}
 }
 
-// failovers looks at the reports of what failed.
+// testFailoverReports checks the reports of the automatic failovers.
 func (w *world) failovers(t *testing.T) {
 	var list struct{ Items []evacuation }
 	eventually(t, 2*time.Minute, "a report of a failover", func() error {
@@ -127,7 +133,7 @@ func (w *world) failovers(t *testing.T) {
 			return err
 		}
 		list.Items = slices.DeleteFunc(list.Items, func(r evacuation) bool { return r.Kind != "failover" })
-		if len(list.Items) == 0 { // failures within ten seconds are one
+		if len(list.Items) == 0 { // failures within ten seconds share a report
 			return errors.New("there is none")
 		}
 		return nil
@@ -176,7 +182,7 @@ func TestE2EWindowBehindResolvers(t *testing.T) {
 	w.part("static records", w.static)
 }
 
-// part is a part of the test that is in trouble alone when it is.
+// subtest runs do as a subtest, and directs the environment's failures to it meanwhile.
 func (w *world) part(name string, do func(*testing.T)) {
 	whole := w.t
 	defer func() { w.t = whole }()
@@ -186,11 +192,11 @@ func (w *world) part(name string, do func(*testing.T)) {
 	})
 }
 
-// windowResults is what was measured in the runs of one kind.
+// windowResults holds the measurements from all runs of one kind.
 type windowResults struct {
-	last     map[string][]time.Duration // by resolver: the last hit less the end of the window
-	latest   []time.Duration            // of those that fetched lately
-	observed []time.Duration            // between reported and observed publication, each node's
+	last     map[string][]time.Duration // by resolver: the last hit minus the end of the window
+	latest   []time.Duration            // the same, for resolvers that fetched just before the publication
+	observed []time.Duration            // per node: observed minus reported publication
 }
 
 func (r *windowResults) print(t *testing.T, kind string) {
@@ -204,7 +210,7 @@ func (r *windowResults) print(t *testing.T, kind string) {
 	percentiles(t, kind+", a node's publication as observed less as reported", r.observed)
 }
 
-// window is one run.
+// measureWindow removes regions once, waits for their windows to close, and checks them.
 func (w *world) window(t *testing.T, k windowKind, run int, out *windowResults) {
 	t.Helper()
 	w.settled()
@@ -241,14 +247,14 @@ func (w *world) window(t *testing.T, k windowKind, run int, out *windowResults) 
 		})
 	}
 	for i := range regions {
-		<-time.After(time.Until(reports[i].ClosesAt.Add(time.Second))) // what comes late is to be seen
+		<-time.After(time.Until(reports[i].ClosesAt.Add(time.Second))) // so that late clients are seen
 	}
 	for i, s := range regions {
 		after, err := report(s)
 		if apart := after.ClosesAt.Sub(reports[i].ClosesAt); err != nil || after.State != "drained" || apart.Abs() > agree {
 			t.Errorf("run %d, %s: the window was %+v and is %+v a second after it closed, %v", run, s.name, reports[i], after, err)
 		} else if apart > 0 {
-			after.ClosesAt = reports[i].ClosesAt // nodes tell ages, not times; the first to go by is what counts
+			after.ClosesAt = reports[i].ClosesAt // nodes report ages, not times, so use the earlier reading
 		}
 		w.judge(t, fmt.Sprintf("%s %d, %s", k.name, run, s.name), s, &after, watches, out)
 	}
@@ -259,7 +265,7 @@ func (w *world) window(t *testing.T, k windowKind, run int, out *windowResults) 
 	}
 }
 
-// judge compares what is reported of a region with what its server and each node's answers showed.
+// checkWindow compares a region's reported window with its server's hits and each node's observed answers.
 func (w *world) judge(t *testing.T, what string, s *site, r *windowReport, watches []*lookout, out *windowResults) {
 	t.Helper()
 	if r.MaxTTL != windowTTL {
@@ -294,7 +300,7 @@ func (w *world) judge(t *testing.T, what string, s *site, r *windowReport, watch
 		if rel > 0 {
 			t.Errorf("%s: a client of %s came %v after the window had closed at %v (published %v): it had asked for %s", what, c.name, rel, milli(r.ClosesAt), milli(r.PublishedAt), hit.question)
 		}
-		// BIND drops a record up to a second before its TTL is over, so it shows nothing of padding.
+		// BIND drops a record up to a second before its TTL ends, so it cannot show padding.
 		if f := c.latest(s.host); c.name != "named" && f.asked.After(r.PublishedAt.Add(-lately)) {
 			if !fetched || rel > latest {
 				latest = rel
@@ -310,7 +316,7 @@ func (w *world) judge(t *testing.T, what string, s *site, r *windowReport, watch
 	}
 }
 
-// seen says whether the node's present answers to some name have an address.
+// currentlyAnswers reports whether the node's latest answer for some name is host.
 func (o *lookout) seen(host string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -322,9 +328,10 @@ func (o *lookout) seen(host string) bool {
 	return false
 }
 
+// formatMillis formats a time of day with milliseconds.
 func milli(t time.Time) string { return t.Local().Format("15:04:05.000") }
 
-// cutOff drains while one node hears nothing of the others and answers its clients still.
+// testPartitionedNode drains a region while one node is cut off from its peers but still answers clients.
 func (w *world) cutOff(t *testing.T) {
 	w.settled()
 	lead := w.leader()
@@ -381,7 +388,7 @@ func (w *world) cutOff(t *testing.T) {
 	}
 }
 
-// publication measures how long a drain takes from commit to each node's answers.
+// testPublicationDelay measures the time from a drain's commit to its publication on each node.
 func (w *world) publication(t *testing.T) {
 	var nodes, all []time.Duration
 	for range min(50, 2*runs()) {
@@ -404,7 +411,7 @@ func (w *world) publication(t *testing.T) {
 	percentiles(t, "a drain's commit to the publication on the last of five nodes", all)
 }
 
-// drain drains a target at a node, and gives the control's id and what the API warns of.
+// drain drains a target through node i, and returns the control's ID and the API's warnings.
 func (w *world) drain(i int, target string) (id string, warnings []string) {
 	w.t.Helper()
 	var made struct {
@@ -420,8 +427,8 @@ func (w *world) lift(i int, id string) {
 	w.must(w.do(i, http.MethodDelete, "/controls/"+id, "", nil, nil))
 }
 
-// static has clients sent to a drained region by records that no drain takes out
-// of answers, and wants the API to have warned of these.
+// testStaticRecordWarnings checks that static records still lead clients to a drained region, and that the drain warns
+// of them.
 func (w *world) static(t *testing.T) {
 	id, warnings := w.drain(0, "region/"+w.sites[1].name)
 	w.lift(0, id)

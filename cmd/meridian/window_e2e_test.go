@@ -11,9 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A drain says when its window closes, and no node gives an answer that would
-// outlast it; a member that is out of reach is named until it is back; automatic
-// failover has the same figures; and whoever was seen to come later is told of.
+// A drain reports when its TTL window closes, and no node gives an answer that outlasts it. An unreachable member is
+// named until it returns. An automatic failover has a window too, and clients observed after the window are reported.
 func TestE2EWindow(t *testing.T) {
 	t.Parallel()
 	const seconds = 2
@@ -62,7 +61,7 @@ func TestE2EWindow(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 
-	// Cut off: it is named, and right: when it is back it counts from then.
+	// While a node is down, the window is incomplete and names it. It closes once the node is back.
 	if out, err := c.run(0, "undrain", "region/"+r.name); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -107,7 +106,7 @@ func TestE2EWindow(t *testing.T) {
 	})
 }
 
-// into reads something of a node.
+// getJSON returns the decoded response to a GET request to node i.
 func into[T any](t *testing.T, c *cluster, i int, path string) (v T) {
 	t.Helper()
 	c.must(c.do(i, http.MethodGet, path, "", nil, &v))

@@ -8,7 +8,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// windowReport is a window as the API tells of it.
+// windowReport is a TTL window as the API reports it.
 type windowReport struct {
 	State       string
 	DecidedAt   time.Time
@@ -26,14 +26,15 @@ type nodeReport struct {
 	LastAnswerAt time.Time
 }
 
-// control is a control's window.
+// controlWindow returns the window of a control.
 func (w *world) control(id string) (windowReport, error) {
 	var c struct{ Window windowReport }
 	err := w.do(0, http.MethodGet, "/controls/"+id, "", nil, &c)
 	return c.Window, err
 }
 
-// failover is the window of a site that has failed since a moment: the latest of all services that had it in their answers.
+// failoverWindow returns the window of a site that failed after since: the last to close among the services that had it
+// in their answers.
 func (w *world) failover(s *site, since time.Time) (r windowReport, err error) {
 	var list struct {
 		Items []struct {
@@ -56,12 +57,12 @@ func (w *world) failover(s *site, since time.Time) (r windowReport, err error) {
 		}
 	}
 	if r.State = "draining"; time.Now().After(r.ClosesAt) {
-		r.State = "drained" // what is over has no state of its own
+		r.State = "drained" // past departures have no state field
 	}
 	return r, nil
 }
 
-// direct asks a node as a client of the first resolver would, past it.
+// queryNodeDirectly queries node i from the first resolver's host, bypassing the resolver.
 func (w *world) direct(i int) ([]string, error) {
 	conn, err := w.caches[0].ns.dial("udp", w.nodes[i].dns)
 	if err != nil {

@@ -13,35 +13,34 @@ import (
 	"time"
 )
 
-// The world in which windows are measured: five nodes, four regions of two
-// providers and three caching resolvers, each a host of its own on a bridge. All
-// have public addresses, so that nothing is allowed that is not by default.
+// Windows are measured with five nodes, four regions at two providers, and three caching resolvers, each on its own
+// host on a bridge. All have public addresses, so that the nodes' default restrictions apply.
 
 const (
 	windowTTL = 2 // seconds
-	// Names below app go to us-east first, and names below alt to us-west; a name that
-	// nobody has asked for is in no cache.
+	// Names below app prefer us-east, and names below alt prefer us-west. Their wildcards provide names that are in no
+	// cache.
 	appName, altName = "app.example.com.", "alt.example.com."
 	legacyName       = "legacy.example.com" // static records with an address of us-east
 )
 
-// world is that world. Its cluster has no regions: sites are instead.
+// windowEnv holds the nodes, sites and resolvers. The sites replace the cluster's usual backends.
 type world struct {
 	*cluster
 	sites  [4]*site
 	caches []*callers
-	round  int // endpoints have another name in each: the second failure of one would earn it a flap penalty
+	round  int // part of the endpoints' names, because an endpoint's second failure would earn it a flap penalty
 }
 
-// site is a region's HTTP server, which notes every hit.
+// site is a region's HTTP server in a network namespace. It records the last hit from each resolver's clients.
 type site struct {
 	name, provider, iata, host string
 	mu                         sync.Mutex
-	sick                       bool // its health check fails, and it serves
+	sick                       bool // fails its health check, but still serves clients
 	hits                       map[string]hit
 }
 
-// hit is the last request that came from a resolver's clients.
+// hit is a request from a resolver's client, with the query that led to it.
 type hit struct {
 	at       time.Time
 	question string
@@ -85,6 +84,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
+// addNode adds a host with node i, which is not started yet.
 func (w *world) node(net *lan, i int) {
 	host := fmt.Sprintf("45.33.%d.53", 11+i)
 	p := &process{name: fmt.Sprintf("ns%d", i+1), dns: host + ":53", api: host + ":8080", cluster: host + ":7300"}
@@ -110,7 +110,7 @@ func (w *world) zoneText() string {
 	return b.String()
 }
 
-// renew puts the configuration in force with endpoints that have not failed yet, and waits until all are up.
+// renewEndpoints applies the configuration with endpoints that have not failed yet, and waits until all are up.
 func (w *world) renew() {
 	w.t.Helper()
 	w.round++
@@ -136,10 +136,10 @@ func (w *world) renew() {
 	eventually(w.t, 60*time.Second, "every endpoint is up by the cluster's verdict", func() error { return w.allUp(len(w.sites)) })
 }
 
-// endpoint is the name of a site's endpoint.
+// endpoint returns the current name of a site's endpoint.
 func (w *world) endpoint(s *site) string { return fmt.Sprintf("endpoint/web-%s/r%d", s.name, w.round) }
 
-// settled waits until the clients of every resolver go to both regions that they are to go to.
+// awaitSteadyState waits until every resolver's clients reach both preferred sites, and no others.
 func (w *world) settled() {
 	w.t.Helper()
 	since := time.Now()
@@ -163,6 +163,7 @@ func (w *world) settled() {
 	})
 }
 
+// serve serves HTTP on port 80 in ns until the test ends.
 func (s *site) serve(t *testing.T, ns *namespace) {
 	t.Helper()
 	l, err := ns.listen(s.host + ":80")
@@ -184,21 +185,21 @@ func (s *site) serve(t *testing.T, ns *namespace) {
 	t.Cleanup(func() { server.Close() })
 }
 
-// breaks makes the health check fail, or not any more.
+// setUnhealthy makes the health check fail or succeed.
 func (s *site) breaks(sick bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sick = sick
 }
 
-// last is the last hit by clients of a resolver.
+// lastHit returns the last hit from a resolver's clients.
 func (s *site) last(resolver string) hit {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hits[resolver]
 }
 
-// at is the site with an address, or nil.
+// siteAt returns the site with an address, or nil.
 func (w *world) at(host string) *site {
 	if i := slices.IndexFunc(w.sites[:], func(s *site) bool { return s.host == host }); i >= 0 {
 		return w.sites[i]
@@ -206,6 +207,7 @@ func (w *world) at(host string) *site {
 	return nil
 }
 
+// dialContext dials from inside the namespace, for use in an http.Transport.
 func (n *namespace) dialContext(_ context.Context, network, addr string) (net.Conn, error) {
 	return n.dial(network, addr)
 }

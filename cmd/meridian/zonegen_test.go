@@ -9,18 +9,17 @@ import (
 	"github.com/miekg/dns"
 )
 
-// zoneMaker makes small zones where everything is likely to be in the way of
-// everything else: a few labels, three deep, wildcards at any place, empty
-// non-terminals, cuts with and without glue, aliases and DNAMEs to any of them.
+// zoneGenerator generates small random zones whose records are likely to interact: few labels, three levels, wildcards
+// anywhere, empty non-terminals, cuts with and without glue, and CNAMEs and DNAMEs to any of them.
 type zoneMaker struct {
 	*rand.Rand
 	apex  string
 	lines []string
-	taken map[string]map[string]bool // owner to its types
-	other []string                   // apexes of the other zones, for targets
+	taken map[string]map[string]bool // by owner: its record types
+	other []string                   // apexes of other zones, for use as targets
 }
 
-// oddLabels are seldom used: what is escaped, and what looks like something else.
+// oddLabels are used rarely. They need escaping, or resemble special labels.
 var oddLabels = []string{`\*`, `x\.y`, `\000`, `\255`, `**`, `*a`, `_x`, `a\032b`, `\@`}
 
 func (g *zoneMaker) pick(list ...string) string { return list[g.IntN(len(list))] }
@@ -39,7 +38,7 @@ func (g *zoneMaker) label() string {
 	return g.pick("a", "b", "c")
 }
 
-// below is a name at most n labels below another.
+// nameBelow returns a name 1 to n labels below name.
 func (g *zoneMaker) below(name string, n int) string {
 	for range 1 + g.IntN(n) {
 		name = g.label() + "." + name
@@ -47,7 +46,7 @@ func (g *zoneMaker) below(name string, n int) string {
 	return name
 }
 
-// owner is a name of the zone; names that are there already draw others below them.
+// owner returns a name in the zone. It favors existing names and their children.
 func (g *zoneMaker) owner() string {
 	if len(g.lines) > 2 && g.chance(40) {
 		name := strings.Fields(g.lines[g.IntN(len(g.lines))])[0]
@@ -61,7 +60,7 @@ func (g *zoneMaker) owner() string {
 	return g.below(g.apex, 3)
 }
 
-// target is a name for an alias or a name server.
+// target returns a target for an alias or NS record.
 func (g *zoneMaker) target() string {
 	switch n := g.IntN(100); {
 	case n < 8:
@@ -76,6 +75,7 @@ func (g *zoneMaker) target() string {
 	return g.owner()
 }
 
+// add adds a record, unless that would make the zone invalid.
 func (g *zoneMaker) add(owner, typ, data string) {
 	owner = strings.ReplaceAll(owner, `\*`, "*") // the same name
 	key := strings.ToLower(owner)
@@ -84,19 +84,20 @@ func (g *zoneMaker) add(owner, typ, data string) {
 		types = map[string]bool{}
 		g.taken[key] = types
 	}
-	// What no server loads is not for here.
+	// Skip combinations that no server loads.
 	alone := typ == "CNAME"
 	if (alone && len(types) > 0) || types["CNAME"] || typ == "DNAME" && (types["DNAME"] || types["NS"] && owner != g.apex) ||
 		typ == "NS" && (types["DNAME"] && owner != g.apex || strings.HasPrefix(owner, "*.")) {
 		return
 	}
 	types[typ] = true
-	line := fmt.Sprintf("%s %d IN %s %s", owner, 300+len(typ), typ, data) // one TTL for each type: RRsets have one
+	line := fmt.Sprintf("%s %d IN %s %s", owner, 300+len(typ), typ, data) // the TTL depends on the type, so each RRset has one
 	if !slices.Contains(g.lines, line) {
 		g.lines = append(g.lines, line)
 	}
 }
 
+// addRandomRecord adds a record of a random type, sometimes with glue or a DS record.
 func (g *zoneMaker) record() {
 	owner := g.owner()
 	switch n := g.IntN(100); {
@@ -138,7 +139,7 @@ func (g *zoneMaker) record() {
 	}
 }
 
-// make is a zone's text; the same seed makes the same zone.
+// generate returns a new zone. The same seed gives the same zone.
 func (g *zoneMaker) make() zoneText {
 	g.taken = map[string]map[string]bool{}
 	g.lines = nil
@@ -146,7 +147,7 @@ func (g *zoneMaker) make() zoneText {
 	g.add(g.apex, "NS", g.pick("ns.outside.invalid.", "ns.outside.invalid.", "ns.outside.invalid.", "a."+g.apex, "a.b."+g.apex))
 	for _, ns := range []string{"a." + g.apex, "a.b." + g.apex} {
 		if strings.HasSuffix(g.lines[1], " "+ns) {
-			g.add(ns, "A", "192.0.2.53") // BIND does not load a zone without
+			g.add(ns, "A", "192.0.2.53") // BIND does not load a zone without this address
 		}
 	}
 	for range 1 + g.IntN(12) {
@@ -156,7 +157,7 @@ func (g *zoneMaker) make() zoneText {
 	return zoneText{strings.TrimSuffix(g.apex, "."), strings.Join(g.lines, "\n") + "\n"}
 }
 
-// hide takes out what is below a DNAME, which only BIND loads.
+// removeOccluded removes the records below a DNAME, which only BIND loads.
 func (g *zoneMaker) hide() {
 	owner := func(line string) string { return strings.ToLower(strings.Fields(line)[0]) }
 	var dnames []string
@@ -170,8 +171,8 @@ func (g *zoneMaker) hide() {
 	})
 }
 
-// makeZones makes n zones. So many percent of them are children of the one
-// before, whether it delegates to them or not, and as many have aliases into it.
+// generateZones returns n zones. related is the percentage that are children of the previous zone, delegated or not,
+// and also the percentage with aliases into it.
 func makeZones(seed uint64, n, related int) []zoneText {
 	g := &zoneMaker{Rand: rand.New(rand.NewPCG(seed, 0))}
 	var list []zoneText
@@ -189,17 +190,18 @@ func makeZones(seed uint64, n, related int) []zoneText {
 	return list
 }
 
-// asked are the types that every name is asked for.
+// queriedTypes lists the types that every name is queried for.
 var asked = []uint16{dns.TypeA, dns.TypeNS, dns.TypeCNAME, dns.TypeSOA, dns.TypeTXT, dns.TypeDNAME, dns.TypeDS, dns.TypeMX, 65280}
 
+// zoneQuestion is a query about the zone with the given index.
 type zoneQuestion struct {
 	zone int
 	name string
 	typ  uint16
 }
 
-// questionsOf are the names of a zone, those between them, beside them, below them
-// and where they lead, each with every type that is of interest.
+// questionsOf returns queries of all queriedTypes for a zone's names and targets, and for their ancestors, siblings and
+// children.
 func questionsOf(r *rand.Rand, at int, z zoneText) (list []zoneQuestion) {
 	apex := z.name + "."
 	names := map[string]bool{apex: true, "q." + apex: true}

@@ -16,7 +16,7 @@ import (
 // fileSet holds the contents of files by path.
 type fileSet map[string][]byte
 
-// copied maps files of the checkout to the directories in which nfpm.yml expects them.
+// packagedFiles maps patterns in the repository to the directories in which nfpm.yml expects those files.
 var copied = map[string]string{
 	"deploy/package/*":                 "",
 	"deploy/package/node.yaml":         "share/",
@@ -29,7 +29,7 @@ var copied = map[string]string{
 	"docs/recipes/*.md":                "doc/docs/recipes/",
 }
 
-// packageFiles collects what all packages share. It runs the binary for its help and completion scripts.
+// packageFiles collects the files that all packages share. It runs the binary for its help and completion scripts.
 func packageFiles(binary string) (fileSet, error) {
 	files := fileSet{}
 	for pattern, dir := range copied {
@@ -68,6 +68,7 @@ var unitEdits = []struct{ pattern, replacement string }{
 	{`#.*\nLoadCredential=.*\n`, ""},
 }
 
+// packagedUnit applies unitEdits, and returns an error if one no longer matches.
 func packagedUnit(unit []byte) ([]byte, error) {
 	for _, edit := range unitEdits {
 		pattern := regexp.MustCompile(edit.pattern)

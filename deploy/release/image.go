@@ -22,7 +22,7 @@ const (
 	imageUser   = 65532 // the same as in the Dockerfile's base image, so that volumes work with both
 )
 
-// image writes an OCI archive with one multi-architecture image.
+// writeImage writes an OCI archive with one multi-architecture image.
 func (r *release) image(programs []program) error {
 	if !slices.Contains(r.formats, "image") {
 		return nil
@@ -57,6 +57,7 @@ func (r *release) image(programs []program) error {
 	return os.WriteFile(filepath.Join(r.out, "meridian.oci.tar"), archive, 0o644)
 }
 
+// imageFiles returns the image's file system, given the CA bundle roots.
 func imageFiles(p program, roots []byte) fileSet {
 	return fileSet{
 		imageBinary:                            p.binary,
@@ -71,6 +72,7 @@ func imageFiles(p program, roots []byte) fileSet {
 	}
 }
 
+// imageConfig returns the OCI configuration of an image with one uncompressed layer.
 func (r *release) imageConfig(arch string, layer []byte) []byte {
 	return encode(object{
 		"created": r.date, "os": "linux", "architecture": arch,
@@ -111,6 +113,7 @@ func (f fileSet) addBlob(media string, data []byte) object {
 	return object{"mediaType": mediaPrefix + media, "digest": id, "size": len(data)}
 }
 
+// imageIndex returns an OCI index of the manifests.
 func index(manifests ...object) []byte {
 	return encode(object{"schemaVersion": 2, "mediaType": mediaPrefix + "index.v1+json", "manifests": manifests})
 }

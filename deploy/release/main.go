@@ -1,5 +1,8 @@
-// Command release builds the deb and rpm packages, the container image, SBOMs and checksums. It needs neither root nor a
-// container engine. Run it from the top of the checkout, through `make packages`.
+// Command release builds the deb and rpm packages, the container image, SBOMs and checksums. It needs neither root nor
+// a container engine. Run it from the repository root, through `make packages`.
+//
+// It imports no other package of Meridian, and learns about the commands by running the built binary. Start with
+// release.run.
 package main
 
 import (
@@ -76,6 +79,7 @@ type program struct {
 	binary, sbom, copyright []byte
 }
 
+// buildProgram compiles the binary for an architecture, and writes its SBOM to the output directory.
 func (r *release) program(arch string) (program, error) {
 	log.Printf("building meridian %s for %s", r.version, arch)
 	p := program{arch: arch}
@@ -100,7 +104,7 @@ func (r *release) compile(system, arch string) (file string, err error) {
 	return file, err
 }
 
-// packages runs nfpm for every architecture and format.
+// buildPackages runs nfpm for every architecture and format.
 func (r *release) packages(programs []program) error {
 	formats := slices.DeleteFunc(slices.Clone(r.formats), func(f string) bool { return f == "image" })
 	if len(formats) == 0 {
@@ -132,6 +136,7 @@ func (r *release) packages(programs []program) error {
 	return nil
 }
 
+// writeChecksums writes SHA256SUMS for the output files.
 func (r *release) checksums() error {
 	names, err := filepath.Glob(filepath.Join(r.out, "meridian*"))
 	if err != nil {
@@ -149,7 +154,7 @@ func (r *release) checksums() error {
 	return os.WriteFile(filepath.Join(r.out, "SHA256SUMS"), sums, 0o644)
 }
 
-// sourceDate is SOURCE_DATE_EPOCH, or the last commit's time, or outside a Git checkout the current time.
+// sourceDate returns SOURCE_DATE_EPOCH, or the last commit's time, or outside a Git checkout the current time.
 func sourceDate() time.Time {
 	committed, _ := exec.Command("git", "log", "-1", "--format=%ct").Output()
 	for _, text := range []string{os.Getenv("SOURCE_DATE_EPOCH"), string(committed)} {
@@ -160,7 +165,7 @@ func sourceDate() time.Time {
 	return time.Now().UTC()
 }
 
-// described splits the output of git describe into a version, a pre-release, and what came after the tag.
+// gitDescribePattern splits the output of git describe into a version, a pre-release, and the suffix for later commits.
 var described = regexp.MustCompile(`^v?(\d+(?:\.\d+)+)(-.+?)??((?:-\d+-g[0-9a-f]+)?(?:-dirty)?)$`)
 
 // packageVersion returns a version that dpkg and rpm both accept, and sort in the order of the commits.
@@ -172,7 +177,7 @@ func packageVersion(name string, date time.Time) string {
 	return strings.ReplaceAll(version, "-", ".")
 }
 
-// output returns what a command prints, or an error with all that it said.
+// output returns a command's standard output, or an error that includes all of its output.
 func output(cmd *exec.Cmd) ([]byte, error) {
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

@@ -38,6 +38,7 @@ func addManPages(files fileSet, binary string, command []string, summary string)
 	return nil
 }
 
+// pageName returns the name of a command's man page, such as meridian-zone-import.
 func pageName(command []string) string {
 	return strings.Join(append([]string{"meridian"}, command...), "-")
 }
@@ -49,6 +50,7 @@ var (
 	roffText = strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "~", `\(ti`, "^", `\(ha`).Replace
 )
 
+// manPage converts a command's help text to roff.
 func manPage(name, summary, help string, related []string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH %s 1 \"\" Meridian\n.nh\n.ad l\n.SH NAME\n%s \\- %s\n", strings.ToUpper(name), name, roffText(summary))

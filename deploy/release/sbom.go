@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// object is a JSON object that is only ever written.
+// jsonObject is a JSON object that is only ever encoded.
 type object = map[string]any
 
 // component is an entry of a CycloneDX bill of materials.
@@ -25,6 +25,7 @@ type component struct {
 	PURL    string `json:"purl,omitempty"`
 }
 
+// libraryComponent returns the entry for a dependency, with its package URL.
 func library(ecosystem, name, version string) component {
 	escape := strings.NewReplacer("@", "%40", "+", "%2B").Replace
 	return component{"library", name, version, "pkg:" + ecosystem + "/" + escape(name) + "@" + escape(version)}
