@@ -17,8 +17,8 @@ import (
 
 // browserRequest calls node i's API as the web UI does, with cookies instead of a token. It returns the status, body
 // and cookies of the response, or status 0 and the error text.
-func (c *cluster) page(i int, method, path, body string, cookies []*http.Cookie) (int, string, []*http.Cookie) {
-	req, err := http.NewRequest(method, "http://"+c.nodes[i].api+"/api/v1"+path, strings.NewReader(body))
+func (c *cluster) browserRequest(i int, method, path, body string, cookies []*http.Cookie) (int, string, []*http.Cookie) {
+	req, err := http.NewRequest(method, "http://"+c.nodes[i].apiAddr+"/api/v1"+path, strings.NewReader(body))
 	c.must(err)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("Sec-Fetch-Site", "same-origin")
@@ -35,13 +35,13 @@ func (c *cluster) page(i int, method, path, body string, cookies []*http.Cookie)
 }
 
 // runCLIWithInput runs the CLI against node i with input on its standard input, and returns its output.
-func (c *cluster) typed(i int, input string, args ...string) (string, error) {
+func (c *cluster) runCLIWithInput(i int, input string, args ...string) (string, error) {
 	file, err := binary()
 	if err != nil {
 		return "", err
 	}
 	cmd := exec.Command(file, args...)
-	cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=http://"+c.nodes[i].api, "MERIDIAN_TOKEN="+token)
+	cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=http://"+c.nodes[i].apiAddr, "MERIDIAN_TOKEN="+adminToken)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
@@ -53,16 +53,16 @@ func (c *cluster) typed(i int, input string, args ...string) (string, error) {
 func TestE2EAccess(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(fast, 5)
+	c.startAndConfigure(fastMonitor, 5)
 	const password = "canary horse battery"
 	eventually(t, 30*time.Second, "the feature level is raised", func() error {
-		text, err := c.typed(1, password+"\n", "user", "add", "anna", "--role", "operator", "--scope", "region/us-east")
+		text, err := c.runCLIWithInput(1, password+"\n", "user", "add", "anna", "--role", "operator", "--scope", "region/us-east")
 		if err != nil {
 			return fmt.Errorf("%s", text)
 		}
 		return nil
 	})
-	status, text, cookies := c.page(2, "POST", "/session", `{"user":"anna","password":"`+password+`"}`, nil)
+	status, text, cookies := c.browserRequest(2, "POST", "/session", `{"user":"anna","password":"`+password+`"}`, nil)
 	if status != 201 || len(cookies) != 1 {
 		t.Fatalf("%d %s", status, text)
 	}
@@ -70,7 +70,7 @@ func TestE2EAccess(t *testing.T) {
 		t.Helper()
 		for i := range c.nodes {
 			eventually(t, 30*time.Second, what, func() error {
-				if got, text, _ := c.page(i, "GET", "/session", "", cookies); got != want {
+				if got, text, _ := c.browserRequest(i, "GET", "/session", "", cookies); got != want {
 					return fmt.Errorf("node %d: %d %s", i, got, text)
 				}
 				return nil
@@ -79,7 +79,7 @@ func TestE2EAccess(t *testing.T) {
 	}
 	everywhere("the session is good", 200)
 	drain := func(i int, region string) (int, string) {
-		status, text, _ := c.page(i, "POST", "/controls", `{"target":"region/`+region+`","action":"drain","reason":"canary","expiresIn":"1s"}`, cookies)
+		status, text, _ := c.browserRequest(i, "POST", "/controls", `{"target":"region/`+region+`","action":"drain","reason":"canary","expiresIn":"1s"}`, cookies)
 		return status, text
 	}
 	if status, text := drain(0, "eu-central"); status != 403 {
@@ -93,13 +93,13 @@ func TestE2EAccess(t *testing.T) {
 	everywhere("the session outlives a restart", 200)
 
 	// Search every file that the nodes have written for the secrets.
-	glass := map[int]string{}
+	breakGlassTokens := map[int]string{}
 	for i, p := range c.nodes {
 		b, err := os.ReadFile(filepath.Join(p.dataDir, "breakglass.token"))
 		c.must(err)
-		glass[i] = strings.TrimSpace(string(b))
+		breakGlassTokens[i] = strings.TrimSpace(string(b))
 	}
-	looked := 0
+	searched := 0
 	c.must(filepath.WalkDir(c.dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -108,10 +108,10 @@ func TestE2EAccess(t *testing.T) {
 		if err != nil {
 			return nil // the file was renamed during the walk
 		}
-		looked++
+		searched++
 		canaries := []string{password, cookies[0].Value, "$argon2id$"}
 		if filepath.Base(path) != "breakglass.token" {
-			canaries = append(canaries, glass[0], glass[1], glass[2])
+			canaries = append(canaries, breakGlassTokens[0], breakGlassTokens[1], breakGlassTokens[2])
 		}
 		for _, canary := range canaries {
 			if bytes.Contains(b, []byte(canary)) {
@@ -120,10 +120,10 @@ func TestE2EAccess(t *testing.T) {
 		}
 		return nil
 	}))
-	if looked < 15 {
-		t.Errorf("only %d files were looked at", looked)
+	if searched < 15 {
+		t.Errorf("only %d files were looked at", searched)
 	}
-	if text, err := c.run(0, "user", "remove", "anna", "--yes"); err != nil {
+	if text, err := c.runCLI(0, "user", "remove", "anna", "--yes"); err != nil {
 		t.Fatal(text)
 	}
 	everywhere("the session has ended", 401)
@@ -133,7 +133,7 @@ func TestE2EAccess(t *testing.T) {
 		file, err := binary()
 		c.must(err)
 		cmd := exec.Command(file, append(args, "--break-glass", "--token-file", filepath.Join(c.nodes[i].dataDir, "breakglass.token"))...)
-		cmd.Env = []string{"MERIDIAN_ADDR=http://" + c.nodes[i].api, "HTTP_PROXY=http://192.0.2.1:1"} // no other credentials, and the proxy must be ignored
+		cmd.Env = []string{"MERIDIAN_ADDR=http://" + c.nodes[i].apiAddr, "HTTP_PROXY=http://192.0.2.1:1"} // no other credentials, and the proxy must be ignored
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
@@ -153,36 +153,36 @@ func TestE2EAccess(t *testing.T) {
 		}
 		return nil
 	})
-	away := func() error {
-		a, err := c.ask(0, c.regions[0].client)
+	checkDrained := func() error {
+		a, err := c.queryWWW(0, c.regions[0].clientSubnet)
 		if err == nil && (len(a) != 1 || slices.Contains(a, c.regions[0].host())) {
 			err = fmt.Errorf("it answers %v", a)
 		}
 		return err
 	}
-	c.must(away())
+	c.must(checkDrained())
 	c.nodes[0].kill()
 	c.start(0)
-	eventually(t, 60*time.Second, "it does so after a restart, with no peer alive", away)
-	if text, err := c.run(0, "cluster", "status"); err != nil || !strings.Contains(text, "only this node drains region/us-east") {
+	eventually(t, 60*time.Second, "it does so after a restart, with no peer alive", checkDrained)
+	if text, err := c.runCLI(0, "cluster", "status"); err != nil || !strings.Contains(text, "only this node drains region/us-east") {
 		t.Errorf("%s %v", text, err)
 	}
 	c.start(1)
 	c.start(2)
 	eventually(t, 60*time.Second, "there is a leader, and an operator lifts it", func() error {
-		if text, err := c.run(0, "undrain", "region/us-east"); err != nil {
+		if text, err := c.runCLI(0, "undrain", "region/us-east"); err != nil {
 			return fmt.Errorf("%s", text)
 		}
 		return nil
 	})
 	eventually(t, 60*time.Second, "every region's clients get their region", func() error {
-		if a, err := c.ask(0, c.regions[0].client); err != nil || len(a) != 1 || a[0] != c.regions[0].host() {
+		if a, err := c.queryWWW(0, c.regions[0].clientSubnet); err != nil || len(a) != 1 || a[0] != c.regions[0].host() {
 			return fmt.Errorf("%v %v", a, err)
 		}
 		return nil
 	})
 	var record struct{ Items []struct{ Kind, Text string } }
-	c.must(c.do(0, "GET", "/audit/node", "", nil, &record))
+	c.must(c.callAPI(0, "GET", "/audit/node", "", nil, &record))
 	if !slices.ContainsFunc(record.Items, func(a struct{ Kind, Text string }) bool {
 		return a.Kind == "break-glass" && strings.Contains(a.Text, "the canary is cut off")
 	}) {

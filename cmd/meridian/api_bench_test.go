@@ -29,14 +29,14 @@ import (
 
 // enableHTTPS configures the nodes, before they start, with a self-signed certificate. It returns the certificate's
 // file and a client that trusts it.
-func (c *cluster) serveHTTPS() (roots string, client *http.Client) {
+func (c *cluster) enableHTTPS() (roots string, client *http.Client) {
 	c.t.Helper()
-	roots, keyFile := c.selfSigned("127.0.0.1")
+	roots, keyFile := c.writeSelfSignedCert("127.0.0.1")
 	for _, p := range c.nodes {
-		text, err := os.ReadFile(p.config)
+		text, err := os.ReadFile(p.configFile)
 		c.must(err)
-		with := strings.Replace(string(text), fmt.Sprintf("api: {listen: %q}", p.api), fmt.Sprintf("api: {listen: %q, tls: {cert: %q, key: %q}}", p.api, roots, keyFile), 1)
-		c.must(os.WriteFile(p.config, []byte(with), 0o600))
+		with := strings.Replace(string(text), fmt.Sprintf("api: {listen: %q}", p.apiAddr), fmt.Sprintf("api: {listen: %q, tls: {cert: %q, key: %q}}", p.apiAddr, roots, keyFile), 1)
+		c.must(os.WriteFile(p.configFile, []byte(with), 0o600))
 	}
 	cert, err := os.ReadFile(roots)
 	c.must(err)
@@ -48,7 +48,7 @@ func (c *cluster) serveHTTPS() (roots string, client *http.Client) {
 }
 
 // writeSelfSignedCert writes a self-signed certificate for the given names and addresses, and its key.
-func (c *cluster) selfSigned(hosts ...string) (certFile, keyFile string) {
+func (c *cluster) writeSelfSignedCert(hosts ...string) (certFile, keyFile string) {
 	c.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	c.must(err)
@@ -80,16 +80,16 @@ func TestBenchAPI(t *testing.T) {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
 	c := newCluster(t)
-	roots, client := c.serveHTTPS()
+	roots, client := c.enableHTTPS()
 	for i := range c.nodes {
 		c.start(i)
 	}
 	send := func(client *http.Client, i int, method, path, body string) (int, []byte, error) {
-		req, err := http.NewRequest(method, "https://"+c.nodes[i].api+"/api/v1"+path, strings.NewReader(body))
+		req, err := http.NewRequest(method, "https://"+c.nodes[i].apiAddr+"/api/v1"+path, strings.NewReader(body))
 		if err != nil {
 			return 0, nil, err
 		}
-		req.Header.Set("Authorization", "Bearer "+token)
+		req.Header.Set("Authorization", "Bearer "+adminToken)
 		req.Header.Set("Content-Type", "application/json")
 		if strings.HasPrefix(body, "$") {
 			req.Header.Set("Content-Type", "text/dns")
@@ -117,12 +117,12 @@ func TestBenchAPI(t *testing.T) {
 	_, _, err = send(client, 0, http.MethodPut, "/zones/m", "$ORIGIN m.\n@ 300 IN SOA ns1 hostmaster 1 3600 900 1209600 60\n@ 300 IN NS ns1\nns1 300 IN A 127.0.0.1\n")
 	c.must(err)
 	small := filepath.Join(c.dir, "small.yaml")
-	c.must(os.WriteFile(small, []byte(c.document(fast, 5)), 0o600))
+	c.must(os.WriteFile(small, []byte(c.defaultConfig(fastMonitor, 5)), 0o600))
 	cli := func(args ...string) (text string, took time.Duration, peak int64) {
 		file, err := binary()
 		c.must(err)
 		cmd := exec.Command(file, args...)
-		cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=https://"+c.nodes[0].api, "MERIDIAN_TOKEN="+token, "MERIDIAN_CA="+roots)
+		cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=https://"+c.nodes[0].apiAddr, "MERIDIAN_TOKEN="+adminToken, "MERIDIAN_CA="+roots)
 		began := time.Now()
 		out, err := cmd.CombinedOutput()
 		if err != nil && cmd.ProcessState.ExitCode() != 2 { // 2 means that the plan has changes
@@ -190,9 +190,9 @@ func TestBenchAPI(t *testing.T) {
 	// 1,000 subscribers on one node, each with its own connection.
 	const listeners = 1000
 	pid := c.nodes[0].cmd.Process.Pid
-	resident := func() int64 { return memory(pid, "VmRSS") }
+	resident := func() int64 { return procStatusBytes(pid, "VmRSS") }
 	before := resident()
-	var open, heard sync.WaitGroup
+	var open, received sync.WaitGroup
 	var last atomic.Int64
 	h1 := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: client.Transport.(*http.Transport).TLSClientConfig.RootCAs}} // HTTP/1.1, so one connection per request
 	listener := &http.Client{Transport: h1}
@@ -200,14 +200,14 @@ func TestBenchAPI(t *testing.T) {
 	var streams []io.Closer
 	var mu sync.Mutex
 	open.Add(listeners)
-	heard.Add(listeners)
+	received.Add(listeners)
 	gate := make(chan struct{}, 32) // limits concurrent connection attempts
 	for range listeners {
 		go func() {
-			defer heard.Done()
+			defer received.Done()
 			gate <- struct{}{}
-			req, _ := http.NewRequest(http.MethodGet, "https://"+c.nodes[0].api+"/api/v1/events", nil)
-			req.Header.Set("Authorization", "Bearer "+token)
+			req, _ := http.NewRequest(http.MethodGet, "https://"+c.nodes[0].apiAddr+"/api/v1/events", nil)
+			req.Header.Set("Authorization", "Bearer "+adminToken)
 			res, err := listener.Do(req)
 			<-gate
 			open.Done()
@@ -242,7 +242,7 @@ func TestBenchAPI(t *testing.T) {
 			s.Close()
 		}
 	})
-	heard.Wait()
+	received.Wait()
 	watchdog.Stop()
 	row("%d listeners | all have an event %v after its call began (answered after %v) | %d KiB each | %d failed", listeners,
 		time.Unix(0, last.Load()).Sub(began).Round(time.Millisecond), answered.Round(time.Millisecond), per>>10, failed.Load())
@@ -262,12 +262,12 @@ func TestBenchAPI(t *testing.T) {
 		_, applied, applyPeak := cli("apply", "-f", big)
 		_, again, _ := cli("plan", "-f", big)
 		row("%d services (%.1f MB) | plan %v, CLI %d MiB | apply %v, CLI %d MiB | plan without changes %v | node's peak %d MiB", n, float64(b.Len())/1e6,
-			planned.Round(time.Millisecond), planPeak>>20, applied.Round(time.Millisecond), applyPeak>>20, again.Round(time.Millisecond), memory(pid, "VmHWM")>>20)
+			planned.Round(time.Millisecond), planPeak>>20, applied.Round(time.Millisecond), applyPeak>>20, again.Round(time.Millisecond), procStatusBytes(pid, "VmHWM")>>20)
 	}
 }
 
 // procStatusBytes returns a field of /proc/PID/status, such as VmRSS, in bytes, or 0 if the field is missing.
-func memory(pid int, line string) (n int64) {
+func procStatusBytes(pid int, line string) (n int64) {
 	b, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	for text := range strings.Lines(string(b)) {
 		if value, ok := strings.CutPrefix(text, line+":"); ok {

@@ -15,7 +15,7 @@ import (
 const backupPage = "backup.md"
 
 // runDocSection runs the commands under a heading of a page. It fails the test if there are none.
-func (c *cluster) followed(page, heading, dir string) {
+func (c *cluster) runDocSection(page, heading, dir string) {
 	c.t.Helper()
 	text := docFiles(c.t)[filepath.Join(root, "docs", page)]
 	_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
@@ -36,35 +36,35 @@ func (c *cluster) followed(page, heading, dir string) {
 func TestE2EBackup(t *testing.T) {
 	t.Parallel()
 	c, dir := newCluster(t), t.TempDir()
-	c.up(fast, 5)
-	stop := c.load(0, 1, 2)
-	c.followed(backupPage, "Take one", dir)
-	was := c.zoneText(0)
-	c.must(c.do(1, http.MethodPut, "/zones/"+c.zone+"/rrsets/wrong.example.com/A", "application/json", []byte(`{"ttl":5,"records":["192.0.2.99"]}`), nil))
-	c.must(c.do(1, http.MethodPut, "/config?merge=true", "application/yaml", []byte(c.document(fast, 77)), nil))
-	c.must(c.do(2, http.MethodPost, "/controls", "application/json", []byte(`{"target":"region/us-east","action":"drain","reason":"a cooling unit"}`), nil))
-	c.followed(backupPage, "Go back at 3 a.m.", dir)
+	c.startAndConfigure(fastMonitor, 5)
+	stop := c.startLoad(0, 1, 2)
+	c.runDocSection(backupPage, "Take one", dir)
+	was := c.dumpZone(0)
+	c.must(c.callAPI(1, http.MethodPut, "/zones/"+c.zone+"/rrsets/wrong.example.com/A", "application/json", []byte(`{"ttl":5,"records":["192.0.2.99"]}`), nil))
+	c.must(c.callAPI(1, http.MethodPut, "/config?merge=true", "application/yaml", []byte(c.defaultConfig(fastMonitor, 77)), nil))
+	c.must(c.callAPI(2, http.MethodPost, "/controls", "application/json", []byte(`{"target":"region/us-east","action":"drain","reason":"a cooling unit"}`), nil))
+	c.runDocSection(backupPage, "Go back at 3 a.m.", dir)
 	for i := range c.nodes {
 		eventually(t, 10*time.Second, "every node has what was", func() error {
 			var s struct{ TTL any }
-			if err := c.do(i, http.MethodGet, "/services/www.example.com", "", nil, &s); err != nil {
+			if err := c.callAPI(i, http.MethodGet, "/services/www.example.com", "", nil, &s); err != nil {
 				return err
 			}
-			if now := c.zoneText(i); now != was || fmt.Sprint(s.TTL) != "5" {
+			if now := c.dumpZone(i); now != was || fmt.Sprint(s.TTL) != "5" {
 				return fmt.Errorf("node %d has a TTL of %v, and the zone\n%s", i, s.TTL, now)
 			}
 			return nil
 		})
 	}
-	if got, err := c.ask(0, c.regions[0].client); err != nil || len(got) != 1 || got[0] == c.regions[0].host() {
+	if got, err := c.queryWWW(0, c.regions[0].clientSubnet); err != nil || len(got) != 1 || got[0] == c.regions[0].host() {
 		t.Errorf("the restore has lifted a drain: %v, %v", got, err)
 	}
-	clean(t, stop())
+	assertNoFailedQueries(t, stop())
 
-	if out, err := c.run(0, "undrain", "region/us-east"); err != nil {
+	if out, err := c.runCLI(0, "undrain", "region/us-east"); err != nil {
 		t.Fatal(out)
 	}
-	stop = c.load(0)
+	stop = c.startLoad(0)
 	c.nodes[1].kill()
 	c.nodes[2].kill()
 	eventually(t, 30*time.Second, "no leader", func() error {
@@ -73,20 +73,20 @@ func TestE2EBackup(t *testing.T) {
 		}
 		return nil
 	})
-	c.followed(backupPage, "Take one", dir)
-	clean(t, stop())
+	c.runDocSection(backupPage, "Take one", dir)
+	assertNoFailedQueries(t, stop())
 	c.killAll()
 
 	n := newCluster(t)
-	n.nightly(0, dir)
+	n.enableScheduledBackups(0, dir)
 	n.start(0)
-	eventually(t, 30*time.Second, "a new cluster", func() error { return n.voters(1) })
-	n.followed(backupPage, "When every node is lost", dir)
+	eventually(t, 30*time.Second, "a new cluster", func() error { return n.checkVoters(1) })
+	n.runDocSection(backupPage, "When every node is lost", dir)
 	n.start(1)
 	n.start(2)
 	eventually(t, 60*time.Second, "every node of the new cluster answers", func() error {
 		for i := range n.nodes {
-			got, err := n.ask(i, c.regions[1].client)
+			got, err := n.queryWWW(i, c.regions[1].clientSubnet)
 			if err == nil && (len(got) != 1 || got[0] != c.regions[1].host()) {
 				err = errors.New(strings.Join(got, " "))
 			}
@@ -101,7 +101,7 @@ func TestE2EBackup(t *testing.T) {
 		if err != nil || len(files) != 1 {
 			return fmt.Errorf("there are %v, %w", files, err)
 		}
-		out, err := n.run(0, "restore", files[0], "--passphrase-file", filepath.Join(dir, "passphrase"), "--dry-run")
+		out, err := n.runCLI(0, "restore", files[0], "--passphrase-file", filepath.Join(dir, "passphrase"), "--dry-run")
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
@@ -110,7 +110,7 @@ func TestE2EBackup(t *testing.T) {
 }
 
 // enableScheduledBackups adds the page's backup setting to node i's configuration, with its paths moved into dir.
-func (c *cluster) nightly(i int, dir string) {
+func (c *cluster) enableScheduledBackups(i int, dir string) {
 	c.t.Helper()
 	var line string
 	for l := range strings.Lines(docFiles(c.t)[filepath.Join(root, "docs", backupPage)]) {
@@ -118,7 +118,7 @@ func (c *cluster) nightly(i int, dir string) {
 			line = strings.NewReplacer("/var/backups/meridian", filepath.Join(dir, "nightly"), "/etc/meridian/passphrase", filepath.Join(dir, "passphrase")).Replace(l)
 		}
 	}
-	f, err := os.OpenFile(c.nodes[i].config, os.O_APPEND|os.O_WRONLY, 0)
+	f, err := os.OpenFile(c.nodes[i].configFile, os.O_APPEND|os.O_WRONLY, 0)
 	c.must(err)
 	_, err = f.WriteString(line)
 	c.must(errors.Join(err, f.Close()))
@@ -128,9 +128,9 @@ func (c *cluster) nightly(i int, dir string) {
 }
 
 // dumpZone returns node i's RRsets of the test zone as text.
-func (c *cluster) zoneText(i int) string {
+func (c *cluster) dumpZone(i int) string {
 	c.t.Helper()
 	var z struct{ Rrsets []any }
-	c.must(c.do(i, http.MethodGet, "/zones/"+c.zone, "", nil, &z))
+	c.must(c.callAPI(i, http.MethodGet, "/zones/"+c.zone, "", nil, &z))
 	return strings.ReplaceAll(fmt.Sprint(z.Rrsets), "] ", "]\n")
 }

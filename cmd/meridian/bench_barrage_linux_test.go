@@ -16,7 +16,7 @@ import (
 )
 
 // benchQuery is a packed query and its expected answer. Its DNS ID is its index in the list of queries.
-type benchQuestion struct {
+type benchQuery struct {
 	packet  []byte
 	rcode   byte
 	address []byte // of the answer's last record; nil for a negative answer
@@ -27,58 +27,58 @@ type benchQuestion struct {
 
 // loadGenerator queries a server as fast as it answers, or at a fixed rate. It uses sendmmsg and recvmmsg on a single
 // thread, because common load generators spend more time on a query than the servers do.
-type barrage struct {
-	questions []benchQuestion
-	sockets   []*barrageSocket
+type loadGenerator struct {
+	queries []benchQuery
+	sockets []*loadSocket
 }
 
 const (
-	volleySize     = 32
-	barrageSockets = 8
-	underWay       = 4 * volleySize // per socket
+	batchSize   = 32
+	loadSockets = 8
+	maxInFlight = 4 * batchSize // per socket
 )
 
 // mmsghdr is the kernel's struct of that name, for sendmmsg and recvmmsg.
-type multiMessage struct {
+type mmsghdr struct {
 	header unix.Msghdr
 	length uint32
 }
 
 // loadSocket is one UDP socket of a loadGenerator, with its buffers.
-type barrageSocket struct {
-	fd       int
-	next     int
-	flying   int
-	progress time.Time
-	asked    []int64 // by query ID, in Unix nanoseconds
-	out, in  [volleySize]multiMessage
-	outVec   [volleySize]unix.Iovec
-	inVec    [volleySize]unix.Iovec
-	answers  [volleySize][1500]byte
-	arrived  [volleySize]arrivalStamp
+type loadSocket struct {
+	fd         int
+	next       int
+	inFlight   int
+	progress   time.Time
+	sentAt     []int64 // by query ID, in Unix nanoseconds
+	out, in    [batchSize]mmsghdr
+	outVec     [batchSize]unix.Iovec
+	inVec      [batchSize]unix.Iovec
+	answers    [batchSize][1500]byte
+	timestamps [batchSize]receiveTimestamp
 }
 
 // receiveTimestamp is the control message with the kernel's receive time of a packet.
-type arrivalStamp struct {
+type receiveTimestamp struct {
 	_  unix.Cmsghdr
 	at unix.Timespec
 }
 
 // loadResult is the outcome of one run of a loadGenerator.
-type shot struct {
+type loadResult struct {
 	answered, lost int
 	took           time.Duration
 	wrong          error   // the first wrong answer
-	late           []int64 // from sending each query to its answer, in ns, sorted; empty at full speed
+	latencies      []int64 // from sending each query to its answer, in ns, sorted; empty at full speed
 }
 
-func newBarrage(addr string, questions []benchQuestion) (*barrage, error) {
-	b := &barrage{questions: questions}
+func newLoadGenerator(addr string, questions []benchQuery) (*loadGenerator, error) {
+	b := &loadGenerator{queries: questions}
 	to, err := netip.ParseAddrPort(addr)
 	if err != nil {
 		return nil, err
 	}
-	for i := range barrageSockets {
+	for i := range loadSockets {
 		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0) // not package net, where each packet would wake Go's poller
 		if err != nil {
 			return nil, err
@@ -88,8 +88,8 @@ func newBarrage(addr string, questions []benchQuestion) (*barrage, error) {
 			unix.Close(fd)
 			return nil, err
 		}
-		s := &barrageSocket{fd: fd, next: i * len(questions) / barrageSockets, asked: make([]int64, len(questions))}
-		for j := range volleySize {
+		s := &loadSocket{fd: fd, next: i * len(questions) / loadSockets, sentAt: make([]int64, len(questions))}
+		for j := range batchSize {
 			s.out[j].header.Iov, s.in[j].header.Iov = &s.outVec[j], &s.inVec[j]
 			s.out[j].header.SetIovlen(1)
 			s.in[j].header.SetIovlen(1)
@@ -101,94 +101,94 @@ func newBarrage(addr string, questions []benchQuestion) (*barrage, error) {
 	return b, nil
 }
 
-func (b *barrage) close() {
-	for _, s := range b.sockets {
+func (g *loadGenerator) close() {
+	for _, s := range g.sockets {
 		unix.Close(s.fd)
 	}
 }
 
 // run sends rate queries a second for the given length of time. With a rate of 0 it sends as fast as the server
 // answers. It keeps one processor busy.
-func (b *barrage) run(length time.Duration, rate float64) (r shot) {
+func (g *loadGenerator) run(length time.Duration, rate float64) (r loadResult) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	// A collection or a page fault in the client would count as the server's latency.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-	r.late = slices.Repeat([]int64{1}, int(1.1*rate*length.Seconds()))[:0]
+	r.latencies = slices.Repeat([]int64{1}, int(1.1*rate*length.Seconds()))[:0]
 	began := time.Now()
-	end, sent, settled := began.Add(length), 0, false
-	for _, s := range b.sockets {
-		if s.flying, s.progress = 0, began; rate > 0 {
+	end, sent, draining := began.Add(length), 0, false
+	for _, s := range g.sockets {
+		if s.inFlight, s.progress = 0, began; rate > 0 {
 			r.wrong = cmp.Or(r.wrong, unix.SetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1))
 		}
 	}
 	for now := began; ; now = time.Now() {
-		if settled = now.After(end); settled && (b.flying() == 0 || now.After(end.Add(100*time.Millisecond))) {
+		if draining = now.After(end); draining && (g.inFlight() == 0 || now.After(end.Add(100*time.Millisecond))) {
 			break
 		}
-		for _, s := range b.sockets {
-			b.take(s, now, rate > 0, &r)
-			if settled {
+		for _, s := range g.sockets {
+			g.receive(s, now, rate > 0, &r)
+			if draining {
 				continue
 			}
 			if rate == 0 {
-				if s.flying <= underWay-volleySize {
-					b.ask(s, volleySize, now)
+				if s.inFlight <= maxInFlight-batchSize {
+					g.send(s, batchSize, now)
 				} else if now.Sub(s.progress) > 100*time.Millisecond { // the outstanding queries were dropped
-					r.lost += s.flying
-					s.flying = 0
+					r.lost += s.inFlight
+					s.inFlight = 0
 				}
 				continue
 			}
 			now = time.Now()
 			scheduled := int(now.Sub(began).Seconds() * rate)
-			sent = max(sent, scheduled-volleySize) // catching up after a client pause would flood the server
+			sent = max(sent, scheduled-batchSize) // catching up after a client pause would flood the server
 			if scheduled > sent {
-				sent += b.ask(s, scheduled-sent, now)
+				sent += g.send(s, scheduled-sent, now)
 			}
 		}
 	}
-	r.lost += b.flying()
+	r.lost += g.inFlight()
 	r.took = min(time.Since(began), length)
-	slices.Sort(r.late)
+	slices.Sort(r.latencies)
 	return r
 }
 
 // inFlight returns the number of unanswered queries.
-func (b *barrage) flying() (n int) {
-	for _, s := range b.sockets {
-		n += s.flying
+func (g *loadGenerator) inFlight() (n int) {
+	for _, s := range g.sockets {
+		n += s.inFlight
 	}
 	return n
 }
 
 // send sends the next n queries and returns how many were sent. At a fixed rate the generator never waits for the
 // server, so a late query is the client's fault, and latency counts from now.
-func (b *barrage) ask(s *barrageSocket, n int, now time.Time) int {
+func (g *loadGenerator) send(s *loadSocket, n int, now time.Time) int {
 	for i := range n {
-		at := (s.next + i) % len(b.questions)
-		q := &b.questions[at]
+		at := (s.next + i) % len(g.queries)
+		q := &g.queries[at]
 		s.outVec[i].Base = &q.packet[0]
 		s.outVec[i].SetLen(len(q.packet))
-		s.asked[at] = now.UnixNano()
+		s.sentAt[at] = now.UnixNano()
 	}
 	done, _, errno := unix.RawSyscall6(unix.SYS_SENDMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.out[0])), uintptr(n), unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {
 		return 0
 	}
-	s.next = (s.next + int(done)) % len(b.questions)
-	s.flying += int(done)
+	s.next = (s.next + int(done)) % len(g.queries)
+	s.inFlight += int(done)
 	return int(done)
 }
 
 // receive reads and checks the pending answers. If timed, latency ends at the kernel's receive time, however late the
 // client reads the answer.
-func (b *barrage) take(s *barrageSocket, now time.Time, timed bool, r *shot) {
-	for i := 0; timed && i < volleySize; i++ {
-		s.in[i].header.Control = (*byte)(unsafe.Pointer(&s.arrived[i]))
-		s.in[i].header.SetControllen(int(unsafe.Sizeof(s.arrived[i])))
+func (g *loadGenerator) receive(s *loadSocket, now time.Time, timed bool, r *loadResult) {
+	for i := 0; timed && i < batchSize; i++ {
+		s.in[i].header.Control = (*byte)(unsafe.Pointer(&s.timestamps[i]))
+		s.in[i].header.SetControllen(int(unsafe.Sizeof(s.timestamps[i])))
 	}
-	done, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.in[0])), volleySize, unix.MSG_DONTWAIT, 0, 0)
+	done, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.in[0])), batchSize, unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 || done == 0 {
 		return
 	}
@@ -196,23 +196,23 @@ func (b *barrage) take(s *barrageSocket, now time.Time, timed bool, r *shot) {
 	for i := range int(done) {
 		answer := s.answers[i][:s.in[i].length]
 		at := int(be.BigEndian.Uint16(answer))
-		if at >= len(b.questions) {
+		if at >= len(g.queries) {
 			r.wrong = fmt.Errorf("an answer to nothing: %x", answer)
 			continue
 		}
-		if err := b.questions[at].check(answer); err != nil && r.wrong == nil {
+		if err := g.queries[at].check(answer); err != nil && r.wrong == nil {
 			r.wrong = err
 		}
 		if timed {
-			r.late = append(r.late, s.arrived[i].at.Nano()-s.asked[at])
+			r.latencies = append(r.latencies, s.timestamps[i].at.Nano()-s.sentAt[at])
 		}
 	}
-	s.flying = max(0, s.flying-int(done))
+	s.inFlight = max(0, s.inFlight-int(done))
 	r.answered += int(done)
 }
 
 // check returns an error unless answer is the expected one. It skips owner names, compressed or not.
-func (q *benchQuestion) check(answer []byte) error {
+func (q *benchQuery) check(answer []byte) error {
 	wrong := func() error {
 		return fmt.Errorf("the answer to %x is %x, not %v with code %d", q.packet, answer, q.address, q.rcode)
 	}
@@ -262,9 +262,9 @@ func (q *benchQuestion) check(answer []byte) error {
 }
 
 // percentile returns the given quantile, from 0 to 1, of a sorted list of nanoseconds.
-func percentile(list []int64, of float64) time.Duration {
+func percentile(list []int64, quantile float64) time.Duration {
 	if len(list) == 0 {
 		return 0
 	}
-	return time.Duration(list[min(len(list)-1, int(float64(len(list))*of))])
+	return time.Duration(list[min(len(list)-1, int(float64(len(list))*quantile))])
 }

@@ -37,20 +37,20 @@ func newFlipper(c *cluster) *flipper {
 	for g := range flipGroups {
 		monitors = append(monitors, fmt.Sprintf(`{"name": "g%d", "signal": {"name": "g%[1]d", "whenStale": "up"}}`, g))
 		pools = append(pools, fmt.Sprintf(`{"name": "g%d", "region": "us", "endpoints": [{"name": "a", "address": %q}, {"name": "b", "address": %q, "monitor": "g%[1]d"}]}`,
-			g, regionAddress(0), otherAddress(0)))
+			g, regionAddress(0), secondAddress(0)))
 	}
 	for i := range benchNames {
 		services = append(services, groupService(i, 30))
 	}
-	c.must(c.do(0, http.MethodPut, "/config?merge=true", "application/json", fmt.Appendf(nil, `{"monitors": [%s], "pools": [%s], "services": [%s]}`,
+	c.must(c.callAPI(0, http.MethodPut, "/config?merge=true", "application/json", fmt.Appendf(nil, `{"monitors": [%s], "pools": [%s], "services": [%s]}`,
 		strings.Join(monitors, ","), strings.Join(pools, ","), strings.Join(services, ",")), nil))
-	scaleNode{c}.rest(3 * time.Second)
+	scaleNode{c}.awaitIdle(3 * time.Second)
 	return &flipper{cluster: c}
 }
 
 // report logs how many failovers the flips caused, and fails the test if over a tenth are missing.
 func (f *flipper) report(t *testing.T) {
-	moved, err := f.metric(0, `meridian_failovers_total{cause="verdict"}`)
+	moved, err := f.readMetric(0, `meridian_failovers_total{cause="verdict"}`)
 	f.must(err)
 	want := (f.flips/(2*flipGroups)*flipGroups + min(f.flips%(2*flipGroups), flipGroups)) * benchNames / flipGroups
 	if t.Logf("%d flips made services fail over %.0f times", f.flips, moved); moved < 0.9*float64(want) {
@@ -82,18 +82,18 @@ func (f *flipper) keepChanging(t *testing.T) (stop func()) {
 	each(func() error {
 		group, status := f.flips%flipGroups, []string{"down", "up"}[f.flips/flipGroups%2]
 		f.flips++
-		return f.do(0, http.MethodPut, fmt.Sprint("/signals/g", group), "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, status), nil)
+		return f.callAPI(0, http.MethodPut, fmt.Sprint("/signals/g", group), "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, status), nil)
 	})
 	each(func() error {
 		i := rand.IntN(benchNames)
-		return f.do(0, http.MethodPut, fmt.Sprintf("/services/w%05d.%s", i, benchZone), "application/json", []byte(groupService(i, 31+rand.IntN(30))), nil)
+		return f.callAPI(0, http.MethodPut, fmt.Sprintf("/services/w%05d.%s", i, benchZone), "application/json", []byte(groupService(i, 31+rand.IntN(30))), nil)
 	})
 	return func() { close(end); all.Wait() }
 }
 
 // measureAPIUnderLoad logs the API's latency while the server answers queries at full speed.
-func (c *contender) floodAPI(t *testing.T, w *benchWorld, length time.Duration) {
-	b, err := newBarrage(c.addr, w.questions["static"])
+func (c *contender) measureAPIUnderLoad(t *testing.T, w *workload, length time.Duration) {
+	b, err := newLoadGenerator(c.addr, w.queries["static"])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func (c *contender) floodAPI(t *testing.T, w *benchWorld, length time.Duration) 
 		case <-time.After(10 * time.Millisecond):
 		}
 		at := time.Now()
-		if err := c.changes.do(0, http.MethodGet, "/services/w00001."+benchZone, "", nil, nil); err != nil {
+		if err := c.cluster.callAPI(0, http.MethodGet, "/services/w00001."+benchZone, "", nil, nil); err != nil {
 			t.Fatal(err)
 		}
 		took = append(took, time.Since(at))

@@ -90,7 +90,7 @@ func TestBenchDetection(t *testing.T) {
 	detectors := slices.Concat(meridianDetectors(t, trials, servers), gdnsdDetector(t, trials), powerDNSDetector(t, trials), haproxyDetector(t, trials))
 	for _, d := range detectors {
 		for _, trial := range trials {
-			eventually(t, time.Minute, d.name+" serves "+trial.name, func() error { return awaitFailover(d, trial, false) })
+			eventually(t, time.Minute, d.name+" serves "+trial.name, func() error { return checkFailover(d, trial, false) })
 		}
 	}
 
@@ -114,7 +114,7 @@ func TestBenchDetection(t *testing.T) {
 	var watching sync.WaitGroup
 	for _, trial := range trials {
 		for _, d := range detectors {
-			if err := awaitFailover(d, trial, false); err != nil {
+			if err := checkFailover(d, trial, false); err != nil {
 				t.Errorf("%s, before %s failed: %v", d.name, trial.name, err)
 			}
 		}
@@ -125,7 +125,7 @@ func TestBenchDetection(t *testing.T) {
 		failed := time.Now()
 		for _, d := range detectors {
 			watching.Go(func() {
-				for awaitFailover(d, trial, true) != nil {
+				for checkFailover(d, trial, true) != nil {
 					if time.Sleep(50 * time.Millisecond); time.Since(failed) > 90*time.Second {
 						t.Errorf("%s did not fail %s over", d.name, trial.name)
 						break
@@ -155,7 +155,7 @@ func TestBenchDetection(t *testing.T) {
 }
 
 // checkFailover returns an error unless the trial's failover state is want.
-func awaitFailover(d detector, trial *detectionTrial, want bool) error {
+func checkFailover(d detector, trial *detectionTrial, want bool) error {
 	got, err := d.failedOver(trial.name)
 	if err == nil && got != want {
 		err = fmt.Errorf("failed over is %v", got)
@@ -174,7 +174,7 @@ func standbyAt(suffix string, servers ...string) func(string) (bool, error) {
 			if len(m.Answer) == 0 {
 				return false, fmt.Errorf("no answer: %s", dns.RcodeToString[m.Rcode])
 			}
-			if !slices.Equal(addresses(m), []string{detectionStandby}) {
+			if !slices.Equal(answerAddresses(m), []string{detectionStandby}) {
 				return false, nil
 			}
 		}
@@ -189,10 +189,10 @@ func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (lis
 	var nameservers []string
 	for i, p := range c.nodes {
 		c.start(i)
-		nameservers = append(nameservers, p.dns)
+		nameservers = append(nameservers, p.dnsAddr)
 	}
-	eventually(t, time.Minute, "three voters", func() error { return c.voters(3) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	eventually(t, time.Minute, "three voters", func() error { return c.checkVoters(3) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
 	var regions, monitors, pools, services strings.Builder
 	for _, trial := range trials {
 		fmt.Fprintf(&regions, "  - {name: %s}\n", trial.name)
@@ -211,10 +211,10 @@ func meridianDetectors(t *testing.T, trials []*detectionTrial, servers int) (lis
 		list = append(list, detector{m.id, m.name, standbyAt("-"+m.id, nameservers...)})
 	}
 	doc := fmt.Sprintf("regions:\n%smonitors:\n%spools:\n%sservices:\n%s", &regions, &monitors, &pools, &services)
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(doc), nil))
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(doc), nil))
 	eventually(t, time.Minute, "every endpoint is up", func() error {
 		time.Sleep(time.Second) // the list is large
-		return c.allUp(len(list) * servers)
+		return c.checkEndpointsUp(len(list) * servers)
 	})
 	return list
 }
@@ -238,7 +238,7 @@ const detectionZone = "$TTL 30\n@ SOA ns hostmaster 1 3600 600 86400 30\n@ NS ns
 // gdnsdDetector starts gdnsd, if it is installed. Like PowerDNS it takes whole seconds, so it probes every 3 s, a
 // little more often than the others.
 func gdnsdDetector(t *testing.T, trials []*detectionTrial) []detector {
-	dir, addr, zone, resources := t.TempDir(), freePort(t, "127.0.0.1"), detectionZone, ""
+	dir, addr, zone, resources := t.TempDir(), freeAddr(t, "127.0.0.1"), detectionZone, ""
 	for _, trial := range trials {
 		region := ""
 		for k, a := range trial.addrs {
@@ -259,7 +259,7 @@ plugins => { metafo => { resources => { %s } } }
 }
 
 func powerDNSDetector(t *testing.T, trials []*detectionTrial) []detector {
-	dir, addr, zone := t.TempDir(), freePort(t, "127.0.0.1"), detectionZone
+	dir, addr, zone := t.TempDir(), freeAddr(t, "127.0.0.1"), detectionZone
 	for _, trial := range trials {
 		zone += fmt.Sprintf("%s IN LUA A \"ifurlup('http://localhost/pdns', {{'%s'}, {'%s'}}, {timeout='1'})\"\n", trial.name, strings.Join(trial.addrs, "','"), detectionStandby)
 	}
@@ -274,7 +274,7 @@ func powerDNSDetector(t *testing.T, trials []*detectionTrial) []detector {
 }
 
 func haproxyDetector(t *testing.T, trials []*detectionTrial) []detector {
-	file, addr := filepath.Join(t.TempDir(), "haproxy.cfg"), freePort(t, "127.0.0.1")
+	file, addr := filepath.Join(t.TempDir(), "haproxy.cfg"), freeAddr(t, "127.0.0.1")
 	conf := fmt.Sprintf(`global
   maxconn 100
 defaults

@@ -21,9 +21,9 @@ func TestBenchIdle(t *testing.T) {
 			for i := range c.nodes {
 				c.start(i)
 			}
-			eventually(t, time.Minute, "the voters", func() error { return c.voters(nodes) })
-			c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
-			c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.tenEndpoints()), nil))
+			eventually(t, time.Minute, "the voters", func() error { return c.checkVoters(nodes) })
+			c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+			c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.tenEndpointConfig()), nil))
 			<-time.After(20 * time.Second) // wait for the first verdicts, and for start-up memory to be released
 			c.reportIdle(time.Minute)
 		})
@@ -31,14 +31,14 @@ func TestBenchIdle(t *testing.T) {
 }
 
 // tenEndpointConfig returns the default configuration plus seven single-endpoint pools with monitors of their own.
-func (c *cluster) tenEndpoints() string {
+func (c *cluster) tenEndpointConfig() string {
 	monitors, pools := "monitors:\n", "pools:\n"
 	for i := range 7 {
 		r := c.regions[i%len(c.regions)]
 		monitors += fmt.Sprintf("  - {name: m%d, http: {port: %s, path: /healthz}}\n", i, strings.TrimPrefix(r.addr, r.host()+":"))
 		pools += fmt.Sprintf("  - {name: p%d, region: %s, monitor: m%[1]d, endpoints: [{name: a, address: %[3]s}]}\n", i, r.name, r.host())
 	}
-	return strings.NewReplacer("monitors:\n", monitors, "pools:\n", pools).Replace(c.document("", 30))
+	return strings.NewReplacer("monitors:\n", monitors, "pools:\n", pools).Replace(c.defaultConfig("", 30))
 }
 
 // reportIdle logs each node's CPU use and disk writes over the given time.

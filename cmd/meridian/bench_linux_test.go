@@ -17,11 +17,11 @@ import (
 )
 
 // benchResults holds the measurements of one server for one kind of query.
-type benchFigures struct {
-	cpu    []float64 // µs per answer, by round
-	rate   []float64 // answers per second, by round
-	half   []shot
-	memory float64 // MiB, resident
+type benchResults struct {
+	cpu      []float64 // µs per answer, by round
+	rate     []float64 // answers per second, by round
+	halfLoad []loadResult
+	memory   float64 // MiB, resident
 }
 
 // TestBenchServers compares Meridian with the other installed nameservers, which all get the same names and City
@@ -38,18 +38,18 @@ func TestBenchServers(t *testing.T) {
 	if s := os.Getenv("MERIDIAN_BENCH_KINDS"); s != "" {
 		kinds = strings.Split(s, ",")
 	}
-	w := newBenchWorld(t)
-	servers := startContenders(t, w, setting(t, "CORES", 1))
-	keepTo(t, runtime.NumCPU()-1)
-	found := map[string]map[string]*benchFigures{}
+	w := newWorkload(t)
+	servers := startContenders(t, w, benchSetting(t, "CORES", 1))
+	pinToCPU(t, runtime.NumCPU()-1)
+	found := map[string]map[string]*benchResults{}
 	for _, kind := range kinds {
 		t.Log("measuring", kind)
-		found[kind] = benchKind(t, w, servers, kind)
+		found[kind] = measureKind(t, w, servers, kind)
 	}
 	t.Log("\n" + benchTable(kinds, servers, found))
 	for _, c := range servers {
-		if c.changes != nil {
-			c.floodAPI(t, w, 5*time.Second)
+		if c.cluster != nil {
+			c.measureAPIUnderLoad(t, w, 5*time.Second)
 		}
 	}
 	if file := os.Getenv("MERIDIAN_BENCH_SVG"); file != "" {
@@ -62,19 +62,19 @@ func TestBenchServers(t *testing.T) {
 // measureKind measures one kind of query and returns the results by server name. Servers take turns, and a different
 // one goes first in each round. Rounds at full load are many and short, so that a machine whose speed drifts treats all
 // servers alike.
-func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) map[string]*benchFigures {
+func measureKind(t *testing.T, w *workload, servers []contender, kind string) map[string]*benchResults {
 	servers = slices.DeleteFunc(slices.Clone(servers), func(c contender) bool { return !slices.Contains(c.kinds, kind) })
-	questions, found := w.questions[kind], map[string]*benchFigures{}
-	rounds, full, half := setting(t, "ROUNDS", 101), time.Duration(setting(t, "MS", 50))*time.Millisecond, time.Second
+	questions, found := w.queries[kind], map[string]*benchResults{}
+	rounds, full, half := benchSetting(t, "ROUNDS", 101), time.Duration(benchSetting(t, "MS", 50))*time.Millisecond, time.Second
 	latencyRounds := 9
 	if kind == benchChanging { // each round must be long enough to include the node's periodic work
-		questions, rounds, full, half, latencyRounds = w.questions["steered"], 9, time.Second, 2*time.Second, 31
+		questions, rounds, full, half, latencyRounds = w.queries["steered"], 9, time.Second, 2*time.Second, 31
 	}
-	latencyRounds = setting(t, "LATENCY_ROUNDS", latencyRounds)
+	latencyRounds = benchSetting(t, "LATENCY_ROUNDS", latencyRounds)
 	flippers := map[string]*flipper{}
 	for _, c := range servers {
-		if found[c.name] = new(benchFigures); kind == benchChanging && c.changes != nil {
-			flippers[c.name] = newFlipper(c.changes)
+		if found[c.name] = new(benchResults); kind == benchChanging && c.cluster != nil {
+			flippers[c.name] = newFlipper(c.cluster)
 			defer flippers[c.name].report(t)
 		}
 	}
@@ -88,13 +88,13 @@ func benchKind(t *testing.T, w *benchWorld, servers []contender, kind string) ma
 			stop()
 		}
 	}
-	inTurns(rounds, func(c contender) { found[c.name].atFullLoad(t, c, questions, full) })
-	inTurns(latencyRounds, func(c contender) { found[c.name].atHalfLoad(t, c, questions, half) })
+	inTurns(rounds, func(c contender) { found[c.name].measureFullLoad(t, c, questions, full) })
+	inTurns(latencyRounds, func(c contender) { found[c.name].measureHalfLoad(t, c, questions, half) })
 	return found
 }
 
 // benchSetting returns the integer in the variable MERIDIAN_BENCH_name, or n if it is unset.
-func setting(t *testing.T, name string, n int) int {
+func benchSetting(t *testing.T, name string, n int) int {
 	if s := os.Getenv("MERIDIAN_BENCH_" + name); s != "" {
 		var err error
 		if n, err = strconv.Atoi(s); err != nil {
@@ -106,9 +106,9 @@ func setting(t *testing.T, name string, n int) int {
 
 // load warms the server up, then queries it at the given rate, or at full speed for 0. It also returns the server's CPU
 // time.
-func (c *contender) load(t *testing.T, questions []benchQuestion, length time.Duration, rate float64) (shot, time.Duration) {
+func (c *contender) load(t *testing.T, questions []benchQuery, length time.Duration, rate float64) (loadResult, time.Duration) {
 	t.Helper()
-	b, err := newBarrage(c.addr, questions)
+	b, err := newLoadGenerator(c.addr, questions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,25 +123,25 @@ func (c *contender) load(t *testing.T, questions []benchQuestion, length time.Du
 }
 
 // measureFullLoad adds one round of CPU time and throughput.
-func (f *benchFigures) atFullLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
+func (f *benchResults) measureFullLoad(t *testing.T, c contender, questions []benchQuery, length time.Duration) {
 	s, used := c.load(t, questions, length, 0)
 	f.cpu = append(f.cpu, used.Seconds()*1e6/float64(s.answered))
 	f.rate = append(f.rate, float64(s.answered)/s.took.Seconds())
 }
 
 // measureHalfLoad adds one round of latency at half the server's peak rate.
-func (f *benchFigures) atHalfLoad(t *testing.T, c contender, questions []benchQuestion, length time.Duration) {
+func (f *benchResults) measureHalfLoad(t *testing.T, c contender, questions []benchQuery, length time.Duration) {
 	top, _ := c.load(t, questions, 50*time.Millisecond, 0) // measured again, because the machine's speed drifts
 	rate := float64(top.answered) / top.took.Seconds() / 2
 	s, _ := c.load(t, questions, length, rate)
 	if sent := float64(s.answered+s.lost) / length.Seconds(); sent < 0.95*rate {
 		t.Logf("%s: the client sent only %.0f of %.0f queries a second", c.name, sent, rate)
 	}
-	f.half, f.memory = append(f.half, s), float64(resident(c.pid))/(1<<20)
+	f.halfLoad, f.memory = append(f.halfLoad, s), float64(residentBytes(c.pid))/(1<<20)
 }
 
 // cpuRatio returns the median, over the rounds, of f's CPU time divided by other's.
-func (f *benchFigures) over(other *benchFigures) float64 {
+func (f *benchResults) cpuRatio(other *benchResults) float64 {
 	ratios := make([]float64, len(f.cpu))
 	for i := range ratios {
 		ratios[i] = f.cpu[i] / other.cpu[i]
@@ -150,16 +150,16 @@ func (f *benchFigures) over(other *benchFigures) float64 {
 }
 
 // lostPercent returns the percentage of queries at half load that got no answer. The percentiles leave those out.
-func (f *benchFigures) lost() float64 {
+func (f *benchResults) lostPercent() float64 {
 	lost, all := 0, 0
-	for _, s := range f.half {
+	for _, s := range f.halfLoad {
 		lost, all = lost+s.lost, all+s.lost+s.answered
 	}
 	return 100 * float64(lost) / float64(all)
 }
 
 // pinToCPU restricts this process to one processor until the test ends.
-func keepTo(t *testing.T, cpu int) {
+func pinToCPU(t *testing.T, cpu int) {
 	run := func(cpus string) {
 		if out, err := exec.Command("taskset", "-a", "-p", "-c", cpus, strconv.Itoa(os.Getpid())).CombinedOutput(); err != nil {
 			t.Logf("the client is not kept to processor %s: %v, %s", cpus, err, out)
@@ -175,16 +175,16 @@ func median[T cmp.Ordered](list []T) T {
 }
 
 // latency returns the median, over the rounds, of a latency quantile at half load.
-func (f *benchFigures) latency(of float64) time.Duration {
+func (f *benchResults) latency(quantile float64) time.Duration {
 	var list []time.Duration
-	for _, h := range f.half {
-		list = append(list, percentile(h.late, of))
+	for _, h := range f.halfLoad {
+		list = append(list, percentile(h.latencies, quantile))
 	}
 	return median(list)
 }
 
 // benchTable formats the results as a Markdown table.
-func benchTable(kinds []string, servers []contender, found map[string]map[string]*benchFigures) string {
+func benchTable(kinds []string, servers []contender, found map[string]map[string]*benchResults) string {
 	var b strings.Builder
 	b.WriteString("| Query | Server | CPU per answer, µs | Meridian's ratio | Answers per second | p50, ms | p99, ms | p99.9, ms | Lost, % | Memory, MiB |\n")
 	b.WriteString(strings.Repeat("|---", 10) + "|\n")
@@ -193,8 +193,8 @@ func benchTable(kinds []string, servers []contender, found map[string]map[string
 		for _, c := range servers {
 			if f := found[kind][c.name]; f != nil {
 				fmt.Fprintf(&b, "| %s | %s | %.2f | %.3f | %.0f | %.2f | %.2f | %.2f | %.2f | %.0f |\n", kind, c.name,
-					median(f.cpu), found[kind][servers[0].name].over(f), median(f.rate),
-					ms(f.latency(0.5)), ms(f.latency(0.99)), ms(f.latency(0.999)), f.lost(), f.memory)
+					median(f.cpu), found[kind][servers[0].name].cpuRatio(f), median(f.rate),
+					ms(f.latency(0.5)), ms(f.latency(0.99)), ms(f.latency(0.999)), f.lostPercent(), f.memory)
 			}
 		}
 	}
@@ -202,35 +202,35 @@ func benchTable(kinds []string, servers []contender, found map[string]map[string
 }
 
 // startContenders starts Meridian, the binaries in MERIDIAN_BENCH_BEFORE, and the other installed servers.
-func startContenders(t *testing.T, w *benchWorld, cores int) []contender {
-	list := []contender{benchMeridian(t, w, cores, "Meridian", "")}
+func startContenders(t *testing.T, w *workload, cores int) []contender {
+	list := []contender{startMeridian(t, w, cores, "Meridian", "")}
 	if before := os.Getenv("MERIDIAN_BENCH_BEFORE"); before != "" {
 		for _, file := range strings.Split(before, ",") {
-			list = append(list, benchMeridian(t, w, cores, filepath.Base(file), file))
+			list = append(list, startMeridian(t, w, cores, filepath.Base(file), file))
 		}
 	}
-	return append(list, otherServers(t, w, cores)...)
+	return append(list, startOtherServers(t, w, cores)...)
 }
 
 // startOtherServers starts the installed benchPeers, or only the programs listed in MERIDIAN_BENCH_PEERS.
-func otherServers(t *testing.T, w *benchWorld, cores int) (list []contender) {
+func startOtherServers(t *testing.T, w *workload, cores int) (list []contender) {
 	only, some := os.LookupEnv("MERIDIAN_BENCH_PEERS")
 	for _, p := range benchPeers {
 		if some && !slices.Contains(strings.Split(only, ","), p.program) {
 			continue
 		}
-		file, ok := program(p.program)
+		file, ok := findProgram(p.program)
 		if !ok {
 			t.Logf("%s is not installed, so it is not measured", p.program)
 			continue
 		}
-		dir, addr := t.TempDir(), freePort(t, "127.0.0.1")
+		dir, addr := t.TempDir(), freeAddr(t, "127.0.0.1")
 		host, port, _ := net.SplitHostPort(addr)
 		kinds := slices.Clone(benchKinds)
 		if !p.prepare(t, w, dir, host, port, cores) {
 			kinds = slices.DeleteFunc(kinds, func(k string) bool { return k == "steered" })
 		}
-		c := daemon(t, p.name, addr, fmt.Sprintf("s%05d.%s", benchNames-1, benchZone), pinned(cores, file, p.args(dir)...))
+		c := startDNSServer(t, p.name, addr, fmt.Sprintf("s%05d.%s", benchNames-1, benchZone), pinnedCommand(cores, file, p.args(dir)...))
 		if c.kinds = kinds; p.program == "gdnsd" {
 			c.kinds = append(kinds, benchChanging) // for reference: nothing changes for it
 		}
@@ -241,21 +241,21 @@ func otherServers(t *testing.T, w *benchWorld, cores int) (list []contender) {
 
 // pinnedCommand returns a command that runs on the first cores, with the priority of Meridian's workers where that is
 // permitted.
-func pinned(cores int, program string, args ...string) *exec.Cmd {
+func pinnedCommand(cores int, program string, args ...string) *exec.Cmd {
 	return exec.Command("taskset", append([]string{"-c", fmt.Sprintf("0-%d", cores-1), "nice", "-n", "-10", program}, args...)...)
 }
 
 // startMeridian starts one node from file, or from the binary under test if file is empty. The node has default
 // settings, except that the rate limiter also checks loopback clients, with a limit that they cannot reach.
-func benchMeridian(t *testing.T, w *benchWorld, cores int, name, file string) contender {
+func startMeridian(t *testing.T, w *workload, cores int, name, file string) contender {
 	c := newCluster(t)
 	p := c.nodes[0]
 	c.nodes = c.nodes[:1]
-	text, err := os.ReadFile(p.config)
+	text, err := os.ReadFile(p.configFile)
 	c.must(err)
-	limits := fmt.Sprintf("dns: {listen: [%q], rateLimit: {exempt: [], responsesPerSecond: 1000000%s}}", p.dns, w.moreLimits)
-	text = []byte(strings.Replace(string(text), fmt.Sprintf("dns: {listen: [%q]}", p.dns), limits, 1) + fmt.Sprintf("geo: {database: %q}\n", w.city))
-	c.must(os.WriteFile(p.config, text, 0o600))
+	limits := fmt.Sprintf("dns: {listen: [%q], rateLimit: {exempt: [], responsesPerSecond: 1000000%s}}", p.dnsAddr, w.moreLimits)
+	text = []byte(strings.Replace(string(text), fmt.Sprintf("dns: {listen: [%q]}", p.dnsAddr), limits, 1) + fmt.Sprintf("geo: {database: %q}\n", w.cityDatabase))
+	c.must(os.WriteFile(p.configFile, text, 0o600))
 	if p.binary = file; file == "" {
 		p.binary, err = binary()
 		c.must(err)
@@ -264,9 +264,9 @@ func benchMeridian(t *testing.T, w *benchWorld, cores int, name, file string) co
 	c.must(os.WriteFile(start, fmt.Appendf(nil, "#!/bin/sh\nexec taskset -c 0-%d %s \"$@\"\n", cores-1, p.binary), 0o700))
 	p.binary = start
 	c.start(0)
-	eventually(t, 60*time.Second, "a leader", func() error { return c.voters(1) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+benchZone, "text/dns", []byte(w.zone(nil)), nil))
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(w.document()), nil))
-	awaitAddress(t, name, p.dns, fmt.Sprintf("w%05d.%s", benchNames-1, benchZone))
-	return contender{name: name, addr: p.dns, pid: p.cmd.Process.Pid, kinds: append(slices.Clone(benchKinds), benchChanging), changes: c}
+	eventually(t, 60*time.Second, "a leader", func() error { return c.checkVoters(1) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+benchZone, "text/dns", []byte(w.zone(nil)), nil))
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(w.document()), nil))
+	awaitAddress(t, name, p.dnsAddr, fmt.Sprintf("w%05d.%s", benchNames-1, benchZone))
+	return contender{name: name, addr: p.dnsAddr, pid: p.cmd.Process.Pid, kinds: append(slices.Clone(benchKinds), benchChanging), cluster: c}
 }

@@ -11,16 +11,16 @@ import (
 // whether it can steer by location.
 var benchPeers = []struct {
 	name, program string
-	prepare       func(t *testing.T, w *benchWorld, dir, host, port string, cores int) (steers bool)
+	prepare       func(t *testing.T, w *workload, dir, host, port string, cores int) (steers bool)
 	args          func(dir string) []string
 }{
-	{"gdnsd", "gdnsd", benchGdnsd, func(dir string) []string { return []string{"-c", dir, "start"} }},
-	{"Knot DNS", "knotd", benchKnot, func(dir string) []string { return []string{"-c", dir + "/conf"} }},
-	{"NSD", "nsd", benchNSD, func(dir string) []string { return []string{"-d", "-c", dir + "/conf"} }},
-	{"PowerDNS", "pdns_server", benchPowerDNS, func(dir string) []string { return []string{"--config-dir=" + dir} }},
+	{"gdnsd", "gdnsd", configureGdnsd, func(dir string) []string { return []string{"-c", dir, "start"} }},
+	{"Knot DNS", "knotd", configureKnot, func(dir string) []string { return []string{"-c", dir + "/conf"} }},
+	{"NSD", "nsd", configureNSD, func(dir string) []string { return []string{"-d", "-c", dir + "/conf"} }},
+	{"PowerDNS", "pdns_server", configurePowerDNS, func(dir string) []string { return []string{"--config-dir=" + dir} }},
 }
 
-func benchGdnsd(t *testing.T, w *benchWorld, dir, host, port string, cores int) bool {
+func configureGdnsd(t *testing.T, w *workload, dir, host, port string, cores int) bool {
 	var names, coords, addresses []string
 	for i, r := range benchRegions {
 		names = append(names, r.name)
@@ -32,16 +32,16 @@ plugins => { geoip => {
   maps => { world => { geoip2_db => %q, datacenters => [%s], auto_dc_coords => { %s } } },
   resources => { www => { map => world, service_types => up, dcmap => { %s } } }
 } }
-`, host, port, dir+"/run", dir+"/state", cores, w.city, strings.Join(names, ", "), strings.Join(coords, ", "), strings.Join(addresses, ", ")))
+`, host, port, dir+"/run", dir+"/state", cores, w.cityDatabase, strings.Join(names, ", "), strings.Join(coords, ", "), strings.Join(addresses, ", ")))
 	writeFile(t, filepath.Join(dir, "zones", benchZone), w.zone(func(name string) string { return name + " 30 DYNA geoip!www" }))
 	return true
 }
 
 // knotGeoModule matches the path of Knot's geoip module on Debian.
-const knotGeo = "/usr/lib/x86_64-linux-gnu/knot/modules-*/geoip.so"
+const knotGeoModule = "/usr/lib/x86_64-linux-gnu/knot/modules-*/geoip.so"
 
-func benchKnot(t *testing.T, w *benchWorld, dir, host, port string, cores int) bool {
-	found, _ := filepath.Glob(knotGeo)
+func configureKnot(t *testing.T, w *workload, dir, host, port string, cores int) bool {
+	found, _ := filepath.Glob(knotGeoModule)
 	steers := len(found) > 0
 	module, use := "", ""
 	if steers {
@@ -53,7 +53,7 @@ func benchKnot(t *testing.T, w *benchWorld, dir, host, port string, cores int) b
 			}
 		}
 		writeFile(t, dir+"/geo", b.String())
-		module = fmt.Sprintf("mod-geoip:\n  - id: world\n    config-file: %s/geo\n    ttl: 30\n    mode: geodb\n    geodb-file: %s\n    geodb-key: country/iso_code\n", dir, w.city)
+		module = fmt.Sprintf("mod-geoip:\n  - id: world\n    config-file: %s/geo\n    ttl: 30\n    mode: geodb\n    geodb-file: %s\n    geodb-key: country/iso_code\n", dir, w.cityDatabase)
 		use = "    module: mod-geoip/world\n"
 	} else {
 		t.Log("Knot's module geoip is not installed (Debian: apt-get install knot-module-geoip), so it is not measured how it steers")
@@ -64,14 +64,14 @@ func benchKnot(t *testing.T, w *benchWorld, dir, host, port string, cores int) b
 	return steers
 }
 
-func benchNSD(t *testing.T, w *benchWorld, dir, host, port string, cores int) bool {
+func configureNSD(t *testing.T, w *workload, dir, host, port string, cores int) bool {
 	writeFile(t, zoneFile(dir, zoneText{name: benchZone}), w.zone(nil))
 	conf := nsdConfig(dir, host, port, []zoneText{{name: benchZone}})
 	writeFile(t, dir+"/conf", strings.Replace(conf, "server-count: 1", fmt.Sprintf("server-count: %d\n  reuseport: yes", cores), 1))
 	return false
 }
 
-func benchPowerDNS(t *testing.T, w *benchWorld, dir, host, port string, cores int) bool {
+func configurePowerDNS(t *testing.T, w *workload, dir, host, port string, cores int) bool {
 	writeFile(t, dir+"/zone", w.zone(nil))
 	writeFile(t, dir+"/zones", fmt.Sprintf("zone %q { type master; file %q; };\n", benchZone, dir+"/zone"))
 	writeFile(t, dir+"/pdns.conf", fmt.Sprintf("launch=bind\nbind-config=%s/zones\nlocal-address=%s\nlocal-port=%s\nsocket-dir=%s\nreceiver-threads=%d\nreuseport=yes\nsecurity-poll-suffix=\n",

@@ -27,30 +27,30 @@ func startScaleNode(t *testing.T) scaleNode {
 	c := newCluster(t)
 	c.nodes = c.nodes[:1]
 	c.start(0)
-	eventually(t, time.Minute, "a leader", func() error { return c.voters(1) })
+	eventually(t, time.Minute, "a leader", func() error { return c.checkVoters(1) })
 	return scaleNode{c}
 }
 
 func (n scaleNode) pid() int { return n.nodes[0].cmd.Process.Pid }
 
 // timedRequest calls the API and returns how long the call took.
-func (n scaleNode) timed(method, path, body string, into any) time.Duration {
+func (n scaleNode) timedRequest(method, path, body string, into any) time.Duration {
 	media := "application/json"
 	if strings.HasPrefix(body, "$ORIGIN") {
 		media = "text/dns"
 	}
 	began := time.Now()
-	n.must(n.do(0, method, path, media, []byte(body), into))
+	n.must(n.callAPI(0, method, path, media, []byte(body), into))
 	return time.Since(began).Round(100 * time.Microsecond)
 }
 
 // awaitIdle waits, for a minute at most, until the node has used less than 5% of a core for the given period.
-func (n scaleNode) rest(while time.Duration) {
-	tick := time.NewTicker(while)
+func (n scaleNode) awaitIdle(period time.Duration) {
+	tick := time.NewTicker(period)
 	defer tick.Stop()
-	for range time.Minute / while {
+	for range time.Minute / period {
 		before := cpuTime(n.t, n.pid())
-		if <-tick.C; cpuTime(n.t, n.pid())-before < while/20 {
+		if <-tick.C; cpuTime(n.t, n.pid())-before < period/20 {
 			return
 		}
 	}
@@ -58,21 +58,21 @@ func (n scaleNode) rest(while time.Duration) {
 
 // measureFootprint describes the resident memory at rest and at its peak, and the time from kill -9 to the first
 // answer. It restarts the node.
-func (n scaleNode) footprint() string {
-	n.rest(3 * heapEvery)
-	atRest, peak := resident(n.pid())>>20, memory(n.pid(), "VmHWM")>>20
+func (n scaleNode) measureFootprint() string {
+	n.awaitIdle(3 * heapCheckInterval)
+	atRest, peak := residentBytes(n.pid())>>20, procStatusBytes(n.pid(), "VmHWM")>>20
 	n.nodes[0].kill()
 	began := time.Now()
 	n.start(0)
-	awaitAddress(n.t, "the node", n.nodes[0].dns, "ns1.example.com")
+	awaitAddress(n.t, "the node", n.nodes[0].dnsAddr, "ns1.example.com")
 	return fmt.Sprintf("%d MiB at rest, %d at the peak | restart %.1f s", atRest, peak, time.Since(began).Seconds())
 }
 
 // TestBenchLargeZone imports 1,000,000 records through the API. `make bench` runs it.
 func TestBenchLargeZone(t *testing.T) {
 	n := startScaleNode(t)
-	took := n.timed(http.MethodPut, "/zones/example.com", largeZone(1_000_000), nil)
-	t.Logf("| import %v | %s |", took, n.footprint())
+	took := n.timedRequest(http.MethodPut, "/zones/example.com", largeZone(1_000_000), nil)
+	t.Logf("| import %v | %s |", took, n.measureFootprint())
 }
 
 // largeZone returns a zone file with the given number of A records.
@@ -92,51 +92,51 @@ func TestBenchManyServices(t *testing.T) {
 				n := startScaleNode(t)
 				services, err := strconv.Atoi(size)
 				n.must(err)
-				n.manyServices(services, pools == "shared")
+				n.measureManyServices(services, pools == "shared")
 			})
 		}
 	}
 }
 
 // measureManyServices loads the services, and logs the time of each kind of change and the node's footprint.
-func (n scaleNode) manyServices(services int, shared bool) {
-	n.timed(http.MethodPut, "/zones/example.com", scaleZone, nil)
+func (n scaleNode) measureManyServices(services int, shared bool) {
+	n.timedRequest(http.MethodPut, "/zones/example.com", scaleZone, nil)
 	const parts = 4 // 100,000 services are too many for one document
 	var load time.Duration
 	for i := range parts {
-		load += n.timed(http.MethodPut, "/config?merge=true", scaleDocument(i*services/parts, (i+1)*services/parts, shared), nil)
+		load += n.timedRequest(http.MethodPut, "/config?merge=true", scaleDocument(i*services/parts, (i+1)*services/parts, shared), nil)
 	}
-	n.askServices(services)
+	n.queryAllServices(services)
 	var drain, edit, add, remove, editPool, addPool, record []time.Duration
-	for i := range setting(n.t, "ROUNDS", 9) {
-		n.rest(300 * time.Millisecond)
-		edit = append(edit, n.timed(http.MethodPut, "/services/s1.example.com", scaleService("s1", 1, 31+i, shared), nil))
+	for i := range benchSetting(n.t, "ROUNDS", 9) {
+		n.awaitIdle(300 * time.Millisecond)
+		edit = append(edit, n.timedRequest(http.MethodPut, "/services/s1.example.com", scaleService("s1", 1, 31+i, shared), nil))
 		name := fmt.Sprint("new", i)
-		add = append(add, n.timed(http.MethodPut, "/services/"+name+".example.com", scaleService(name, 1, 30, shared), nil))
-		remove = append(remove, n.timed(http.MethodDelete, fmt.Sprintf("/services/s%d.example.com", 2+i), "", nil))
+		add = append(add, n.timedRequest(http.MethodPut, "/services/"+name+".example.com", scaleService(name, 1, 30, shared), nil))
+		remove = append(remove, n.timedRequest(http.MethodDelete, fmt.Sprintf("/services/s%d.example.com", 2+i), "", nil))
 		pool := func(name string) time.Duration {
-			return n.timed(http.MethodPut, "/pools/"+name, fmt.Sprintf(`{"name":%q,"region":%q,"endpoints":[{"name":"a","address":"127.99.0.%d"}]}`, name, benchRegions[0].name, 1+i%250), nil)
+			return n.timedRequest(http.MethodPut, "/pools/"+name, fmt.Sprintf(`{"name":%q,"region":%q,"endpoints":[{"name":"a","address":"127.99.0.%d"}]}`, name, benchRegions[0].name, 1+i%250), nil)
 		}
 		addPool = append(addPool, pool(name))
-		record = append(record, n.timed(http.MethodPut, "/zones/example.com/rrsets/x.example.com/A", fmt.Sprintf(`{"ttl":%d,"records":["192.0.2.9"]}`, 60+i), nil))
+		record = append(record, n.timedRequest(http.MethodPut, "/zones/example.com/rrsets/x.example.com/A", fmt.Sprintf(`{"ttl":%d,"records":["192.0.2.9"]}`, 60+i), nil))
 		editPool = append(editPool, pool("p0"))
-		n.rest(300 * time.Millisecond)
+		n.awaitIdle(300 * time.Millisecond)
 		var control struct{ ID string }
-		drain = append(drain, n.timed(http.MethodPost, "/controls", fmt.Sprintf(`{"target":"region/%s","action":"drain","reason":"to measure"}`, benchRegions[0].name), &control))
-		n.rest(300 * time.Millisecond)
-		n.timed(http.MethodDelete, "/controls/"+control.ID, "", nil)
+		drain = append(drain, n.timedRequest(http.MethodPost, "/controls", fmt.Sprintf(`{"target":"region/%s","action":"drain","reason":"to measure"}`, benchRegions[0].name), &control))
+		n.awaitIdle(300 * time.Millisecond)
+		n.timedRequest(http.MethodDelete, "/controls/"+control.ID, "", nil)
 	}
 	spread := func(list []time.Duration) string { return fmt.Sprintf("%v (%v)", median(list), slices.Max(list)) }
 	n.t.Logf("| load %v | drain %s | change a service %s | add one %s | delete one %s | change a pool %s | add one %s | change a record %s | %s |",
-		load, spread(drain), spread(edit), spread(add), spread(remove), spread(editPool), spread(addPool), spread(record), n.footprint())
-	n.rest(time.Second)
+		load, spread(drain), spread(edit), spread(add), spread(remove), spread(editPool), spread(addPool), spread(record), n.measureFootprint())
+	n.awaitIdle(time.Second)
 	longer := strings.ReplaceAll(scaleDocument(services-services/parts, services, shared), `"ttl":30`, `"ttl":60`)
-	n.t.Logf("| plan new TTLs for a quarter %v |", n.timed(http.MethodPut, "/config?merge=true&dryRun=true", longer, nil))
+	n.t.Logf("| plan new TTLs for a quarter %v |", n.timedRequest(http.MethodPut, "/config?merge=true&dryRun=true", longer, nil))
 }
 
 // queryAllServices queries each service once, which makes the node pack its answers.
-func (n scaleNode) askServices(services int) {
-	conn, err := dns.Dial("udp", n.nodes[0].dns)
+func (n scaleNode) queryAllServices(services int) {
+	conn, err := dns.Dial("udp", n.nodes[0].dnsAddr)
 	n.must(err)
 	defer conn.Close()
 	client := dns.Client{Timeout: 10 * time.Second}

@@ -17,37 +17,37 @@ import (
 // Meanwhile it times queries, and verdicts and writes until they are published. `make bench` runs it.
 func TestBenchIncomingTransfer(t *testing.T) {
 	const zone = "example.org"
-	n, records := startScaleNode(t), setting(t, "RECORDS", 1_000_000)
-	n.timed(http.MethodPut, "/zones/example.com", scaleZone, nil)
+	n, records := startScaleNode(t), benchSetting(t, "RECORDS", 1_000_000)
+	n.timedRequest(http.MethodPut, "/zones/example.com", scaleZone, nil)
 	primary, knot := peertest.NewNameserver(t, peertest.Knot), peertest.NewNameserver(t, peertest.Knot)
-	primary.Start(peertest.Zone{Name: zone, Text: upstreamZone(1, records)})
+	primary.Start(peertest.Zone{Name: zone, Text: serialZone(1, records)})
 
 	began := time.Now()
 	knot.Start(peertest.Zone{Name: zone, Primary: primary.Addr})
 	knot.AwaitSerial(zone, 1)
 	t.Logf("| Knot DNS | AXFR %v | CPU %v | %d MiB at rest, %d at the peak |",
-		time.Since(began).Round(time.Millisecond), cpuTime(t, knot.Pid()), resident(knot.Pid())>>20, memory(knot.Pid(), "VmHWM")>>20)
+		time.Since(began).Round(time.Millisecond), cpuTime(t, knot.Pid()), residentBytes(knot.Pid())>>20, procStatusBytes(knot.Pid(), "VmHWM")>>20)
 	knot.Stop()
 
-	verdict := n.verdicts()
+	verdict := n.prepareVerdicts()
 	transfer := func(serial int, method, path, body string) time.Duration {
 		began := time.Now()
-		n.timed(method, "/secondary-zones/"+zone+path, body, nil)
-		downstream(n).answers(0, fmt.Sprintf("v%d.%s", serial, zone), "CNAME")
+		n.timedRequest(method, "/secondary-zones/"+zone+path, body, nil)
+		secondaryCluster(n).awaitResponse(0, fmt.Sprintf("v%d.%s", serial, zone), "CNAME")
 		return time.Since(began).Round(time.Millisecond)
 	}
 	report := n.timeSlowest(verdict)
 	axfr := transfer(1, http.MethodPut, "", fmt.Sprintf(`{"name":%q,"primaries":[%q]}`, zone, primary.Addr))
 	cpu := cpuTime(t, n.pid())
 	report("during the AXFR")
-	primary.Load(zone, upstreamZone(2, records))
-	t.Logf("| Meridian | AXFR %v | CPU %v | IXFR %v | %s |", axfr, cpu, transfer(2, http.MethodPost, "/refresh", ""), n.footprint())
+	primary.Load(zone, serialZone(2, records))
+	t.Logf("| Meridian | AXFR %v | CPU %v | IXFR %v | %s |", axfr, cpu, transfer(2, http.MethodPost, "/refresh", ""), n.measureFootprint())
 
-	n.timed(http.MethodPut, "/zone-transfers/onward", `{"name":"onward","zones":["example.org"],"allow":["127.0.0.1"]}`, nil)
-	if out, err := n.run(0, "zone", "sign", zone, "--parent", "none", "--denial", "nsec3"); err != nil {
+	n.timedRequest(http.MethodPut, "/zone-transfers/onward", `{"name":"onward","zones":["example.org"],"allow":["127.0.0.1"]}`, nil)
+	if out, err := n.runCLI(0, "zone", "sign", zone, "--parent", "none", "--denial", "nsec3"); err != nil {
 		t.Fatal(err, out)
 	}
-	primary.Load(zone, upstreamZone(3, records))
+	primary.Load(zone, serialZone(3, records))
 	report = n.timeSlowest(verdict)
 	axfr = transfer(3, http.MethodPost, "/refresh?full=true", "")
 	report(fmt.Sprintf("during an AXFR of %v, signed and transferred onward", axfr))
@@ -58,7 +58,7 @@ func TestBenchIncomingTransfer(t *testing.T) {
 
 // prepareVerdicts returns a function that fails an endpoint and waits until it has left the answers. Each call takes
 // another endpoint, so that flap damping plays no part.
-func (n scaleNode) verdicts() func(int) error {
+func (n scaleNode) prepareVerdicts() func(int) error {
 	const count = 300
 	var monitors, pools, services string
 	for i := range count {
@@ -67,13 +67,13 @@ func (n scaleNode) verdicts() func(int) error {
 		services += fmt.Sprintf("\n- {name: s%d.example.com, steer: {failover: [{pool: s%[1]d}, {pool: spare}]}}", i)
 	}
 	pools += "\n- {name: spare, endpoints: [{name: a, address: 127.0.0.3}]}"
-	n.must(n.do(0, http.MethodPut, "/config", "application/yaml", []byte("monitors:"+monitors+"\npools:"+pools+"\nservices:"+services), nil))
+	n.must(n.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte("monitors:"+monitors+"\npools:"+pools+"\nservices:"+services), nil))
 	signal := func(i int, status, want string) error {
-		err := n.do(0, http.MethodPut, fmt.Sprint("/signals/s", i), "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, status), nil)
+		err := n.callAPI(0, http.MethodPut, fmt.Sprint("/signals/s", i), "application/json", fmt.Appendf(nil, `{"status":%q,"maxAge":"1h"}`, status), nil)
 		for began, tick := time.Now(), time.Tick(5*time.Millisecond); err == nil && time.Since(began) < time.Minute; <-tick {
 			var m *dns.Msg
-			m, err = dns.Exchange(new(dns.Msg).SetQuestion(fmt.Sprintf("s%d.example.com.", i), dns.TypeA), n.nodes[0].dns)
-			if err == nil && slices.Contains(addresses(m), want) {
+			m, err = dns.Exchange(new(dns.Msg).SetQuestion(fmt.Sprintf("s%d.example.com.", i), dns.TypeA), n.nodes[0].dnsAddr)
+			if err == nil && slices.Contains(answerAddresses(m), want) {
 				return nil
 			}
 		}
@@ -94,11 +94,11 @@ func (n scaleNode) timeSlowest(fail func(int) error) (report func(when string)) 
 	t := n.t
 	ctx, stop := context.WithCancel(t.Context())
 	query := slowestCall(ctx, t, 2*time.Millisecond, func(int) error {
-		_, err := dns.Exchange(new(dns.Msg).SetQuestion("ns1.example.com.", dns.TypeA), n.nodes[0].dns)
+		_, err := dns.Exchange(new(dns.Msg).SetQuestion("ns1.example.com.", dns.TypeA), n.nodes[0].dnsAddr)
 		return err
 	})
 	write := slowestCall(ctx, t, 50*time.Millisecond, func(i int) error {
-		return n.do(0, http.MethodPut, "/zones/example.com/rrsets/w.example.com/A", "application/json", fmt.Appendf(nil, `{"ttl":%d,"records":["192.0.2.1"]}`, 60+i), nil)
+		return n.callAPI(0, http.MethodPut, "/zones/example.com/rrsets/w.example.com/A", "application/json", fmt.Appendf(nil, `{"ttl":%d,"records":["192.0.2.1"]}`, 60+i), nil)
 	})
 	verdict := slowestCall(ctx, t, 300*time.Millisecond, fail)
 	return func(when string) {

@@ -23,59 +23,59 @@ func TestBenchSigned(t *testing.T) {
 	if os.Getenv("MERIDIAN_BENCH") == "" {
 		t.Skip("set MERIDIAN_BENCH=1, or run make bench")
 	}
-	w, kinds := newBenchWorld(t), strings.Split(cmp.Or(os.Getenv("MERIDIAN_BENCH_SIGNED"), "steered,static,nxdomain"), ",")
+	w, kinds := newWorkload(t), strings.Split(cmp.Or(os.Getenv("MERIDIAN_BENCH_SIGNED"), "steered,static,nxdomain"), ",")
 	w.moreLimits = ", signedBytesPerSecond: 0"
 	fixed := staticAddress(0)
-	knot := presignedKnot(t, benchZone, w.zone(func(name string) string { return name + " 30 A " + fixed.String() }))
-	ours := benchMeridian(t, w, 1, "Meridian", "")
-	ours.changes.must(ours.changes.do(0, http.MethodPut, "/zones/"+benchZone+"/dnssec", "application/json", benchSigning(benchZone, "nsec"), nil))
+	knot := startPresignedKnot(t, benchZone, w.zone(func(name string) string { return name + " 30 A " + fixed.String() }))
+	ours := startMeridian(t, w, 1, "Meridian", "")
+	ours.cluster.must(ours.cluster.callAPI(0, http.MethodPut, "/zones/"+benchZone+"/dnssec", "application/json", signingPolicyJSON(benchZone, "nsec"), nil))
 	knot.kinds = kinds
-	servers, found := []contender{ours, knot}, map[string]map[string]*benchFigures{}
-	keepTo(t, runtime.NumCPU()-1)
+	servers, found := []contender{ours, knot}, map[string]map[string]*benchResults{}
+	pinToCPU(t, runtime.NumCPU()-1)
 	for _, kind := range kinds {
-		for i := range w.questions[kind] {
-			q := &w.questions[kind][i]
-			if awaitSigned(t, ours.addr, q.secure(t)); kind == "steered" {
+		for i := range w.queries[kind] {
+			q := &w.queries[kind][i]
+			if awaitSigned(t, ours.addr, q.requestDNSSEC(t)); kind == "steered" {
 				q.other = fixed.AsSlice()
 			}
 		}
-		scaleNode{ours.changes}.rest(time.Second) // until standbys are signed
-		found[kind] = benchKind(t, w, servers, kind)
+		scaleNode{ours.cluster}.awaitIdle(time.Second) // until standbys are signed
+		found[kind] = measureKind(t, w, servers, kind)
 	}
 	t.Log("\n" + benchTable(kinds, servers, found))
 }
 
 // TestBenchLargeSignedZone measures how soon 1,000,000 records answer signed, and their memory beside Knot DNS's.
 func TestBenchLargeSignedZone(t *testing.T) {
-	n, records := startScaleNode(t), setting(t, "RECORDS", 1_000_000)
-	n.timed(http.MethodPut, "/zones/example.com", largeZone(records), nil)
-	t.Logf("| unsigned | %s |", n.footprint())
+	n, records := startScaleNode(t), benchSetting(t, "RECORDS", 1_000_000)
+	n.timedRequest(http.MethodPut, "/zones/example.com", largeZone(records), nil)
+	t.Logf("| unsigned | %s |", n.measureFootprint())
 	signedAfter := func(began time.Time, name string) time.Duration {
-		awaitSigned(t, n.nodes[0].dns, new(dns.Msg).SetQuestion(name+".example.com.", dns.TypeA).SetEdns0(1232, true))
+		awaitSigned(t, n.nodes[0].dnsAddr, new(dns.Msg).SetQuestion(name+".example.com.", dns.TypeA).SetEdns0(1232, true))
 		return time.Since(began).Round(time.Millisecond)
 	}
 	for _, denial := range []string{"nsec", "nsec3"} {
-		eventually(t, time.Minute, "a leader", func() error { return n.voters(1) })
-		n.rest(time.Second)
+		eventually(t, time.Minute, "a leader", func() error { return n.checkVoters(1) })
+		n.awaitIdle(time.Second)
 		began := time.Now()
-		n.timed(http.MethodPut, "/zones/example.com/dnssec", string(benchSigning("example.com", denial)), nil)
+		n.timedRequest(http.MethodPut, "/zones/example.com/dnssec", string(signingPolicyJSON("example.com", denial)), nil)
 		t.Logf("| %s | first answer %v | first denial %v | %s | first denial %v later |",
-			denial, signedAfter(began, "h1"), signedAfter(began, "missing"), n.footprint(), signedAfter(time.Now(), "missing"))
+			denial, signedAfter(began, "h1"), signedAfter(began, "missing"), n.measureFootprint(), signedAfter(time.Now(), "missing"))
 	}
 	for i := range records {
 		signedAfter(time.Now(), fmt.Sprint("h", i))
 	}
-	t.Logf("| every name asked for | %s |", n.footprint())
-	t.Logf("| Knot DNS, nsec | %d MiB |", resident(presignedKnot(t, "example.com", largeZone(records)).pid)>>20)
+	t.Logf("| every name asked for | %s |", n.measureFootprint())
+	t.Logf("| Knot DNS, nsec | %d MiB |", residentBytes(startPresignedKnot(t, "example.com", largeZone(records)).pid)>>20)
 }
 
 // signingPolicyJSON returns the signing policy for a zone without a parent.
-func benchSigning(zone, denial string) []byte {
+func signingPolicyJSON(zone, denial string) []byte {
 	return fmt.Appendf(nil, `{"name":%q,"denial":%q,"parent":{"none":true}}`, zone, denial)
 }
 
 // requestDNSSEC sets the DO bit in the query, expects a signed answer from now on, and returns the query as a message.
-func (q *benchQuestion) secure(t *testing.T) *dns.Msg {
+func (q *benchQuery) requestDNSSEC(t *testing.T) *dns.Msg {
 	m := new(dns.Msg)
 	err := m.Unpack(q.packet)
 	if err != nil {
@@ -104,13 +104,13 @@ func awaitSigned(t *testing.T, addr string, q *dns.Msg) {
 	})
 }
 
-// presignedKnot has ldns sign a zone with ECDSA P-256 and NSEC, and serves it with Knot DNS on one core.
-func presignedKnot(t *testing.T, zone, text string) contender {
-	knotd, ok := program("knotd")
-	if _, signs := program("ldns-signzone"); !ok || !signs {
+// startPresignedKnot has ldns sign a zone with ECDSA P-256 and NSEC, and serves it with Knot DNS on one core.
+func startPresignedKnot(t *testing.T, zone, text string) contender {
+	knotd, ok := findProgram("knotd")
+	if _, signs := findProgram("ldns-signzone"); !ok || !signs {
 		t.Skip("knotd or ldns-signzone is not installed (Debian: apt-get install knot ldnsutils)")
 	}
-	dir, addr := t.TempDir(), freePort(t, "127.0.0.1")
+	dir, addr := t.TempDir(), freeAddr(t, "127.0.0.1")
 	writeFile(t, dir+"/zone", text)
 	sign := exec.Command("sh", "-c", `ldns-signzone -o "$0" zone "$(ldns-keygen -k -a ECDSAP256SHA256 "$0")"`, zone)
 	sign.Dir = dir
@@ -133,5 +133,5 @@ zone:
     journal-content: none
     zonefile-sync: -1
 `, host, port, dir, zone))
-	return daemon(t, "Knot DNS", addr, "ns1."+zone, pinned(1, knotd, "-c", dir+"/conf"))
+	return startDNSServer(t, "Knot DNS", addr, "ns1."+zone, pinnedCommand(1, knotd, "-c", dir+"/conf"))
 }

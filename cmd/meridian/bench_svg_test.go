@@ -6,7 +6,7 @@ import (
 )
 
 // benchSVG draws the CPU time per answer as a bar for each server, grouped by kind of query.
-func benchSVG(kinds []string, servers []contender, found map[string]map[string]*benchFigures) string {
+func benchSVG(kinds []string, servers []contender, found map[string]map[string]*benchResults) string {
 	const (
 		left, width  = 190, 460
 		height, step = 14, 18

@@ -14,17 +14,17 @@ import (
 
 // TestBenchOutgoingTransfer sends 1,000,000 records beside Knot DNS, and times queries, writes and verdicts meanwhile.
 func TestBenchOutgoingTransfer(t *testing.T) {
-	n, hosts := startScaleNode(t), setting(t, "RECORDS", 1_000_000)
-	c, text, addr := primary{downstream(n)}, upstreamZone(1, hosts), n.nodes[0].dns
-	c.must(c.do(0, http.MethodPut, "/zones/example.com", "text/dns", []byte(text), nil))
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(`
+	n, hosts := startScaleNode(t), benchSetting(t, "RECORDS", 1_000_000)
+	c, text, addr := primaryCluster{secondaryCluster(n)}, serialZone(1, hosts), n.nodes[0].dnsAddr
+	c.must(c.callAPI(0, http.MethodPut, "/zones/example.com", "text/dns", []byte(text), nil))
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(`
 monitors: [{name: told, signal: {name: told}}]
 pools:
   - {name: a, monitor: told, endpoints: [{name: a, address: 127.0.0.2}]}
   - {name: b, endpoints: [{name: b, address: 127.0.0.3}]}
 services: [{name: app.example.com, steer: {failover: [{pool: a}, {pool: b}]}}]
 zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1], followHealth: true}]`), nil))
-	n.rest(3 * heapEvery)
+	n.awaitIdle(3 * heapCheckInterval)
 	measureTransfer(t, "Meridian", addr, n.pid(), hosts)
 
 	n.timeWork("idle")
@@ -45,7 +45,7 @@ zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1], followHealth: true
 	}
 	n.timeWork("during four transfers")
 	stop()
-	c.zoneCommand("sign", "example.com", "--parent", "none")
+	c.runZoneCommand("sign", "example.com", "--parent", "none")
 	began := time.Now()
 	size := readTransfer(t, addr, 4*hosts)
 	t.Logf("| Meridian, signing as it sends | %v | %d MiB sent |", time.Since(began).Round(time.Millisecond), size>>20)
@@ -59,13 +59,13 @@ zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1], followHealth: true
 // measureTransfer logs the time, size, CPU and memory of a server's outgoing AXFR.
 func measureTransfer(t *testing.T, name, addr string, pid, records int) {
 	const rounds = 5
-	before, cpu := resident(pid), cpuTime(t, pid)
+	before, cpu := residentBytes(pid), cpuTime(t, pid)
 	most, size := before, 0
 	var took []time.Duration
 	for range rounds {
 		began := time.Now()
 		size = readTransfer(t, addr, records)
-		took, most = append(took, time.Since(began)), max(most, resident(pid))
+		took, most = append(took, time.Since(began)), max(most, residentBytes(pid))
 	}
 	t.Logf("| %s | %v | %d MiB sent | %v CPU | %d MiB before, %d after |", name, median(took).Round(time.Millisecond), size>>20,
 		((cpuTime(t, pid) - cpu) / rounds).Round(time.Millisecond), before>>20, most>>20)
@@ -98,20 +98,20 @@ func (n scaleNode) timeWork(when string) {
 	var queries, writes []time.Duration
 	ask := func() []string {
 		began := time.Now()
-		m, err := dns.Exchange(new(dns.Msg).SetQuestion("app.example.com.", dns.TypeA), n.nodes[0].dns)
+		m, err := dns.Exchange(new(dns.Msg).SetQuestion("app.example.com.", dns.TypeA), n.nodes[0].dnsAddr)
 		n.must(err)
 		queries = append(queries, time.Since(began))
-		return addresses(m)
+		return answerAddresses(m)
 	}
 	for i := range 100 {
-		writes = append(writes, n.timed(http.MethodPut, "/zones/example.com/rrsets/edited.example.com/A", fmt.Sprintf(`{"ttl":60,"records":["10.0.0.%d"]}`, i), nil))
+		writes = append(writes, n.timedRequest(http.MethodPut, "/zones/example.com/rrsets/edited.example.com/A", fmt.Sprintf(`{"ttl":60,"records":["10.0.0.%d"]}`, i), nil))
 		for range 10 {
 			ask()
 		}
 	}
 	signal := func(status, want string) time.Duration {
 		began := time.Now()
-		n.timed(http.MethodPut, "/signals/told", fmt.Sprintf(`{"status":%q,"maxAge":"1h"}`, status), nil)
+		n.timedRequest(http.MethodPut, "/signals/told", fmt.Sprintf(`{"status":%q,"maxAge":"1h"}`, status), nil)
 		eventually(n.t, time.Minute, "the verdict", func() error {
 			if got := ask(); got[0] != want {
 				return fmt.Errorf("the answer is %v", got)
@@ -122,6 +122,6 @@ func (n scaleNode) timeWork(when string) {
 	}
 	signal("up", "127.0.0.2")
 	n.t.Logf("verdict, %s: %v", when, signal("down", "127.0.0.3"))
-	percentiles(n.t, "query, "+when, queries)
-	percentiles(n.t, "write, "+when, writes)
+	logPercentiles(n.t, "query, "+when, queries)
+	logPercentiles(n.t, "write, "+when, writes)
 }

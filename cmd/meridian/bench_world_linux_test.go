@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	benchZone  = "bench.test"
-	benchNames = 10_000 // of each kind
-	benchAsks  = 16_384 // of each kind; the load generator cycles through them
+	benchZone       = "bench.test"
+	benchNames      = 10_000 // of each kind
+	benchQueryCount = 16_384 // of each kind; the load generator cycles through them
 	// cityNetworks is chosen so that six regions divide the database into as many ranges as GeoLite2-City, nearly
 	// 700,000.
-	cityNets = 800_000
+	cityNetworks = 800_000
 )
 
 // benchRegions lists the regions of the services. Each has one country, so that servers that steer by country give the
@@ -41,7 +41,7 @@ func regionAddress(region int) netip.Addr {
 }
 
 // secondAddress returns the address of a region's second endpoint.
-func otherAddress(region int) netip.Addr {
+func secondAddress(region int) netip.Addr {
 	return netip.AddrFrom4([4]byte{198, 51, 100, byte(region + 101)})
 }
 
@@ -51,9 +51,9 @@ func staticAddress(i int) netip.Addr {
 }
 
 // workload is the data that all servers load, and the queries that they get.
-type benchWorld struct {
-	city      string // path of a City database in MaxMind's format
-	questions map[string][]benchQuestion
+type workload struct {
+	cityDatabase string // path of a City database in MaxMind's format
+	queries      map[string][]benchQuery
 
 	moreLimits string // for Meridian's dns.rateLimit, starting with a comma
 }
@@ -61,16 +61,16 @@ type benchWorld struct {
 // benchKinds lists the kinds of query.
 var benchKinds = []string{"static", "steered", "nxdomain", "cname", "cookie"}
 
-func newBenchWorld(t *testing.T) *benchWorld {
-	w := &benchWorld{city: t.TempDir() + "/city.mmdb", questions: map[string][]benchQuestion{}}
-	clients := w.writeCity(t)
+func newWorkload(t *testing.T) *workload {
+	w := &workload{cityDatabase: t.TempDir() + "/city.mmdb", queries: map[string][]benchQuery{}}
+	clients := w.writeCityDatabase(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, kind := range benchKinds {
-		list := make([]benchQuestion, benchAsks)
+		list := make([]benchQuery, benchQueryCount)
 		for id := range list {
 			n := r.IntN(benchNames)
 			m := new(dns.Msg)
-			q := benchQuestion{address: staticAddress(n).AsSlice()}
+			q := benchQuery{address: staticAddress(n).AsSlice()}
 			switch kind {
 			case "static":
 				m.SetQuestion(fmt.Sprintf("s%05d.%s.", n, benchZone), dns.TypeA)
@@ -83,13 +83,13 @@ func newBenchWorld(t *testing.T) *benchWorld {
 				q.alias = true
 			case "nxdomain":
 				m.SetQuestion(fmt.Sprintf("x%05d.%s.", n, benchZone), dns.TypeA)
-				q = benchQuestion{rcode: dns.RcodeNameError}
+				q = benchQuery{rcode: dns.RcodeNameError}
 			case "steered":
 				c := clients[r.IntN(len(clients))]
 				m.SetQuestion(fmt.Sprintf("w%05d.%s.", n, benchZone), dns.TypeA)
 				m.SetEdns0(1232, false)
 				m.IsEdns0().Option = append(m.IsEdns0().Option, &dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: c.subnet.AsSlice()})
-				q.address, q.other = regionAddress(c.region).AsSlice(), otherAddress(c.region).AsSlice()
+				q.address, q.other = regionAddress(c.region).AsSlice(), secondAddress(c.region).AsSlice()
 			}
 			m.Id, m.RecursionDesired = uint16(id), false
 			var err error
@@ -98,7 +98,7 @@ func newBenchWorld(t *testing.T) *benchWorld {
 			}
 			list[id] = q
 		}
-		w.questions[kind] = list
+		w.queries[kind] = list
 	}
 	return w
 }
@@ -111,7 +111,7 @@ type benchClient struct {
 
 // writeCityDatabase writes a database of adjacent networks from /18 to /26, each near one of the regions. It returns
 // clients in those networks.
-func (w *benchWorld) writeCity(t *testing.T) (clients []benchClient) {
+func (w *workload) writeCityDatabase(t *testing.T) (clients []benchClient) {
 	r := rand.New(rand.NewPCG(3, 7))
 	tree, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "GeoLite2-City", DisableIPv4Aliasing: true, IncludeReservedNetworks: true, KeyGenerator: byCityName{}})
 	if err != nil {
@@ -128,7 +128,7 @@ func (w *benchWorld) writeCity(t *testing.T) (clients []benchClient) {
 		}
 	}
 	next := uint32(1 << 24)
-	for range cityNets {
+	for range cityNetworks {
 		bits := 18 + r.IntN(9)
 		for next&(1<<(32-bits)-1) != 0 {
 			bits++
@@ -145,7 +145,7 @@ func (w *benchWorld) writeCity(t *testing.T) (clients []benchClient) {
 			break
 		}
 	}
-	file, err := os.Create(w.city)
+	file, err := os.Create(w.cityDatabase)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +165,7 @@ func (byCityName) Key(v mmdbtype.DataType) ([]byte, error) {
 
 // zone returns the zone file. For servers that keep steered names in their zones, steered returns the record of such a
 // name.
-func (w *benchWorld) zone(steered func(name string) string) string {
+func (w *workload) zone(steered func(name string) string) string {
 	var b strings.Builder
 	b.WriteString("$TTL 300\n@ IN SOA ns1 hostmaster 1 3600 900 1209600 60\n@ IN NS ns1\nns1 IN A 192.0.2.1\n")
 	for i := range benchNames {
@@ -183,7 +183,7 @@ const (
 )
 
 // document returns Meridian's configuration.
-func (w *benchWorld) document() string {
+func (w *workload) document() string {
 	var b strings.Builder
 	b.WriteString("regions:\n")
 	for _, r := range benchRegions {
@@ -192,7 +192,7 @@ func (w *benchWorld) document() string {
 	fmt.Fprintf(&b, "monitors: [{name: %s, signal: {name: %s}}]\npools:\n", benchSignal, benchSignal)
 	for i, r := range benchRegions {
 		// The second endpoint stays out of the answers until the signal is set.
-		fmt.Fprintf(&b, "- {name: %s, region: %s, endpoints: [{name: a, address: %s}, {name: b, address: %s, monitor: %s}]}\n", r.name, r.name, regionAddress(i), otherAddress(i), benchSignal)
+		fmt.Fprintf(&b, "- {name: %s, region: %s, endpoints: [{name: a, address: %s}, {name: b, address: %s, monitor: %s}]}\n", r.name, r.name, regionAddress(i), secondAddress(i), benchSignal)
 	}
 	b.WriteString("services:\n")
 	for i := range benchNames {

@@ -28,7 +28,7 @@ func findPebble(t *testing.T) string {
 
 // startPebble starts an ACME server that checks challenges at one DNS address. It returns its URL and CA file.
 func startPebble(t *testing.T, resolver string, validity time.Duration, binding bool) (url, ca string) {
-	dir, addr := t.TempDir(), freePort(t, "127.0.0.1")
+	dir, addr := t.TempDir(), freeAddr(t, "127.0.0.1")
 	peertest.Run(t, peertest.Command(t, "", dir, peertest.Program(t, "openssl"), strings.Fields(
 		"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out cert -subj /CN=ca -addext subjectAltName=IP:127.0.0.1")...))
 	config := fmt.Sprintf(`{"pebble": {"listenAddress": %q, "certificate": "cert", "privateKey": "key", "keyAlgorithm": "ecdsa",
@@ -62,19 +62,19 @@ func TestCertificateClients(t *testing.T) {
 		t.Skip("certbot's RFC 2136 plugin is not installed")
 	}
 	c := newCluster(t)
-	c.up(steadyMonitor, 1)
-	if out, err := c.run(0, "drain", "region/us-east", "--reason", "maintenance", "--for", "1h"); err != nil {
+	c.startAndConfigure(steadyMonitor, 1)
+	if out, err := c.runCLI(0, "drain", "region/us-east", "--reason", "maintenance", "--for", "1h"); err != nil {
 		t.Fatal(out, err)
 	}
 	leader := c.leader()
 	node := (leader + 1) % len(c.nodes)
-	url, ca := startPebble(t, c.nodes[node].dns, 90*24*time.Hour, false)
+	url, ca := startPebble(t, c.nodes[node].dnsAddr, 90*24*time.Hour, false)
 	// These keep the page's commands on loopback.
 	local := fmt.Sprintf(`export REQUESTS_CA_BUNDLE=%s LEGO_CA_CERTIFICATES=%[1]s no_proxy=127.0.0.1
 		certbot() { command certbot "$@" --server %s --no-eff-email --config-dir certbot --work-dir certbot --logs-dir certbot; }
 		lego() { command lego --server %[2]s --dns.resolvers "$NS:$PORT" --dns.disable-cp "$@"; }
 		`, ca, url)
-	text := deployFile(t, "docs/"+certificatesPage)
+	text := readRepoFile(t, "docs/"+certificatesPage)
 	dir := pageDir(t, text)
 	for _, d := range docCommands(certificatesPage, text) {
 		kills, done := strings.HasPrefix(d.command, "certbot"), make(chan error, 1)
@@ -86,7 +86,7 @@ func TestCertificateClients(t *testing.T) {
 			c.leader()
 		}
 		if err := <-done; err != nil {
-			t.Fatalf("%s: %v", d.at, err)
+			t.Fatalf("%s: %v", d.position, err)
 		}
 	}
 	for cert, key := range map[string]string{
@@ -105,7 +105,7 @@ func TestCertificateClients(t *testing.T) {
 	c.must(err)
 	for label, want := range map[string]string{"_acme-challenge.www": "NOERROR", "www": "REFUSED"} {
 		u := signUpdate(t, txtUpdate(label, (*dns.Msg).Insert), peertest.Key{Name: issuer[1], Secret: string(secret)})
-		if got := u.send(t, c.nodes[node].dns); got != want {
+		if got := u.send(t, c.nodes[node].dnsAddr); got != want {
 			t.Errorf("%s: got %s, want %s", label, got, want)
 		}
 	}
@@ -115,27 +115,27 @@ func TestCertificateClients(t *testing.T) {
 func TestOwnCertificate(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	url, ca := startPebble(t, c.nodes[1].dns, 15*time.Second, true)
+	url, ca := startPebble(t, c.nodes[1].dnsAddr, 15*time.Second, true)
 	binding := peertest.OwnFile(t, "", pebbleBindingKey+"\r\n")
-	section := regexp.MustCompile(`(?m)^acme:\n(  .*\n)+`).FindString(deployFile(t, "docs/"+certificatesPage))
+	section := regexp.MustCompile(`(?m)^acme:\n(  .*\n)+`).FindString(readRepoFile(t, "docs/"+certificatesPage))
 	section += fmt.Sprintf("  directory: %s\n  ca: %s\n  eab: {id: ops, keyFile: %s}\n", url, ca, binding)
 	var listeners []string
 	for i, p := range c.nodes {
-		dot := freePort(t, "127.0.0.1")
-		config, err := os.ReadFile(p.config)
+		dot := freeAddr(t, "127.0.0.1")
+		config, err := os.ReadFile(p.configFile)
 		c.must(err)
 		text := strings.Replace(string(config), "dns: {", fmt.Sprintf("dns: {tls: {listen: [%q]}, ", dot), 1) + section
 		if listeners = append(listeners, dot); i == 0 {
 			text += "  for: [dns]\n"
 		} else {
-			listeners = append(listeners, p.api)
+			listeners = append(listeners, p.apiAddr)
 		}
-		c.must(os.WriteFile(p.config, []byte(text), 0o600))
+		c.must(os.WriteFile(p.configFile, []byte(text), 0o600))
 		c.start(i)
 	}
-	eventually(t, time.Minute, "three voters", func() error { return c.voters(3) })
+	eventually(t, time.Minute, "three voters", func() error { return c.checkVoters(3) })
 	eventually(t, time.Minute, "a warning about the missing zone", func() error {
-		if out, _ := c.run(0, "cluster", "status"); !strings.Contains(out, "from ACME: no zone here") {
+		if out, _ := c.runCLI(0, "cluster", "status"); !strings.Contains(out, "from ACME: no zone here") {
 			return errors.New(out)
 		}
 		return nil
@@ -143,12 +143,12 @@ func TestOwnCertificate(t *testing.T) {
 	zone := filepath.Join(c.dir, "example.com.zone")
 	c.must(os.WriteFile(zone, demoZone, 0o600))
 	temporary := filepath.Join(c.nodes[1].dataDir, "acme-temporary.crt")
-	if out, err := c.run(1, "zone", "import", zone, "--addr", "https://"+c.nodes[1].api, "--ca", temporary); err != nil {
+	if out, err := c.runCLI(1, "zone", "import", zone, "--addr", "https://"+c.nodes[1].apiAddr, "--ca", temporary); err != nil {
 		t.Fatal(out, err)
 	}
 	first := awaitIssued(t, listeners, time.Time{})
 	c.awaitTXT(t, 0, "_acme-challenge.ns", 0)
-	metrics := get(t, "http://"+c.nodes[0].api+"/metrics")
+	metrics := httpGet(t, "http://"+c.nodes[0].apiAddr+"/metrics")
 	if !regexp.MustCompile(`(?s)renewal_failing 0.*expiry_seconds\{use="dns"\} [1-9]`).MatchString(metrics) {
 		t.Error("the metrics do not show the certificate")
 	}

@@ -25,8 +25,8 @@ func TestChartRenders(t *testing.T) {
 		{"examples/three-clusters", "cluster.expose[0].address=eu.example.net:7300", "Service/meridian-0", 1, 0},
 	} {
 		t.Run(c.values, func(t *testing.T) {
-			args := []string{chart, "-f", chart + "/" + c.values + ".yaml", "--set", c.set}
-			outputOf(t, helm(t, append([]string{"lint", "--strict"}, args...)...))
+			args := []string{chartDir, "-f", chartDir + "/" + c.values + ".yaml", "--set", c.set}
+			mustOutput(t, helm(t, append([]string{"lint", "--strict"}, args...)...))
 			release := renderChart(t, append([]string{"meridian"}, args...)...)
 			for _, name := range []string{c.object, "PodDisruptionBudget/meridian"} {
 				if _, ok := release[name]; !ok {
@@ -68,7 +68,7 @@ func TestChartFollowsTLSSettings(t *testing.T) {
 		{"config.api.tls.cert=/c,config.api.tls.key=/k", true, nil},
 		{acme + ",config.acme.for={dns},config.dns.tls.listen={:8853}", false, []string{"port: 853,", "{port: 8853,", "containerPort: 8853"}},
 	} {
-		out, err := helm(t, "template", "meridian", chart, "--set", c.set).CombinedOutput()
+		out, err := helm(t, "template", "meridian", chartDir, "--set", c.set).CombinedOutput()
 		text := string(out)
 		if err != nil || strings.Contains(text, "scheme: HTTPS") != c.https || strings.Contains(text, "insecure: true") == c.https {
 			t.Fatalf("--set %s: %v, want HTTPS %t in:\n%s", c.set, err, c.https, text)
@@ -89,7 +89,7 @@ func TestChartRefusesMistakes(t *testing.T) {
 		"cluster.expose[0].address=a:1": "add it to cluster.peers",
 		"replicas=1,cluster.peers={a:1},cluster.expose[0].address=a:1": "needs tokenSecret",
 	} {
-		out, err := helm(t, "template", "meridian", chart, "--set", set).CombinedOutput()
+		out, err := helm(t, "template", "meridian", chartDir, "--set", set).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("--set %s: %v, want %q in:\n%.500s", set, err, want, out)
 		}
@@ -100,11 +100,11 @@ func TestChartRefusesMistakes(t *testing.T) {
 func (k *kubelet) boot() {
 	k.schedule(k.pods...)
 	k.exec(k.pods[0], "zone import demo_zone.txt", "", 0)
-	k.whole()
+	k.awaitCluster()
 }
 
 // awaitCluster waits until every pod votes, and answers with a record newly added to the original zone.
-func (k *kubelet) whole() {
+func (k *kubelet) awaitCluster() {
 	k.t.Helper()
 	name := fmt.Sprintf("start%d.example.com.", k.starts)
 	for _, p := range slices.Concat(k.pods, k.pods) { // twice, since a replaced member counts until its successor has joined
@@ -114,7 +114,7 @@ func (k *kubelet) whole() {
 	for _, p := range k.pods {
 		for _, network := range []string{"udp", "tcp"} {
 			eventually(k.t, time.Minute, p.name+" answers over "+network, func() error {
-				m, _, err := (&dns.Client{Net: network}).Exchange(new(dns.Msg).SetQuestion(name, dns.TypeA), p.dns)
+				m, _, err := (&dns.Client{Net: network}).Exchange(new(dns.Msg).SetQuestion(name, dns.TypeA), p.dnsAddr)
 				if err == nil && len(m.Answer) != 1 {
 					err = fmt.Errorf("got %v", m)
 				}
@@ -125,7 +125,7 @@ func (k *kubelet) whole() {
 }
 
 // raftIDs returns each pod's Raft server ID.
-func (k *kubelet) identities() (ids []string) {
+func (k *kubelet) raftIDs() (ids []string) {
 	for _, p := range k.pods {
 		id, err := os.ReadFile(filepath.Join(p.dataDir, "raft/server-id"))
 		k.must(err)
@@ -137,15 +137,15 @@ func (k *kubelet) identities() (ids []string) {
 func TestChartSurvivesRescheduling(t *testing.T) {
 	t.Parallel()
 	k := newKubelet(t, 71)
-	k.install(k.documented("Install")[0], "meridian")
+	k.install(k.documentedReleases("Install")[0], "meridian")
 	k.boot()
-	before := k.identities()
+	before := k.raftIDs()
 
 	t.Log("all pods move at once")
 	k.evict()
 	k.schedule(k.pods...)
-	k.whole()
-	if after := k.identities(); !slices.Equal(before, after) {
+	k.awaitCluster()
+	if after := k.raftIDs(); !slices.Equal(before, after) {
 		t.Errorf("identities changed from %v to %v", before, after)
 	}
 
@@ -160,28 +160,28 @@ func TestChartSurvivesRescheduling(t *testing.T) {
 		return k.probe(first, "/healthz")
 	})
 	k.schedule(k.pods[1:]...)
-	k.whole()
+	k.awaitCluster()
 }
 
 func TestChartRecovers(t *testing.T) {
 	t.Parallel()
 	k := newKubelet(t, 72)
-	k.install(k.documented("Install")[0], "meridian")
+	k.install(k.documentedReleases("Install")[0], "meridian")
 	k.boot()
 	k.evict(k.pods[:2]...)
-	steps := k.documented("Recover")
+	steps := k.documentedReleases("Recover")
 	if during, after := steps[0]["StatefulSet/meridian"].Spec.Replicas, steps[1]["StatefulSet/meridian"].Spec.Replicas; during != 0 || after != 3 {
 		t.Fatalf("%d replicas during the recovery and %d after it", during, after)
 	}
-	outputOf(t, k.command(k.pods[2], steps[0]["Job/meridian-recover"].Spec.Template.Spec.Containers[0].Args...))
+	mustOutput(t, k.command(k.pods[2], steps[0]["Job/meridian-recover"].Spec.Template.Spec.Containers[0].Args...))
 	k.schedule(k.pods...)
-	k.whole()
+	k.awaitCluster()
 }
 
 func TestChartSpansThreeClusters(t *testing.T) {
 	t.Parallel()
 	k := newKubelet(t, 73)
-	releases := k.documented("Across three clusters")
+	releases := k.documentedReleases("Across three clusters")
 	for i, site := range []string{"us", "eu", "ap"} {
 		k.install(releases[i], "meridian-"+site)
 		k.pods[i].hostname = site + ".example.net"

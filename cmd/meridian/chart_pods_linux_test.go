@@ -20,7 +20,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-const chart = "deploy/helm/meridian"
+const chartDir = "deploy/helm/meridian"
 
 // manifest has the fields that the tests read, of any kind of Kubernetes object.
 type manifest struct {
@@ -57,7 +57,7 @@ type podContainer struct {
 type manifests map[string]manifest
 
 // mustOutput returns the standard output of a command, and fails the test if the command fails.
-func outputOf(t *testing.T, cmd *exec.Cmd) string {
+func mustOutput(t *testing.T, cmd *exec.Cmd) string {
 	t.Helper()
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
@@ -71,7 +71,7 @@ func outputOf(t *testing.T, cmd *exec.Cmd) string {
 // shellBlocks returns the sh blocks in a section of a page.
 func shellBlocks(t *testing.T, page, heading string) (blocks []string) {
 	t.Helper()
-	_, text, _ := strings.Cut(deployFile(t, page), "\n## "+heading+"\n")
+	_, text, _ := strings.Cut(readRepoFile(t, page), "\n## "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n## ")
 	for _, m := range regexp.MustCompile("(?ms)^```sh\n(.*?)^```").FindAllStringSubmatch(text, -1) {
 		blocks = append(blocks, m[1])
@@ -99,7 +99,7 @@ func helm(t *testing.T, args ...string) *exec.Cmd {
 
 func renderChart(t *testing.T, args ...string) manifests {
 	t.Helper()
-	out := outputOf(t, helm(t, append([]string{"template", "--kube-version=1.33.0"}, args...)...))
+	out := mustOutput(t, helm(t, append([]string{"template", "--kube-version=1.33.0"}, args...)...))
 	all := manifests{}
 	for d := yaml.NewDecoder(strings.NewReader(out)); ; {
 		var m manifest
@@ -147,16 +147,16 @@ func newKubelet(t *testing.T, subnet int) *kubelet {
 		k.hosts.Close()
 		os.RemoveAll(dir)
 	})
-	_, k.dnsPort, _ = net.SplitHostPort(freePort(t, "127.0.0.1"))
-	_, k.apiPort, _ = net.SplitHostPort(freePort(t, "127.0.0.1"))
+	_, k.dnsPort, _ = net.SplitHostPort(freeAddr(t, "127.0.0.1"))
+	_, k.apiPort, _ = net.SplitHostPort(freeAddr(t, "127.0.0.1"))
 	return k
 }
 
 // documentedReleases runs a section of docs/kubernetes.md and renders the release that each helm command would apply.
 // kubectl does nothing.
-func (k *kubelet) documented(heading string) (releases []manifests) {
+func (k *kubelet) documentedReleases(heading string) (releases []manifests) {
 	script := "kubectl() { :; }; helm() { echo \"$@\"; }\n" + shellBlocks(k.t, "docs/kubernetes.md", heading)[0]
-	for line := range strings.Lines(outputOf(k.t, exec.Command("sh", "-ec", script))) {
+	for line := range strings.Lines(mustOutput(k.t, exec.Command("sh", "-ec", script))) {
 		args := strings.Fields(strings.Replace(line, "--reuse-values", "", 1))[1:]
 		releases = append(releases, renderChart(k.t, append(args, "--set=dns.containerPort="+k.dnsPort+",api.port="+k.apiPort)...))
 	}
@@ -196,7 +196,7 @@ func (k *kubelet) command(p *pod, args ...string) *exec.Cmd {
 		if ref := env.From.Secret; ref.Name != "" {
 			generated, err := base64.StdEncoding.DecodeString(p.release["Secret/"+ref.Name].Data[ref.Key])
 			k.must(err)
-			env.Value = cmp.Or(string(generated), token) // or else the operator has created the Secret
+			env.Value = cmp.Or(string(generated), adminToken) // or else the operator has created the Secret
 		}
 		cmd.Env = append(cmd.Env, env.Name+"="+local(env.Value))
 	}
@@ -208,7 +208,7 @@ func (k *kubelet) schedule(pods ...*pod) {
 	for _, p := range pods {
 		k.starts++
 		p.ip = fmt.Sprintf("127.%d.%d.%d", k.subnet, os.Getpid()%256, k.starts)
-		p.dns, p.api = net.JoinHostPort(p.ip, k.dnsPort), net.JoinHostPort(p.ip, k.apiPort)
+		p.dnsAddr, p.apiAddr = net.JoinHostPort(p.ip, k.dnsPort), net.JoinHostPort(p.ip, k.apiPort)
 		_, err := k.hosts.WriteAt(fmt.Appendf(nil, "%99s\n", p.ip+" "+p.hostname), int64(100*slices.Index(k.pods, p)))
 		k.must(err)
 	}
@@ -258,7 +258,7 @@ func (k *kubelet) exec(p *pod, line, want string, count int) {
 
 // probe makes a liveness or readiness probe.
 func (k *kubelet) probe(p *pod, path string) error {
-	res, err := k.client.Get("http://" + p.api + path)
+	res, err := k.client.Get("http://" + p.apiAddr + path)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 // responseSummary is a response in the form in which servers are compared: each section is text, with records sorted
 // and names in lower case.
-type verdict struct {
+type responseSummary struct {
 	header     string // RCODE, AA, TC
 	answer     string
 	authority  string
@@ -18,15 +18,15 @@ type verdict struct {
 }
 
 // summarize returns the summary of a packed response, and the parsed message if it is valid.
-func verdictOf(packet []byte) (verdict, *dns.Msg) {
+func summarize(packet []byte) (responseSummary, *dns.Msg) {
 	if packet == nil {
-		return verdict{header: "no response"}, nil
+		return responseSummary{header: "no response"}, nil
 	}
 	m := new(dns.Msg)
 	if err := m.Unpack(packet); err != nil {
-		return verdict{header: "does not parse: " + err.Error()}, nil
+		return responseSummary{header: "does not parse: " + err.Error()}, nil
 	}
-	v := verdict{
+	v := responseSummary{
 		header:    fmt.Sprintf("%s aa=%v tc=%v", dns.RcodeToString[m.Rcode], m.Authoritative, m.Truncated),
 		answer:    recordSet(m.Answer),
 		authority: recordSet(m.Ns),
@@ -58,12 +58,12 @@ func recordSet(list []dns.RR) string {
 
 // majority returns the header, answer, authority and glue that most of the responses agree on. A part without a
 // majority is nil.
-func majority(list []verdict) (parts [4]*string) {
-	for i, part := range [...]func(*verdict) *string{
-		func(v *verdict) *string { return &v.header },
-		func(v *verdict) *string { return &v.answer },
-		func(v *verdict) *string { return &v.authority },
-		func(v *verdict) *string { return &v.additional },
+func majority(list []responseSummary) (parts [4]*string) {
+	for i, part := range [...]func(*responseSummary) *string{
+		func(v *responseSummary) *string { return &v.header },
+		func(v *responseSummary) *string { return &v.answer },
+		func(v *responseSummary) *string { return &v.authority },
+		func(v *responseSummary) *string { return &v.additional },
 	} {
 		count := map[string]int{}
 		for j := range list {
@@ -77,7 +77,7 @@ func majority(list []verdict) (parts [4]*string) {
 }
 
 // differingParts returns the names of the parts in which v differs from the majority.
-func (v *verdict) differs(parts [4]*string) (list []string) {
+func (v *responseSummary) differingParts(parts [4]*string) (list []string) {
 	own := [...]struct{ name, text string }{{"header", v.header}, {"answer", v.answer}, {"authority", v.authority}, {"glue", v.additional}}
 	for i, p := range parts {
 		if p != nil && *p != own[i].text {

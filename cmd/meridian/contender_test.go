@@ -20,11 +20,11 @@ type contender struct {
 	pid   int
 	kinds []string // the kinds of query that it can answer
 
-	changes *cluster // set only for Meridian, so that a benchmark can use its API
+	cluster *cluster // set only for Meridian, so that a benchmark can use its API
 }
 
 // startDNSServer runs cmd until the test ends, and waits until the server at addr has an address for the name ready.
-func daemon(t *testing.T, name, addr, ready string, cmd *exec.Cmd) contender {
+func startDNSServer(t *testing.T, name, addr, ready string, cmd *exec.Cmd) contender {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
@@ -35,7 +35,7 @@ func daemon(t *testing.T, name, addr, ready string, cmd *exec.Cmd) contender {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		stop(cmd)
+		stopProcess(cmd)
 		log.Close()
 		if t.Failed() {
 			text, _ := os.ReadFile(log.Name())
@@ -59,7 +59,7 @@ func awaitAddress(t *testing.T, name, addr, ready string) {
 }
 
 // processTree returns pid and the IDs of all its descendants.
-func family(pid int) []int {
+func processTree(pid int) []int {
 	list := []int{pid}
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
 	parents := map[int]int{}
@@ -83,7 +83,7 @@ func family(pid int) []int {
 // cpuTime returns the CPU time used by all threads of a process and its descendants.
 func cpuTime(t *testing.T, pid int) (sum time.Duration) {
 	t.Helper()
-	for _, p := range family(pid) {
+	for _, p := range processTree(pid) {
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", p))
 		for _, file := range files {
 			b, err := os.ReadFile(file)
@@ -102,9 +102,9 @@ func cpuTime(t *testing.T, pid int) (sum time.Duration) {
 }
 
 // residentBytes returns the resident memory of a process and its descendants.
-func resident(pid int) (sum int64) {
-	for _, p := range family(pid) {
-		sum += memory(p, "VmRSS")
+func residentBytes(pid int) (sum int64) {
+	for _, p := range processTree(pid) {
+		sum += procStatusBytes(p, "VmRSS")
 	}
 	return sum
 }

@@ -9,13 +9,13 @@ import (
 )
 
 // queryCookie sends a DNS cookie to node i, and returns the RCODE and the cookie to use from now on.
-func (c *cluster) cookie(i int, option string) (rcode int, next string, err error) {
+func (c *cluster) queryCookie(i int, option string) (rcode int, next string, err error) {
 	q := new(dns.Msg)
 	q.Id = dns.Id()
 	q.SetEdns0(1232, false)
 	q.IsEdns0().Option = []dns.EDNS0{&dns.EDNS0_COOKIE{Code: dns.EDNS0COOKIE, Cookie: option}}
 	client := dns.Client{Timeout: 2 * time.Second}
-	m, _, err := client.Exchange(q, c.nodes[i].dns)
+	m, _, err := client.Exchange(q, c.nodes[i].dnsAddr)
 	if err != nil {
 		return 0, "", err
 	}
@@ -30,16 +30,16 @@ func (c *cluster) cookie(i int, option string) (rcode int, next string, err erro
 func TestE2ECookies(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(fast, 5)
+	c.startAndConfigure(fastMonitor, 5)
 	var made [3]string
 	eventually(t, 30*time.Second, "every node accepts every node's cookies", func() error {
 		for i := range c.nodes {
 			var err error
-			if _, made[i], err = c.cookie(i, "0102030405060708"); err != nil {
+			if _, made[i], err = c.queryCookie(i, "0102030405060708"); err != nil {
 				return err
 			}
 			for j := range c.nodes {
-				if rcode, _, err := c.cookie(j, made[i]); err != nil || rcode != dns.RcodeSuccess {
+				if rcode, _, err := c.queryCookie(j, made[i]); err != nil || rcode != dns.RcodeSuccess {
 					return fmt.Errorf("node %d says %s of the cookie of node %d: %v", j, dns.RcodeToString[rcode], i, err)
 				}
 			}
@@ -52,7 +52,7 @@ func TestE2ECookies(t *testing.T) {
 	c.start(2)
 	eventually(t, 30*time.Second, "a node alone accepts the cookies of the others", func() error {
 		for i, cookie := range made {
-			if rcode, _, err := c.cookie(2, cookie); err != nil || rcode != dns.RcodeSuccess {
+			if rcode, _, err := c.queryCookie(2, cookie); err != nil || rcode != dns.RcodeSuccess {
 				return fmt.Errorf("it says %s of the cookie of node %d: %v", dns.RcodeToString[rcode], i, err)
 			}
 		}

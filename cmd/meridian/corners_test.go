@@ -15,7 +15,7 @@ import (
 
 // cornerZone returns testdata/corners.zone plus generated records: every type, the longest names, and RRsets of many
 // sizes.
-func corners(t *testing.T) zoneText {
+func cornerZone(t *testing.T) zoneText {
 	t.Helper()
 	read := func(file string) string {
 		text, err := os.ReadFile(file)
@@ -41,7 +41,7 @@ func corners(t *testing.T) zoneText {
 	}
 	b.WriteString("links11 A 192.0.2.71\n")
 	for i := range 2000 {
-		fmt.Fprintf(&b, "many%d A 10.%d.%d.%d\n", []int{10, 30, 70, 80, 500, 2000}[sizeOf(i)], i>>16, i>>8&255, i&255)
+		fmt.Fprintf(&b, "many%d A 10.%d.%d.%d\n", []int{10, 30, 70, 80, 500, 2000}[sizeClass(i)], i>>16, i>>8&255, i&255)
 	}
 	text := strings.Repeat(`"`+strings.Repeat("t", 255)+`" `, 250) // 64,000 bytes
 	fmt.Fprintf(&b, "large TXT %s\nmedium TXT %s\nalarge CNAME large\n", text, text[:258*4])
@@ -53,7 +53,7 @@ func corners(t *testing.T) zoneText {
 }
 
 // sizeClass returns which of the six generated RRsets record i belongs to.
-func sizeOf(i int) int {
+func sizeClass(i int) int {
 	for k, n := range []int{10, 40, 110, 190, 690} {
 		if i < n {
 			return k
@@ -64,7 +64,7 @@ func sizeOf(i int) int {
 
 // TestCorners queries every name of a zone of corner cases, and compares Meridian with BIND, NSD and Knot DNS.
 func TestCorners(t *testing.T) {
-	zone := corners(t)
+	zone := cornerZone(t)
 	d := newDifferential(t, []zoneText{zone})
 	if !d.usable[0] || d.loaded == 0 {
 		t.Fatalf("loaded by %v", d.loads[0])
@@ -101,5 +101,5 @@ func TestCorners(t *testing.T) {
 	rand.New(rand.NewPCG(1, 2)).Shuffle(len(questions), func(i, j int) { questions[i], questions[j] = questions[j], questions[i] })
 	d.compare(questions, false)
 	d.compare(questions, true)
-	t.Logf("%d questions, %d without a majority, %d differ", d.questions, d.split, d.wrong)
+	t.Logf("%d questions, %d without a majority, %d differ", d.questions, d.noMajority, d.wrong)
 }

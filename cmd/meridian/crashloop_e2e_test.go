@@ -13,12 +13,12 @@ import (
 func TestE2ECrashLoop(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(fast, 5)
-	sick := c.nodes[0]
+	c.startAndConfigure(fastMonitor, 5)
+	crashing := c.nodes[0]
 	alarmed := func(want bool) func() error {
 		return func() error {
-			out, _ := c.run(0, "cluster", "check") // it exits nonzero when there are problems
-			if err := c.voters(3); err != nil {
+			out, _ := c.runCLI(0, "cluster", "check") // it exits nonzero when there are problems
+			if err := c.checkVoters(3); err != nil {
 				return err
 			}
 			if strings.Contains(out, "crashed 3 times in a row") != want {
@@ -28,27 +28,27 @@ func TestE2ECrashLoop(t *testing.T) {
 		}
 	}
 	for crashes := 1; crashes <= 3; crashes++ {
-		sick.crash()
+		crashing.crash()
 		c.start(0)
 		eventually(t, time.Minute, "only the third crash raises the alarm", alarmed(crashes == 3))
 	}
 
 	endpoint := "web-" + c.regions[1].name + "/a"
-	if out, err := c.run(0, "probe", endpoint); err == nil || !strings.Contains(out+err.Error(), "paused until") {
+	if out, err := c.runCLI(0, "probe", endpoint); err == nil || !strings.Contains(out+err.Error(), "paused until") {
 		t.Errorf("a paused node sent a probe: %v\n%s", err, out)
 	}
 	eventually(t, time.Minute, "the paused node takes a write", func() error {
-		return c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.document(fast, 6)), nil)
+		return c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.defaultConfig(fastMonitor, 6)), nil)
 	})
-	if out, err := c.run(0, "dig", "www."+c.zone); err != nil || !strings.Contains(out, "NOERROR") {
+	if out, err := c.runCLI(0, "dig", "www."+c.zone); err != nil || !strings.Contains(out, "NOERROR") {
 		t.Errorf("the paused node does not answer: %v\n%s", err, out)
 	}
 
-	c.must(sick.cmd.Process.Signal(syscall.SIGTERM))
-	<-sick.exited
+	c.must(crashing.cmd.Process.Signal(syscall.SIGTERM))
+	<-crashing.exited
 	c.start(0)
 	eventually(t, time.Minute, "a clean restart ends the pause", func() error {
-		_, err := c.run(0, "probe", endpoint)
+		_, err := c.runCLI(0, "probe", endpoint)
 		return err
 	})
 	eventually(t, time.Minute, "the alarm is gone", alarmed(false))

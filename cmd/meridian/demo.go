@@ -43,7 +43,7 @@ var demoRegions = []struct {
 }
 
 // demoFaultsAddr is the address of the server that breaks and heals backends.
-const demoFaults = "127.0.0.1:8090"
+const demoFaultsAddr = "127.0.0.1:8090"
 
 func demoCommand() *cobra.Command {
 	var dir, level string
@@ -63,7 +63,7 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
-			log, err := logger(cmd.ErrOrStderr(), level)
+			log, err := newLogger(cmd.ErrOrStderr(), level)
 			if err != nil {
 				return err
 			}
@@ -77,11 +77,11 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 			version, _ := buildVersion()
 			group, ctx := errgroup.WithContext(ctx)
 			for i := range demoRegions {
-				group.Go(func() error { return d.node(ctx, i, node.Options{Version: version, Log: log}) })
-				group.Go(func() error { return d.backend(ctx, i) })
+				group.Go(func() error { return d.runNode(ctx, i, node.Options{Version: version, Log: log}) })
+				group.Go(func() error { return d.runBackend(ctx, i) })
 			}
-			group.Go(func() error { return d.faults(ctx) })
-			group.Go(func() error { return d.prepare(ctx) })
+			group.Go(func() error { return d.serveFaults(ctx) })
+			group.Go(func() error { return d.configure(ctx) })
 			if err := group.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 				return err
 			}
@@ -95,14 +95,14 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 
 // demo is one run of `meridian demo`: three nodes and their backends in this process.
 type demo struct {
-	dir   string
-	token string
-	out   io.Writer
-	up    [3]faultable
+	dir      string
+	token    string
+	out      io.Writer
+	backends [3]demoBackend
 }
 
 // runNode runs node i until ctx is done. The second and third nodes wait for the first one's token.
-func (d *demo) node(ctx context.Context, i int, opts node.Options) error {
+func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
 	r := demoRegions[i]
 	cfg := &node.Config{
 		Node: r.name, Region: r.name, DataDir: filepath.Join(d.dir, r.name),
@@ -137,7 +137,7 @@ func (d *demo) adminToken(ctx context.Context) (string, error) {
 	}
 	file := filepath.Join(d.dir, demoRegions[0].name, "admin.token")
 	var token string
-	err := until(ctx, func() error {
+	err := retry(ctx, func() error {
 		b, err := os.ReadFile(file)
 		token = strings.TrimSpace(string(b))
 		return err
@@ -146,7 +146,7 @@ func (d *demo) adminToken(ctx context.Context) (string, error) {
 }
 
 // retry calls try every 100 ms until it succeeds or ctx is done.
-func until(ctx context.Context, try func() error) error {
+func retry(ctx context.Context, try func() error) error {
 	for {
 		err := try()
 		if err == nil {
@@ -162,29 +162,29 @@ func until(ctx context.Context, try func() error) error {
 
 // configure loads the zone and configuration through the API, as an operator would, unless an earlier run has done so.
 // It prints the welcome text once the cluster is ready.
-func (d *demo) prepare(ctx context.Context) error {
+func (d *demo) configure(ctx context.Context) error {
 	token, err := d.adminToken(ctx)
 	if err != nil {
 		return err
 	}
-	known := filepath.Join(d.dir, "prepared")
-	if _, err := os.Stat(known); errors.Is(err, os.ErrNotExist) {
+	marker := filepath.Join(d.dir, "prepared")
+	if _, err := os.Stat(marker); errors.Is(err, os.ErrNotExist) {
 		for _, put := range []struct {
 			path, media string
 			body        []byte
 		}{{"/api/v1/zones/example.com", "text/dns", demoZone}, {"/api/v1/config", "application/yaml", demoDocument}} {
-			if err := until(ctx, func() error { return d.put(ctx, token, put.path, put.media, put.body) }); err != nil {
+			if err := retry(ctx, func() error { return d.put(ctx, token, put.path, put.media, put.body) }); err != nil {
 				return err
 			}
 		}
-		if err := os.WriteFile(known, nil, 0o600); err != nil {
+		if err := os.WriteFile(marker, nil, 0o600); err != nil {
 			return err
 		}
 	}
-	if err := until(ctx, func() error { return d.settled(ctx, token) }); err != nil {
+	if err := retry(ctx, func() error { return d.checkReady(ctx, token) }); err != nil {
 		return err
 	}
-	d.welcome(token)
+	d.printWelcome(token)
 	return nil
 }
 
@@ -220,7 +220,7 @@ func (d *demo) request(ctx context.Context, method, url, token, media string, bo
 }
 
 // checkReady returns nil if all three nodes vote, and each node steers every region's clients to that region's backend.
-func (d *demo) settled(ctx context.Context, token string) error {
+func (d *demo) checkReady(ctx context.Context, token string) error {
 	var c struct {
 		Leader  string `json:"leader"`
 		Members []struct {

@@ -12,24 +12,24 @@ import (
 )
 
 // demoBackend is a region's HTTP server. Breaking it closes its listening socket too.
-type faultable struct {
+type demoBackend struct {
 	mu     sync.Mutex
 	server *http.Server // nil while broken
 }
 
 // runBackend runs region i's HTTP server on its own address until ctx is done.
-func (d *demo) backend(ctx context.Context, i int) error {
-	if err := d.heal(i); err != nil {
+func (d *demo) runBackend(ctx context.Context, i int) error {
+	if err := d.healBackend(i); err != nil {
 		return err
 	}
 	<-ctx.Done()
-	d.breaks(i)
+	d.breakBackend(i)
 	return nil
 }
 
 // healBackend starts region i's server, unless it is running.
-func (d *demo) heal(i int) error {
-	f, r := &d.up[i], demoRegions[i]
+func (d *demo) healBackend(i int) error {
+	f, r := &d.backends[i], demoRegions[i]
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.server != nil {
@@ -54,8 +54,8 @@ func (d *demo) heal(i int) error {
 }
 
 // breakBackend closes region i's server and all connections to it.
-func (d *demo) breaks(i int) {
-	f := &d.up[i]
+func (d *demo) breakBackend(i int) {
+	f := &d.backends[i]
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.server != nil {
@@ -65,8 +65,8 @@ func (d *demo) breaks(i int) {
 }
 
 // serveFaults serves POST /break/REGION and POST /heal/REGION until ctx is done.
-func (d *demo) faults(ctx context.Context) error {
-	l, err := net.Listen("tcp", demoFaults)
+func (d *demo) serveFaults(ctx context.Context) error {
+	l, err := net.Listen("tcp", demoFaultsAddr)
 	if err != nil {
 		return fmt.Errorf("cannot start the break/heal server (is another demo running?): %w", err)
 	}
@@ -78,10 +78,10 @@ func (d *demo) faults(ctx context.Context) error {
 			}
 			switch req.PathValue("what") {
 			case "break":
-				d.breaks(i)
+				d.breakBackend(i)
 				fmt.Fprintf(w, "%s is broken: %s:8000 refuses connections\n", r.name, r.backend)
 			case "heal":
-				if err := d.heal(i); err != nil {
+				if err := d.healBackend(i); err != nil {
 					http.Error(w, err.Error(), http.StatusInternalServerError)
 					return
 				}

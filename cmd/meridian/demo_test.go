@@ -31,7 +31,7 @@ func TestDemo(t *testing.T) {
 	defer func() { _ = cmd.Process.Kill() }()
 	var welcome string
 	eventually(t, 2*time.Minute, "the demo is ready", func() (err error) {
-		welcome, err = fileWith(log.Name(), "\nready\n")
+		welcome, err = readFileContaining(log.Name(), "\nready\n")
 		return err
 	})
 
@@ -58,7 +58,7 @@ func TestDemo(t *testing.T) {
 
 func TestDemoStartsWithHowToLogIn(t *testing.T) {
 	var out strings.Builder
-	(&demo{out: &out}).welcome("a $token")
+	(&demo{out: &out}).printWelcome("a $token")
 	first, _, _ := strings.Cut(out.String(), "dig ")
 	for _, want := range []string{
 		"Web UI:  http://127.0.0.1:8080\n", "choose Token and paste a $token\n",

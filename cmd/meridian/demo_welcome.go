@@ -46,10 +46,10 @@ ready
 `
 
 // printWelcome prints how to log in and which commands to try.
-func (d *demo) welcome(token string) {
+func (d *demo) printWelcome(token string) {
 	api := "http://" + demoRegions[0].api
 	exports := fmt.Sprintf("  export MERIDIAN_ADDR=%s\n  export MERIDIAN_TOKEN=%s\n", api, client.Quote(token))
-	name, dir := ownProgram()
+	name, dir := executableName()
 	if dir != "" {
 		exports += fmt.Sprintf("  export PATH=%s:\"$PATH\"\n", client.Quote(dir))
 	}
@@ -59,7 +59,7 @@ func (d *demo) welcome(token string) {
 	}
 	fmt.Fprint(d.out, strings.NewReplacer(
 		"{api}", api, "{token}", token, "{exports}", exports, "{queries}", queries.String(), "{query}", demoQuery(0),
-		"{meridian}", client.Quote(name), "{faults}", demoFaults, "{dir}", d.dir,
+		"{meridian}", client.Quote(name), "{faults}", demoFaultsAddr, "{dir}", d.dir,
 	).Replace(demoWelcome))
 }
 
@@ -71,7 +71,7 @@ func demoQuery(region int) string {
 }
 
 // executableName returns this program's name and, unless PATH already finds it, its directory.
-func ownProgram() (name, dir string) {
+func executableName() (name, dir string) {
 	file, err := os.Executable()
 	if err != nil {
 		return "meridian", ""

@@ -23,7 +23,7 @@ import (
 
 // toLoopback maps the documentation networks (RFC 5737) to loopback addresses, so that the test probes nothing outside
 // this machine.
-var onLoopback = strings.NewReplacer("192.0.2.", "127.192.2.", "198.51.100.", "127.198.51.", "203.0.113.", "127.203.0.")
+var toLoopback = strings.NewReplacer("192.0.2.", "127.192.2.", "198.51.100.", "127.198.51.", "203.0.113.", "127.203.0.")
 
 const exampleReadme = "deploy/examples/three-nodes/README.md"
 
@@ -66,12 +66,12 @@ func startExample(t *testing.T, dir, readme string) (env []string) {
 func TestExampleThreeNodes(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"ns1.yaml", "ns2.yaml", "ns3.yaml", "example.com.zone"} { // leaves out any data directory from a manual run
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(deployFile(t, "deploy/examples/three-nodes/"+name)), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(readRepoFile(t, "deploy/examples/three-nodes/"+name)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	document := filepath.Join(dir, "config.yaml")
-	text := onLoopback.Replace(deployFile(t, "deploy/examples/three-nodes/config.yaml"))
+	text := toLoopback.Replace(readRepoFile(t, "deploy/examples/three-nodes/config.yaml"))
 	if err := os.WriteFile(document, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -93,18 +93,18 @@ func TestExampleThreeNodes(t *testing.T) {
 			}
 			l.Close()
 		}
-		c.nodes[i] = &process{name: name, dns: cfg.DNS.Listen[0]}
+		c.nodes[i] = &process{name: name, dnsAddr: cfg.DNS.Listen[0]}
 	}
-	readme := deployFile(t, exampleReadme)
+	readme := readRepoFile(t, exampleReadme)
 	env := startExample(t, dir, readme)
 	eventually(t, 2*time.Minute, "three voters", func() error {
-		out, err := docCommand{command: "meridian cluster status -o json"}.once(t, env, dir)
+		out, err := docCommand{command: "meridian cluster status -o json"}.runOnce(t, env, dir)
 		if n := strings.Count(strings.Join(out, ""), `"voter": true`); err == nil && n != len(c.nodes) {
 			err = fmt.Errorf("%d voters", n)
 		}
 		return err
 	})
-	if ran := (docSession{env}).follow(t, dir, filepath.Join(root, exampleReadme), readme); ran < 4 {
+	if ran := (docSession{env}).runCommands(t, dir, filepath.Join(root, exampleReadme), readme); ran < 4 {
 		t.Errorf("only %d commands were found; is the search broken?", ran)
 	}
 	// The endpoints do not exist, so any of them may be chosen, but the answer must never be empty.
@@ -112,7 +112,7 @@ func TestExampleThreeNodes(t *testing.T) {
 	for i, p := range c.nodes {
 		for _, client := range []string{"8.8.8.0/24", "91.10.0.0/24", "165.21.0.0/24"} {
 			eventually(t, 30*time.Second, p.name+" answers "+client, func() error {
-				a, err := c.ask(i, client)
+				a, err := c.queryWWW(i, client)
 				if err == nil && (len(a) != 1 || !slices.Contains(known, a[0])) {
 					err = fmt.Errorf("%v is not of %v", a, known)
 				}
@@ -120,7 +120,7 @@ func TestExampleThreeNodes(t *testing.T) {
 			})
 		}
 		var udp dns.Client
-		m, _, err := udp.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeNS), p.dns)
+		m, _, err := udp.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeNS), p.dnsAddr)
 		if err != nil || !m.Authoritative || len(m.Answer) != len(c.nodes) {
 			t.Errorf("%s does not answer for the zone: %v, %v", p.name, m, err)
 		}
@@ -149,7 +149,7 @@ func exampleAddresses(t *testing.T, text string) []string {
 }
 
 // readRepoFile returns the contents of a file, given its path from the repository root.
-func deployFile(t *testing.T, path string) string {
+func readRepoFile(t *testing.T, path string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(root, path))
 	if err != nil {
@@ -159,7 +159,7 @@ func deployFile(t *testing.T, path string) string {
 }
 
 // parseConfigFlag returns the value of --config in a command line, or an error if the binary would reject the line.
-func parses(args []string) (config string, err error) {
+func parseConfigFlag(args []string) (config string, err error) {
 	cmd, rest, err := rootCommand().Find(args)
 	if err != nil {
 		return "", err
@@ -175,7 +175,7 @@ func parses(args []string) (config string, err error) {
 
 // The unit runs the binary with valid flags, and passes it the configuration file that systemd provides.
 func TestSystemdUnit(t *testing.T) {
-	unit := deployFile(t, "deploy/systemd/meridian.service")
+	unit := readRepoFile(t, "deploy/systemd/meridian.service")
 	setting := func(key string) string {
 		m := regexp.MustCompile(`(?m)^` + key + `=(.*)$`).FindStringSubmatch(unit)
 		if m == nil {
@@ -187,7 +187,7 @@ func TestSystemdUnit(t *testing.T) {
 	if !strings.Contains(unit, "bin/meridian "+line[0]+"\n") {
 		t.Errorf("it runs %s, which is not where its own comment installs the binary", line[0])
 	}
-	config, err := parses(line[1:])
+	config, err := parseConfigFlag(line[1:])
 	if err != nil {
 		t.Fatalf("ExecStart: %v", err)
 	}
@@ -202,12 +202,12 @@ func TestSystemdUnit(t *testing.T) {
 		t.Errorf("the data directory %s is not what its comment names", dir)
 	}
 	if file, err := exec.LookPath("systemd-analyze"); err == nil {
-		verify(t, file, unit, line[0])
+		verifyUnit(t, file, unit, line[0])
 	}
 }
 
 // verifyUnit has systemd-analyze check the unit, with the binary under test in place of the installed one.
-func verify(t *testing.T, systemdAnalyze, unit, installed string) {
+func verifyUnit(t *testing.T, systemdAnalyze, unit, installed string) {
 	t.Helper()
 	file, err := binary()
 	if err != nil {
@@ -226,7 +226,7 @@ func verify(t *testing.T, systemdAnalyze, unit, installed string) {
 // The Dockerfile installs the binary at its entry point, documents the configuration file, and exposes the default
 // ports.
 func TestDockerfile(t *testing.T) {
-	text := deployFile(t, "deploy/container/Dockerfile")
+	text := readRepoFile(t, "deploy/container/Dockerfile")
 	list := func(key string) (words []string) {
 		m := regexp.MustCompile(`(?m)^` + key + ` (\[.*\])$`).FindStringSubmatch(text)
 		if m == nil {
@@ -237,25 +237,25 @@ func TestDockerfile(t *testing.T) {
 		}
 		return words
 	}
-	config, err := parses(list("CMD"))
+	config, err := parseConfigFlag(list("CMD"))
 	if err != nil {
 		t.Fatalf("CMD: %v", err)
 	}
 	if !strings.Contains(text, ":"+config+":ro") {
 		t.Errorf("its comment does not mount %s", config)
 	}
-	if built := regexp.MustCompile(`-o (bin/\S+)`).FindStringSubmatch(deployFile(t, "Makefile")); built == nil ||
+	if built := regexp.MustCompile(`-o (bin/\S+)`).FindStringSubmatch(readRepoFile(t, "Makefile")); built == nil ||
 		!strings.Contains(text, "COPY --from=build /src/"+built[1]+" "+list("ENTRYPOINT")[0]+"\n") {
 		t.Errorf("what `make build` makes does not get to %s", list("ENTRYPOINT"))
 	}
 	for _, f := range regexp.MustCompile(`(?m)^COPY (?:--from=build )?(.*) \S+$`).FindAllStringSubmatch(text, -1) {
 		for _, name := range strings.Fields(f[1]) {
 			if own, ok := strings.CutPrefix(name, "/src/"); ok && own != "bin/meridian" {
-				deployFile(t, own)
+				readRepoFile(t, own)
 			}
 		}
 	}
-	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(deployFile(t, "go.mod"))[1]
+	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(readRepoFile(t, "go.mod"))[1]
 	if !strings.Contains(text, "FROM golang:"+version+" ") {
 		t.Errorf("it is not built with Go %s, as go.mod says", version)
 	}

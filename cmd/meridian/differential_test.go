@@ -15,7 +15,7 @@ import (
 )
 
 // startSingleNode starts a cluster of one node, and waits until that node leads.
-func single(t *testing.T) *cluster {
+func startSingleNode(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t)
 	c.start(0)
@@ -31,11 +31,11 @@ func single(t *testing.T) *cluster {
 
 // putZone imports a zone through the first node.
 func (c *cluster) putZone(z zoneText) error {
-	return c.do(0, http.MethodPut, "/zones/"+z.name, "text/dns", []byte(z.text), nil)
+	return c.callAPI(0, http.MethodPut, "/zones/"+z.name, "text/dns", []byte(z.text), nil)
 }
 
 // envUint returns the number in an environment variable, or otherwise if it is unset.
-func number(t *testing.T, variable string, otherwise uint64) uint64 {
+func envUint(t *testing.T, variable string, otherwise uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(variable)
 	if text == "" {
@@ -52,10 +52,10 @@ func number(t *testing.T, variable string, otherwise uint64) uint64 {
 // the response that two of the other three agree on (M-10). MERIDIAN_DIFF_SEED and MERIDIAN_DIFF_ZONES select other and
 // more zones.
 func TestDifferential(t *testing.T) {
-	seed, n := number(t, "MERIDIAN_DIFF_SEED", 1), int(number(t, "MERIDIAN_DIFF_ZONES", 60))
+	seed, n := envUint(t, "MERIDIAN_DIFF_SEED", 1), int(envUint(t, "MERIDIAN_DIFF_ZONES", 60))
 	for name, related := range map[string]int{"apart": 0, "related": 30} {
 		t.Run(name, func(t *testing.T) {
-			zones := makeZones(seed, n, related)
+			zones := generateZones(seed, n, related)
 			d := newDifferential(t, zones)
 			r := rand.New(rand.NewPCG(seed, 1))
 			var questions, some []zoneQuestion
@@ -69,7 +69,7 @@ func TestDifferential(t *testing.T) {
 			}
 			d.compare(questions, false)
 			d.compare(some, true)
-			t.Logf("seed %d: %d zones, %d loaded by all, %d questions, %d without a majority, %d across zones, %d differ", seed, n, d.loaded, d.questions, d.split, d.crossing, d.wrong)
+			t.Logf("seed %d: %d zones, %d loaded by all, %d questions, %d without a majority, %d across zones, %d differ", seed, n, d.loaded, d.questions, d.noMajority, d.crossZone, d.wrong)
 			for k, n := range d.classes {
 				t.Logf("%s: %d", k, n)
 			}
@@ -81,12 +81,12 @@ func TestDifferential(t *testing.T) {
 type differential struct {
 	t       *testing.T
 	zones   []zoneText
-	servers []peer // Meridian is the first
+	servers []nameserver // Meridian is the first
 	loads   [][]bool
 	usable  []bool // by zone: Meridian loaded it, and all servers loaded its related zones
 
-	loaded, questions, split, crossing, wrong int
-	classes                                   map[string]int
+	loaded, questions, noMajority, crossZone, wrong int
+	classes                                         map[string]int
 }
 
 // newDifferential starts all servers with the zones. It fails the test if Meridian and the majority disagree on whether
@@ -94,25 +94,25 @@ type differential struct {
 func newDifferential(t *testing.T, zones []zoneText) *differential {
 	t.Helper()
 	d := &differential{t: t, zones: zones, classes: map[string]int{}}
-	peers := startPeers(t, zones)
-	c := single(t)
+	peers := startReferenceServers(t, zones)
+	c := startSingleNode(t)
 	refused := map[int]error{}
 	for i, z := range zones {
 		if err := c.putZone(z); err != nil {
 			refused[i] = err
 		}
 	}
-	d.servers = append([]peer{{"meridian", c.nodes[0].dns}}, peers...)
+	d.servers = append([]nameserver{{"meridian", c.nodes[0].dnsAddr}}, peers...)
 	var ask [][]byte
 	for _, z := range zones {
-		ask = append(ask, packed(t, z.name+".", dns.TypeSOA, false))
+		ask = append(ask, packQuery(t, z.name+".", dns.TypeSOA, false))
 	}
-	got := askAll(t, d.servers, ask, volley)
+	got := queryAllServers(t, d.servers, ask, exchangeAllUDP)
 	for i, z := range zones {
 		l := make([]bool, len(d.servers))
 		accepted, all := 0, true
 		for j := range d.servers {
-			_, m := verdictOf(got[j][i])
+			_, m := summarize(got[j][i])
 			l[j] = m != nil && m.Rcode == dns.RcodeSuccess && len(m.Answer) == 1 && strings.EqualFold(m.Answer[0].Header().Name, z.name+".")
 			all = all && l[j]
 			if j > 0 && l[j] {
@@ -123,18 +123,18 @@ func newDifferential(t *testing.T, zones []zoneText) *differential {
 		if all {
 			d.loaded++
 		}
-		if majority := accepted*2 > len(peers); l[0] != majority && len(d.relatives(i)) == 0 {
+		if majority := accepted*2 > len(peers); l[0] != majority && len(d.relatedZones(i)) == 0 {
 			t.Errorf("loaded by %v: meridian, named, nsd, knotd (%v)\n%s", l, refused[i], z.text)
 		}
 	}
 	for i, l := range d.loads {
-		d.usable = append(d.usable, l[0] && (len(d.relatives(i)) == 0 || !slices.Contains(l, false)) && !slices.ContainsFunc(d.relatives(i), func(j int) bool { return slices.Contains(d.loads[j], false) }))
+		d.usable = append(d.usable, l[0] && (len(d.relatedZones(i)) == 0 || !slices.Contains(l, false)) && !slices.ContainsFunc(d.relatedZones(i), func(j int) bool { return slices.Contains(d.loads[j], false) }))
 	}
 	return d
 }
 
 // relatedZones returns the indexes of the zones above and below a zone.
-func (d *differential) relatives(at int) (list []int) {
+func (d *differential) relatedZones(at int) (list []int) {
 	own := d.zones[at].name + "."
 	for i, z := range d.zones {
 		if i != at && (dns.IsSubDomain(own, z.name+".") || dns.IsSubDomain(z.name+".", own)) {
@@ -156,7 +156,7 @@ func (d *differential) zoneOf(name string) string {
 
 // crossesZones reports whether a CNAME chain in m leads from one zone to another. A DS record at an apex belongs to the
 // parent zone.
-func (d *differential) crosses(m *dns.Msg) bool {
+func (d *differential) crossesZones(m *dns.Msg) bool {
 	return m != nil && slices.ContainsFunc(m.Answer, func(rr dns.RR) bool {
 		c, ok := rr.(*dns.CNAME)
 		apex := func(name string) bool { return d.zoneOf(name) == strings.ToLower(name) }
@@ -167,7 +167,7 @@ func (d *differential) crosses(m *dns.Msg) bool {
 // ignoreSizeDifferences clears the expectations where only message size explains a difference. Meridian compresses
 // names better, so a response may fit that the majority truncates. It also sets TC on a referral whose glue does not
 // fit, as RFC 9471 demands and, of the three, only Knot DNS does.
-func sizes(own verdict, parts *[4]*string) {
+func ignoreSizeDifferences(own responseSummary, parts *[4]*string) {
 	if parts[0] == nil {
 		return
 	}
@@ -180,7 +180,7 @@ func sizes(own verdict, parts *[4]*string) {
 
 // expectAnswerPrefix returns the expectations for an answer that crosses zones. BIND and Knot DNS stop at the end of
 // the first zone, so Meridian's answer need only contain their records.
-func beginning(own verdict, answer *string) (parts [4]*string) {
+func expectAnswerPrefix(own responseSummary, answer *string) (parts [4]*string) {
 	if answer == nil {
 		return parts
 	}
@@ -195,12 +195,12 @@ func beginning(own verdict, answer *string) (parts [4]*string) {
 
 // withoutDuplicates removes the records that NSD and Knot DNS repeat when an alias leads to itself (RFC 2181 section 5
 // asks servers not to).
-func withoutTwins(lines string) string {
+func withoutDuplicates(lines string) string {
 	return strings.Join(slices.Compact(strings.Split(lines, "\n")), "\n")
 }
 
 // packQuery returns a non-recursive query in wire format.
-func packed(t *testing.T, name string, typ uint16, edns bool) []byte {
+func packQuery(t *testing.T, name string, typ uint16, edns bool) []byte {
 	t.Helper()
 	q := new(dns.Msg).SetQuestion(name, typ)
 	q.RecursionDesired = false
@@ -218,42 +218,42 @@ func packed(t *testing.T, name string, typ uint16, edns bool) []byte {
 // zone.
 func (d *differential) compare(questions []zoneQuestion, tcp bool) {
 	d.t.Helper()
-	how := volley
+	how := exchangeAllUDP
 	if tcp {
-		how = volleyTCP
+		how = exchangeAllTCP
 	}
 	packets := make([][]byte, len(questions))
 	for i, q := range questions {
-		packets[i] = packed(d.t, q.name, q.typ, i%2 == 0)
+		packets[i] = packQuery(d.t, q.name, q.typ, i%2 == 0)
 	}
-	got := askAll(d.t, d.servers, packets, how)
+	got := queryAllServers(d.t, d.servers, packets, how)
 	for i, q := range questions {
 		if !d.usable[q.zone] {
 			continue
 		}
 		d.questions++
-		var peers []verdict
+		var peers []responseSummary
 		for j := 1; j < len(d.servers); j++ {
 			if d.loads[q.zone][j] {
-				v, _ := verdictOf(got[j][i])
-				v.answer = withoutTwins(v.answer)
+				v, _ := summarize(got[j][i])
+				v.answer = withoutDuplicates(v.answer)
 				peers = append(peers, v)
 			}
 		}
 		if len(peers) < 2 {
 			continue
 		}
-		own, m := verdictOf(got[0][i])
+		own, m := summarize(got[0][i])
 		parts := majority(peers)
 		if parts[0] == nil || parts[1] == nil || parts[2] == nil || parts[3] == nil {
-			d.split++
+			d.noMajority++
 		}
-		if d.crosses(m) {
-			d.crossing++
-			parts = beginning(own, parts[1])
+		if d.crossesZones(m) {
+			d.crossZone++
+			parts = expectAnswerPrefix(own, parts[1])
 		}
-		sizes(own, &parts)
-		list := own.differs(parts)
+		ignoreSizeDifferences(own, &parts)
+		list := own.differingParts(parts)
 		if len(list) == 0 {
 			continue
 		}
@@ -263,10 +263,10 @@ func (d *differential) compare(questions []zoneQuestion, tcp bool) {
 			class += ", not " + *parts[0]
 		}
 		d.classes[class]++
-		if d.classes[class] <= int(number(d.t, "MERIDIAN_DIFF_SHOW", 10)) {
+		if d.classes[class] <= int(envUint(d.t, "MERIDIAN_DIFF_SHOW", 10)) {
 			var all strings.Builder
 			for j, s := range d.servers {
-				v, _ := verdictOf(got[j][i])
+				v, _ := summarize(got[j][i])
 				fmt.Fprintf(&all, "%s: %s\n  answer %q\n  authority %q\n  glue %q\n", s.name, v.header, v.answer, v.authority, v.additional)
 			}
 			d.t.Errorf("%s %s, TCP %v, EDNS %v: not the majority's %s\n%s\n%.3000s", q.name, dns.Type(q.typ), tcp, i%2 == 0, strings.Join(list, ", "), all.String(), d.zones[q.zone].text)

@@ -18,37 +18,37 @@ import (
 func TestDocsDNSSEC(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(steadyMonitor, 1)
+	c.startAndConfigure(steadyMonitor, 1)
 	for _, zone := range []string{"org", "example.org"} {
 		text := "$TTL 1\n@ SOA ns.example.com. admin 1 60 60 60 1\n@ NS ns.example.com.\nexample NS ns.example.com.\n"
-		c.must(c.do(0, http.MethodPut, "/zones/"+zone, "text/dns", []byte(text), nil))
+		c.must(c.callAPI(0, http.MethodPut, "/zones/"+zone, "text/dns", []byte(text), nil))
 	}
-	c.must(c.do(0, http.MethodPut, "/config?merge=true", "application/yaml", []byte("signingPolicies: [{name: org, parent: {none: true}}]"), nil))
+	c.must(c.callAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", []byte("signingPolicies: [{name: org, parent: {none: true}}]"), nil))
 	dir := t.TempDir()
 	c.must(os.WriteFile(filepath.Join(dir, "passphrase"), []byte("correct horse battery"), 0o600))
 
 	var registrar sync.WaitGroup
 	t.Cleanup(registrar.Wait)
-	for _, d := range docCommands("dnssec.md", deployFile(t, "docs/dnssec.md")) {
+	for _, d := range docCommands("dnssec.md", readRepoFile(t, "docs/dnssec.md")) {
 		if strings.HasPrefix(d.command, "meridian zone sign") {
 			d.command += " --margin 100ms"
 		}
 		if err := d.run(c, dir); err != nil {
-			t.Fatalf("%s: $ %s\n%v", d.at, d.command, err)
+			t.Fatalf("%s: $ %s\n%v", d.position, d.command, err)
 		}
 		if strings.HasPrefix(d.command, "meridian zone ds") {
-			c.showsMetric(`meridian_dnssec_key_without_ds{zone="example.org"} 1`)
+			c.awaitMetric(`meridian_dnssec_key_without_ds{zone="example.org"} 1`)
 			registrar.Go(func() { c.playRegistrar(t.Context()) })
 		}
 	}
-	c.showsMetric(`meridian_dnssec_zone_state{state="waiting-for-ds",zone="org"} 1`) // by its policy alone
-	c.showsMetric(`meridian_metrics_omitted{kind="zone"} 0`)
+	c.awaitMetric(`meridian_dnssec_zone_state{state="waiting-for-ds",zone="org"} 1`) // by its policy alone
+	c.awaitMetric(`meridian_metrics_omitted{kind="zone"} 0`)
 }
 
 // awaitMetric waits until the first node's metrics contain line.
-func (c *cluster) showsMetric(line string) {
+func (c *cluster) awaitMetric(line string) {
 	eventually(c.t, time.Minute, "a metric is shown", func() error {
-		if !strings.Contains(get(c.t, "http://"+c.nodes[0].api+"/metrics"), line) {
+		if !strings.Contains(httpGet(c.t, "http://"+c.nodes[0].apiAddr+"/metrics"), line) {
 			return fmt.Errorf("there is no %s", line)
 		}
 		return nil
@@ -61,13 +61,13 @@ func (c *cluster) playRegistrar(ctx context.Context) {
 	const path = "/zones/org/rrsets/example.org/DS"
 	for tick := time.Tick(200 * time.Millisecond); ctx.Err() == nil; <-tick {
 		var status api.Dnssec
-		switch err := c.do(0, http.MethodGet, "/zones/example.org/dnssec", "", nil, &status); {
+		switch err := c.callAPI(0, http.MethodGet, "/zones/example.org/dnssec", "", nil, &status); {
 		case err != nil || status.Action == "":
 		case len(status.Ds) == 0:
-			_ = c.do(0, http.MethodDelete, path, "", nil, nil)
+			_ = c.callAPI(0, http.MethodDelete, path, "", nil, nil)
 		default:
 			_, data, _ := strings.Cut(status.Ds[0], " DS ")
-			_ = c.do(0, http.MethodPut, path, "application/json", fmt.Appendf(nil, `{"ttl":1,"records":[%q]}`, data), nil)
+			_ = c.callAPI(0, http.MethodPut, path, "application/json", fmt.Appendf(nil, `{"ttl":1,"records":[%q]}`, data), nil)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 const root = "../.."
 
 // Every example configuration in the documentation and in deploy/ loads.
-func TestHouseExamples(t *testing.T) {
+func TestDocsExamplesLoad(t *testing.T) {
 	var files []string
 	for _, dir := range []string{"docs", "deploy"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d os.DirEntry, err error) error {
@@ -42,9 +42,9 @@ func TestHouseExamples(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i, example := range examples(f, string(text)) {
+		for i, example := range findExamples(f, string(text)) {
 			found++
-			if err := loads(example); err != nil {
+			if err := loadExample(example); err != nil {
 				t.Errorf("%s, example %d: %v\n%s", f, i+1, err, example.text)
 			}
 		}
@@ -57,11 +57,11 @@ func TestHouseExamples(t *testing.T) {
 // example is a YAML document or a zone file from the documentation. kind is "yaml" or "dns".
 type example struct{ kind, text string }
 
-var fence = regexp.MustCompile("(?ms)^( *)```(yaml|dns)\n(.*?)^ *```")
+var exampleFence = regexp.MustCompile("(?ms)^( *)```(yaml|dns)\n(.*?)^ *```")
 
 // findExamples returns the examples in a file: the whole of a .yaml or .zone file, or the yaml and dns blocks of a
 // page.
-func examples(file, text string) []example {
+func findExamples(file, text string) []example {
 	switch filepath.Ext(file) {
 	case ".yaml":
 		return []example{{"yaml", text}}
@@ -69,7 +69,7 @@ func examples(file, text string) []example {
 		return []example{{"dns", text}}
 	case ".md":
 		var list []example
-		for _, m := range fence.FindAllStringSubmatch(text, -1) {
+		for _, m := range exampleFence.FindAllStringSubmatch(text, -1) {
 			list = append(list, example{m[2], regexp.MustCompile("(?m)^"+m[1]).ReplaceAllString(m[3], "")})
 		}
 		return list
@@ -78,7 +78,7 @@ func examples(file, text string) []example {
 }
 
 // loadExample parses an example as a zone, a node's configuration file, or all or part of the configuration document.
-func loads(e example) error {
+func loadExample(e example) error {
 	if strings.HasPrefix(e.text, "apiVersion:") || strings.HasPrefix(e.text, "# external-dns-values.yaml") { // for Kubernetes
 		return nil
 	}
@@ -98,9 +98,9 @@ func loads(e example) error {
 }
 
 // The node's metric names follow Prometheus's conventions.
-func TestHouseMetricNames(t *testing.T) {
-	cfg := &node.Config{Node: "lint", DataDir: t.TempDir(), DNS: node.DNS{Listen: []string{freePort(t, "127.0.0.1")}},
-		API: node.API{Listen: freePort(t, "127.0.0.1")}, Cluster: node.Cluster{Listen: freePort(t, "127.0.0.1"), Bootstrap: true}}
+func TestMetricNamesPassLint(t *testing.T) {
+	cfg := &node.Config{Node: "lint", DataDir: t.TempDir(), DNS: node.DNS{Listen: []string{freeAddr(t, "127.0.0.1")}},
+		API: node.API{Listen: freeAddr(t, "127.0.0.1")}, Cluster: node.Cluster{Listen: freeAddr(t, "127.0.0.1"), Bootstrap: true}}
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}

@@ -19,11 +19,11 @@ var updateSamples = flag.Bool("update", false, "write real output into the conso
 
 // docCommand is a "$ " line in a console block. A trailing comment such as "# exit code 2" sets the expected exit code.
 type docCommand struct {
-	at      string // file:line
-	command string
-	exit    int
-	end     int      // the command's last line in the page, counted from 1
-	output  []string // the sample below it; without one, only the exit code is checked
+	position string // file:line
+	command  string
+	exit     int
+	end      int      // the command's last line in the page, counted from 1
+	output   []string // the sample below it; without one, only the exit code is checked
 }
 
 // elision ends a sample that shows only the first lines of the output.
@@ -33,7 +33,7 @@ var (
 	consoleFence = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
 	exitComment  = regexp.MustCompile(`# exit code (\d+)$`)
 	// readOnlyCommand matches the commands that are safe to repeat.
-	readOnly = regexp.MustCompile(`^meridian (get|describe|explain|dig|probe|plan|cluster status|drill (report|preflight))\b`)
+	readOnlyCommand = regexp.MustCompile(`^meridian (get|describe|explain|dig|probe|plan|cluster status|drill (report|preflight))\b`)
 )
 
 // docCommands returns the commands of a page, in order.
@@ -51,7 +51,7 @@ func docCommands(file, text string) []docCommand {
 				list[len(list)-1].command += "\n" + l
 				list[len(list)-1].end = line
 			case isCommand:
-				c := docCommand{at: fmt.Sprintf("%s:%d", filepath.Base(file), line), command: command, end: line}
+				c := docCommand{position: fmt.Sprintf("%s:%d", filepath.Base(file), line), command: command, end: line}
 				if e := exitComment.FindStringSubmatch(command); e != nil {
 					c.exit, _ = strconv.Atoi(e[1])
 				}
@@ -87,7 +87,7 @@ type docSession [][]string
 // docSession returns the environments with which commands reach each node.
 func (c *cluster) docSession() (s docSession) {
 	for _, p := range c.nodes {
-		s = append(s, []string{"MERIDIAN_ADDR=http://" + p.api, "MERIDIAN_TOKEN=" + token})
+		s = append(s, []string{"MERIDIAN_ADDR=http://" + p.apiAddr, "MERIDIAN_TOKEN=" + adminToken})
 	}
 	return s
 }
@@ -102,13 +102,13 @@ func (d docCommand) run(c *cluster, dir string) error {
 // matches: neither a slow node nor a new leader can fail it. A write runs once, so its sample must stop before any
 // line that depends on timing, such as the table of nodes.
 func (d docCommand) check(t *testing.T, s docSession, dir string) (printed []string, err error) {
-	var patience time.Duration
-	if readOnly.MatchString(d.command) {
-		patience = time.Minute
+	var timeout time.Duration
+	if readOnlyCommand.MatchString(d.command) {
+		timeout = time.Minute
 	}
 	tries := 0
-	err = within(patience, func() (err error) {
-		printed, err = d.once(t, s[tries%len(s)], dir)
+	err = poll(timeout, func() (err error) {
+		printed, err = d.runOnce(t, s[tries%len(s)], dir)
 		tries++
 		if err != nil || *updateSamples {
 			return err
@@ -119,7 +119,7 @@ func (d docCommand) check(t *testing.T, s docSession, dir string) (printed []str
 }
 
 // runOnce runs the command, checks the exit code, and returns the output without warnings, which depend on the machine.
-func (d docCommand) once(t *testing.T, env []string, dir string) ([]string, error) {
+func (d docCommand) runOnce(t *testing.T, env []string, dir string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd, err := docShell(ctx, dir, d.command, env...)
@@ -138,7 +138,7 @@ func (d docCommand) once(t *testing.T, env []string, dir string) ([]string, erro
 }
 
 // sampleMasks hide the values that change between runs. Words and the punctuation of dates remain.
-var sampleMasks = []rule{
+var sampleMasks = []replacement{
 	{regexp.MustCompile(`\s+`), " "},
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(ns|µs|ms|s|m|h))+\b`), "DURATION"},
 	{regexp.MustCompile(`\b(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`), "MONTH"},
@@ -150,7 +150,7 @@ var sampleMasks = []rule{
 
 func maskSample(line string) string {
 	for _, m := range sampleMasks {
-		line = m.find.ReplaceAllString(line, m.put)
+		line = m.pattern.ReplaceAllString(line, m.with)
 	}
 	return strings.TrimSpace(line)
 }
@@ -188,20 +188,20 @@ func withSamples(text string, commands []docCommand, printed [][]string) string 
 
 // runCommands runs the commands of a page in dir and returns how many ran. With -update, it rewrites the page's
 // samples.
-func (s docSession) follow(t *testing.T, dir, file, text string) (ran int) {
+func (s docSession) runCommands(t *testing.T, dir, file, text string) (ran int) {
 	t.Helper()
 	_, noCurl := exec.LookPath("curl")
 	commands := docCommands(file, text)
 	printed := make([][]string, len(commands))
 	for i, d := range commands {
 		if strings.HasPrefix(d.command, "curl ") && noCurl != nil {
-			t.Logf("%s: skipped, curl is not installed", d.at)
+			t.Logf("%s: skipped, curl is not installed", d.position)
 			continue
 		}
 		ran++
 		var err error
 		if printed[i], err = d.check(t, s, dir); err != nil {
-			t.Errorf("%s: $ %s\n%v", d.at, d.command, err)
+			t.Errorf("%s: $ %s\n%v", d.position, d.command, err)
 		}
 	}
 	if updated := withSamples(text, commands, printed); *updateSamples && updated != text {

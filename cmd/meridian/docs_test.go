@@ -16,10 +16,10 @@ import (
 )
 
 var (
-	namedFence = regexp.MustCompile("(?ms)^```(?:yaml|dns|text)\n[#;] ([a-z./-]+)\n.*?^```")
-	metricName = regexp.MustCompile(`meridian_[a-z_]+`)
-	link       = regexp.MustCompile(`\]\(([^):]+)\)`)
-	section    = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	namedFence     = regexp.MustCompile("(?ms)^```(?:yaml|dns|text)\n[#;] ([a-z./-]+)\n.*?^```")
+	metricPattern  = regexp.MustCompile(`meridian_[a-z_]+`)
+	linkPattern    = regexp.MustCompile(`\]\(([^):]+)\)`)
+	headingPattern = regexp.MustCompile(`(?m)^#+ (.*)$`)
 )
 
 // docFiles returns the text of README.md and of every page in docs/, by path.
@@ -48,23 +48,23 @@ const steadyMonitor = "interval: 1s, timeout: 1s, fall: 100, rise: 1"
 func TestDocsCommands(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(steadyMonitor, 30)
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.scripted(steadyMonitor)), nil))
-	eventually(t, time.Minute, "every vantage sees every endpoint up", c.agreed)
+	c.startAndConfigure(steadyMonitor, 30)
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.sampleConfig(steadyMonitor)), nil))
+	eventually(t, time.Minute, "every vantage sees every endpoint up", c.checkUnanimouslyUp)
 	ran, pages := 0, docFiles(t)
 	for _, file := range slices.Sorted(maps.Keys(pages)) {
-		if base := filepath.Base(file); !peerPages[base] && base != gameDay && base != backupPage {
+		if base := filepath.Base(file); !pagesWithOwnTests[base] && base != gameDayPage && base != backupPage {
 			ran += runPage(t, c, file, pages[file])
 		}
 	}
 	if ran < 30 {
 		t.Errorf("only %d commands were found; is the search broken?", ran)
 	}
-	eventually(t, time.Minute, "the pages have lifted their drains", c.agreed)
+	eventually(t, time.Minute, "the pages have lifted their drains", c.checkUnanimouslyUp)
 
-	shown, declared := get(t, "http://"+c.nodes[0].api+"/metrics"), declaredMetrics(t)
+	shown, declared := httpGet(t, "http://"+c.nodes[0].apiAddr+"/metrics"), declaredMetrics(t)
 	for file, text := range docFiles(t) {
-		for _, name := range metricName.FindAllString(text, -1) {
+		for _, name := range metricPattern.FindAllString(text, -1) {
 			if !strings.Contains(shown, "# TYPE "+name+" ") && !declared[name] {
 				t.Errorf("%s: there is no metric %s", file, name)
 			}
@@ -78,25 +78,25 @@ func TestDocsCommands(t *testing.T) {
 }
 
 // gameDayPage gets a cluster of its own, because the services of other pages would keep its TTL windows open for long.
-const gameDay = "first-game-day.md"
+const gameDayPage = "first-game-day.md"
 
 // TestFirstGameDay runs the commands of the page, up to the drill's report.
 func TestFirstGameDay(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(steadyMonitor, 5)
-	file := filepath.Join(root, "docs", gameDay)
+	c.startAndConfigure(steadyMonitor, 5)
+	file := filepath.Join(root, "docs", gameDayPage)
 	if ran := runPage(t, c, file, docFiles(t)[file]); ran < 8 {
 		t.Errorf("only %d commands were found; is the search broken?", ran)
 	}
-	c.must(c.healthy())
+	c.must(c.checkHealthy())
 }
 
 // runPage runs the commands of a page in a new directory and returns how many ran. A yaml, dns or text block that
 // starts with a file name in a comment is saved there under that name.
 func runPage(t *testing.T, c *cluster, file, text string) int {
 	t.Helper()
-	return c.docSession().follow(t, pageDir(t, text), file, text)
+	return c.docSession().runCommands(t, pageDir(t, text), file, text)
 }
 
 // pageDir returns a new directory that holds the named blocks of a page as files.
@@ -117,7 +117,7 @@ func pageDir(t *testing.T, text string) string {
 }
 
 // httpGet returns the body at url, and fails the test unless the status is 200.
-func get(t *testing.T, url string) string {
+func httpGet(t *testing.T, url string) string {
 	t.Helper()
 	res, err := http.Get(url)
 	if err != nil {
@@ -135,10 +135,10 @@ func get(t *testing.T, url string) string {
 func TestDocsLinks(t *testing.T) {
 	pages := docFiles(t)
 	for _, name := range []string{"CHANGELOG.md", exampleReadme} {
-		pages[filepath.Join(root, name)] = deployFile(t, name)
+		pages[filepath.Join(root, name)] = readRepoFile(t, name)
 	}
 	for file, text := range pages {
-		for _, m := range link.FindAllStringSubmatch(text, -1) {
+		for _, m := range linkPattern.FindAllStringSubmatch(text, -1) {
 			path, anchor, _ := strings.Cut(m[1], "#")
 			if path == "" {
 				path = filepath.Base(file)
@@ -148,7 +148,7 @@ func TestDocsLinks(t *testing.T) {
 				t.Errorf("%s: %v", file, err)
 			}
 			found := anchor == ""
-			for _, s := range section.FindAllStringSubmatch(string(b), -1) {
+			for _, s := range headingPattern.FindAllStringSubmatch(string(b), -1) {
 				slug := strings.ReplaceAll(strings.ToLower(regexp.MustCompile(`[^\w -]`).ReplaceAllString(s[1], "")), " ", "-")
 				found = found || slug == anchor
 			}
@@ -160,7 +160,7 @@ func TestDocsLinks(t *testing.T) {
 }
 
 func TestDocsIndex(t *testing.T) {
-	readme := deployFile(t, "README.md")
+	readme := readRepoFile(t, "README.md")
 	for file := range docFiles(t) {
 		if name := filepath.Base(file); filepath.Dir(file) == filepath.Join(root, "docs") && !strings.Contains(readme, "(docs/"+name+")") {
 			t.Errorf("README.md does not link to docs/%s", name)
@@ -171,7 +171,7 @@ func TestDocsIndex(t *testing.T) {
 // firstColumn returns the code spans in the first column of a section's table, sorted and without duplicates.
 func firstColumn(t *testing.T, page, heading string) (names []string) {
 	t.Helper()
-	_, text, _ := strings.Cut(deployFile(t, page), "\n## "+heading+"\n")
+	_, text, _ := strings.Cut(readRepoFile(t, page), "\n## "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n## ")
 	span := regexp.MustCompile("`([^`]+)`")
 	for _, cell := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(text, -1) {
@@ -196,7 +196,7 @@ func TestDocsEvents(t *testing.T) {
 			if filepath.Ext(f.Name()) != ".go" || strings.HasSuffix(f.Name(), "_test.go") {
 				continue
 			}
-			for _, m := range literal.FindAllStringSubmatch(deployFile(t, filepath.Join(dir, f.Name())), -1) {
+			for _, m := range literal.FindAllStringSubmatch(readRepoFile(t, filepath.Join(dir, f.Name())), -1) {
 				sent[m[1]] = true
 			}
 		}

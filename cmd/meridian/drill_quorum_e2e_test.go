@@ -11,54 +11,54 @@ import (
 // TestE2EDrillWithoutQuorum kills two of three nodes, including the leader, while a drill holds. The survivor ends the
 // drill's effects by its own clock. Once the others are back, the run is expired and has a report.
 func TestE2EDrillWithoutQuorum(t *testing.T) {
-	if runs() == 1 {
+	if e2eRuns() == 1 {
 		t.Skip("part of make e2e: it waits for the hard end of a drill, a minute at the least")
 	}
 	t.Parallel()
 	c := newCluster(t)
-	c.upDrills()
+	c.startForDrills()
 	hook := startDrillHook(t)
 	var took []time.Duration
-	for n := range min(runs(), 6) {
-		k := drillCase{name: "no quorum", force: 1, result: "expired"}
+	for n := range min(e2eRuns(), 6) {
+		k := drillCase{name: "no quorum", removingControls: 1, result: "expired"}
 		k.plan = `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"rest","wait":"50s"}],"expires":"1m"`
 		silent := n%2 == 0
 		if silent {
 			k.plan = `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"quiet","silenceNode":"NODE"},{"name":"rest","wait":"50s"}],"expires":"1m"`
-			k.feigned = "quiet: NODE stopped answering queries"
+			k.simulationNote = "quiet: NODE stopped answering queries"
 		}
-		d := &drillRun{c: c, kind: &k, hook: hook, region: c.regions[n%len(c.regions)]}
+		d := &drillRun{c: c, testCase: &k, hook: hook, region: c.regions[n%len(c.regions)]}
 		d.start(fmt.Sprintf("q%d", n))
-		d.comes(at("holding"))
+		d.awaitMoment(inPhase("holding"))
 		var killed sync.WaitGroup
-		for _, i := range []int{d.dead, d.others[0]} {
+		for _, i := range []int{d.dead, d.survivors[0]} {
 			killed.Go(c.nodes[i].kill)
 		}
 		killed.Wait()
-		d.others = []int{d.node} // the only survivor
-		d.look(d.node)
-		took = append(took, d.endsAlone(silent))
+		d.survivors = []int{d.node} // the only survivor
+		d.refresh(d.node)
+		took = append(took, d.awaitExpiryAlone(silent))
 		c.start(d.dead)
 		c.start(3 - d.dead - d.node)
-		d.over()
-		d.proven()
+		d.awaitEnd()
+		d.assertOutcome()
 		if t.Failed() {
 			t.Fatalf("that was run %d, silent: %v", n, silent)
 		}
 	}
-	percentiles(t, "hard end of a drill to the only node that is left answering as without it", took)
+	logPercentiles(t, "hard end of a drill to the only node that is left answering as without it", took)
 }
 
 // awaitExpiryAlone checks that the drill stays in force on the surviving node until it expires, and returns how long
 // after that the node answered normally.
-func (d *drillRun) endsAlone(silent bool) time.Duration {
+func (d *drillRun) awaitExpiryAlone(silent bool) time.Duration {
 	c, t := d.c, d.c.t
 	t.Helper()
 	end := d.run.ExpiresAt
 	eventually(t, time.Until(end)+60*time.Second, "the node that is left answers as without the drill", func() error {
 		for _, r := range c.regions {
 			asked := time.Now()
-			a, err := c.ask(d.node, r.client)
+			a, err := c.queryWWW(d.node, r.clientSubnet)
 			switch {
 			case err != nil && !silent:
 				t.Errorf("it does not answer for %s: %v", r.name, err)
@@ -72,10 +72,10 @@ func (d *drillRun) endsAlone(silent bool) time.Duration {
 		return nil
 	})
 	took := time.Since(end)
-	if d.look(d.node); d.run.Over {
+	if d.refresh(d.node); d.run.Over {
 		t.Errorf("a node without a leader holds the run to be %s", d.run.Phase)
 	}
-	if err := c.do(d.node, http.MethodPost, "/drills/"+d.id+"/abort", "", nil, nil); err == nil {
+	if err := c.callAPI(d.node, http.MethodPost, "/drills/"+d.id+"/abort", "", nil, nil); err == nil {
 		t.Error("a node without a leader takes the end of the run")
 	}
 	return took

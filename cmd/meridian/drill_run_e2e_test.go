@@ -20,47 +20,47 @@ import (
 
 // drillRun is one run of a drillCase.
 type drillRun struct {
-	c      *cluster
-	kind   *drillCase
-	second string // of the operator who approves
-	hook   *drillHook
-	region *region // the region that the drill removes
-	signal string
-	fill   *strings.Replacer // fills in the case's placeholders
+	c             *cluster
+	testCase      *drillCase
+	approverToken string // of the operator who approves
+	hook          *drillHook
+	region        *region // the region that the drill removes
+	signal        string
+	fill          *strings.Replacer // fills in the case's placeholders
 
 	id         string
 	dead, node int   // indexes of the killed leader, and of the node that is silenced or ignored
-	others     []int // indexes of the surviving nodes
+	survivors  []int // indexes of the surviving nodes
 	run        api.Drill
-	tag        string // changes after each step
+	etag       string // changes after each step
 }
 
 // refresh reads the run from node i.
-func (d *drillRun) look(i int) {
+func (d *drillRun) refresh(i int) {
 	d.c.t.Helper()
-	res, b, err := d.c.call(i, http.MethodGet, "/drills/"+d.id, "", nil)
+	res, b, err := d.c.rawRequest(i, http.MethodGet, "/drills/"+d.id, "", nil)
 	if err != nil || res.StatusCode != http.StatusOK {
 		d.c.t.Fatalf("the run %s at node %d: %v, %s", d.id, i, err, b)
 	}
 	var run api.Drill
 	d.c.must(json.Unmarshal(b, &run))
-	d.run, d.tag = run, res.Header.Get("ETag")
+	d.run, d.etag = run, res.Header.Get("ETag")
 }
 
 // isRunning reports whether the named step is running.
-func (d *drillRun) running(step string) bool {
+func (d *drillRun) isRunning(step string) bool {
 	return slices.ContainsFunc(d.run.Steps, func(st api.DrillStepRun) bool { return st.Name == step && st.State == "running" })
 }
 
 // hasRemovedRegion reports whether a step has drained the region or forced it down.
-func (d *drillRun) acts() bool {
+func (d *drillRun) hasRemovedRegion() bool {
 	return slices.ContainsFunc(d.run.Steps, func(st api.DrillStepRun) bool {
 		return (st.Kind == "drain" || st.Kind == "force-down") && len(st.Controls) > 0
 	})
 }
 
 // stepsEnd returns when the last of the running timed steps ends, or the zero time.
-func (d *drillRun) due() (until time.Time) {
+func (d *drillRun) stepsEnd() (until time.Time) {
 	for _, st := range d.run.Steps {
 		if st.State == "running" && (st.Kind == "wait" || st.Kind == "window" || st.Kind == "lower-ttl") && st.Until.After(until) {
 			until = st.Until
@@ -70,26 +70,26 @@ func (d *drillRun) due() (until time.Time) {
 }
 
 // post sends an action on the run to a surviving node, with a token and an idempotency key.
-func (d *drillRun) post(what, as string) error {
-	res, b, err := d.c.call(d.others[0], http.MethodPost, "/drills/"+d.id+"/"+what, "", map[string]string{"Authorization": "Bearer " + as, "Idempotency-Key": d.id + "-" + what})
+func (d *drillRun) post(action, bearer string) error {
+	res, b, err := d.c.rawRequest(d.survivors[0], http.MethodPost, "/drills/"+d.id+"/"+action, "", map[string]string{"Authorization": "Bearer " + bearer, "Idempotency-Key": d.id + "-" + action})
 	if err == nil && res.StatusCode/100 != 2 {
 		err = &httpError{res.StatusCode, string(b)}
 		if res.StatusCode != http.StatusServiceUnavailable {
-			d.c.t.Fatalf("%s: %v", what, err)
+			d.c.t.Fatalf("%s: %v", action, err)
 		}
 	}
 	return err
 }
 
 // assertRegionOut checks that no surviving node answers with the region while the drill has removed it.
-func (d *drillRun) isOut() {
+func (d *drillRun) assertRegionOut() {
 	d.c.t.Helper()
-	if !d.acts() {
+	if !d.hasRemovedRegion() {
 		d.c.t.Fatalf("nothing is out: %+v", d.run)
 	}
-	for _, i := range d.others {
-		a, err := d.c.ask(i, d.region.client)
-		if d.look(i); !d.acts() {
+	for _, i := range d.survivors {
+		a, err := d.c.queryWWW(i, d.region.clientSubnet)
+		if d.refresh(i); !d.hasRemovedRegion() {
 			return // the drill has moved on
 		}
 		if err != nil || len(a) != 1 || a[0] == d.region.host() {
@@ -99,11 +99,11 @@ func (d *drillRun) isOut() {
 }
 
 // assertNodeSilent checks that the silenced node does not answer, and that the other survivor does.
-func (d *drillRun) isSilent() {
+func (d *drillRun) assertNodeSilent() {
 	d.c.t.Helper()
-	for _, i := range d.others {
-		a, err := d.c.ask(i, d.region.client)
-		if d.look(d.others[0]); string(d.run.Phase) != "holding" {
+	for _, i := range d.survivors {
+		a, err := d.c.queryWWW(i, d.region.clientSubnet)
+		if d.refresh(d.survivors[0]); string(d.run.Phase) != "holding" {
 			return
 		}
 		if (err != nil) != (i == d.node) {
@@ -113,14 +113,14 @@ func (d *drillRun) isSilent() {
 }
 
 // assertSilentAfterRestart checks that the silenced node stays silent after its restart, if the drill still holds.
-func (d *drillRun) back() {
+func (d *drillRun) assertSilentAfterRestart() {
 	d.c.t.Helper()
 	eventually(d.c.t, 60*time.Second, "the killed node is back", func() error {
 		_, err := d.c.status(d.node)
 		return err
 	})
-	a, err := d.c.ask(d.node, d.region.client)
-	if d.look(d.others[0]); string(d.run.Phase) != "holding" {
+	a, err := d.c.queryWWW(d.node, d.region.clientSubnet)
+	if d.refresh(d.survivors[0]); string(d.run.Phase) != "holding" {
 		d.c.t.Logf("the killed node came back too late to be silent")
 	} else if err == nil {
 		d.c.t.Errorf("the silenced node answers %v when it is back", a)
@@ -128,10 +128,10 @@ func (d *drillRun) back() {
 }
 
 // awaitEnd waits until a surviving node reports that the run is over.
-func (d *drillRun) over() {
+func (d *drillRun) awaitEnd() {
 	d.c.t.Helper()
 	eventually(d.c.t, 90*time.Second, "the run is over", func() error {
-		if d.look(d.others[0]); !d.run.Over {
+		if d.refresh(d.survivors[0]); !d.run.Over {
 			return fmt.Errorf("it is %s: %+v", d.run.Phase, d.run.Timeline)
 		}
 		return nil
@@ -140,14 +140,14 @@ func (d *drillRun) over() {
 
 // assertOutcome checks that all nodes have the same run and report, that each step happened once, and that no effect of
 // the drill remains.
-func (d *drillRun) proven() {
+func (d *drillRun) assertOutcome() {
 	c, t := d.c, d.c.t
 	t.Helper()
 	var bodies [2][]byte
 	eventually(t, 60*time.Second, "all nodes have the report", func() error {
 		for i := range c.nodes {
 			for n, path := range []string{"/drills/" + d.id, "/reports/" + d.id} {
-				res, b, err := c.call(i, http.MethodGet, path, "", nil)
+				res, b, err := c.rawRequest(i, http.MethodGet, path, "", nil)
 				switch {
 				case err != nil:
 					return err
@@ -164,35 +164,35 @@ func (d *drillRun) proven() {
 	var report api.Report
 	c.must(json.Unmarshal(bodies[0], &d.run))
 	c.must(json.Unmarshal(bodies[1], &report))
-	d.told(&report)
-	d.once()
+	d.assertReport(&report)
+	d.assertControlsOnce()
 	eventually(t, 60*time.Second, "every node answers as before", func() error {
 		for i := range c.nodes {
 			for _, r := range c.regions {
-				if a, err := c.ask(i, r.client); err != nil || len(a) != 1 || a[0] != r.host() {
+				if a, err := c.queryWWW(i, r.clientSubnet); err != nil || len(a) != 1 || a[0] != r.host() {
 					return fmt.Errorf("node %d answers %v, %v for %s", i, a, err, r.name)
 				}
 			}
 		}
 		return nil
 	})
-	c.sameState()
+	c.awaitSameState()
 	eventually(t, 60*time.Second, "all nodes are there and hold all endpoints to be up", func() error {
-		st, err := c.status(d.others[0])
+		st, err := c.status(d.survivors[0])
 		for _, m := range st.Members {
 			if !m.Reachable {
 				return fmt.Errorf("%s is not reached", m.Node)
 			}
 		}
-		return errors.Join(err, c.healthy())
+		return errors.Join(err, c.checkHealthy())
 	})
 }
 
 // assertReport checks the report's result, timeline, steps and times.
-func (d *drillRun) told(report *api.Report) {
+func (d *drillRun) assertReport(report *api.Report) {
 	c, t := d.c, d.c.t
 	t.Helper()
-	want := d.kind.result
+	want := d.testCase.result
 	if want == "" {
 		want = "done"
 	}
@@ -200,7 +200,7 @@ func (d *drillRun) told(report *api.Report) {
 		t.Errorf("the run is %s (%s, %s) and its report says %s; want %s", d.run.Phase, d.run.Code, d.run.Problem, report.Result, want)
 	}
 	var list struct{ Items []api.Report }
-	c.must(c.do(d.others[0], http.MethodGet, "/reports", "", nil, &list))
+	c.must(c.callAPI(d.survivors[0], http.MethodGet, "/reports", "", nil, &list))
 	if n := len(slices.DeleteFunc(list.Items, func(r api.Report) bool { return r.Drill != d.id })); n != 1 {
 		t.Errorf("%d reports of the run", n)
 	}
@@ -217,7 +217,7 @@ func (d *drillRun) told(report *api.Report) {
 	if last := report.Timeline[len(report.Timeline)-1]; last.Phase != want || !strings.HasPrefix(last.Text, want) {
 		t.Errorf("the timeline ends with %+v", last)
 	}
-	if text := d.fill.Replace(d.kind.feigned); text != "" && !slices.ContainsFunc(report.Timeline, func(n api.DrillNote) bool { return n.Text == text }) {
+	if text := d.fill.Replace(d.testCase.simulationNote); text != "" && !slices.ContainsFunc(report.Timeline, func(n api.DrillNote) bool { return n.Text == text }) {
 		t.Errorf("the timeline does not have %q: %+v", text, report.Timeline)
 	}
 	for _, st := range report.Steps {
@@ -225,7 +225,7 @@ func (d *drillRun) told(report *api.Report) {
 			t.Errorf("the step %s is %s", st.Name, st.State)
 		}
 	}
-	if d.kind.force > 0 && want != "expired" {
+	if d.testCase.removingControls > 0 && want != "expired" {
 		var unknown []string
 		for _, n := range report.Nodes {
 			if !n.Reachable || n.PublishedAt.IsZero() {
@@ -243,14 +243,14 @@ func (d *drillRun) told(report *api.Report) {
 			t.Errorf("the report's times are %+v, achieved %q", a, report.Achieved)
 		}
 	}
-	d.hook.one(t, d.id)
+	d.hook.assertRetriedWithSameKey(t, d.id)
 }
 
 // assertControlsOnce checks in the audit log that the run created and removed each expected control exactly once.
-func (d *drillRun) once() {
+func (d *drillRun) assertControlsOnce() {
 	c, t := d.c, d.c.t
 	t.Helper()
-	res, b, err := c.call(d.dead, http.MethodGet, "/audit?refused=false&object=control/", "", map[string]string{"Accept": "application/x-ndjson"})
+	res, b, err := c.rawRequest(d.dead, http.MethodGet, "/audit?refused=false&object=control/", "", map[string]string{"Accept": "application/x-ndjson"})
 	if err != nil || res.StatusCode != http.StatusOK {
 		t.Fatalf("%v, %s", err, b)
 	}
@@ -285,11 +285,11 @@ func (d *drillRun) once() {
 			force++
 		}
 	}
-	if near != d.kind.near || force != d.kind.force {
-		t.Errorf("the run made %d controls that lower TTLs and %d that take the region out; want %d and %d", near, force, d.kind.near, d.kind.force)
+	if near != d.testCase.ttlControls || force != d.testCase.removingControls {
+		t.Errorf("the run made %d controls that lower TTLs and %d that take the region out; want %d and %d", near, force, d.testCase.ttlControls, d.testCase.removingControls)
 	}
 	var left struct{ Items []struct{ ID, Drill string } }
-	if c.must(c.do(d.dead, http.MethodGet, "/controls", "", nil, &left)); len(left.Items) > 0 {
+	if c.must(c.callAPI(d.dead, http.MethodGet, "/controls", "", nil, &left)); len(left.Items) > 0 {
 		t.Errorf("controls are left: %+v", left.Items)
 	}
 }
@@ -323,7 +323,7 @@ func startDrillHook(t *testing.T) *drillHook {
 }
 
 // callCount returns the number of calls with an idempotency key.
-func (h *drillHook) called(key string) int {
+func (h *drillHook) callCount(key string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.keys[key]
@@ -331,7 +331,7 @@ func (h *drillHook) called(key string) int {
 
 // assertRetriedWithSameKey checks that a run's calls share one key, and that there are at least two: the one that hung,
 // and the next leader's.
-func (h *drillHook) one(t *testing.T, id string) {
+func (h *drillHook) assertRetriedWithSameKey(t *testing.T, id string) {
 	t.Helper()
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -15,10 +15,10 @@ import (
 )
 
 // fastMonitor is the monitor timing of most tests.
-const fast = "interval: 1s, timeout: 500ms, fall: 3, rise: 2"
+const fastMonitor = "interval: 1s, timeout: 500ms, fall: 3, rise: 2"
 
 // e2eRuns returns how often to repeat each scenario: once in `make test`, 30 times in `make e2e`.
-func runs() int {
+func e2eRuns() int {
 	if n, err := strconv.Atoi(os.Getenv("MERIDIAN_E2E_RUNS")); err == nil && n > 0 {
 		return n
 	}
@@ -26,7 +26,7 @@ func runs() int {
 }
 
 // logPercentiles sorts the measurements and logs their percentiles. It asserts nothing.
-func percentiles(t *testing.T, what string, list []time.Duration) {
+func logPercentiles(t *testing.T, what string, list []time.Duration) {
 	t.Helper()
 	slices.Sort(list)
 	at := func(p float64) time.Duration {
@@ -42,14 +42,14 @@ func TestE2EFailover(t *testing.T) {
 	var detect, total []time.Duration
 	var c *cluster
 	end := func() {}
-	for run := range runs() {
+	for run := range e2eRuns() {
 		if run%3 == 0 { // a new cluster, because a region's second failure would earn it a flap penalty
 			end()
 			c = newCluster(t)
-			c.up(fast, 5)
-			stop := c.load(0, 1, 2)
+			c.startAndConfigure(fastMonitor, 5)
+			stop := c.startLoad(0, 1, 2)
 			end = func() {
-				clean(t, stop())
+				assertNoFailedQueries(t, stop())
 				for _, p := range c.nodes {
 					p.kill()
 				}
@@ -57,10 +57,10 @@ func TestE2EFailover(t *testing.T) {
 		}
 		r := c.regions[run%3]
 		began := time.Now()
-		r.breaks(t)
-		last := gone(t, c.askers, r.host(), time.Second, 60*time.Second)
+		r.fail(t)
+		last := awaitDeparture(t, c.loads, r.host(), time.Second, 60*time.Second)
 		r.mu.Lock()
-		probes := slices.Clone(r.refused)
+		probes := slices.Clone(r.resets)
 		r.mu.Unlock()
 		if len(probes) < 2 {
 			t.Fatalf("the region was left after %d failed probes; two vantages must have seen it", len(probes))
@@ -72,7 +72,7 @@ func TestE2EFailover(t *testing.T) {
 		r.heal(t)
 		eventually(t, 60*time.Second, r.name+" is answered again", func() error {
 			for i := range c.nodes {
-				if a, err := c.ask(i, r.client); err != nil || len(a) != 1 || a[0] != r.host() {
+				if a, err := c.queryWWW(i, r.clientSubnet); err != nil || len(a) != 1 || a[0] != r.host() {
 					return fmt.Errorf("node %d answers %v, %v", i, a, err)
 				}
 			}
@@ -80,17 +80,17 @@ func TestE2EFailover(t *testing.T) {
 		})
 	}
 	end()
-	percentiles(t, "first failed probe at the deciding vantage to the last answer at any node (interval 1s, fall 3, timeout 500ms)", detect)
-	percentiles(t, "backend stopped to the last answer at any node", total)
+	logPercentiles(t, "first failed probe at the deciding vantage to the last answer at any node (interval 1s, fall 3, timeout 500ms)", detect)
+	logPercentiles(t, "backend stopped to the last answer at any node", total)
 }
 
 // After kill -9 of the leader, the other nodes lose no query, elect a new leader and change no verdict.
 func TestE2ELeaderKilled(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(fast, 5)
+	c.startAndConfigure(fastMonitor, 5)
 	var took []time.Duration
-	for range runs() {
+	for range e2eRuns() {
 		dead := c.leader()
 		var others []int
 		for i := range c.nodes {
@@ -99,7 +99,7 @@ func TestE2ELeaderKilled(t *testing.T) {
 			}
 		}
 		events := c.events(others[0])
-		stop := c.load(others...)
+		stop := c.startLoad(others...)
 		began := time.Now()
 		c.nodes[dead].kill()
 		eventually(t, 60*time.Second, "another leader", func() error {
@@ -112,11 +112,11 @@ func TestE2ELeaderKilled(t *testing.T) {
 			return errors.New("none yet")
 		})
 		took = append(took, time.Since(began))
-		c.quiet(events, began, 60*time.Second)
-		clean(t, stop())
+		c.assertOnlyLeaderChanges(events, began, 60*time.Second)
+		assertNoFailedQueries(t, stop())
 		c.start(dead)
 		eventually(t, 60*time.Second, "the killed node answers and follows", func() error {
-			if _, err := c.ask(dead, c.regions[0].client); err != nil {
+			if _, err := c.queryWWW(dead, c.regions[0].clientSubnet); err != nil {
 				return err
 			}
 			st, err := c.status(dead)
@@ -126,12 +126,12 @@ func TestE2ELeaderKilled(t *testing.T) {
 			return err
 		})
 	}
-	percentiles(t, "kill -9 of the leader to a new one", took)
+	logPercentiles(t, "kill -9 of the leader to a new one", took)
 }
 
 // assertOnlyLeaderChanges reads events for the duration d. It fails the test if a verdict changes, or if the leader
 // does not.
-func (c *cluster) quiet(events <-chan event, began time.Time, d time.Duration) {
+func (c *cluster) assertOnlyLeaderChanges(events <-chan event, began time.Time, d time.Duration) {
 	c.t.Helper()
 	moved := false
 	limit := time.After(d)
@@ -156,13 +156,13 @@ func (c *cluster) quiet(events <-chan event, began time.Time, d time.Duration) {
 
 // All nodes are killed right after a write and a drain. Each one, restarted alone, answers with the drain in force and
 // promptly refuses writes. The same holds without its Raft directory.
-func TestE2EColdAndAlone(t *testing.T) {
+func TestE2EColdStartAlone(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(fast, 5)
+	c.startAndConfigure(fastMonitor, 5)
 	zone := strings.Replace(string(demoZone), "192.0.2.25", "192.0.2.26", 1)
-	c.must(c.do(1, http.MethodPut, "/zones/"+c.zone, "text/dns", []byte(zone), nil))
-	out, err := c.run(2, "drain", "region/us-east", "--reason", "test of a cold start")
+	c.must(c.callAPI(1, http.MethodPut, "/zones/"+c.zone, "text/dns", []byte(zone), nil))
+	out, err := c.runCLI(2, "drain", "region/us-east", "--reason", "test of a cold start")
 	if err != nil {
 		t.Fatalf("drain: %v\n%s", err, out)
 	}
@@ -178,7 +178,7 @@ func TestE2EColdAndAlone(t *testing.T) {
 			}
 			c.start(i)
 			eventually(t, 30*time.Second, p.name+" answers alone", func() error {
-				a, err := c.ask(i, c.regions[0].client)
+				a, err := c.queryWWW(i, c.regions[0].clientSubnet)
 				if err != nil {
 					return err
 				}
@@ -188,13 +188,13 @@ func TestE2EColdAndAlone(t *testing.T) {
 				return nil
 			})
 			for _, r := range c.regions[1:] {
-				if a, err := c.ask(i, r.client); err != nil || len(a) != 1 || a[0] != r.host() {
+				if a, err := c.queryWWW(i, r.clientSubnet); err != nil || len(a) != 1 || a[0] != r.host() {
 					t.Errorf("%s alone answers %v, %v for %s", p.name, a, err, r.name)
 				}
 			}
 			var refused *httpError
 			began := time.Now()
-			err := c.do(i, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil)
+			err := c.callAPI(i, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil)
 			if !errors.As(err, &refused) || refused.status != http.StatusServiceUnavailable {
 				t.Errorf("%s alone takes a write: %v", p.name, err)
 			}
@@ -209,16 +209,16 @@ func TestE2EColdAndAlone(t *testing.T) {
 func TestE2ETwoRegionsDie(t *testing.T) {
 	t.Parallel()
 	var took []time.Duration
-	for run := range runs() {
+	for run := range e2eRuns() {
 		c := newCluster(t)
-		c.up(fast, 5)
+		c.startAndConfigure(fastMonitor, 5)
 		alive := run % 3
-		stop := c.load(alive)
+		stop := c.startLoad(alive)
 		began := time.Now()
 		var all sync.WaitGroup
 		for i, r := range c.regions {
 			if i != alive {
-				all.Go(func() { r.breaks(t) })
+				all.Go(func() { r.fail(t) })
 				all.Go(c.nodes[i].kill)
 			}
 		}
@@ -226,16 +226,16 @@ func TestE2ETwoRegionsDie(t *testing.T) {
 		var last time.Time
 		for i, r := range c.regions {
 			if i != alive {
-				if l := gone(t, c.askers, r.host(), time.Second, 90*time.Second); l.After(last) {
+				if l := awaitDeparture(t, c.loads, r.host(), time.Second, 90*time.Second); l.After(last) {
 					last = l
 				}
 			}
 		}
 		took = append(took, last.Sub(began))
-		clean(t, stop())
+		assertNoFailedQueries(t, stop())
 		for _, p := range c.nodes {
 			p.kill()
 		}
 	}
-	percentiles(t, "two regions dead to the survivor's last answer with either (grace 10s, fall 3, interval 1s, timeout 500ms)", took)
+	logPercentiles(t, "two regions dead to the survivor's last answer with either (grace 10s, fall 3, interval 1s, timeout 500ms)", took)
 }

@@ -16,21 +16,21 @@ import (
 func TestE2ETwoEditors(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.upAudited()
+	c.startWithAudit()
 	const rounds = 50
 	for _, path := range []string{"/pools/shared", "/pools/own-0", "/pools/own-1"} {
-		c.must(c.do(0, http.MethodPut, path, "application/json", fmt.Appendf(nil, `{"name":%q,"endpoints":[{"name":"editor-0","address":"10.1.0.0"},{"name":"editor-1","address":"10.2.0.0"}]}`, strings.TrimPrefix(path, "/pools/")), nil))
+		c.must(c.callAPI(0, http.MethodPut, path, "application/json", fmt.Appendf(nil, `{"name":%q,"endpoints":[{"name":"editor-0","address":"10.1.0.0"},{"name":"editor-1","address":"10.2.0.0"}]}`, strings.TrimPrefix(path, "/pools/")), nil))
 	}
 	// The RRsets of a zone share its revision, so editors of different names conflict too, and must not lose updates
 	// either.
 	for _, name := range []string{"shared", "own-0", "own-1"} {
-		c.must(c.do(0, http.MethodPut, "/zones/example.com/rrsets/"+name+".example.com/TXT", "application/json", []byte(`{"ttl":60,"records":["\"0 0\""]}`), nil))
+		c.must(c.callAPI(0, http.MethodPut, "/zones/example.com/rrsets/"+name+".example.com/TXT", "application/json", []byte(`{"ttl":60,"records":["\"0 0\""]}`), nil))
 	}
 	var refused atomic.Int64
 	// add applies an edit to an object, and retries until its precondition holds.
 	add := func(node int, path, field string, edit func(string) (string, error)) {
 		for {
-			res, b, err := c.call(node, http.MethodGet, path, "", nil)
+			res, b, err := c.rawRequest(node, http.MethodGet, path, "", nil)
 			if err != nil || res.StatusCode != http.StatusOK {
 				t.Errorf("%s: %v, %s", path, err, b)
 				return
@@ -40,7 +40,7 @@ func TestE2ETwoEditors(t *testing.T) {
 				t.Errorf("%s of %s: %v", field, path, err)
 				return
 			}
-			put, b, err := c.call(node, http.MethodPut, path, body, map[string]string{"If-Match": res.Header.Get("ETag")})
+			put, b, err := c.rawRequest(node, http.MethodPut, path, body, map[string]string{"If-Match": res.Header.Get("ETag")})
 			switch {
 			case err != nil:
 				t.Errorf("%s: %v", path, err)
@@ -97,7 +97,7 @@ func TestE2ETwoEditors(t *testing.T) {
 		})
 	}
 	all.Wait()
-	c.sameState()
+	c.awaitSameState()
 	if refused.Load() == 0 {
 		t.Error("no write was refused, so the editors were never in each other's way")
 	}
@@ -105,14 +105,14 @@ func TestE2ETwoEditors(t *testing.T) {
 	for i := range c.nodes {
 		for name, want := range map[string][2]int{"shared": {rounds, rounds}, "own-0": {rounds, 0}, "own-1": {0, rounds}} {
 			var p struct{ Endpoints []struct{ Address string } }
-			c.must(c.do(i, http.MethodGet, "/pools/"+name, "", nil, &p))
+			c.must(c.callAPI(i, http.MethodGet, "/pools/"+name, "", nil, &p))
 			for editor, n := range want {
 				if got, want := p.Endpoints[editor].Address, fmt.Sprintf("10.%d.0.%d", editor+1, n); got != want {
 					t.Errorf("node %d: pool %s has %s, want %s", i, name, got, want)
 				}
 			}
 			var s struct{ Records []string }
-			c.must(c.do(i, http.MethodGet, "/zones/example.com/rrsets/"+name+".example.com/TXT", "", nil, &s))
+			c.must(c.callAPI(i, http.MethodGet, "/zones/example.com/rrsets/"+name+".example.com/TXT", "", nil, &s))
 			if want := fmt.Sprintf(`"%d %d"`, want[0], want[1]); len(s.Records) != 1 || s.Records[0] != want {
 				t.Errorf("node %d: RRset %s counts %v, want %s", i, name, s.Records, want)
 			}

@@ -65,11 +65,11 @@ func syncExternalDNS(t *testing.T, provider []string, owner string, want ...sour
 func (c *cluster) startWebhook(t *testing.T, token string) []string {
 	file, err := binary()
 	c.must(err)
-	addr := freePort(t, "127.0.0.1")
-	cmd := exec.Command(file, "externaldns", "--listen", addr, "--addr", c.nodes[1].api)
+	addr := freeAddr(t, "127.0.0.1")
+	cmd := exec.Command(file, "externaldns", "--listen", addr, "--addr", c.nodes[1].apiAddr)
 	cmd.Env, cmd.Stderr = append(os.Environ(), "MERIDIAN_TOKEN="+token), t.Output()
 	c.must(cmd.Start())
-	t.Cleanup(func() { stop(cmd) })
+	t.Cleanup(func() { stopProcess(cmd) })
 	eventually(t, time.Minute, "the provider listens", func() error {
 		res, err := http.Get("http://" + addr + "/healthz")
 		if err != nil {
@@ -85,25 +85,25 @@ func TestE2EExternalDNS(t *testing.T) {
 		t.Skip("external-dns is not installed: make bin/tools/external-dns")
 	}
 	c := newCluster(t)
-	c.up(steadyMonitor, 5)
+	c.startAndConfigure(steadyMonitor, 5)
 	answers := func(name string, region int, want ...string) {
 		t.Helper()
-		q := question(c.regions[region].client)
+		q := wwwQuery(c.regions[region].clientSubnet)
 		q.Question[0].Name = name + "."
-		if m, err := dns.Exchange(q, c.nodes[1].dns); err != nil || !slices.Equal(addresses(m), want) {
+		if m, err := dns.Exchange(q, c.nodes[1].dnsAddr); err != nil || !slices.Equal(answerAddresses(m), want) {
 			t.Fatalf("%s: got %v (%v), want %v", name, m, err, want)
 		}
 	}
 	var made struct{ Token, Secret string }
-	c.must(c.do(0, http.MethodPost, "/tokens", "application/json",
+	c.must(c.callAPI(0, http.MethodPost, "/tokens", "application/json",
 		[]byte(`{"name":"external-dns","role":"editor","scopes":["zone/example.com","service/*.example.com","pool/*"]}`), &made))
 	webhook := c.startWebhook(t, made.Token)
 
-	c.must(c.do(0, http.MethodPost, "/tsig-keys", "application/json", []byte(`{"name":"k8s","grants":["subtree:example.com"]}`), &made))
-	if out, err := c.run(0, "zone", "transfer", "enable", "example.com", "--allow", "127.0.0.0/8", "--key", "k8s"); err != nil {
+	c.must(c.callAPI(0, http.MethodPost, "/tsig-keys", "application/json", []byte(`{"name":"k8s","grants":["subtree:example.com"]}`), &made))
+	if out, err := c.runCLI(0, "zone", "transfer", "enable", "example.com", "--allow", "127.0.0.0/8", "--key", "k8s"); err != nil {
 		t.Fatal(out, err)
 	}
-	host, port, _ := net.SplitHostPort(c.nodes[1].dns)
+	host, port, _ := net.SplitHostPort(c.nodes[1].dnsAddr)
 	rfc2136 := []string{"--provider=rfc2136", "--rfc2136-host=" + host, "--rfc2136-port=" + port, "--rfc2136-zone=example.com",
 		"--rfc2136-tsig-keyname=k8s", "--rfc2136-tsig-secret=" + made.Secret, "--rfc2136-tsig-secret-alg=hmac-sha256", "--rfc2136-tsig-axfr"}
 

@@ -19,7 +19,7 @@ import (
 
 // corruptFiles rewrites the files that match pattern in the data directory of a stopped node. The edit must change each
 // file.
-func (f *faulty) alter(i int, pattern string, edit func(b []byte) []byte) {
+func (f *faultCluster) corruptFiles(i int, pattern string, edit func(b []byte) []byte) {
 	f.t.Helper()
 	files, err := filepath.Glob(filepath.Join(f.nodes[i].dataDir, pattern))
 	f.must(err)
@@ -38,49 +38,49 @@ func (f *faulty) alter(i int, pattern string, edit func(b []byte) []byte) {
 }
 
 // awaitReady waits until node i reports that it is ready.
-func (f *faulty) isReady(i int) {
+func (f *faultCluster) awaitReady(i int) {
 	f.t.Helper()
-	eventually(f.t, 60*time.Second, f.nodes[i].name+" is ready", func() error { return f.ready(i) })
+	eventually(f.t, 60*time.Second, f.nodes[i].name+" is ready", func() error { return f.checkReady(i) })
 }
 
 // A flipped bit in the Raft log reaches no answer, neither on the damaged node nor on a node that replicates from it.
 func TestFaultFlippedBitInTheLog(t *testing.T) {
-	f := newFaulty(t, 3)
-	f.bank(0, bank)
-	f.writes(20, 0, 1, 2)
-	sick := (f.leader() + 1) % 3
-	f.nodes[sick].kill()
-	f.alter(sick, "raft/raft.db", func(b []byte) []byte { // 192.0.2.3 and 192.0.2.2, as the log encodes them
+	f := newFaultCluster(t, 3)
+	f.setBankAddress(0, currentBankAddress)
+	f.writeMany(20, 0, 1, 2)
+	damaged := (f.leader() + 1) % 3
+	f.nodes[damaged].kill()
+	f.corruptFiles(damaged, "raft/raft.db", func(b []byte) []byte { // 192.0.2.3 and 192.0.2.2, as the log encodes them
 		return bytes.ReplaceAll(b, []byte("wAACAw"), []byte("wAACAv"))
 	})
-	w := f.watch(sick)
-	f.start(sick)
-	f.isReady(sick)
+	w := f.watchBank(damaged)
+	f.start(damaged)
+	f.awaitReady(damaged)
 	for range 9 {
 		l := f.leader()
-		if l == sick {
+		if l == damaged {
 			break
 		}
 		_ = f.nodes[l].cmd.Process.Signal(syscall.SIGTERM) // transfers leadership
 		<-f.nodes[l].exited
 		f.leader()
 		f.start(l)
-		f.isReady(l)
+		f.awaitReady(l)
 	}
-	if f.leader() != sick {
+	if f.leader() != damaged {
 		t.Fatal("the node does not come to lead")
 	}
-	fresh := (sick + 1) % 3
+	fresh := (damaged + 1) % 3
 	f.nodes[fresh].kill()
-	f.lose(fresh)
-	f.configure(fresh, `join: ["`+f.nodes[sick].cluster+`"]`)
-	other := f.watch(fresh)
+	f.wipeDisk(fresh)
+	f.writeConfig(fresh, `join: ["`+f.nodes[damaged].clusterAddr+`"]`)
+	other := f.watchBank(fresh)
 	f.start(fresh)
-	f.isReady(fresh)
-	other.answers(t)
-	w.only(t, "the node with the damaged log", bank)
-	other.only(t, "a node that is built from it", bank)
-	out, err := f.run(sick, "cluster", "status")
+	f.awaitReady(fresh)
+	other.awaitAnswer(t)
+	w.assertOnly(t, "the node with the damaged log", currentBankAddress)
+	other.assertOnly(t, "a node that is built from it", currentBankAddress)
+	out, err := f.runCLI(damaged, "cluster", "status")
 	f.must(err)
 	if strings.Contains(out, "different states") {
 		t.Errorf("the nodes do not agree:\n%s", out)
@@ -89,29 +89,29 @@ func TestFaultFlippedBitInTheLog(t *testing.T) {
 
 // A node whose journal is damaged answers from its other copy of the state, with or without its peers.
 func TestFaultDamagedJournal(t *testing.T) {
-	f := newFaulty(t, 3)
-	f.bank(0, bank)
+	f := newFaultCluster(t, 3)
+	f.setBankAddress(0, currentBankAddress)
 	flip := func(b []byte) []byte { b[len(b)/2] ^= 1; return b }
 	f.nodes[2].kill()
-	f.alter(2, "journal/base-*", flip)
-	w := f.watch(2)
+	f.corruptFiles(2, "journal/base-*", flip)
+	w := f.watchBank(2)
 	f.start(2)
-	f.isReady(2)
-	w.answers(t)
-	w.only(t, "the node with the damaged journal", bank)
+	f.awaitReady(2)
+	w.awaitAnswer(t)
+	w.assertOnly(t, "the node with the damaged journal", currentBankAddress)
 	for _, p := range f.nodes {
 		p.kill()
 	}
-	f.alter(2, "journal/base-*", flip)
-	w = f.watch(2)
+	f.corruptFiles(2, "journal/base-*", flip)
+	w = f.watchBank(2)
 	f.start(2)
-	f.isReady(2)
-	w.answers(t)
-	w.only(t, "it, alone", bank)
+	f.awaitReady(2)
+	w.awaitAnswer(t)
+	w.assertOnly(t, "it, alone", currentBankAddress)
 }
 
 // journalState returns the state in the journal of a stopped node.
-func (f *faulty) journalled(i int) *policy.State {
+func (f *faultCluster) journalState(i int) *policy.State {
 	f.t.Helper()
 	_, s, err := journal.Open(filepath.Join(f.nodes[i].dataDir, "journal"), slog.New(slog.DiscardHandler))
 	f.must(err)
@@ -122,47 +122,47 @@ func (f *faulty) journalled(i int) *policy.State {
 // disk error that an earlier version missed. It stops serving that state and takes over the others', even if it is the
 // leader.
 func TestFaultWrongState(t *testing.T) {
-	f := newFaulty(t, 3)
-	f.bank(0, closed)
-	sick := f.leader()
-	f.nodes[sick].kill()
-	wrong := f.journalled(sick).Clone()
-	f.start(sick)
-	f.isReady(sick)
-	f.bank(sick, bank)
+	f := newFaultCluster(t, 3)
+	f.setBankAddress(0, secondBankAddress)
+	diverged := f.leader()
+	f.nodes[diverged].kill()
+	wrong := f.journalState(diverged).Clone()
+	f.start(diverged)
+	f.awaitReady(diverged)
+	f.setBankAddress(diverged, currentBankAddress)
 	for _, p := range f.nodes { // all of them, so that the diverged node may be elected
 		p.kill()
 	}
-	wrong.Header = f.journalled(sick).Header
-	dir := filepath.Join(f.nodes[sick].dataDir, "journal")
+	wrong.Header = f.journalState(diverged).Header
+	dir := filepath.Join(f.nodes[diverged].dataDir, "journal")
 	f.must(os.RemoveAll(dir))
 	f.must(os.Mkdir(dir, 0o700))
 	file, err := os.Create(filepath.Join(dir, fmt.Sprintf("base-%016x", wrong.Index)))
 	f.must(err)
 	f.must(errors.Join(change.WriteState(file, wrong), file.Close()))
-	w := f.watch(sick)
-	f.start(sick)
-	w.answers(t) // alone, it cannot detect the divergence
+	w := f.watchBank(diverged)
+	f.start(diverged)
+	w.awaitAnswer(t) // alone, it cannot detect the divergence
 	for i := range f.nodes {
-		if i != sick {
+		if i != diverged {
 			f.start(i)
 		}
 	}
 	began := time.Now()
 	eventually(t, 60*time.Second, "it answers as the others do", func() error {
-		if _, ok := w.saw()[bank]; !ok {
+		if _, ok := w.answers()[currentBankAddress]; !ok {
 			return errors.New("not yet")
 		}
 		return nil
 	})
 	t.Logf("a wrong state was answered by for %v after the others had come back", time.Since(began).Round(time.Millisecond))
-	f.isReady(sick)
-	after := f.watch(sick)
-	after.answers(t)
-	eventually(t, 60*time.Second, "all vote", func() error { return f.voters(3) })
-	after.only(t, "it", bank)
+	f.awaitReady(diverged)
+	after := f.watchBank(diverged)
+	after.awaitAnswer(t)
+	eventually(t, 60*time.Second, "all vote", func() error { return f.checkVoters(3) })
+	after.assertOnly(t, "it", currentBankAddress)
 	for i := range f.nodes {
-		out, err := f.run(i, "cluster", "status")
+		out, err := f.runCLI(i, "cluster", "status")
 		f.must(err)
 		if strings.Contains(out, "different states") {
 			t.Errorf("the nodes do not agree:\n%s", out)

@@ -13,9 +13,9 @@ import (
 )
 
 // steerBankTo makes bank.example.com a service with one endpoint at address.
-func (f *faulty) steer(address string) {
+func (f *faultCluster) steerBankTo(address string) {
 	f.t.Helper()
-	f.must(f.do(0, http.MethodPut, "/config", "application/yaml", fmt.Appendf(nil, `
+	f.must(f.callAPI(0, http.MethodPut, "/config", "application/yaml", fmt.Appendf(nil, `
 regions: [{name: eu, place: {iata: FRA}}]
 pools: [{name: bank, region: eu, endpoints: [{name: a, address: %s}]}]
 services: [{name: bank.example.com, ttl: 3600, steer: {pool: bank}}]
@@ -23,13 +23,13 @@ services: [{name: bank.example.com, ttl: 3600, steer: {pool: bank}}]
 }
 
 // terminate sends SIGTERM, as a supervisor does, and waits for the node to exit.
-func (p *process) stop() {
+func (p *process) terminate() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	<-p.exited
 }
 
 // docTranscript returns the terminal session in a section of a page, up to the command that starts the node.
-func transcript(t *testing.T, page, section string) string {
+func docTranscript(t *testing.T, page, section string) string {
 	t.Helper()
 	_, text, found := strings.Cut(docFiles(t)[filepath.Join(root, "docs", page)], "\n"+section+"\n")
 	_, text, fenced := strings.Cut(text, "\n```text\n")
@@ -41,29 +41,29 @@ func transcript(t *testing.T, page, section string) string {
 }
 
 var (
-	figures = regexp.MustCompile(`[0-9]+`)
-	blanks  = regexp.MustCompile(`\s+`)
+	numberPattern = regexp.MustCompile(`[0-9]+`)
+	spacePattern  = regexp.MustCompile(`\s+`)
 )
 
 // maskNumbers replaces every number with 0 and every run of white space with one space.
-func plain(text string) string {
-	return strings.TrimSpace(blanks.ReplaceAllString(figures.ReplaceAllString(text, "0"), " "))
+func maskNumbers(text string) string {
+	return strings.TrimSpace(spacePattern.ReplaceAllString(numberPattern.ReplaceAllString(text, "0"), " "))
 }
 
 // replayTranscript runs a transcript's only command on node i's machine, confirms its prompt, and checks that the
 // output matches.
-func (f *faulty) types(i int, transcript string) {
+func (f *faultCluster) replayTranscript(i int, transcript string) {
 	f.t.Helper()
 	command, shown, _ := strings.Cut(strings.TrimPrefix(transcript, "$ "), "\n")
 	file, err := binary()
 	f.must(err)
 	dir := f.t.TempDir()
 	f.must(os.Symlink(file, filepath.Join(dir, "meridian")))
-	f.must(os.Symlink(f.nodes[i].config, filepath.Join(dir, "node.yaml")))
+	f.must(os.Symlink(f.nodes[i].configFile, filepath.Join(dir, "node.yaml")))
 	cmd := f.nodes[i].ns.command("script", "-qec", "PATH=.:$PATH "+command, "/dev/null") // provides a terminal
 	cmd.Dir, cmd.Stdin = dir, strings.NewReader("y\n")
 	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(plain(string(out)), plain(strings.ReplaceAll(shown, "[y/N] y\n", "[y/N] \n"))) {
+	if err != nil || !strings.Contains(maskNumbers(string(out)), maskNumbers(strings.ReplaceAll(shown, "[y/N] y\n", "[y/N] \n"))) {
 		f.t.Fatalf("$ %s\n%s%v; the page shows\n%s", command, out, err, shown)
 	}
 }
@@ -71,86 +71,86 @@ func (f *faulty) types(i int, transcript string) {
 // The majority is lost for good, and one survivor is recovered as docs/cluster.md describes. Another survivor is
 // partitioned, rejoins by itself later, and loses no query. No node ever denies a steered name.
 func TestFaultMajorityIsLost(t *testing.T) {
-	f := newFaulty(t, 3)
-	f.steer(bank)
+	f := newFaultCluster(t, 3)
+	f.steerBankTo(currentBankAddress)
 	secret := "/zones/example.com/rrsets/kept.example.com/TXT"
-	f.must(f.do(0, http.MethodPut, secret, "application/json", []byte(`{"ttl":60,"records":["\"1\""]}`), nil))
-	stop := f.asks(0, 1)
-	var watchers []*watcher
+	f.must(f.callAPI(0, http.MethodPut, secret, "application/json", []byte(`{"ttl":60,"records":["\"1\""]}`), nil))
+	stop := f.startClientLoad(0, 1)
+	var watchers []*bankWatcher
 	for i := range 2 {
-		watchers = append(watchers, f.watch(i))
-		watchers[i].answers(t)
+		watchers = append(watchers, f.watchBank(i))
+		watchers[i].awaitAnswer(t)
 	}
 	f.nodes[2].kill()
-	f.lose(2)
-	f.nodes[1].ns.must("nft", "add table inet cut; add chain inet cut in { type filter hook input priority 0; }; add rule inet cut in tcp dport 7300 drop; add rule inet cut in tcp sport 7300 drop")
-	f.nodes[0].stop()
-	f.types(0, transcript(t, "cluster.md", "## When the majority is lost"))
+	f.wipeDisk(2)
+	f.nodes[1].ns.mustRun("nft", "add table inet cut; add chain inet cut in { type filter hook input priority 0; }; add rule inet cut in tcp dport 7300 drop; add rule inet cut in tcp sport 7300 drop")
+	f.nodes[0].terminate()
+	f.replayTranscript(0, docTranscript(t, "cluster.md", "## When the majority is lost"))
 	began := time.Now()
 	f.start(0)
-	eventually(t, 30*time.Second, "it is ready", func() error { return f.ready(0) })
+	eventually(t, 30*time.Second, "it is ready", func() error { return f.checkReady(0) })
 	t.Logf("ready %v after it was started", time.Since(began).Round(time.Millisecond))
 	eventually(t, 30*time.Second, "it takes writes", func() error {
-		return f.do(0, http.MethodPut, secret, "application/json", []byte(`{"ttl":60,"records":["\"2\""]}`), nil)
+		return f.callAPI(0, http.MethodPut, secret, "application/json", []byte(`{"ttl":60,"records":["\"2\""]}`), nil)
 	})
 	t.Logf("writes after %v", time.Since(began).Round(time.Millisecond))
 
-	f.nodes[1].ns.must("nft", "delete table inet cut")
-	eventually(t, 60*time.Second, "the other joins by itself", func() error { return f.voters(2) })
+	f.nodes[1].ns.mustRun("nft", "delete table inet cut")
+	eventually(t, 60*time.Second, "the other joins by itself", func() error { return f.checkVoters(2) })
 	f.start(2)
-	eventually(t, 60*time.Second, "a new one takes the place of the one that is lost", func() error { return f.voters(3) })
+	eventually(t, 60*time.Second, "a new one takes the place of the one that is lost", func() error { return f.checkVoters(3) })
 	for i := range f.nodes {
-		eventually(t, 30*time.Second, "all are ready", func() error { return f.ready(i) })
+		eventually(t, 30*time.Second, "all are ready", func() error { return f.checkReady(i) })
 	}
 	for i, w := range watchers {
-		w.only(t, f.nodes[i].name, bank)
+		w.assertOnly(t, f.nodes[i].name, currentBankAddress)
 	}
-	askers := stop()
-	if a := askers[0]; a.bad+a.empty > 0 {
-		t.Errorf("the recovered node denied %d queries and answered %d with nothing", a.bad, a.empty)
+	loads := stop()
+	if a := loads[0]; a.failed+a.empty > 0 {
+		t.Errorf("the recovered node denied %d queries and answered %d with nothing", a.failed, a.empty)
 	}
-	t.Logf("the recovered node lost %d of %d queries, from its stop to its start", askers[0].lost, askers[0].total)
-	delete(askers, 0)
-	clean(t, askers)
+	t.Logf("the recovered node lost %d of %d queries, from its stop to its start", loads[0].lost, loads[0].total)
+	delete(loads, 0)
+	assertNoFailedQueries(t, loads)
 }
 
 // All machines get new addresses at once. With the full list in each configuration file, the nodes find each other and
 // lose nothing.
 func TestFaultAllMachinesMove(t *testing.T) {
-	f := newFaulty(t, 3)
-	f.steer(bank)
-	f.writes(100, 0, 1, 2)
+	f := newFaultCluster(t, 3)
+	f.steerBankTo(currentBankAddress)
+	f.writeMany(100, 0, 1, 2)
 	was := f.nodes
 	for _, p := range was {
-		p.stop()
+		p.terminate()
 	}
 	var ports []string
 	for range was {
-		ports = append(ports, f.nodes[f.add("")].cluster)
+		ports = append(ports, f.nodes[f.addMachine("")].clusterAddr)
 	}
 	f.nodes = f.nodes[len(was):]
-	var watchers []*watcher
+	var watchers []*bankWatcher
 	for i, p := range f.nodes {
 		p.name, p.dataDir = was[i].name, was[i].dataDir
-		f.configure(i, fmt.Sprintf("join: [%s]", strings.Join(ports, ", ")))
-		watchers = append(watchers, f.watch(i))
+		f.writeConfig(i, fmt.Sprintf("join: [%s]", strings.Join(ports, ", ")))
+		watchers = append(watchers, f.watchBank(i))
 	}
 	began := time.Now()
 	for i := range f.nodes {
 		f.start(i)
 	}
-	eventually(t, 60*time.Second, "all vote", func() error { return f.voters(len(was)) })
+	eventually(t, 60*time.Second, "all vote", func() error { return f.checkVoters(len(was)) })
 	eventually(t, 60*time.Second, "it takes writes", func() error {
-		return f.do(0, http.MethodPut, "/zones/example.com/rrsets/kept.example.com/TXT", "application/json", []byte(`{"ttl":60,"records":["\"2\""]}`), nil)
+		return f.callAPI(0, http.MethodPut, "/zones/example.com/rrsets/kept.example.com/TXT", "application/json", []byte(`{"ttl":60,"records":["\"2\""]}`), nil)
 	})
 	t.Logf("writes after %v", time.Since(began).Round(time.Millisecond))
 	for i := range f.nodes {
-		eventually(t, 60*time.Second, "all are ready", func() error { return f.ready(i) })
+		eventually(t, 60*time.Second, "all are ready", func() error { return f.checkReady(i) })
 	}
 	t.Logf("all are ready after %v", time.Since(began).Round(time.Millisecond))
-	f.writes(100, 0, 1, 2)
+	f.writeMany(100, 0, 1, 2)
 	for i, w := range watchers {
-		w.answers(t)
-		w.only(t, f.nodes[i].name, bank)
+		w.awaitAnswer(t)
+		w.assertOnly(t, f.nodes[i].name, currentBankAddress)
 	}
 }

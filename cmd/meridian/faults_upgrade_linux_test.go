@@ -16,7 +16,7 @@ import (
 
 // upgradeCommands returns the upgrade commands in docs/install.md: for a node that can reload, for one that must
 // restart, and for the cluster at the end.
-func upgradeFences(t *testing.T) (reload, restart, finish []string) {
+func upgradeCommands(t *testing.T) (reload, restart, finish []string) {
 	t.Helper()
 	page := docFiles(t)[filepath.Join(root, "docs", "install.md")]
 	_, section, _ := strings.Cut(page, "\n## Upgrade\n")
@@ -33,7 +33,7 @@ func upgradeFences(t *testing.T) (reload, restart, finish []string) {
 
 // prepareMachine gives node i its own /usr/local/bin with program in it, its own /etc, and a checkout with the binary
 // under test.
-func (f *faulty) machine(i int, program string) {
+func (f *faultCluster) prepareMachine(i int, program string) {
 	f.t.Helper()
 	p := f.nodes[i]
 	p.workDir = filepath.Join(f.dir, p.name+".machine")
@@ -50,7 +50,7 @@ func (f *faulty) machine(i int, program string) {
 }
 
 // install copies program to the path that node i starts from.
-func (f *faulty) install(i int, program string) {
+func (f *faultCluster) install(i int, program string) {
 	f.t.Helper()
 	p := f.nodes[i]
 	p.binary = filepath.Join(p.workDir, "usr/local/bin/meridian")
@@ -66,7 +66,7 @@ func (f *faulty) install(i int, program string) {
 
 // runDocumented runs commands from the documentation on node i's machine. It changes only the paths and the API
 // address, and emulates systemctl.
-func (f *faulty) follow(i int, commands []string) {
+func (f *faultCluster) runDocumented(i int, commands []string) {
 	f.t.Helper()
 	p := f.nodes[i]
 	for _, line := range commands {
@@ -78,11 +78,11 @@ func (f *faulty) follow(i int, commands []string) {
 			f.start(i)
 		case "systemctl reload meridian":
 			f.must(p.cmd.Process.Signal(syscall.SIGUSR2))
-			f.succeed(i)
+			f.adoptSuccessor(i)
 		default:
-			cmd := p.ns.command("sh", "-c", strings.NewReplacer(" /usr/", " usr/", " /etc/", " etc/", "http://127.0.0.1:8080", "http://"+p.api).Replace(line))
+			cmd := p.ns.command("sh", "-c", strings.NewReplacer(" /usr/", " usr/", " /etc/", " etc/", "http://127.0.0.1:8080", "http://"+p.apiAddr).Replace(line))
 			cmd.Dir = p.workDir
-			cmd.Env = append(os.Environ(), "PATH="+filepath.Join(p.workDir, "usr/local/bin")+":"+os.Getenv("PATH"), "MERIDIAN_ADDR=http://"+p.api, "MERIDIAN_TOKEN="+token)
+			cmd.Env = append(os.Environ(), "PATH="+filepath.Join(p.workDir, "usr/local/bin")+":"+os.Getenv("PATH"), "MERIDIAN_ADDR=http://"+p.apiAddr, "MERIDIAN_TOKEN="+adminToken)
 			out, err := cmd.CombinedOutput()
 			if err != nil {
 				f.t.Fatalf("%s: %s: %v\n%s", p.name, line, err, out)
@@ -99,84 +99,84 @@ func TestFaultRollingUpgrade(t *testing.T) {
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
 		t.Skip("make faults runs it")
 	}
-	fromEach(t, rollingUpgrade)
+	forEachRelease(t, testRollingUpgrade)
 }
 
-func rollingUpgrade(t *testing.T, old string) {
-	reload, restart, finish := upgradeFences(t)
-	f := newFaulty(t, 3, old)
+func testRollingUpgrade(t *testing.T, old string) {
+	reload, restart, finish := upgradeCommands(t)
+	f := newFaultCluster(t, 3, old)
 	for i := range f.nodes {
-		f.machine(i, old)
+		f.prepareMachine(i, old)
 	}
 	others := func(i int) []int { return []int{(i + 1) % 3, (i + 2) % 3} }
-	whole := func(i int) {
+	awaitConverged := func(i int) {
 		t.Helper()
 		eventually(t, 60*time.Second, "all vote, and have the same state", func() error {
-			if err := errors.Join(f.ready(i), f.voters(3)); err != nil {
+			if err := errors.Join(f.checkReady(i), f.checkVoters(3)); err != nil {
 				return err
 			}
-			return f.agree(i)
+			return f.checkSameState(i)
 		})
 	}
 	var heads []string
 	traffic := func() {
 		t.Helper()
-		f.writes(48, 0, 1, 2)
-		f.refusals()
+		f.writeMany(48, 0, 1, 2)
+		f.sendInvalidChanges()
 		heads = append(heads, f.auditHead(0))
 	}
 	traffic()
 	step := func(what string, i int, do func()) {
 		t.Helper()
-		its, rest := f.asks(i), f.asks(others(i)...)
+		its, rest := f.startClientLoad(i), f.startClientLoad(others(i)...)
 		do()
-		whole(i)
+		awaitConverged(i)
 		traffic()
-		whole(i)
-		clean(t, rest())
-		if a := its()[i]; a.empty+a.bad > 0 || a.total == a.lost {
-			t.Errorf("%s, %s: of %d questions %d were answered empty, and %d with an error", a.node, what, a.total, a.empty, a.bad)
+		awaitConverged(i)
+		assertNoFailedQueries(t, rest())
+		if a := its()[i]; a.empty+a.failed > 0 || a.total == a.lost {
+			t.Errorf("%s, %s: of %d questions %d were answered empty, and %d with an error", a.node, what, a.total, a.empty, a.failed)
 		} else {
 			t.Logf("%s, %s: %d of %d queries were lost there", a.node, what, a.lost, a.total)
 		}
 	}
 
 	for i := range f.nodes {
-		step("upgraded", i, func() { f.follow(i, restart) })
+		step("upgraded", i, func() { f.runDocumented(i, restart) })
 	}
 	step("gone back", 1, func() {
 		f.install(1, old)
-		f.follow(1, []string{"systemctl restart meridian"})
+		f.runDocumented(1, []string{"systemctl restart meridian"})
 	})
-	if out, err := f.run(0, "cluster", "upgrade", "--yes"); err == nil || !strings.Contains(out, f.nodes[1].name) {
+	if out, err := f.runCLI(0, "cluster", "upgrade", "--yes"); err == nil || !strings.Contains(out, f.nodes[1].name) {
 		t.Errorf("an upgrade with an earlier version in the cluster: %v\n%s", err, out)
 	}
-	step("upgraded again", 1, func() { f.follow(1, restart) })
+	step("upgraded again", 1, func() { f.runDocumented(1, restart) })
 
-	all := f.asks(0, 1, 2)
+	all := f.startClientLoad(0, 1, 2)
 	for i := range f.nodes {
-		f.follow(i, reload)
-		whole(i)
+		f.runDocumented(i, reload)
+		awaitConverged(i)
 	}
-	f.follow(0, []string{finish[0] + " --yes"})
-	whole(0)
+	f.runDocumented(0, []string{finish[0] + " --yes"})
+	awaitConverged(0)
 	traffic()
-	whole(0)
-	f.follow(2, []string{"systemctl reload meridian"}) // replays both levels
-	whole(2)
-	clean(t, all())
+	awaitConverged(0)
+	f.runDocumented(2, []string{"systemctl reload meridian"}) // replays both levels
+	awaitConverged(2)
+	assertNoFailedQueries(t, all())
 	for i := range f.nodes {
 		for _, head := range heads {
 			f.auditHead(i, "--head", head)
 		}
 	}
-	if out, err := f.run(2, "cluster", "status"); err != nil || strings.Contains(out, "meridian cluster upgrade") {
+	if out, err := f.runCLI(2, "cluster", "status"); err != nil || strings.Contains(out, "meridian cluster upgrade") {
 		t.Errorf("after the upgrade: %v\n%s", err, out)
 	}
 }
 
 // sendInvalidChanges sends every node changes that regexp, cron and Meridian itself reject when the log is applied.
-func (f *faulty) refusals() {
+func (f *faultCluster) sendInvalidChanges() {
 	f.t.Helper()
 	for i := range f.nodes {
 		for path, body := range map[string]string{
@@ -184,7 +184,7 @@ func (f *faulty) refusals() {
 			"/drill-plans/bad": `{"name":"bad","evacuate":["region/eu"],"schedule":{"cron":"0 25 * * 2"}}`,
 			"/monitors/port":   `{"name":"port","tcp":{"port":70000}}`,
 		} {
-			err := f.do(i, http.MethodPut, path, "application/json", []byte(body), nil)
+			err := f.callAPI(i, http.MethodPut, path, "application/json", []byte(body), nil)
 			if refusal, ok := errors.AsType[*httpError](err); !ok || refusal.status != http.StatusUnprocessableEntity {
 				f.t.Fatalf("%s: PUT %s: %v", f.nodes[i].name, path, err)
 			}
@@ -193,9 +193,9 @@ func (f *faulty) refusals() {
 }
 
 // auditHead verifies a node's audit log and returns its head.
-func (f *faulty) auditHead(i int, flags ...string) string {
+func (f *faultCluster) auditHead(i int, flags ...string) string {
 	f.t.Helper()
-	out, err := f.run(i, append([]string{"audit", "verify"}, flags...)...)
+	out, err := f.runCLI(i, append([]string{"audit", "verify"}, flags...)...)
 	head := regexp.MustCompile(`\d+:[0-9a-f]{64}`).FindString(out)
 	if err != nil || head == "" {
 		f.t.Fatalf("%s: audit verify %q: %v\n%s", f.nodes[i].name, flags, err, out)
@@ -204,7 +204,7 @@ func (f *faulty) auditHead(i int, flags ...string) string {
 }
 
 // checkSameState returns nil if node i sees the same state hash on all members.
-func (f *faulty) agree(i int) error {
+func (f *faultCluster) checkSameState(i int) error {
 	st, err := f.status(i)
 	if err != nil {
 		return err

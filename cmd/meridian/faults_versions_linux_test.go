@@ -15,11 +15,11 @@ import (
 
 // releasedCommits lists the versions that clusters are upgraded from, oldest first. Nodes of the first one do not ask
 // for their peers' log positions when they start.
-var released = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c", "2cb4030"}
+var releasedCommits = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c", "2cb4030"}
 
 // forEachRelease builds each released version, and runs test with its binary.
-func fromEach(t *testing.T, test func(t *testing.T, old string)) {
-	for _, commit := range released {
+func forEachRelease(t *testing.T, test func(t *testing.T, old string)) {
+	for _, commit := range releasedCommits {
 		t.Run(commit, func(t *testing.T) {
 			dir := t.TempDir()
 			script := "cd \"$(git rev-parse --show-toplevel)\" && git archive " + commit + " | tar -x -C " + dir + " && cd " + dir + " && go build -o meridian ./cmd/meridian"
@@ -38,58 +38,58 @@ func TestFaultVersionsAreMixed(t *testing.T) {
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
 		t.Skip("make faults runs it")
 	}
-	fromEach(t, versionsAreMixed)
+	forEachRelease(t, testMixedVersions)
 }
 
-func versionsAreMixed(t *testing.T, old string) {
-	f := newFaulty(t, 3, old)
-	f.compacted()
-	f.history()
-	join := fmt.Sprintf("join: [%q]", f.nodes[0].cluster)
+func testMixedVersions(t *testing.T, old string) {
+	f := newFaultCluster(t, 3, old)
+	f.forceLogCompaction()
+	f.writeHistory()
+	join := fmt.Sprintf("join: [%q]", f.nodes[0].clusterAddr)
 
-	i := f.add(join)
-	w := f.watch(i)
+	i := f.addMachine(join)
+	w := f.watchBank(i)
 	f.start(i)
-	eventually(t, 60*time.Second, "a new node of this version is ready", func() error { return f.ready(i) })
-	w.answers(t)
-	w.only(t, "it", bank)
-	eventually(t, 30*time.Second, "it votes", func() error { return f.voters(4) })
-	f.snapshotCame(i)
+	eventually(t, 60*time.Second, "a new node of this version is ready", func() error { return f.checkReady(i) })
+	w.awaitAnswer(t)
+	w.assertOnly(t, "it", currentBankAddress)
+	eventually(t, 30*time.Second, "it votes", func() error { return f.checkVoters(4) })
+	f.assertGotSnapshot(i)
 
 	for n := range f.nodes[:3] {
 		p := f.nodes[n]
 		_ = p.cmd.Process.Signal(syscall.SIGTERM)
 		<-p.exited
-		f.must(f.do(i, http.MethodPut, fmt.Sprintf("/zones/example.com/rrsets/u%d.example.com/A", n), "application/json", []byte(`{"ttl":60,"records":["192.0.2.9"]}`), nil))
-		w := f.watch(n)
+		f.must(f.callAPI(i, http.MethodPut, fmt.Sprintf("/zones/example.com/rrsets/u%d.example.com/A", n), "application/json", []byte(`{"ttl":60,"records":["192.0.2.9"]}`), nil))
+		w := f.watchBank(n)
 		p.binary = ""
 		f.start(n)
-		eventually(t, 30*time.Second, "an upgraded node is ready", func() error { return f.ready(n) })
-		w.answers(t)
-		w.only(t, p.name+", upgraded,", bank)
+		eventually(t, 30*time.Second, "an upgraded node is ready", func() error { return f.checkReady(n) })
+		w.awaitAnswer(t)
+		w.assertOnly(t, p.name+", upgraded,", currentBankAddress)
 	}
 
-	k := f.add(join)
+	k := f.addMachine(join)
 	f.nodes[k].binary = old
 	f.start(k)
 	eventually(t, 60*time.Second, "a node of the earlier version joins, and all have the same state", func() error {
-		return errors.Join(f.voters(5), f.agree(k))
+		return errors.Join(f.checkVoters(5), f.checkSameState(k))
 	})
-	f.snapshotCame(k)
+	f.assertGotSnapshot(k)
 }
 
 // forceLogCompaction writes until every member has a Raft snapshot and has dropped the first entries of its log.
-func (f *faulty) compacted() {
+func (f *faultCluster) forceLogCompaction() {
 	f.t.Helper()
-	f.writes(21_000, 0, 1, 2) // members keep 20,480 entries besides a snapshot
+	f.writeMany(21_000, 0, 1, 2) // members keep 20,480 entries besides a snapshot
 	large := strings.Repeat("x IN TXT "+strings.Repeat("y", 200)+"\n", 900)
 	for n := range 400 { // 64 MiB of entries trigger a snapshot
-		text := fmt.Sprintf("$ORIGIN large.example.\n$TTL 60\n@ IN SOA ns1.example.net. h.example.net. %d 3600 600 86400 60\n@ IN NS ns1.example.net.\n%s", n+1, unique(large))
-		f.must(f.do(n%3, http.MethodPut, "/zones/large.example", "text/dns", []byte(text), nil))
+		text := fmt.Sprintf("$ORIGIN large.example.\n$TTL 60\n@ IN SOA ns1.example.net. h.example.net. %d 3600 600 86400 60\n@ IN NS ns1.example.net.\n%s", n+1, withUniqueOwners(large))
+		f.must(f.callAPI(n%3, http.MethodPut, "/zones/large.example", "text/dns", []byte(text), nil))
 	}
 	eventually(f.t, 4*time.Minute, "every member has a raft snapshot", func() error {
 		for _, p := range f.nodes {
-			if len(p.snapshots()) == 0 {
+			if len(p.raftSnapshots()) == 0 {
 				return errors.New(p.name + " has none")
 			}
 		}
@@ -98,7 +98,7 @@ func (f *faulty) compacted() {
 }
 
 // withUniqueOwners prefixes each line of a zone file, so that every record has a different owner name.
-func unique(lines string) string {
+func withUniqueOwners(lines string) string {
 	var b strings.Builder
 	for l := range strings.Lines(lines) {
 		fmt.Fprintf(&b, "r%d%s", b.Len(), l)
@@ -107,15 +107,15 @@ func unique(lines string) string {
 }
 
 // raftSnapshots returns the paths of the node's Raft snapshots.
-func (p *process) snapshots() []string {
+func (p *process) raftSnapshots() []string {
 	list, _ := filepath.Glob(filepath.Join(p.dataDir, "raft/snapshots/[0-9]*[0-9]"))
 	return list
 }
 
 // assertGotSnapshot checks that a node that has just joined was sent a Raft snapshot.
-func (f *faulty) snapshotCame(i int) {
+func (f *faultCluster) assertGotSnapshot(i int) {
 	f.t.Helper()
-	if len(f.nodes[i].snapshots()) == 0 {
+	if len(f.nodes[i].raftSnapshots()) == 0 {
 		f.t.Errorf("%s has joined without a raft snapshot", f.nodes[i].name)
 	}
 }

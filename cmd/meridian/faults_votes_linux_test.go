@@ -17,29 +17,29 @@ import (
 
 // startRegions starts three nodes, each with its region's endpoint on the same machine. more is appended to each node's
 // configuration file.
-func (f *faulty) regional(more string) (endpoints []net.Listener) {
+func (f *faultCluster) startRegions(more string) (endpoints []net.Listener) {
 	f.t.Helper()
 	var regions, pools, steer strings.Builder
-	for i, r := range regionSeeds {
+	for i, r := range testRegions {
 		how := "bootstrap: true"
 		if i > 0 {
-			how = fmt.Sprintf("join: [%q]", f.nodes[0].cluster)
+			how = fmt.Sprintf("join: [%q]", f.nodes[0].clusterAddr)
 		}
-		f.add(how)
-		f.extend(i, "region: "+r.name+"\n"+more)
-		f.nodes[i].ns.address(endpointOf(i), "lo")
-		endpoints = append(endpoints, accepting(f.t, f.nodes[i].ns, endpointOf(i)+":80"))
+		f.addMachine(how)
+		f.appendConfig(i, "region: "+r.name+"\n"+more)
+		f.nodes[i].ns.addAddress(endpointOf(i), "lo")
+		endpoints = append(endpoints, acceptAndClose(f.t, f.nodes[i].ns, endpointOf(i)+":80"))
 		fmt.Fprintf(&regions, "  - {name: %s, place: {iata: %s}}\n", r.name, r.iata)
 		fmt.Fprintf(&pools, "  - {name: %s, region: %s, monitor: web, endpoints: [{name: a, address: %s}]}\n", r.name, r.name, endpointOf(i))
 		fmt.Fprintf(&steer, "        - {pool: %s}\n", r.name)
 		f.start(i)
 	}
-	eventually(f.t, 60*time.Second, "every node votes", func() error { return f.voters(3) })
-	f.must(f.do(0, http.MethodPut, "/zones/"+f.zone, "text/dns", demoZone, nil))
-	text := "regions:\n" + regions.String() + "monitors:\n  - {name: web, tcp: {port: 80}, " + fast + "}\npools:\n" + pools.String() +
+	eventually(f.t, 60*time.Second, "every node votes", func() error { return f.checkVoters(3) })
+	f.must(f.callAPI(0, http.MethodPut, "/zones/"+f.zone, "text/dns", demoZone, nil))
+	text := "regions:\n" + regions.String() + "monitors:\n  - {name: web, tcp: {port: 80}, " + fastMonitor + "}\npools:\n" + pools.String() +
 		"services:\n  - name: www.example.com\n    ttl: 5\n    steer:\n      nearest:\n" + steer.String()
-	f.must(f.do(0, http.MethodPut, "/config", "application/yaml", []byte(text), nil))
-	eventually(f.t, 60*time.Second, "every endpoint is up", func() error { return f.allUp(3) })
+	f.must(f.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(text), nil))
+	eventually(f.t, 60*time.Second, "every endpoint is up", func() error { return f.checkEndpointsUp(3) })
 	return endpoints
 }
 
@@ -47,15 +47,15 @@ func (f *faulty) regional(more string) (endpoints []net.Listener) {
 func endpointOf(region int) string { return fmt.Sprintf("45.33.%d.80", 11+region) }
 
 // appendConfig appends text to node i's configuration file.
-func (f *faulty) extend(i int, text string) {
+func (f *faultCluster) appendConfig(i int, text string) {
 	f.t.Helper()
-	old, err := os.ReadFile(f.nodes[i].config)
+	old, err := os.ReadFile(f.nodes[i].configFile)
 	f.must(err)
-	writeFile(f.t, f.nodes[i].config, string(old)+text)
+	writeFile(f.t, f.nodes[i].configFile, string(old)+text)
 }
 
 // acceptAndClose listens in a namespace, and closes every connection at once.
-func accepting(t *testing.T, ns *namespace, addr string) net.Listener {
+func acceptAndClose(t *testing.T, ns *namespace, addr string) net.Listener {
 	t.Helper()
 	l, err := ns.listen(addr)
 	if err != nil {
@@ -75,31 +75,31 @@ func accepting(t *testing.T, ns *namespace, addr string) net.Listener {
 }
 
 // checkLocalAnswer returns nil if node i steers a region's clients to want. It queries from the node's own machine.
-func (f *faulty) local(i, region int, want string) error {
-	conn, err := f.nodes[i].ns.dial("udp", f.nodes[i].dns)
+func (f *faultCluster) checkLocalAnswer(i, region int, want string) error {
+	conn, err := f.nodes[i].ns.dial("udp", f.nodes[i].dnsAddr)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	m, _, err := (&dns.Client{Timeout: 2 * time.Second}).ExchangeWithConn(question(regionSeeds[region].client), &dns.Conn{Conn: conn})
+	m, _, err := (&dns.Client{Timeout: 2 * time.Second}).ExchangeWithConn(wwwQuery(testRegions[region].client), &dns.Conn{Conn: conn})
 	if err != nil {
 		return err
 	}
-	if got := addresses(m); !slices.Equal(got, []string{want}) {
-		return fmt.Errorf("%s sends clients in %s to %v", f.nodes[i].name, regionSeeds[region].name, got)
+	if got := answerAddresses(m); !slices.Equal(got, []string{want}) {
+		return fmt.Errorf("%s sends clients in %s to %v", f.nodes[i].name, testRegions[region].name, got)
 	}
 	return nil
 }
 
 // checkClusterCheck runs `meridian cluster check` on node i's machine, and returns nil if it exits with code and prints
 // want.
-func (f *faulty) check(i, code int, says string) error {
-	text, err := f.run(i, "cluster", "check")
+func (f *faultCluster) checkClusterCheck(i, code int, want string) error {
+	text, err := f.runCLI(i, "cluster", "check")
 	got := 0
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 		got = exit.ExitCode()
 	}
-	if got != code || !strings.Contains(text, says) {
+	if got != code || !strings.Contains(text, want) {
 		return fmt.Errorf("%v: %s", err, text)
 	}
 	return nil
@@ -108,33 +108,33 @@ func (f *faulty) check(i, code int, says string) error {
 // Three agents out of six vantages die at once, and then a region fails. The region leaves the answers once the agents
 // are marked absent. The agents vote again when they return.
 func TestFaultDeadAgents(t *testing.T) {
-	f := noMachines(t)
-	endpoints := f.regional("")
+	f := newEmptyFaultCluster(t)
+	endpoints := f.startRegions("")
 	var agents []int
 	for range 3 {
-		i := f.add("")
+		i := f.addMachine("")
 		p := f.nodes[i]
-		writeFile(t, p.config, fmt.Sprintf("node: %s\nrole: agent\nregion: eu-central\ndataDir: %s\ncluster: {listen: %q, join: [%q]}\n", p.name, p.dataDir, p.cluster, f.nodes[0].cluster))
+		writeFile(t, p.configFile, fmt.Sprintf("node: %s\nrole: agent\nregion: eu-central\ndataDir: %s\ncluster: {listen: %q, join: [%q]}\n", p.name, p.dataDir, p.clusterAddr, f.nodes[0].clusterAddr))
 		f.start(i)
 		agents = append(agents, i)
 	}
-	f.must(f.local(0, 0, endpointOf(0)))
-	eventually(t, 30*time.Second, "six vantages vote", func() error { return f.check(0, 1, "can lose 2 more vantages") })
+	f.must(f.checkLocalAnswer(0, 0, endpointOf(0)))
+	eventually(t, 30*time.Second, "six vantages vote", func() error { return f.checkClusterCheck(0, 1, "can lose 2 more vantages") })
 	for _, i := range agents {
 		f.nodes[i].kill()
 	}
 	began := time.Now()
-	eventually(t, 30*time.Second, "it is said that nothing fails over", func() error { return f.check(1, 2, "critical: too few vantages vote on health") })
+	eventually(t, 30*time.Second, "it is said that nothing fails over", func() error { return f.checkClusterCheck(1, 2, "critical: too few vantages vote on health") })
 	endpoints[0].Close()
-	for i := range regionSeeds {
-		eventually(t, 100*time.Second, "the region leaves the answers", func() error { return f.local(i, 0, endpointOf(1)) })
+	for i := range testRegions {
+		eventually(t, 100*time.Second, "the region leaves the answers", func() error { return f.checkLocalAnswer(i, 0, endpointOf(1)) })
 	}
 	t.Logf("the region left the answers %v after the agents died", time.Since(began).Round(time.Second))
-	eventually(t, 30*time.Second, "the agents are absent", func() error { return f.check(1, 1, "are absent: other vantages have taken over") })
+	eventually(t, 30*time.Second, "the agents are absent", func() error { return f.checkClusterCheck(1, 1, "are absent: other vantages have taken over") })
 	for _, i := range agents {
 		f.start(i)
 	}
-	eventually(t, 30*time.Second, "the agents count again", func() error { return f.check(0, 1, "can lose 2 more vantages") })
+	eventually(t, 30*time.Second, "the agents count again", func() error { return f.checkClusterCheck(0, 1, "can lose 2 more vantages") })
 }
 
 // A node that is cut off together with its region keeps its answers, because it cannot reach the two reference targets
@@ -142,33 +142,33 @@ func TestFaultDeadAgents(t *testing.T) {
 // to its own.
 func TestFaultCutOff(t *testing.T) {
 	const outside1, outside2 = "45.33.97.1", "45.33.98.1"
-	f := noMachines(t)
-	accepting(t, f.net.host("outside1", outside1), outside1+":443")
-	accepting(t, f.net.host("outside2", outside2), outside2+":443")
-	f.regional(fmt.Sprintf("probing: {reference: [%q, %q]}\n", "tcp://"+outside1+":443", "tcp://"+outside2+":443"))
-	eventually(t, 30*time.Second, "nothing is amiss", func() error { return f.check(2, 0, "No problems found") })
+	f := newEmptyFaultCluster(t)
+	acceptAndClose(t, f.net.addHost("outside1", outside1), outside1+":443")
+	acceptAndClose(t, f.net.addHost("outside2", outside2), outside2+":443")
+	f.startRegions(fmt.Sprintf("probing: {reference: [%q, %q]}\n", "tcp://"+outside1+":443", "tcp://"+outside2+":443"))
+	eventually(t, 30*time.Second, "nothing is amiss", func() error { return f.checkClusterCheck(2, 0, "No problems found") })
 
-	line := func(state string) { f.net.hub.must("ip", "link", "set", f.nodes[2].name, state) }
+	line := func(state string) { f.net.hub.mustRun("ip", "link", "set", f.nodes[2].name, state) }
 	line("down")
 	inside := *f.cluster // calls the API from the node's own machine
 	inside.client = &http.Client{Transport: &http.Transport{DialContext: f.nodes[2].ns.dialContext}}
 	eventually(t, 60*time.Second, "it has been without a leader for twice as long as it waits", func() error {
 		var st struct{ StateAge string }
-		err := inside.do(2, http.MethodGet, "/cluster", "", nil, &st)
+		err := inside.callAPI(2, http.MethodGet, "/cluster", "", nil, &st)
 		if age, _ := time.ParseDuration(st.StateAge); age < 20*time.Second {
 			return fmt.Errorf("%v, %w", age, err)
 		}
 		return err
 	})
-	for region := range regionSeeds {
-		f.must(f.local(2, region, endpointOf(region)))
+	for region := range testRegions {
+		f.must(f.checkLocalAnswer(2, region, endpointOf(region)))
 	}
-	f.must(f.check(2, 2, "cannot reach any reference target"))
+	f.must(f.checkClusterCheck(2, 2, "cannot reach any reference target"))
 
-	f.power(0, false)
-	f.power(1, false)
+	f.setLink(0, false)
+	f.setLink(1, false)
 	line("up")
-	for region := range regionSeeds {
-		eventually(t, 60*time.Second, "it goes by what it reaches", func() error { return f.local(2, region, endpointOf(2)) })
+	for region := range testRegions {
+		eventually(t, 60*time.Second, "it goes by what it reaches", func() error { return f.checkLocalAnswer(2, region, endpointOf(2)) })
 	}
 }

@@ -17,88 +17,88 @@ import (
 
 // faultCluster is a cluster whose nodes each have a network namespace, so that machines can die, lose their disks and
 // come back. It does not touch the host's network.
-type faulty struct {
+type faultCluster struct {
 	*cluster
-	net  *lan
-	here *namespace // where queries and API calls come from
+	net        *lan
+	clientHost *namespace // where queries and API calls come from
 }
 
 // newEmptyFaultCluster returns a network with a client machine and no nodes. It skips the test outside `make faults`.
-func noMachines(t *testing.T) *faulty {
+func newEmptyFaultCluster(t *testing.T) *faultCluster {
 	t.Helper()
 	if os.Getenv("MERIDIAN_FAULTS") == "" {
 		t.Skip("make faults runs it")
 	}
-	f := &faulty{cluster: &cluster{t: t, dir: t.TempDir(), zone: "example.com"}, net: newLAN(t)}
-	f.here = f.net.host("clients", "45.33.99.1")
-	f.client = &http.Client{Transport: &http.Transport{DialContext: f.here.dialContext}}
+	f := &faultCluster{cluster: &cluster{t: t, dir: t.TempDir(), zone: "example.com"}, net: newLAN(t)}
+	f.clientHost = f.net.addHost("clients", "45.33.99.1")
+	f.client = &http.Client{Transport: &http.Transport{DialContext: f.clientHost.dialContext}}
 	t.Cleanup(f.killAll)
 	return f
 }
 
 // newFaultCluster starts the given number of nodes, waits until all vote, and loads the demo zone. The nodes run
 // program, or else the binary under test.
-func newFaulty(t *testing.T, nodes int, program ...string) *faulty {
+func newFaultCluster(t *testing.T, nodes int, program ...string) *faultCluster {
 	t.Helper()
-	f := noMachines(t)
+	f := newEmptyFaultCluster(t)
 	for i := range nodes {
 		how := "bootstrap: true"
 		if i > 0 {
-			how = fmt.Sprintf("join: [%q]", f.nodes[0].cluster)
+			how = fmt.Sprintf("join: [%q]", f.nodes[0].clusterAddr)
 		}
-		f.add(how)
+		f.addMachine(how)
 		f.nodes[i].binary = strings.Join(program, "")
 		f.start(i)
 	}
-	eventually(t, 60*time.Second, "every node votes", func() error { return f.voters(nodes) })
-	f.must(f.do(0, http.MethodPut, "/zones/"+f.zone, "text/dns", demoZone, nil))
+	eventually(t, 60*time.Second, "every node votes", func() error { return f.checkVoters(nodes) })
+	f.must(f.callAPI(0, http.MethodPut, "/zones/"+f.zone, "text/dns", demoZone, nil))
 	return f
 }
 
 // addMachine adds a machine with a node that is not started yet, and returns its index. clusterSettings goes into the
 // cluster section of its configuration.
-func (f *faulty) add(how string) int {
+func (f *faultCluster) addMachine(clusterSettings string) int {
 	f.t.Helper()
 	i := len(f.nodes)
 	host := fmt.Sprintf("45.33.%d.53", 11+i)
-	p := &process{name: fmt.Sprintf("ns%d", i+1), dns: host + ":53", api: host + ":8080", cluster: host + ":7300"}
-	p.ns = f.net.host(p.name, host)
-	p.dataDir, p.config = filepath.Join(f.dir, p.name), filepath.Join(f.dir, p.name+".yaml")
+	p := &process{name: fmt.Sprintf("ns%d", i+1), dnsAddr: host + ":53", apiAddr: host + ":8080", clusterAddr: host + ":7300"}
+	p.ns = f.net.addHost(p.name, host)
+	p.dataDir, p.configFile = filepath.Join(f.dir, p.name), filepath.Join(f.dir, p.name+".yaml")
 	f.nodes = append(f.nodes, p)
-	f.configure(i, how)
+	f.writeConfig(i, clusterSettings)
 	return i
 }
 
 // writeConfig writes node i's configuration file.
-func (f *faulty) configure(i int, how string) {
+func (f *faultCluster) writeConfig(i int, clusterSettings string) {
 	f.t.Helper()
 	p := f.nodes[i]
-	writeFile(f.t, p.config, fmt.Sprintf("node: %s\ndataDir: %s\ndns: {listen: [%q]}\napi: {listen: %q, insecure: true}\ncluster: {listen: %q, %s}\n",
-		p.name, p.dataDir, p.dns, p.api, p.cluster, how))
+	writeFile(f.t, p.configFile, fmt.Sprintf("node: %s\ndataDir: %s\ndns: {listen: [%q]}\napi: {listen: %q, insecure: true}\ncluster: {listen: %q, %s}\n",
+		p.name, p.dataDir, p.dnsAddr, p.apiAddr, p.clusterAddr, clusterSettings))
 }
 
 // wipeDisk deletes node i's data directory.
-func (f *faulty) lose(i int) {
+func (f *faultCluster) wipeDisk(i int) {
 	f.t.Helper()
 	f.must(os.RemoveAll(f.nodes[i].dataDir))
 }
 
 // setLink brings a machine's network interface up or down. While it is down, packets are dropped silently.
-func (f *faulty) power(i int, on bool) {
+func (f *faultCluster) setLink(i int, on bool) {
 	f.t.Helper()
 	state := "down"
 	if on {
 		state = "up"
 	}
-	f.nodes[i].ns.must("ip", "link", "set", "eth0", state)
+	f.nodes[i].ns.mustRun("ip", "link", "set", "eth0", state)
 	if on { // the kernel removed the route when the link went down
-		f.nodes[i].ns.must("ip", "route", "replace", "default", "dev", "eth0")
+		f.nodes[i].ns.mustRun("ip", "route", "replace", "default", "dev", "eth0")
 	}
 }
 
 // checkReady returns nil if node i's /readyz answers 200.
-func (f *faulty) ready(i int) error {
-	res, err := f.client.Get("http://" + f.nodes[i].api + "/readyz")
+func (f *faultCluster) checkReady(i int) error {
+	res, err := f.client.Get("http://" + f.nodes[i].apiAddr + "/readyz")
 	if err != nil {
 		return err
 	}
@@ -113,22 +113,22 @@ func (f *faulty) ready(i int) error {
 
 // setBankAddress sets the address of bank.example.com through node i. Clients must never get an earlier address
 // afterwards.
-func (f *faulty) bank(i int, address string) {
+func (f *faultCluster) setBankAddress(i int, address string) {
 	f.t.Helper()
-	f.must(f.do(i, http.MethodPut, "/zones/example.com/rrsets/bank.example.com/A", "application/json", fmt.Appendf(nil, `{"ttl":3600,"records":[%q]}`, address), nil))
+	f.must(f.callAPI(i, http.MethodPut, "/zones/example.com/rrsets/bank.example.com/A", "application/json", fmt.Appendf(nil, `{"ttl":3600,"records":[%q]}`, address), nil))
 }
 
 // writeMany makes count changes concurrently, spread over the given nodes.
-func (f *faulty) writes(many int, nodes ...int) {
+func (f *faultCluster) writeMany(count int, nodes ...int) {
 	f.t.Helper()
 	var all sync.WaitGroup
 	failed := make(chan error, 16)
 	for w := range 16 {
 		all.Go(func() {
-			for k := w; k < many; k += 16 {
+			for k := w; k < count; k += 16 {
 				name := fmt.Sprintf("w%d.example.com", k%500)
 				body := fmt.Appendf(nil, `{"ttl":60,"records":["\"%d\""]}`, k)
-				if err := f.do(nodes[k%len(nodes)], http.MethodPut, "/zones/example.com/rrsets/"+name+"/TXT", "application/json", body, nil); err != nil {
+				if err := f.callAPI(nodes[k%len(nodes)], http.MethodPut, "/zones/example.com/rrsets/"+name+"/TXT", "application/json", body, nil); err != nil {
 					failed <- err
 					return
 				}
@@ -143,21 +143,21 @@ func (f *faulty) writes(many int, nodes ...int) {
 }
 
 // bankWatcher continuously queries a node for bank.example.com, and records the distinct answers.
-type watcher struct {
+type bankWatcher struct {
 	mu    sync.Mutex
 	began time.Time
 	first map[string]time.Duration // by answer: the time until it first came
 
-	last    time.Time
-	longest time.Duration // the longest time between two answers
-	stop    func()
+	last       time.Time
+	longestGap time.Duration // the longest time between two answers
+	stop       func()
 }
 
 // watchBank starts querying node i 200 times a second.
-func (f *faulty) watch(i int) *watcher {
+func (f *faultCluster) watchBank(i int) *bankWatcher {
 	f.t.Helper()
-	w := &watcher{began: time.Now(), first: map[string]time.Duration{}}
-	conn, err := f.here.dial("udp", f.nodes[i].dns)
+	w := &bankWatcher{began: time.Now(), first: map[string]time.Duration{}}
+	conn, err := f.clientHost.dial("udp", f.nodes[i].dnsAddr)
 	f.must(err)
 	over := make(chan struct{})
 	var all sync.WaitGroup
@@ -175,14 +175,14 @@ func (f *faulty) watch(i int) *watcher {
 			_, _ = conn.Write(q) // fails while the node is down
 		}
 	})
-	all.Go(func() { w.listen(conn, over) })
+	all.Go(func() { w.receive(conn, over) })
 	w.stop = sync.OnceFunc(func() { close(over); all.Wait() })
 	f.t.Cleanup(w.stop)
 	return w
 }
 
 // receive records responses until over is closed.
-func (w *watcher) listen(conn net.Conn, over <-chan struct{}) {
+func (w *bankWatcher) receive(conn net.Conn, over <-chan struct{}) {
 	buf := make([]byte, 4096)
 	for {
 		n, err := conn.Read(buf)
@@ -196,7 +196,7 @@ func (w *watcher) listen(conn net.Conn, over <-chan struct{}) {
 			continue
 		}
 		answer := dns.RcodeToString[m.Rcode]
-		if list := addresses(m); len(list) > 0 {
+		if list := answerAddresses(m); len(list) > 0 {
 			answer = list[0]
 		}
 		w.mu.Lock()
@@ -206,14 +206,14 @@ func (w *watcher) listen(conn net.Conn, over <-chan struct{}) {
 		if now := time.Now(); w.last.IsZero() {
 			w.last = now
 		} else {
-			w.longest, w.last = max(w.longest, now.Sub(w.last)), now
+			w.longestGap, w.last = max(w.longestGap, now.Sub(w.last)), now
 		}
 		w.mu.Unlock()
 	}
 }
 
 // answers returns the distinct answers so far, each with the time until it first came.
-func (w *watcher) saw() map[string]time.Duration {
+func (w *bankWatcher) answers() map[string]time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	list := map[string]time.Duration{}
@@ -224,10 +224,10 @@ func (w *watcher) saw() map[string]time.Duration {
 }
 
 // awaitAnswer waits for the first answer.
-func (w *watcher) answers(t *testing.T) {
+func (w *bankWatcher) awaitAnswer(t *testing.T) {
 	t.Helper()
 	eventually(t, 20*time.Second, "it answers", func() error {
-		if len(w.saw()) == 0 {
+		if len(w.answers()) == 0 {
 			return errors.New("there is no answer")
 		}
 		return nil
@@ -235,10 +235,10 @@ func (w *watcher) answers(t *testing.T) {
 }
 
 // assertOnly stops the watcher, and fails the test unless the node gave exactly this one answer.
-func (w *watcher) only(t *testing.T, who, answer string) {
+func (w *bankWatcher) assertOnly(t *testing.T, who, answer string) {
 	t.Helper()
 	w.stop()
-	list := w.saw()
+	list := w.answers()
 	if _, ok := list[answer]; !ok || len(list) != 1 {
 		t.Errorf("%s answered %v; only %s is right", who, list, answer)
 	}

@@ -16,7 +16,7 @@ import (
 
 // ferretCase is one case of the Ferret dataset: a zone, a query, and the response that at least three of BIND, NSD,
 // Knot DNS and PowerDNS agree on.
-type ferret struct {
+type ferretCase struct {
 	ID        int
 	Origin    string
 	Zone      []string
@@ -31,7 +31,7 @@ type ferret struct {
 const ferretFile = "../../../shared/conformance/ferret-sample.jsonl"
 
 // builtinFerretCases run even where the dataset is missing.
-var ferretByHand = []ferret{
+var builtinFerretCases = []ferretCase{
 	{1, "bar.", []string{"bar. 500 IN SOA ns. root. 3 4 5 6 600", "bar. 500 IN NS ns.outside.", "*.bar. 500 IN DNAME foo.bar.", "a.*.foo.bar. 500 IN A 192.0.2.1"},
 		"x.bar.", "DNAME", "NOERROR", true, []string{"x.bar. 500 IN DNAME foo.bar."}, nil},
 	{2, "bar.", []string{"bar. 500 IN SOA ns. root. 3 4 5 6 600", "bar. 500 IN NS ns.outside.", "a.bar. 500 IN DNAME b.bar.", "*.b.bar. 500 IN CNAME c.bar."},
@@ -44,7 +44,7 @@ var ferretByHand = []ferret{
 
 // TestFerret imports each case's zone into a real node, sends its query over UDP, and deletes the zone again.
 func TestFerret(t *testing.T) {
-	cases := ferretByHand
+	cases := builtinFerretCases
 	f, err := os.Open(ferretFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		t.Log("the Ferret dataset is not beside the checkout (shared/conformance/ferret-sample.jsonl); only the cases written by hand run")
@@ -55,7 +55,7 @@ func TestFerret(t *testing.T) {
 		lines := bufio.NewScanner(f)
 		lines.Buffer(nil, 1<<20)
 		for lines.Scan() {
-			var c ferret
+			var c ferretCase
 			if err := json.Unmarshal(lines.Bytes(), &c); err != nil {
 				t.Fatal(err)
 			}
@@ -68,7 +68,7 @@ func TestFerret(t *testing.T) {
 			t.Errorf("the dataset has only %d cases", len(cases))
 		}
 	}
-	c := single(t)
+	c := startSingleNode(t)
 	start, bad := time.Now(), 0
 	for _, f := range cases {
 		if !f.run(c) {
@@ -81,15 +81,15 @@ func TestFerret(t *testing.T) {
 }
 
 // run reports whether the node gives the expected response, and fails the test if not.
-func (f *ferret) run(c *cluster) bool {
+func (f *ferretCase) run(c *cluster) bool {
 	t := c.t
 	t.Helper()
 	z := zoneText{strings.TrimSuffix(f.Origin, "."), strings.Join(f.Zone, "\n") + "\n"}
 	c.must(c.putZone(z))
-	defer func() { c.must(c.do(0, http.MethodDelete, "/zones/"+z.name, "", nil, nil)) }()
-	got, err := volley(c.nodes[0].dns, [][]byte{packed(t, f.QName, dns.StringToType[f.QType], false)})
+	defer func() { c.must(c.callAPI(0, http.MethodDelete, "/zones/"+z.name, "", nil, nil)) }()
+	got, err := exchangeAllUDP(c.nodes[0].dnsAddr, [][]byte{packQuery(t, f.QName, dns.StringToType[f.QType], false)})
 	c.must(err)
-	v, m := verdictOf(got[0])
+	v, m := summarize(got[0])
 	if m == nil {
 		t.Errorf("case %d: %s %s: %s", f.ID, f.QName, f.QType, v.header)
 		return false
@@ -106,7 +106,7 @@ func (f *ferret) run(c *cluster) bool {
 }
 
 // records parses a case's records, and returns them in the format of recordSet.
-func (f *ferret) records(t *testing.T, texts []string) string {
+func (f *ferretCase) records(t *testing.T, texts []string) string {
 	t.Helper()
 	var list []dns.RR
 	for _, text := range texts {
@@ -116,5 +116,5 @@ func (f *ferret) records(t *testing.T, texts []string) string {
 		}
 		list = append(list, rr)
 	}
-	return withoutTwins(recordSet(list))
+	return withoutDuplicates(recordSet(list))
 }

@@ -48,7 +48,7 @@ func TestMain(m *testing.M) {
 }
 
 // adminToken is the admin token of every test cluster.
-const token = "e2e-token-0123456789"
+const adminToken = "e2e-token-0123456789"
 
 // cluster is a set of real `meridian serve` processes, three unless a test changes that, and one HTTP backend per
 // region. Its methods identify nodes by index.
@@ -59,37 +59,37 @@ type cluster struct {
 	nodes   []*process
 	regions [3]*region
 	zone    string
-	askers  map[int]*asker // by node index, from the latest startLoad
+	loads   map[int]*queryLoad // by node index, from the latest startLoad
 }
 
 // process is one node: its addresses, its files, and its process while it runs.
 type process struct {
-	name              string
-	ns                *namespace // nil means the test's own network
-	dns, api, cluster string
-	config            string
-	workDir           string // "" means the test's working directory
-	binary            string // "" means the binary under test
-	dataDir           string
-	env               []string // added to the test's environment
-	cmd               *exec.Cmd
-	log               *os.File
-	exited            chan struct{}
+	name                          string
+	ns                            *namespace // nil means the test's own network
+	dnsAddr, apiAddr, clusterAddr string
+	configFile                    string
+	workDir                       string // "" means the test's working directory
+	binary                        string // "" means the binary under test
+	dataDir                       string
+	env                           []string // added to the test's environment
+	cmd                           *exec.Cmd
+	log                           *os.File
+	exited                        chan struct{}
 }
 
 // region is a region's HTTP backend, which records its requests.
 type region struct {
-	name, iata, client string
-	addr               string // address:port
-	mu                 sync.Mutex
-	server             *http.Server
-	hits               []time.Time // times of the requests that are not probes
-	refused            []time.Time // times of the connections that were reset while broken
-	refuser            net.Listener
+	name, iata, clientSubnet string
+	addr                     string // address:port
+	mu                       sync.Mutex
+	server                   *http.Server
+	hits                     []time.Time // times of the requests that are not probes
+	resets                   []time.Time // times of the connections that were reset while broken
+	resetListener            net.Listener
 }
 
 // testRegions lists the regions of every test cluster, each with a client subnet that is located there.
-var regionSeeds = [3]struct{ name, iata, client string }{
+var testRegions = [3]struct{ name, iata, client string }{
 	{"us-east", "IAD", "8.8.8.0/24"}, {"eu-central", "FRA", "91.10.0.0/24"}, {"ap-southeast", "SIN", "165.21.0.0/24"},
 }
 
@@ -100,7 +100,7 @@ var loopbacks struct {
 
 // freeAddr returns an address on host whose port stays reserved for the test, across all test processes and also while
 // its server restarts.
-func freePort(t *testing.T, host string) string {
+func freeAddr(t *testing.T, host string) string {
 	t.Helper()
 	return peertest.Addr(t, host)
 }
@@ -108,18 +108,18 @@ func freePort(t *testing.T, host string) string {
 // newCluster starts the regions' backends and writes the nodes' configuration files. It starts no node.
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := &cluster{t: t, dir: t.TempDir(), client: http.DefaultClient, nodes: make([]*process, len(regionSeeds)), zone: "example.com"}
+	c := &cluster{t: t, dir: t.TempDir(), client: http.DefaultClient, nodes: make([]*process, len(testRegions)), zone: "example.com"}
 	loopbacks.Lock()
 	base := loopbacks.next
 	loopbacks.next += 3
 	loopbacks.Unlock()
 	port := ""
-	for i, seed := range regionSeeds {
-		r := &region{name: seed.name, iata: seed.iata, client: seed.client}
+	for i, seed := range testRegions {
+		r := &region{name: seed.name, iata: seed.iata, clientSubnet: seed.client}
 		n := base + i
 		host := fmt.Sprintf("127.%d.%d.%d", 100+os.Getpid()%100, 1+n/200, 1+n%200)
 		if port == "" {
-			_, port, _ = net.SplitHostPort(freePort(t, host))
+			_, port, _ = net.SplitHostPort(freeAddr(t, host))
 		}
 		r.addr = net.JoinHostPort(host, port)
 		c.regions[i] = r
@@ -127,16 +127,16 @@ func newCluster(t *testing.T) *cluster {
 		t.Cleanup(r.stop)
 	}
 	for i := range c.nodes {
-		p := &process{name: regionSeeds[i].name, dns: freePort(t, "127.0.0.1"), api: freePort(t, "127.0.0.1"), cluster: freePort(t, "127.0.0.1")}
+		p := &process{name: testRegions[i].name, dnsAddr: freeAddr(t, "127.0.0.1"), apiAddr: freeAddr(t, "127.0.0.1"), clusterAddr: freeAddr(t, "127.0.0.1")}
 		p.dataDir = filepath.Join(c.dir, p.name)
 		how := "bootstrap: true"
 		if i > 0 {
-			how = fmt.Sprintf("join: [%q]", c.nodes[0].cluster)
+			how = fmt.Sprintf("join: [%q]", c.nodes[0].clusterAddr)
 		}
 		text := fmt.Sprintf("node: %s\nregion: %s\ndataDir: %s\ndns: {listen: [%q]}\napi: {listen: %q}\ncluster: {listen: %q, %s}\nprobing: {allow: [\"127.0.0.0/8\"]}\n",
-			p.name, p.name, p.dataDir, p.dns, p.api, p.cluster, how)
-		p.config = filepath.Join(c.dir, p.name+".yaml")
-		if err := os.WriteFile(p.config, []byte(text), 0o600); err != nil {
+			p.name, p.name, p.dataDir, p.dnsAddr, p.apiAddr, p.clusterAddr, how)
+		p.configFile = filepath.Join(c.dir, p.name+".yaml")
+		if err := os.WriteFile(p.configFile, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		c.nodes[i] = p
@@ -180,9 +180,9 @@ func (c *cluster) start(i int) {
 			c.t.Fatal(err)
 		}
 	}
-	p.cmd = p.ns.command(file, "serve", "--config", p.config)
+	p.cmd = p.ns.command(file, "serve", "--config", p.configFile)
 	p.cmd.Dir = p.workDir
-	p.cmd.Env = append(append(os.Environ(), "MERIDIAN_TOKEN="+token), p.env...)
+	p.cmd.Env = append(append(os.Environ(), "MERIDIAN_TOKEN="+adminToken), p.env...)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
 	if err := p.cmd.Start(); err != nil {
 		c.t.Fatal(err)
@@ -225,18 +225,18 @@ func eventually(t *testing.T, limit time.Duration, what string, fn func() error)
 
 // startAndConfigure starts three nodes and loads the demo zone and the default configuration. It waits until all nodes
 // steer by it and see every endpoint up.
-func (c *cluster) up(monitor string, ttl int) {
+func (c *cluster) startAndConfigure(monitor string, ttl int) {
 	c.t.Helper()
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(c.t, 60*time.Second, "three voters", func() error { return c.voters(3) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.document(monitor, ttl)), nil))
+	eventually(c.t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.defaultConfig(monitor, ttl)), nil))
 	eventually(c.t, 60*time.Second, "every region's clients get their region at every node", func() error {
 		for i := range c.nodes {
 			for _, r := range c.regions {
-				a, err := c.ask(i, r.client)
+				a, err := c.queryWWW(i, r.clientSubnet)
 				if err != nil {
 					return err
 				}
@@ -247,11 +247,11 @@ func (c *cluster) up(monitor string, ttl int) {
 		}
 		return nil
 	})
-	eventually(c.t, 60*time.Second, "every endpoint is up by the cluster's verdict", c.healthy)
+	eventually(c.t, 60*time.Second, "every endpoint is up by the cluster's verdict", c.checkHealthy)
 }
 
 // checkVoters returns nil if the first node knows a leader and exactly want voters.
-func (c *cluster) voters(want int) error {
+func (c *cluster) checkVoters(want int) error {
 	st, err := c.status(0)
 	if err != nil {
 		return err
@@ -269,15 +269,15 @@ func (c *cluster) voters(want int) error {
 }
 
 // checkHealthy returns nil if every node has one endpoint per region, and sees all of them up.
-func (c *cluster) healthy() error { return c.allUp(len(c.regions)) }
+func (c *cluster) checkHealthy() error { return c.checkEndpointsUp(len(c.regions)) }
 
 // checkEndpointsUp returns nil if every node has the given number of endpoints, and sees all of them up.
-func (c *cluster) allUp(endpoints int) error {
+func (c *cluster) checkEndpointsUp(endpoints int) error {
 	for i := range c.nodes {
 		var h struct {
 			Items []struct{ Endpoint, Measured string }
 		}
-		if err := c.do(i, http.MethodGet, "/health", "", nil, &h); err != nil {
+		if err := c.callAPI(i, http.MethodGet, "/health", "", nil, &h); err != nil {
 			return err
 		}
 		if len(h.Items) != endpoints {
@@ -294,7 +294,7 @@ func (c *cluster) allUp(endpoints int) error {
 
 // defaultConfig returns a configuration in which www.example.com steers to the nearest region's backend. monitor holds
 // the monitor's timing, such as [FastMonitor].
-func (c *cluster) document(monitor string, ttl int) string {
+func (c *cluster) defaultConfig(monitor string, ttl int) string {
 	var b strings.Builder
 	_, port, _ := net.SplitHostPort(c.regions[0].addr)
 	fmt.Fprintf(&b, "regions:\n")
@@ -330,14 +330,14 @@ func (e *httpError) Error() string { return fmt.Sprintf("status %d: %s", e.statu
 
 // callAPI calls node i's API as the admin, and decodes the JSON response into into, unless that is nil. A status of 300
 // or more is an [HTTPError].
-func (c *cluster) do(i int, method, path, media string, body []byte, into any) error {
+func (c *cluster) callAPI(i int, method, path, media string, body []byte, into any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.nodes[i].api+"/api/v1"+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.nodes[i].apiAddr+"/api/v1"+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
-	req.Header.Set("Authorization", "Bearer "+token)
+	req.Header.Set("Authorization", "Bearer "+adminToken)
 	if media != "" {
 		req.Header.Set("Content-Type", media)
 	}
@@ -373,7 +373,7 @@ type clusterStatus struct {
 // status returns node i's view of the cluster.
 func (c *cluster) status(i int) (clusterStatus, error) {
 	var st clusterStatus
-	err := c.do(i, http.MethodGet, "/cluster", "", nil, &st)
+	err := c.callAPI(i, http.MethodGet, "/cluster", "", nil, &st)
 	return st, err
 }
 
@@ -395,13 +395,13 @@ func (c *cluster) leader() int {
 }
 
 // runCLI runs the CLI against node i, and returns its combined output.
-func (c *cluster) run(i int, args ...string) (string, error) {
+func (c *cluster) runCLI(i int, args ...string) (string, error) {
 	file, err := binary()
 	if err != nil {
 		return "", err
 	}
 	cmd := c.nodes[i].ns.command(append([]string{file}, args...)...)
-	cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=http://"+c.nodes[i].api, "MERIDIAN_TOKEN="+token)
+	cmd.Env = append(os.Environ(), "MERIDIAN_ADDR=http://"+c.nodes[i].apiAddr, "MERIDIAN_TOKEN="+adminToken)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
@@ -418,9 +418,9 @@ func (c *cluster) events(i int) <-chan event {
 	c.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	c.t.Cleanup(cancel)
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.nodes[i].api+"/api/v1/events", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.nodes[i].apiAddr+"/api/v1/events", nil)
 	c.must(err)
-	req.Header.Set("Authorization", "Bearer "+token)
+	req.Header.Set("Authorization", "Bearer "+adminToken)
 	res, err := c.client.Do(req)
 	c.must(err)
 	out := make(chan event, 1024)
@@ -454,9 +454,9 @@ func (r *region) heal(t *testing.T) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.refuser != nil {
-		r.refuser.Close()
-		r.refuser = nil
+	if r.resetListener != nil {
+		r.resetListener.Close()
+		r.resetListener = nil
 	}
 	l, err := net.Listen("tcp", r.addr)
 	if err != nil {
@@ -474,12 +474,12 @@ func (r *region) heal(t *testing.T) {
 }
 
 // fail stops the region's HTTP server. New connections are accepted, recorded and reset.
-func (r *region) breaks(t *testing.T) {
+func (r *region) fail(t *testing.T) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.server.Close()
-	r.refused = nil
+	r.resets = nil
 	var l net.Listener
 	var err error
 	for range 100 {
@@ -490,7 +490,7 @@ func (r *region) breaks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.refuser = l
+	r.resetListener = l
 	go func() {
 		for {
 			conn, err := l.Accept()
@@ -498,7 +498,7 @@ func (r *region) breaks(t *testing.T) {
 				return
 			}
 			r.mu.Lock()
-			r.refused = append(r.refused, time.Now())
+			r.resets = append(r.resets, time.Now())
 			r.mu.Unlock()
 			_ = conn.(*net.TCPConn).SetLinger(0)
 			conn.Close()
@@ -512,7 +512,7 @@ func (r *region) stop() {
 	if r.server != nil {
 		r.server.Close()
 	}
-	if r.refuser != nil {
-		r.refuser.Close()
+	if r.resetListener != nil {
+		r.resetListener.Close()
 	}
 }

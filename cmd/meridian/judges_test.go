@@ -15,14 +15,14 @@ import (
 // addresses of each family.
 
 const (
-	rootAddr  = "45.33.1.1"
-	judgedNS1 = "45.33.2.53"
-	judgedNS2 = "91.10.3.53"
-	judgedV6a = "2a01:4f8:1::53"
-	judgedV6b = "2600:3c00:2::53"
+	rootAddr     = "45.33.1.1"
+	checkedNS1   = "45.33.2.53"
+	checkedNS2   = "91.10.3.53"
+	checkedNS1v6 = "2a01:4f8:1::53"
+	checkedNS2v6 = "2600:3c00:2::53"
 )
 
-var judgedZone = zoneText{"judged.test", `$TTL 3600
+var checkedZone = zoneText{"judged.test", `$TTL 3600
 @	IN SOA	ns1 hostmaster 2026010101 14400 3600 1209600 3600
 	IN NS	ns1
 	IN NS	ns2
@@ -31,10 +31,10 @@ var judgedZone = zoneText{"judged.test", `$TTL 3600
 	IN AAAA	2a01:4f8:1::80
 	IN TXT	"v=spf1 mx -all"
 	IN CAA	0 issue "letsencrypt.org"
-ns1	IN A	` + judgedNS1 + `
-	IN AAAA	` + judgedV6a + `
-ns2	IN A	` + judgedNS2 + `
-	IN AAAA	` + judgedV6b + `
+ns1	IN A	` + checkedNS1 + `
+	IN AAAA	` + checkedNS1v6 + `
+ns2	IN A	` + checkedNS2 + `
+	IN AAAA	` + checkedNS2v6 + `
 mail	IN A	45.33.2.25
 hostmaster IN A	45.33.2.25
 www	IN CNAME @
@@ -43,22 +43,22 @@ old	IN DNAME www
 `}
 
 // startDelegatedZone starts NSD and Meridian in a new namespace, and imports the zone.
-func judgedWorld(t *testing.T) *namespace {
+func startDelegatedZone(t *testing.T) *namespace {
 	t.Helper()
-	nsd := lookPeer(t, "nsd")
+	nsd := requireProgram(t, "nsd")
 	file, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := newNamespace(t, "judged", rootAddr, judgedNS1, judgedNS2, judgedV6a, judgedV6b)
+	n := newNamespace(t, "judged", rootAddr, checkedNS1, checkedNS2, checkedNS1v6, checkedNS2v6)
 	dir := t.TempDir()
 	soa := " 3600 IN SOA a.root-srv.test. hostmaster.root-srv.test. 1 14400 3600 1209600 3600\n"
 	glue := "a.root-srv.test. 3600 IN A " + rootAddr + "\n"
 	above := []zoneText{
 		{".", "." + soa + ". 3600 IN NS a.root-srv.test.\ntest. 3600 IN NS a.root-srv.test.\n" + glue},
 		{"test", "test." + soa + "test. 3600 IN NS a.root-srv.test.\n" + glue + "judged 3600 IN NS ns1.judged\njudged 3600 IN NS ns2.judged\n" +
-			"ns1.judged 3600 IN A " + judgedNS1 + "\nns1.judged 3600 IN AAAA " + judgedV6a + "\n" +
-			"ns2.judged 3600 IN A " + judgedNS2 + "\nns2.judged 3600 IN AAAA " + judgedV6b + "\n"},
+			"ns1.judged 3600 IN A " + checkedNS1 + "\nns1.judged 3600 IN AAAA " + checkedNS1v6 + "\n" +
+			"ns2.judged 3600 IN A " + checkedNS2 + "\nns2.judged 3600 IN AAAA " + checkedNS2v6 + "\n"},
 	}
 	for _, z := range above {
 		writeFile(t, zoneFile(dir, zoneText{name: "zone-" + z.name}), z.text)
@@ -71,12 +71,12 @@ func judgedWorld(t *testing.T) *namespace {
 	n.start(nil, nsd, "-d", "-c", dir+"/conf")
 
 	writeFile(t, dir+"/node.yaml", fmt.Sprintf("node: judged\nregion: here\ndataDir: %s/data\ndns: {listen: [%q, %q, %q, %q]}\napi: {listen: \"127.0.0.1:8080\"}\ncluster: {listen: \"127.0.0.1:7300\", bootstrap: true}\n",
-		dir, judgedNS1+":53", judgedNS2+":53", "["+judgedV6a+"]:53", "["+judgedV6b+"]:53"))
-	env := []string{"MERIDIAN_TOKEN=" + token}
+		dir, checkedNS1+":53", checkedNS2+":53", "["+checkedNS1v6+"]:53", "["+checkedNS2v6+"]:53"))
+	env := []string{"MERIDIAN_TOKEN=" + adminToken}
 	n.start(env, file, "serve", "--config", dir+"/node.yaml")
-	writeFile(t, dir+"/judged", judgedZone.text)
+	writeFile(t, dir+"/judged", checkedZone.text)
 	eventually(t, 60*time.Second, "the zone is imported", func() error {
-		cmd := n.command(file, "zone", "import", "--name", judgedZone.name, dir+"/judged")
+		cmd := n.command(file, "zone", "import", "--name", checkedZone.name, dir+"/judged")
 		cmd.Env = append(os.Environ(), env...)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
@@ -87,11 +87,11 @@ func judgedWorld(t *testing.T) *namespace {
 }
 
 func TestZonemaster(t *testing.T) {
-	program := lookPeer(t, "zonemaster-cli")
-	n := judgedWorld(t)
+	program := requireProgram(t, "zonemaster-cli")
+	n := startDelegatedZone(t)
 	hints := filepath.Join(t.TempDir(), "hints")
 	writeFile(t, hints, ". 3600 IN NS a.root-srv.test.\na.root-srv.test. 3600 IN A "+rootAddr+"\n")
-	out, err := n.command(program, "--hints", hints, "--level", "INFO", "--json", "--no-progress", judgedZone.name).Output()
+	out, err := n.command(program, "--hints", hints, "--level", "INFO", "--json", "--no-progress", checkedZone.name).Output()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -118,11 +118,11 @@ func TestZonemaster(t *testing.T) {
 }
 
 func TestDNSViz(t *testing.T) {
-	program := lookPeer(t, "dnsviz")
-	n := judgedWorld(t)
+	program := requireProgram(t, "dnsviz")
+	n := startDelegatedZone(t)
 	dir := t.TempDir()
-	servers := judgedZone.name + "+:ns1." + judgedZone.name + "=" + judgedNS1 + ",ns1." + judgedZone.name + "=[" + judgedV6a + "],ns2." + judgedZone.name + "=" + judgedNS2 + ",ns2." + judgedZone.name + "=[" + judgedV6b + "]"
-	probe := n.command(program, "probe", "-A", "-a", judgedZone.name, "-x", servers, "-o", dir+"/probe", judgedZone.name, "www."+judgedZone.name, "any.app."+judgedZone.name, "x.old."+judgedZone.name)
+	servers := checkedZone.name + "+:ns1." + checkedZone.name + "=" + checkedNS1 + ",ns1." + checkedZone.name + "=[" + checkedNS1v6 + "],ns2." + checkedZone.name + "=" + checkedNS2 + ",ns2." + checkedZone.name + "=[" + checkedNS2v6 + "]"
+	probe := n.command(program, "probe", "-A", "-a", checkedZone.name, "-x", servers, "-o", dir+"/probe", checkedZone.name, "www."+checkedZone.name, "any.app."+checkedZone.name, "x.old."+checkedZone.name)
 	if out, err := probe.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -132,7 +132,7 @@ func TestDNSViz(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		// grok prints the findings at the given level and above.
-		if text := strings.TrimSpace(string(out)); level == "info" && !strings.Contains(text, "x.old."+judgedZone.name) || level == "warning" && text != "" {
+		if text := strings.TrimSpace(string(out)); level == "info" && !strings.Contains(text, "x.old."+checkedZone.name) || level == "warning" && text != "" {
 			t.Errorf("at level %s:\n%s", level, text)
 		}
 	}

@@ -16,15 +16,15 @@ import (
 )
 
 // repeatCount returns n in `make e2e`, and 3 in `make test`.
-func many(n int) int {
-	if runs() > 1 {
+func repeatCount(n int) int {
+	if e2eRuns() > 1 {
 		return n
 	}
 	return 3
 }
 
 // killableBackend serves HTTP until it is killed or made to hang.
-type target struct {
+type killableBackend struct {
 	name string // of its pool and its service, which fails over to spareAddress
 	host string
 	l    net.Listener
@@ -34,10 +34,10 @@ type target struct {
 }
 
 // spareAddress is the answer of a service whose backend is down.
-const spare = "192.0.2.99"
+const spareAddress = "192.0.2.99"
 
 // startBackends starts one backend per name, on different addresses with a common port.
-func startTargets(t *testing.T, names []string) (list []*target, port string) {
+func startBackends(t *testing.T, names []string) (list []*killableBackend, port string) {
 	t.Helper()
 	loopbacks.Lock()
 	base := loopbacks.next
@@ -45,9 +45,9 @@ func startTargets(t *testing.T, names []string) (list []*target, port string) {
 	loopbacks.Unlock()
 	for i, name := range names {
 		n := base + i
-		k := &target{name: name, host: fmt.Sprintf("127.%d.%d.%d", 100+os.Getpid()%100, 1+n/200, 1+n%200), open: map[net.Conn]bool{}}
+		k := &killableBackend{name: name, host: fmt.Sprintf("127.%d.%d.%d", 100+os.Getpid()%100, 1+n/200, 1+n%200), open: map[net.Conn]bool{}}
 		if port == "" {
-			_, port, _ = net.SplitHostPort(freePort(t, k.host))
+			_, port, _ = net.SplitHostPort(freeAddr(t, k.host))
 		}
 		var err error
 		if k.l, err = net.Listen("tcp", net.JoinHostPort(k.host, port)); err != nil {
@@ -60,29 +60,29 @@ func startTargets(t *testing.T, names []string) (list []*target, port string) {
 	return list, port
 }
 
-func (k *target) serve() {
+func (b *killableBackend) serve() {
 	for {
-		conn, err := k.l.Accept()
+		conn, err := b.l.Accept()
 		if err != nil {
 			return
 		}
-		k.mu.Lock()
-		k.open[conn] = true
-		k.mu.Unlock()
+		b.mu.Lock()
+		b.open[conn] = true
+		b.mu.Unlock()
 		go func() {
 			defer func() {
-				k.mu.Lock()
-				delete(k.open, conn)
-				k.mu.Unlock()
+				b.mu.Lock()
+				delete(b.open, conn)
+				b.mu.Unlock()
 				conn.Close()
 			}()
 			_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
 			if _, err := http.ReadRequest(bufio.NewReader(conn)); err != nil {
 				return
 			}
-			k.mu.Lock()
-			hung := k.hung
-			k.mu.Unlock()
+			b.mu.Lock()
+			hung := b.hung
+			b.mu.Unlock()
 			if !hung {
 				fmt.Fprint(conn, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
 				return
@@ -93,26 +93,26 @@ func (k *target) serve() {
 }
 
 // kill closes the listener and all connections, as kill -9 would.
-func (k *target) kill() {
-	k.l.Close()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for conn := range k.open {
+func (b *killableBackend) kill() {
+	b.l.Close()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for conn := range b.open {
 		conn.Close()
 	}
 }
 
 // hang makes the backend accept connections but never respond.
-func (k *target) hang() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.hung = true
+func (b *killableBackend) hang() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.hung = true
 }
 
 // failoverConfig returns a configuration with a failover service for each backend.
-func killDocument(list []*target, port, monitor string) string {
+func failoverConfig(list []*killableBackend, port, monitor string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "monitors:\n  - {name: web, http: {port: %s, path: /}, %s}\npools:\n  - {name: spare, endpoints: [{name: a, address: %s}]}\n", port, monitor, spare)
+	fmt.Fprintf(&b, "monitors:\n  - {name: web, http: {port: %s, path: /}, %s}\npools:\n  - {name: spare, endpoints: [{name: a, address: %s}]}\n", port, monitor, spareAddress)
 	for _, k := range list {
 		fmt.Fprintf(&b, "  - {name: %s, monitor: web, endpoints: [{name: a, address: %s}]}\n", k.name, k.host)
 	}
@@ -124,26 +124,26 @@ func killDocument(list []*target, port, monitor string) string {
 }
 
 // startWithBackends starts the nodes with a service for each backend, and waits until all backends are up.
-func (c *cluster) upWith(list []*target, port, monitor string) {
+func (c *cluster) startWithBackends(list []*killableBackend, port, monitor string) {
 	c.t.Helper()
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(c.t, 60*time.Second, "three voters", func() error { return c.voters(3) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(killDocument(list, port, monitor)), nil))
-	c.targetsUp(list)
+	eventually(c.t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(failoverConfig(list, port, monitor)), nil))
+	c.awaitBackendsUp(list)
 }
 
 // awaitBackendsUp waits until every node has the verdict "up" for every backend.
-func (c *cluster) targetsUp(list []*target) {
+func (c *cluster) awaitBackendsUp(list []*killableBackend) {
 	c.t.Helper()
 	eventually(c.t, 60*time.Second, "every target is up by the cluster's verdict", func() error {
 		for i := range c.nodes {
 			var h struct {
 				Items []struct{ Endpoint, Measured string }
 			}
-			if err := c.do(i, http.MethodGet, "/health", "", nil, &h); err != nil {
+			if err := c.callAPI(i, http.MethodGet, "/health", "", nil, &h); err != nil {
 				return err
 			}
 			up := map[string]bool{}
@@ -161,7 +161,7 @@ func (c *cluster) targetsUp(list []*target) {
 }
 
 // lastAnswerWith queries a server until it has not answered with host for half a second, and returns when it last did.
-func lastNamed(server, name, host string, limit time.Duration) (time.Time, error) {
+func lastAnswerWith(server, name, host string, limit time.Duration) (time.Time, error) {
 	client := &dns.Client{Timeout: 200 * time.Millisecond}
 	q := new(dns.Msg).SetQuestion(name+".example.com.", dns.TypeA)
 	last, end := time.Now(), time.Now().Add(limit)
@@ -171,9 +171,9 @@ func lastNamed(server, name, host string, limit time.Duration) (time.Time, error
 		a, _, err := client.Exchange(q, server)
 		switch {
 		case err != nil: // a lost query proves nothing
-		case len(addresses(a)) == 0:
+		case len(answerAddresses(a)) == 0:
 			return last, fmt.Errorf("%s: an empty answer for %s", server, name)
-		case addresses(a)[0] == host:
+		case answerAddresses(a)[0] == host:
 			last = asked
 		}
 		if time.Now().After(end) {
@@ -186,14 +186,14 @@ func lastNamed(server, name, host string, limit time.Duration) (time.Time, error
 
 // timeDeparture waits until a backend has left the answers of all servers, and returns the time from began to the last
 // answer with it.
-func watchLeave(t *testing.T, servers []string, k *target, began time.Time) time.Duration {
+func timeDeparture(t *testing.T, servers []string, k *killableBackend, began time.Time) time.Duration {
 	t.Helper()
 	times := make([]time.Time, len(servers))
 	var all sync.WaitGroup
 	for i, s := range servers {
 		all.Go(func() {
 			var err error
-			if times[i], err = lastNamed(s, k.name, k.host, 60*time.Second); err != nil {
+			if times[i], err = lastAnswerWith(s, k.name, k.host, 60*time.Second); err != nil {
 				t.Error(err)
 			}
 		})
@@ -210,7 +210,7 @@ func watchLeave(t *testing.T, servers []string, k *target, began time.Time) time
 
 // killEach kills the backends one after another, and returns how long each stayed in the answers. If silent is set,
 // every second one hangs instead.
-func killEach(t *testing.T, servers []string, list []*target, silent bool, spacing time.Duration) []time.Duration {
+func killEach(t *testing.T, servers []string, list []*killableBackend, silent bool, spacing time.Duration) []time.Duration {
 	t.Helper()
 	took := make([]time.Duration, len(list))
 	var all sync.WaitGroup
@@ -222,14 +222,14 @@ func killEach(t *testing.T, servers []string, list []*target, silent bool, spaci
 		} else {
 			k.kill()
 		}
-		all.Go(func() { took[i] = watchLeave(t, servers, k, began) })
+		all.Go(func() { took[i] = timeDeparture(t, servers, k, began) })
 	}
 	all.Wait()
 	return took
 }
 
 // numberedNames returns n names such as k000 and k001.
-func named(prefix string, n int) (list []string) {
+func numberedNames(prefix string, n int) (list []string) {
 	for i := range n {
 		list = append(list, fmt.Sprintf("%s%03d", prefix, i))
 	}
@@ -237,9 +237,9 @@ func named(prefix string, n int) (list []string) {
 }
 
 // dnsAddrs returns the nodes' DNS addresses.
-func (c *cluster) servers() (list []string) {
+func (c *cluster) dnsAddrs() (list []string) {
 	for _, p := range c.nodes {
-		list = append(list, p.dns)
+		list = append(list, p.dnsAddr)
 	}
 	return list
 }
@@ -249,10 +249,10 @@ func (c *cluster) servers() (list []string) {
 func TestE2EKills(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	list, port := startTargets(t, named("k", many(100)))
-	c.upWith(list, port, fast)
-	took := killEach(t, c.servers(), list, true, 500*time.Millisecond)
-	percentiles(t, "killed (half refuse, half are silent) to the last answer at any node (interval 1s, fall 3, timeout 500ms)", took)
+	list, port := startBackends(t, numberedNames("k", repeatCount(100)))
+	c.startWithBackends(list, port, fastMonitor)
+	took := killEach(t, c.dnsAddrs(), list, true, 500*time.Millisecond)
+	logPercentiles(t, "killed (half refuse, half are silent) to the last answer at any node (interval 1s, fall 3, timeout 500ms)", took)
 }
 
 // A region's backend and its node, which is the leader, die together. The other nodes still remove the backend from
@@ -261,7 +261,7 @@ func TestE2ERegionKills(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	n := 1
-	if runs() > 1 {
+	if e2eRuns() > 1 {
 		n = 50
 	}
 	var all []string
@@ -270,15 +270,15 @@ func TestE2ERegionKills(t *testing.T) {
 			all = append(all, fmt.Sprintf("k%03d-%d", i, r))
 		}
 	}
-	list, port := startTargets(t, all)
-	c.upWith(list, port, fast)
+	list, port := startBackends(t, all)
+	c.startWithBackends(list, port, fastMonitor)
 	var took []time.Duration
 	for i := range n {
 		dead := c.leader()
 		var others []string
 		for j, p := range c.nodes {
 			if j != dead {
-				others = append(others, p.dns)
+				others = append(others, p.dnsAddr)
 			}
 		}
 		time.Sleep(time.Duration(rand.Int64N(int64(time.Second)))) // a random moment in the probe interval
@@ -286,7 +286,7 @@ func TestE2ERegionKills(t *testing.T) {
 		began := time.Now()
 		k.kill()
 		c.nodes[dead].kill()
-		took = append(took, watchLeave(t, others, k, began))
+		took = append(took, timeDeparture(t, others, k, began))
 		c.start(dead)
 		eventually(t, 60*time.Second, "the killed node follows and all three vantages are heard", func() error {
 			for j := range c.nodes {
@@ -302,7 +302,7 @@ func TestE2ERegionKills(t *testing.T) {
 			}
 			return nil
 		})
-		c.targetsUp(list[3*i+3:])
+		c.awaitBackendsUp(list[3*i+3:])
 	}
-	percentiles(t, "backend, vantage and leader killed together to the last answer at the other nodes", took)
+	logPercentiles(t, "backend, vantage and leader killed together to the last answer at the other nodes", took)
 }

@@ -25,7 +25,7 @@ const (
 	labChildren = "45.33.4.1" // serves the zones that Meridian's zones delegate
 	labProvider = "45.33.5.1" // another DNS provider
 	labTTL      = 3           // of everything that changes, in seconds
-	labPatience = 3 * time.Minute
+	labTimeout  = 3 * time.Minute
 )
 
 var (
@@ -47,10 +47,10 @@ type lab struct {
 }
 
 // fullLab is set by `make e2e` and `make dnssec`. Otherwise only the short test runs, and without Knot Resolver.
-var wholeLab = os.Getenv("MERIDIAN_E2E_RUNS") != ""
+var fullLab = os.Getenv("MERIDIAN_E2E_RUNS") != ""
 
-func longLab(t *testing.T) {
-	if !wholeLab {
+func requireFullLab(t *testing.T) {
+	if !fullLab {
 		t.Skip("takes minutes; run make dnssec")
 	}
 }
@@ -68,19 +68,19 @@ func newLab(t *testing.T) *lab {
 	l.startValidators()
 	t.Cleanup(l.killAll)
 	for i, host := range labNodes {
-		s := &site{name: regionSeeds[i].name, iata: regionSeeds[i].iata, host: fmt.Sprintf("45.33.%d.80", 21+i)}
-		l.ns.address(s.host, "lo")
+		s := &site{name: testRegions[i].name, iata: testRegions[i].iata, host: fmt.Sprintf("45.33.%d.80", 21+i)}
+		l.ns.addAddress(s.host, "lo")
 		s.serve(t, l.ns)
-		p := &process{name: s.name, ns: l.ns, api: fmt.Sprint("127.0.0.1:", 8080+i), config: l.path(s.name + ".yaml")}
+		p := &process{name: s.name, ns: l.ns, apiAddr: fmt.Sprint("127.0.0.1:", 8080+i), configFile: l.path(s.name + ".yaml")}
 		how := "bootstrap: true"
 		if i > 0 {
 			how = fmt.Sprintf(`join: ["%s:7300"]`, labNodes[0])
 		}
-		writeFile(t, p.config, fmt.Sprintf(labNodeConfig, p.name, l.path(p.name), host, p.api, how))
+		writeFile(t, p.configFile, fmt.Sprintf(labNodeConfig, p.name, l.path(p.name), host, p.apiAddr, how))
 		l.sites, l.nodes = append(l.sites, s), append(l.nodes, p)
 		l.start(i)
 	}
-	eventually(t, labPatience, "three voters", func() error { return l.voters(3) })
+	eventually(t, labTimeout, "three voters", func() error { return l.checkVoters(3) })
 	return l
 }
 
@@ -97,8 +97,8 @@ probing: {allow: [45.33.0.0/16]}
 func (l *lab) path(name string) string { return filepath.Join(l.dir, name) }
 
 // trySh runs a shell command in the lab's network and directory, and returns its output.
-func (l *lab) try(script string) (string, error) {
-	shell, err := docShell(l.t.Context(), l.dir, "PATH=$PATH:/usr/sbin; "+script, "MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+token)
+func (l *lab) trySh(script string) (string, error) {
+	shell, err := docShell(l.t.Context(), l.dir, "PATH=$PATH:/usr/sbin; "+script, "MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+adminToken)
 	if err != nil {
 		return "", err
 	}
@@ -114,21 +114,21 @@ func (l *lab) try(script string) (string, error) {
 // sh formats and runs a shell command that must succeed, and returns its output.
 func (l *lab) sh(format string, args ...any) string {
 	l.t.Helper()
-	out, err := l.try(fmt.Sprintf(format, args...))
+	out, err := l.trySh(fmt.Sprintf(format, args...))
 	l.must(err)
 	return out
 }
 
 // assertFails runs a shell command that must fail and print reason.
-func (l *lab) refuses(script, reason string) {
+func (l *lab) assertFails(script, reason string) {
 	l.t.Helper()
-	if out, err := l.try(script); err == nil || !strings.Contains(out, reason) {
+	if out, err := l.trySh(script); err == nil || !strings.Contains(out, reason) {
 		l.t.Fatalf("$ %s\n%s\nwant a refusal with %q", script, out, reason)
 	}
 }
 
 // startDaemon runs a server in the lab until the test ends.
-func (l *lab) daemon(name string, args ...string) (cmd *exec.Cmd, stop func()) {
+func (l *lab) startDaemon(name string, args ...string) (cmd *exec.Cmd, stop func()) {
 	cmd = l.ns.command(append([]string{peertest.Program(l.t, name)}, args...)...)
 	return cmd, peertest.Start(l.t, cmd, syscall.SIGTERM)
 }
@@ -152,7 +152,7 @@ func (l *lab) exchange(host string, query *dns.Msg) (*dns.Msg, error) {
 // awaitSerial waits until a server answers for a zone with at least this serial.
 func (l *lab) awaitSerial(host, zone string, serial uint32) {
 	l.t.Helper()
-	eventually(l.t, labPatience, host+" serves "+zone, func() error {
+	eventually(l.t, labTimeout, host+" serves "+zone, func() error {
 		m, err := l.exchange(host, new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA))
 		if err == nil && (len(m.Answer) == 0 || m.Answer[0].(*dns.SOA).Serial < serial) {
 			err = fmt.Errorf("it answers %v", m)
@@ -204,7 +204,7 @@ func (l *lab) startNSD(host string, zones ...zoneText) *exec.Cmd {
 		writeFile(l.t, zoneFile(dir, z), z.text)
 	}
 	writeFile(l.t, dir+"/conf", nsdConfig(dir, host, "53", zones)+"server:\n  xfrd-reload-timeout: 0\n")
-	cmd, _ := l.daemon("nsd", "-d", "-c", dir+"/conf")
+	cmd, _ := l.startDaemon("nsd", "-d", "-c", dir+"/conf")
 	l.awaitSerial(host, zones[0].name, 0)
 	return cmd
 }
@@ -240,7 +240,7 @@ func (l *lab) parentZone() zoneText {
 }
 
 // publishParent loads the current com zone into the given parent servers, and waits until they serve it.
-func (l *lab) publish(hosts ...string) {
+func (l *lab) publishParent(hosts ...string) {
 	l.serial++
 	zone := l.parentZone()
 	for _, host := range hosts {

@@ -62,8 +62,8 @@ zone:
 }
 
 // migration moves a signed zone between another provider and Meridian, while validators watch.
-type move struct {
-	*audience
+type migration struct {
+	*validatorWatch
 	provider
 	algorithm    string
 	home         string // the provider's directory
@@ -73,49 +73,49 @@ type move struct {
 
 // forEachProvider runs test with BIND and with Knot DNS as the other provider, each signing with its entry in
 // algorithms.
-func eachProvider(t *testing.T, algorithms [2]string, test func(*move)) {
-	longLab(t)
+func forEachProvider(t *testing.T, algorithms [2]string, test func(*migration)) {
+	requireFullLab(t)
 	for _, tool := range []string{"knotd", "keymgr", "dnssec-keygen", "nsupdate"} {
 		peertest.Program(t, tool)
 	}
 	for i, p := range providers {
 		t.Run(p.program, func(t *testing.T) {
 			t.Parallel()
-			m := &move{audience: &audience{lab: newLab(t)}, provider: p, algorithm: algorithms[i]}
+			m := &migration{validatorWatch: &validatorWatch{lab: newLab(t)}, provider: p, algorithm: algorithms[i]}
 			m.install()
 			m.sh("mkdir old-keys; %s", m.fill(p.keygen))
 			writeFile(t, m.path("example.com.zone"), labApex(movedZone, 1, labTTL, labProvider)+labRecords)
 			m.startProvider()
 			m.servers[movedZone] = []string{labProvider}
 			m.ds[movedZone] = m.sh("dig @%s example.com DNSKEY | dnssec-dsfromkey -2 -f - example.com", labProvider)
-			m.publish(labParents...)
-			m.audience = m.watch([]string{movedZone}, movedQuestions)
+			m.publishParent(labParents...)
+			m.validatorWatch = m.watchValidators([]string{movedZone}, movedQuestions)
 			m.secure.Store(true)
-			m.follow("Check each step")
+			m.runSection("Check each step")
 			test(m)
 			m.outlastCaches()
-			m.follow("Check each step")
+			m.runSection("Check each step")
 			m.stop()
 		})
 	}
 }
 
 // fill replaces the placeholders of a provider's commands and configuration.
-func (m *move) fill(text string) string {
+func (m *migration) fill(text string) string {
 	return strings.NewReplacer("DIR", m.home, "HOST", labProvider, "ALG", m.algorithm).Replace(text)
 }
 
 // install gives the provider a new directory, without keys.
-func (m *move) install() {
+func (m *migration) install() {
 	m.home = peertest.Dir(m.t, "")
 	writeFile(m.t, m.home+"/conf", m.fill(m.config))
 }
 
-func (m *move) startProvider() {
+func (m *migration) startProvider() {
 	m.sh("cp example.com.zone %s", m.home)
-	_, m.stopProvider = m.daemon(m.program, strings.Fields(m.fill(m.args))...)
-	eventually(m.t, labPatience, m.name+" has signed the zone", func() error {
-		_, err := m.try(m.fill("dig @HOST example.com AXFR +onesoa > axfr && dnssec-verify -o example.com axfr"))
+	_, m.stopProvider = m.startDaemon(m.program, strings.Fields(m.fill(m.args))...)
+	eventually(m.t, labTimeout, m.name+" has signed the zone", func() error {
+		_, err := m.trySh(m.fill("dig @HOST example.com AXFR +onesoa > axfr && dnssec-verify -o example.com axfr"))
 		return err
 	})
 }
@@ -124,10 +124,10 @@ func (m *move) startProvider() {
 var waitsForCaches = regexp.MustCompile(`^meridian zone (ds|delete) `)
 
 // runSection runs the commands under a heading of the migration page. A comment restricts a command to one provider.
-func (m *move) follow(heading string) {
+func (m *migration) runSection(heading string) {
 	m.t.Helper()
 	m.t.Log(time.Now().Format(time.TimeOnly), heading)
-	_, text, _ := strings.Cut(deployFile(m.t, "docs/"+migrationPage), "# "+heading+"\n")
+	_, text, _ := strings.Cut(readRepoFile(m.t, "docs/"+migrationPage), "# "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n#")
 	commands := docCommands(migrationPage, text)
 	if len(commands) == 0 {
@@ -140,16 +140,16 @@ func (m *move) follow(heading string) {
 		if _, only, ok := strings.Cut(d.command, " # "); ok && !strings.HasSuffix(only, m.name) {
 			continue
 		}
-		var patience time.Duration
+		var timeout time.Duration
 		if waitsForCaches.MatchString(d.command) {
-			patience = labPatience
+			timeout = labTimeout
 		}
-		eventually(m.t, patience, heading, func() error { _, err := m.try(m.fill(inLab.Replace(d.command))); return err })
+		eventually(m.t, timeout, heading, func() error { _, err := m.trySh(m.fill(inLab.Replace(d.command))); return err })
 	}
 }
 
 // delegate changes the NS records at both providers and at the parent.
-func (m *move) delegate(hosts ...string) {
+func (m *migration) delegate(hosts ...string) {
 	var names []string
 	update := "server HOST\nzone example.com\n"
 	for _, host := range hosts {
@@ -172,79 +172,79 @@ func (m *move) delegate(hosts ...string) {
 		m.sh("meridian zone set example.com @ %d NS %s", labTTL, strings.Join(names, " "))
 	}
 	m.servers[movedZone] = hosts
-	m.publish(labParents...)
+	m.publishParent(labParents...)
 	m.outlastCaches()
-	m.follow("Change the delegation")
+	m.runSection("Change the delegation")
 }
 
 // publishDS publishes the DS records that Meridian asks for, of which there must be want.
-func (m *move) register(want int) {
-	ds := m.signing(movedZone).DS
+func (m *migration) publishDS(want int) {
+	ds := m.signingStatusOf(movedZone).DS
 	if len(ds) != want {
 		m.t.Fatalf("want %d DS records, got %v", want, ds)
 	}
 	m.ds[movedZone] = strings.Join(ds, "\n")
-	m.publish(labParents...)
+	m.publishParent(labParents...)
 	m.outlastCaches()
 }
 
 // addSecondSigner makes Meridian the zone's second signer.
-func (m *move) join() {
-	m.follow("Copy the zone")
-	m.follow("Exchange keys")
-	m.refuses("meridian zone check --dnssec example.com --server "+labNodes[0]+labCheckFlags, "is bogus") // it has no DS yet
-	m.follow("Publish both DS records")
-	m.register(2)
-	m.follow("Delegate to both")
+func (m *migration) addSecondSigner() {
+	m.runSection("Copy the zone")
+	m.runSection("Exchange keys")
+	m.assertFails("meridian zone check --dnssec example.com --server "+labNodes[0]+labCheckFlags, "is bogus") // it has no DS yet
+	m.runSection("Publish both DS records")
+	m.publishDS(2)
+	m.runSection("Delegate to both")
 	m.delegate(labProvider, labNodes[0], labNodes[1])
 }
 
 // assertWaitsForDelegation claims that a zone has moved while it is still delegated to Meridian, and checks that
 // Meridian keeps waiting for the parent.
-func (l *lab) movedTooEarly(zone string) {
+func (l *lab) assertWaitsForDelegation(zone string) {
 	l.sh("meridian zone unsign %s --moved", zone)
-	eventually(l.t, labPatience, "the zone waits for its delegation", func() error {
-		_, err := l.try("meridian zone status " + zone + " | grep 'the parent to stop delegating to'")
+	eventually(l.t, labTimeout, "the zone waits for its delegation", func() error {
+		_, err := l.trySh("meridian zone status " + zone + " | grep 'the parent to stop delegating to'")
 		return err
 	})
 }
 
 func TestE2ELabMoveWithKeys(t *testing.T) {
-	eachProvider(t, [2]string{"rsasha256", "ecdsap256sha256"}, func(m *move) {
-		m.follow("Copy the zone")
+	forEachProvider(t, [2]string{"rsasha256", "ecdsap256sha256"}, func(m *migration) {
+		m.runSection("Copy the zone")
 		retired := strings.TrimSpace(m.sh("%s", m.fill("dnssec-keygen -q -K old-keys -a ALG -P -99d -A -99d -I -9d -D -5d example.com")))
-		m.refuses("meridian zone key import example.com old-keys/"+retired+".private", "none of these keys is in use")
-		m.follow("Move in with the keys")
-		if keys := m.signing(movedZone).Keys; len(keys) != 2 {
+		m.assertFails("meridian zone key import example.com old-keys/"+retired+".private", "none of these keys is in use")
+		m.runSection("Move in with the keys")
+		if keys := m.signingStatusOf(movedZone).Keys; len(keys) != 2 {
 			m.t.Errorf("want the active KSK and ZSK, got %+v", keys)
 		}
 		m.delegate(labNodes...)
 		m.stopProvider()
 		m.outlastCaches()
-		m.refuses("meridian zone delete example.com --yes", "DS record")
+		m.assertFails("meridian zone delete example.com --yes", "DS record")
 
 		m.install()
-		m.follow("Export the zone and its keys")
-		m.follow("Load them")
+		m.runSection("Export the zone and its keys")
+		m.runSection("Load them")
 		m.startProvider()
-		m.movedTooEarly(movedZone)
+		m.assertWaitsForDelegation(movedZone)
 		m.outlastCaches()
-		m.refuses("meridian zone delete example.com --yes", "may still be using these nameservers")
+		m.assertFails("meridian zone delete example.com --yes", "may still be using these nameservers")
 		m.delegate(labProvider)
-		m.follow("Delete the zone")
+		m.runSection("Delete the zone")
 	})
 }
 
 func TestE2ELabMoveInWithTwoSigners(t *testing.T) {
-	eachProvider(t, [2]string{"ecdsap256sha256", "rsasha256"}, func(m *move) {
-		m.join()
-		m.refuses("meridian zone key remove-foreign example.com all", "still sign with these keys")
+	forEachProvider(t, [2]string{"ecdsap256sha256", "rsasha256"}, func(m *migration) {
+		m.addSecondSigner()
+		m.assertFails("meridian zone key remove-foreign example.com all", "still sign with these keys")
 		m.delegate(labNodes...)
 		m.stopProvider()
-		m.follow("Drop the other provider")
-		m.register(1)
-		eventually(m.t, labPatience, "the foreign keys are gone", func() error {
-			if s := m.signing(movedZone); len(s.Foreign) > 0 {
+		m.runSection("Drop the other provider")
+		m.publishDS(1)
+		eventually(m.t, labTimeout, "the foreign keys are gone", func() error {
+			if s := m.signingStatusOf(movedZone); len(s.Foreign) > 0 {
 				return fmt.Errorf("%+v", s)
 			}
 			return nil
@@ -253,25 +253,25 @@ func TestE2ELabMoveInWithTwoSigners(t *testing.T) {
 }
 
 func TestE2ELabMoveInAsSecondary(t *testing.T) {
-	eachProvider(t, [2]string{"ecdsap256sha256", "ecdsap256sha256"}, func(m *move) {
+	forEachProvider(t, [2]string{"ecdsap256sha256", "ecdsap256sha256"}, func(m *migration) {
 		m.secondary = true
-		m.follow("Take over a secondary zone")
+		m.runSection("Take over a secondary zone")
 		m.delegate(labProvider, labNodes[0], labNodes[1])
-		m.follow("Exchange keys")
+		m.runSection("Exchange keys")
 		m.sh("meridian zone secondary refresh example.com") // in place of a NOTIFY
-		m.follow("Publish both DS records")
-		m.register(2)
-		m.follow("Delegate to both")
+		m.runSection("Publish both DS records")
+		m.publishDS(2)
+		m.runSection("Delegate to both")
 	})
 }
 
 func TestE2ELabMoveOutWithTwoSigners(t *testing.T) {
-	eachProvider(t, [2]string{"ed25519", "ed25519"}, func(m *move) {
+	forEachProvider(t, [2]string{"ed25519", "ed25519"}, func(m *migration) {
 		theirs := m.ds[movedZone]
-		m.join()
+		m.addSecondSigner()
 		m.delegate(labProvider)
-		m.follow("Delete the zone")
+		m.runSection("Delete the zone")
 		m.ds[movedZone] = theirs
-		m.publish(labParents...)
+		m.publishParent(labParents...)
 	})
 }

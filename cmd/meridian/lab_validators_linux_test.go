@@ -62,14 +62,14 @@ trust_anchors.add_file('LAB/root.key', true)
 
 func (l *lab) startValidators() {
 	for _, v := range validators {
-		if v.program == "kresd" && !wholeLab {
+		if v.program == "kresd" && !fullLab {
 			continue
 		}
 		l.validators = append(l.validators, v)
 		fill := strings.NewReplacer("LAB", l.dir, "DIR", l.path(v.program), "HOST", v.host).Replace
-		l.ns.address(v.host, "lo")
+		l.ns.addAddress(v.host, "lo")
 		writeFile(l.t, fill("DIR/conf"), fill(v.config))
-		l.daemon(v.program, strings.Fields(fill(v.args))...)
+		l.startDaemon(v.program, strings.Fields(fill(v.args))...)
 		l.awaitSerial(v.host, "com", 0)
 	}
 }
@@ -93,12 +93,12 @@ const (
 )
 
 // nameIn returns the question's fully qualified name in a zone.
-func (q labQuestion) in(zone string) string {
+func (q labQuestion) nameIn(zone string) string {
 	return strings.TrimPrefix(strings.ReplaceAll(q.name, "#", fmt.Sprint(rand.N(1000)))+"."+zone+".", ".")
 }
 
 // problem describes what is wrong with a resolver's response, or returns "".
-func (q labQuestion) fault(m *dns.Msg, secure bool) string {
+func (q labQuestion) problem(m *dns.Msg, secure bool) string {
 	found := false
 	for _, rr := range m.Answer {
 		found = found || rr.Header().Rrtype == q.typ
@@ -115,7 +115,7 @@ func (q labQuestion) fault(m *dns.Msg, secure bool) string {
 }
 
 // validatorWatch keeps querying every validator, and fails the test on any bad answer.
-type audience struct {
+type validatorWatch struct {
 	*lab
 	zones     []string
 	questions []labQuestion
@@ -126,8 +126,8 @@ type audience struct {
 }
 
 // watchValidators starts sending the questions about each zone to every validator, and waits for the first round.
-func (l *lab) watch(zones []string, questions []labQuestion) *audience {
-	a := &audience{lab: l, zones: zones, questions: questions}
+func (l *lab) watchValidators(zones []string, questions []labQuestion) *validatorWatch {
+	a := &validatorWatch{lab: l, zones: zones, questions: questions}
 	ctx, cancel := context.WithCancel(l.t.Context())
 	var all sync.WaitGroup
 	for i := range l.validators {
@@ -143,56 +143,56 @@ func (l *lab) watch(zones []string, questions []labQuestion) *audience {
 		}
 	})
 	l.t.Cleanup(a.stop)
-	a.listen(0)
+	a.awaitRounds(0)
 	return a
 }
 
-func (a *audience) keepAsking(ctx context.Context, i int, zone string) {
+func (w *validatorWatch) keepAsking(ctx context.Context, i int, zone string) {
 	for pace := time.Tick(50 * time.Millisecond); ; {
-		for _, n := range rand.Perm(len(a.questions)) {
+		for _, n := range rand.Perm(len(w.questions)) {
 			select {
 			case <-ctx.Done():
 				return
 			case <-pace:
 			}
-			if err := a.askOnce(a.validators[i], zone, a.questions[n]); err != nil && a.faults.Add(1) <= 10 {
-				a.t.Errorf("%s %s: %v", time.Now().Format(time.TimeOnly), a.validators[i].program, err)
+			if err := w.askOnce(w.validators[i], zone, w.questions[n]); err != nil && w.faults.Add(1) <= 10 {
+				w.t.Errorf("%s %s: %v", time.Now().Format(time.TimeOnly), w.validators[i].program, err)
 			}
-			a.answers[i].Add(1)
+			w.answers[i].Add(1)
 		}
 	}
 }
 
-func (a *audience) askOnce(v validator, zone string, q labQuestion) error {
-	query := new(dns.Msg).SetQuestion(q.in(zone), q.typ).SetEdns0(1232, false)
+func (w *validatorWatch) askOnce(v validator, zone string, q labQuestion) error {
+	query := new(dns.Msg).SetQuestion(q.nameIn(zone), q.typ).SetEdns0(1232, false)
 	query.AuthenticatedData = true
-	if n := rand.N(2 * len(regionSeeds)); n < len(regionSeeds) && v.program == "unbound" {
-		client, _, _ := net.ParseCIDR(regionSeeds[n].client)
+	if n := rand.N(2 * len(testRegions)); n < len(testRegions) && v.program == "unbound" {
+		client, _, _ := net.ParseCIDR(testRegions[n].client)
 		query.IsEdns0().Option = []dns.EDNS0{&dns.EDNS0_SUBNET{Code: dns.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: client}}
 	}
-	secure := a.secure.Load()
-	m, err := a.exchange(v.host, query)
+	secure := w.secure.Load()
+	m, err := w.exchange(v.host, query)
 	if err != nil {
 		return fmt.Errorf("%v: %w", query.Question, err)
 	}
-	if fault := q.fault(m, secure && a.secure.Load()); fault != "" {
+	if fault := q.problem(m, secure && w.secure.Load()); fault != "" {
 		return fmt.Errorf("%s\n%v", fault, m)
 	}
 	return nil
 }
 
 // awaitRounds waits while each validator answers whole rounds of questions: one, or as many as fill the given time.
-func (a *audience) listen(atLeast time.Duration) {
-	a.t.Helper()
-	var goal [len(a.answers)]int64
+func (w *validatorWatch) awaitRounds(atLeast time.Duration) {
+	w.t.Helper()
+	var goal [len(w.answers)]int64
 	end := time.Now().Add(atLeast)
 	for first := true; first || time.Now().Before(end); first = false {
 		for i := range goal {
-			goal[i] = a.answers[i].Load() + int64(len(a.zones)*len(a.questions))
+			goal[i] = w.answers[i].Load() + int64(len(w.zones)*len(w.questions))
 		}
-		eventually(a.t, labPatience, "a round of questions", func() error {
-			for i, v := range a.validators {
-				if a.answers[i].Load() < goal[i] {
+		eventually(w.t, labTimeout, "a round of questions", func() error {
+			for i, v := range w.validators {
+				if w.answers[i].Load() < goal[i] {
 					return fmt.Errorf("%s is not done", v.program)
 				}
 			}
@@ -202,4 +202,4 @@ func (a *audience) listen(atLeast time.Duration) {
 }
 
 // outlastCaches keeps checking answers until a delegation, and everything fetched through it, has expired.
-func (a *audience) outlastCaches() { a.listen((2*labTTL + 2) * time.Second) }
+func (w *validatorWatch) outlastCaches() { w.awaitRounds((2*labTTL + 2) * time.Second) }

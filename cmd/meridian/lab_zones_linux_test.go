@@ -50,7 +50,7 @@ var labQuestions = []labQuestion{
 var labZones = []string{"nsec.com", "nsec3.com", "compact.com"}
 
 // hostZones serves labZones from the cluster, unsigned, each with a secure and an insecure child.
-func (l *lab) host() {
+func (l *lab) hostZones() {
 	regions, pools, services := "regions:\n", "pools:\n", "services:"
 	for _, s := range l.sites {
 		regions += fmt.Sprintf("  - {name: %s, place: {iata: %s}}\n", s.name, s.iata)
@@ -71,17 +71,17 @@ func (l *lab) host() {
 	}
 	l.startNSD(labChildren, children...)
 	monitors := "monitors: [{name: web, http: {port: 80, path: /healthz}, interval: 1s, timeout: 1s, fall: 3, rise: 1}]\n"
-	l.must(l.do(0, "PUT", "/config", "application/yaml", []byte(regions+monitors+pools+services), nil))
+	l.must(l.callAPI(0, "PUT", "/config", "application/yaml", []byte(regions+monitors+pools+services), nil))
 	for _, node := range labNodes {
 		l.awaitAddress(node, "www.nsec.com.", func(addr string) bool { return addr != "" })
 	}
-	l.publish(labParents...)
+	l.publishParent(labParents...)
 }
 
 // awaitAddress waits until a server's address for a name, or "" for none, is acceptable.
 func (l *lab) awaitAddress(host, name string, acceptable func(string) bool) {
 	l.t.Helper()
-	eventually(l.t, labPatience, "the address of "+name, func() error {
+	eventually(l.t, labTimeout, "the address of "+name, func() error {
 		m, err := l.exchange(host, new(dns.Msg).SetQuestion(name, dns.TypeA))
 		if err != nil {
 			return err
@@ -105,7 +105,7 @@ const (
 
 // runForEachZone runs a meridian command for each of labZones, in place of ZONE. DENIAL stands for the zone's kind of
 // denial.
-func (l *lab) each(command string) {
+func (l *lab) runForEachZone(command string) {
 	l.t.Helper()
 	l.t.Log(time.Now().Format(time.TimeOnly), command)
 	for _, zone := range labZones {
@@ -114,26 +114,26 @@ func (l *lab) each(command string) {
 }
 
 // signingStatus holds the fields of a zone's DNSSEC status that the tests read.
-type labStatus struct {
+type signingStatus struct {
 	State, Step, Waiting string
 	DS                   []string
 	Keys, Foreign        []struct{ Tag int }
 }
 
-func (l *lab) signing(zone string) (s labStatus) {
+func (l *lab) signingStatusOf(zone string) (s signingStatus) {
 	l.t.Helper()
-	eventually(l.t, labPatience, "the status of "+zone, func() error { return l.do(0, "GET", "/zones/"+zone+"/dnssec", "", nil, &s) })
+	eventually(l.t, labTimeout, "the status of "+zone, func() error { return l.callAPI(0, "GET", "/zones/"+zone+"/dnssec", "", nil, &s) })
 	return s
 }
 
 // driveToState acts as the registrar until the zones are in the given state: it publishes DS records as soon as
 // Meridian asks for them. inStep, if set, is called once in each step of the first zone.
-func (l *lab) drive(zones []string, state string, inStep func()) {
+func (l *lab) driveToState(zones []string, state string, inStep func()) {
 	l.t.Helper()
 	last := ""
-	eventually(l.t, labPatience, "the zones are "+state, func() (err error) {
+	eventually(l.t, labTimeout, "the zones are "+state, func() (err error) {
 		for i, zone := range zones {
-			s := l.signing(zone)
+			s := l.signingStatusOf(zone)
 			if s.State != state {
 				err = fmt.Errorf("%s: %+v", zone, s)
 			}
@@ -145,7 +145,7 @@ func (l *lab) drive(zones []string, state string, inStep func()) {
 			}
 			if ds := strings.Join(s.DS, "\n"); ds != l.ds[zone] && (ds != "" || s.Step == "remove-ds") {
 				l.ds[zone] = ds
-				l.publish(labParents...)
+				l.publishParent(labParents...)
 			}
 		}
 		return err

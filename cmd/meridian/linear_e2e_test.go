@@ -17,15 +17,15 @@ import (
 )
 
 // operation is the input of a write to an object, or of a final read that cannot be stale.
-type put struct {
-	object string
-	mark   string // the unique value that it writes
-	based  uint64 // the revision in If-Match, or 0
-	look   bool
+type operation struct {
+	object  string
+	value   string // the unique value that it writes
+	ifMatch uint64 // the revision in If-Match, or 0
+	isRead  bool
 }
 
 // operationResult is what a client knows about the result of an operation.
-type outcome struct {
+type operationResult struct {
 	revision uint64 // of the object afterwards; 0 if no client has seen it
 	stale    bool
 	unknown  bool
@@ -35,12 +35,12 @@ type outcome struct {
 var objectModel = porcupine.NondeterministicModel{
 	Init: func() []any { return []any{uint64(0)} },
 	Step: func(state, input, output any) []any {
-		now, in, out := state.(uint64), input.(put), output.(outcome)
-		fits := (in.based == 0 || in.based == now) && (out.revision == 0 || out.revision > now)
+		now, in, out := state.(uint64), input.(operation), output.(operationResult)
+		fits := (in.ifMatch == 0 || in.ifMatch == now) && (out.revision == 0 || out.revision > now)
 		switch {
-		case in.look && out.revision != now, out.stale && in.based == now:
+		case in.isRead && out.revision != now, out.stale && in.ifMatch == now:
 			return nil
-		case in.look, out.stale:
+		case in.isRead, out.stale:
 			return []any{now}
 		case out.unknown && out.revision == 0 && fits:
 			return []any{now, out.revision}
@@ -54,7 +54,7 @@ var objectModel = porcupine.NondeterministicModel{
 	Partition: func(history []porcupine.Operation) (parts [][]porcupine.Operation) {
 		by := map[string][]porcupine.Operation{}
 		for _, o := range history {
-			by[o.Input.(put).object] = append(by[o.Input.(put).object], o)
+			by[o.Input.(operation).object] = append(by[o.Input.(operation).object], o)
 		}
 		for _, part := range by {
 			parts = append(parts, part)
@@ -65,22 +65,22 @@ var objectModel = porcupine.NondeterministicModel{
 }
 
 // operationLog records the operations of a cluster's clients and their results.
-type history struct {
+type operationLog struct {
 	c     *cluster
 	began time.Time
 
-	mu    sync.Mutex
-	puts  []porcupine.Operation
-	marks map[string]uint64 // by written value: the revision at which it was read
-	index []uint64          // by node: the highest X-Index so far
+	mu         sync.Mutex
+	operations []porcupine.Operation
+	revisions  map[string]uint64 // by written value: the revision at which it was read
+	index      []uint64          // by node: the highest X-Index so far
 }
 
 // read returns an object's revision on node i, and checks that the node's index has not decreased.
-func (h *history) read(i int, object string) (revision uint64, err error) {
+func (h *operationLog) read(i int, object string) (revision uint64, err error) {
 	h.mu.Lock()
 	least := h.index[i]
 	h.mu.Unlock()
-	res, body, err := h.c.call(i, http.MethodGet, "/regions/"+object, "", nil)
+	res, body, err := h.c.rawRequest(i, http.MethodGet, "/regions/"+object, "", nil)
 	if err != nil || res.StatusCode != http.StatusOK {
 		return 0, errors.Join(err, fmt.Errorf("%s", body))
 	}
@@ -100,22 +100,22 @@ func (h *history) read(i int, object string) (revision uint64, err error) {
 	defer h.mu.Unlock()
 	h.index[i] = max(h.index[i], index)
 	for _, mark := range region.AZs {
-		h.marks[mark] = revision
+		h.revisions[mark] = revision
 	}
 	return revision, err
 }
 
 // write sends a write to node i, and records its result.
-func (h *history) write(client, i int, in put) {
+func (h *operationLog) write(client, i int, in operation) {
 	headers := map[string]string{}
-	if in.based != 0 {
-		headers["If-Match"] = fmt.Sprintf("%q", strconv.FormatUint(in.based, 10))
+	if in.ifMatch != 0 {
+		headers["If-Match"] = fmt.Sprintf("%q", strconv.FormatUint(in.ifMatch, 10))
 	}
 	call := time.Since(h.began)
-	res, body, err := h.c.call(i, http.MethodPut, "/regions/"+in.object, fmt.Sprintf(`{"name":%q,"azs":[%q]}`, in.object, in.mark), headers)
+	res, body, err := h.c.rawRequest(i, http.MethodPut, "/regions/"+in.object, fmt.Sprintf(`{"name":%q,"azs":[%q]}`, in.object, in.value), headers)
 	done := time.Since(h.began)
-	var told struct{ Revision uint64 }
-	out := outcome{}
+	var result struct{ Revision uint64 }
+	out := operationResult{}
 	switch {
 	case err != nil && strings.Contains(err.Error(), "connection refused"):
 		return // the write was never sent
@@ -123,14 +123,14 @@ func (h *history) write(client, i int, in put) {
 		out.unknown, done = true, math.MaxInt64 // it may take effect at any time from now on
 	case res.StatusCode == http.StatusPreconditionFailed:
 		out.stale = true
-	case res.StatusCode/100 != 2 || json.Unmarshal(body, &told) != nil:
+	case res.StatusCode/100 != 2 || json.Unmarshal(body, &result) != nil:
 		h.c.t.Errorf("%+v: %s %s", in, res.Status, body)
 		return
 	}
-	out.revision = told.Revision
+	out.revision = result.Revision
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.puts = append(h.puts, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: int64(call), Return: int64(done)})
+	h.operations = append(h.operations, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: int64(call), Return: int64(done)})
 }
 
 // Writes, conditional or not, are linearizable while nodes are killed and restarted, and no node's reads go back in
@@ -141,11 +141,11 @@ func TestE2ELinearizable(t *testing.T) {
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(t, 60*time.Second, "three voters", func() error { return c.voters(3) })
-	h := &history{c: c, began: time.Now(), marks: map[string]uint64{}, index: make([]uint64, len(c.nodes))}
+	eventually(t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
+	h := &operationLog{c: c, began: time.Now(), revisions: map[string]uint64{}, index: make([]uint64, len(c.nodes))}
 	objects := []string{"one", "two"}
 	for _, o := range objects {
-		h.write(0, 0, put{object: o, mark: "first-" + o})
+		h.write(0, 0, operation{object: o, value: "first-" + o})
 	}
 	over := make(chan struct{})
 	var clients sync.WaitGroup
@@ -163,13 +163,13 @@ func TestE2ELinearizable(t *testing.T) {
 	}
 	for client := range 4 {
 		loop(func(n int) {
-			in := put{object: objects[rand.IntN(len(objects))], mark: fmt.Sprintf("w%d-%d", client, n)}
+			in := operation{object: objects[rand.IntN(len(objects))], value: fmt.Sprintf("w%d-%d", client, n)}
 			if client > 0 { // only client 0 writes unconditionally
 				revision, err := h.read(rand.IntN(len(c.nodes)), in.object)
 				if err != nil {
 					return
 				}
-				in.based = revision
+				in.ifMatch = revision
 			}
 			h.write(client, rand.IntN(len(c.nodes)), in)
 		})
@@ -193,27 +193,27 @@ func TestE2ELinearizable(t *testing.T) {
 	}
 	close(over)
 	clients.Wait()
-	c.sameState()
+	c.awaitSameState()
 	for i := range c.nodes {
 		for _, o := range objects {
 			call := time.Since(h.began)
 			revision, err := h.read(i, o)
 			c.must(err)
-			h.puts = append(h.puts, porcupine.Operation{Input: put{object: o, look: true}, Output: outcome{revision: revision}, Call: int64(call), Return: int64(time.Since(h.began))})
+			h.operations = append(h.operations, porcupine.Operation{Input: operation{object: o, isRead: true}, Output: operationResult{revision: revision}, Call: int64(call), Return: int64(time.Since(h.began))})
 		}
 	}
 	known := map[string]int{}
-	for i, o := range h.puts {
-		out := o.Output.(outcome)
+	for i, o := range h.operations {
+		out := o.Output.(operationResult)
 		if out.unknown {
-			out.revision = h.marks[o.Input.(put).mark]
-			h.puts[i].Output = out
+			out.revision = h.revisions[o.Input.(operation).value]
+			h.operations[i].Output = out
 		}
 		known[fmt.Sprintf("stale: %v, unknown: %v", out.stale, out.unknown)]++
 	}
-	t.Logf("%d puts: %v", len(h.puts), known)
-	if got := porcupine.CheckOperationsTimeout(objectModel.ToModel(), h.puts, time.Minute); got != porcupine.Ok {
-		for _, o := range h.puts {
+	t.Logf("%d puts: %v", len(h.operations), known)
+	if got := porcupine.CheckOperationsTimeout(objectModel.ToModel(), h.operations, time.Minute); got != porcupine.Ok {
+		for _, o := range h.operations {
 			t.Logf("%12v to %12v, client %d: %s", time.Duration(o.Call), time.Duration(o.Return), o.ClientId, objectModel.DescribeOperation(o.Input, o.Output))
 		}
 		t.Errorf("the writes are not linearizable: %v", got)

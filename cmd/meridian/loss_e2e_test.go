@@ -15,9 +15,9 @@ import (
 )
 
 // dropPackets drops a random 5% of the packets to and from the backends until the test ends.
-func lossy(t *testing.T, list []*target, port string) {
+func dropPackets(t *testing.T, list []*killableBackend, port string) {
 	t.Helper()
-	nft := lookPeer(t, "nft")
+	nft := requireProgram(t, "nft")
 	table := fmt.Sprintf("meridian_test_%d", os.Getpid())
 	var hosts []string
 	for _, k := range list {
@@ -47,21 +47,21 @@ func lossy(t *testing.T, list []*target, port string) {
 // No endpoint out of ten fails over in 30 minutes (or MERIDIAN_E2E_LOSS) with 5% packet loss in both directions. `make
 // test` skips this, because other tests could delay probes by competing for the CPU.
 func TestE2ELoss(t *testing.T) {
-	if runs() == 1 {
+	if e2eRuns() == 1 {
 		t.Skip("part of make e2e")
 	}
 	t.Parallel()
 	c := newCluster(t)
-	list, port := startTargets(t, named("k", 10))
-	c.upWith(list, port, fast)
+	list, port := startBackends(t, numberedNames("k", 10))
+	c.startWithBackends(list, port, fastMonitor)
 	last := 30 * time.Minute
 	if d, err := time.ParseDuration(os.Getenv("MERIDIAN_E2E_LOSS")); err == nil {
 		last = d
 	}
 	events := c.events(0)
-	lossy(t, list, port)
+	dropPackets(t, list, port)
 	began := time.Now()
-	failed, total := c.samples()
+	failed, total := c.countProbes()
 	end := time.After(last)
 	downs := 0
 	for over := false; !over; {
@@ -78,7 +78,7 @@ func TestE2ELoss(t *testing.T) {
 			over = true
 		}
 	}
-	failed2, total2 := c.samples()
+	failed2, total2 := c.countProbes()
 	failed, total = failed2-failed, total2-total
 	p := failed / total
 	// A vantage's opinion turns down after a success and three failures in a row, and up after two successes in a row.
@@ -93,10 +93,10 @@ func TestE2ELoss(t *testing.T) {
 var sampleLine = regexp.MustCompile(`(?m)^meridian_probe_samples_total\{kind="http",result="(\w+)"\} (\S+)$`)
 
 // countProbes returns how many HTTP probes have failed, and how many were made, on all nodes.
-func (c *cluster) samples() (failed, total float64) {
+func (c *cluster) countProbes() (failed, total float64) {
 	c.t.Helper()
 	for _, p := range c.nodes {
-		res, err := http.Get("http://" + p.api + "/metrics")
+		res, err := http.Get("http://" + p.apiAddr + "/metrics")
 		c.must(err)
 		body, err := io.ReadAll(res.Body)
 		res.Body.Close()

@@ -13,7 +13,7 @@ import (
 
 // TestEveryCommandHasHelp checks that every command has a summary and help lines that fit, and that the main commands
 // have examples.
-func TestEveryCommandTeaches(t *testing.T) {
+func TestEveryCommandHasHelp(t *testing.T) {
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

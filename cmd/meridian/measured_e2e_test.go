@@ -12,22 +12,22 @@ import (
 
 // Any node accepts latency and load measurements, every node returns them, and all drop them when they expire. A
 // restarted node recovers them from its disk.
-func TestE2EMeasured(t *testing.T) {
+func TestE2EMeasurements(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(t, 60*time.Second, "three voters", func() error { return c.voters(3) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.document(fast, 5)), nil))
+	eventually(t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.defaultConfig(fastMonitor, 5)), nil))
 	follower := (c.leader() + 1) % 3
 	put := func(path, body string) error {
-		return c.do(follower, http.MethodPut, path, "application/json", []byte(body), nil)
+		return c.callAPI(follower, http.MethodPut, path, "application/json", []byte(body), nil)
 	}
 	lasting := fmt.Sprintf(`{"measurements":[{"client":"192.0.2.0/24","region":%q,"ms":12.5},{"country":"DE","region":%q,"ms":9}]}`, c.regions[0].name, c.regions[1].name)
 	eventually(t, 30*time.Second, "the feature level is raised", func() error { return put("/latency", lasting) })
-	out, err := c.run(follower, "load", "set", "region/"+c.regions[0].name+"=850", "--max-age", "1h")
+	out, err := c.runCLI(follower, "load", "set", "region/"+c.regions[0].name+"=850", "--max-age", "1h")
 	if err != nil || !strings.Contains(out, "=850.") {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -38,10 +38,10 @@ func TestE2EMeasured(t *testing.T) {
 	holds := func(i int) error {
 		var l api.LatencyPage
 		var loads api.LoadList
-		if err := c.do(i, http.MethodGet, "/latency", "", nil, &l); err != nil {
+		if err := c.callAPI(i, http.MethodGet, "/latency", "", nil, &l); err != nil {
 			return err
 		}
-		if err := c.do(i, http.MethodGet, "/load", "", nil, &loads); err != nil {
+		if err := c.callAPI(i, http.MethodGet, "/load", "", nil, &loads); err != nil {
 			return err
 		}
 		got := ""
@@ -73,7 +73,7 @@ func TestE2EMeasured(t *testing.T) {
 	eventually(t, 30*time.Second, "a node that was started again has it", all)
 	beacon := fmt.Sprintf(`{"client":"91.10.3.77","measurements":[{"region":%q,"ms":43.2}]}`, c.regions[0].name)
 	var taken api.BeaconTaken
-	c.must(c.do(follower, http.MethodPost, "/beacons", "application/json", []byte(beacon), &taken))
+	c.must(c.callAPI(follower, http.MethodPost, "/beacons", "application/json", []byte(beacon), &taken))
 	if taken.Measurements != 1 {
 		t.Errorf("%+v", taken)
 	}

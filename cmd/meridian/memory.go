@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	heapEvery = 2 * time.Second
+	heapCheckInterval = 2 * time.Second
 	// A burst, such as an import, allocates burstBytes or more. It ends when less than calmBytes are allocated in one
 	// heapCheckInterval.
 	burstBytes = 128 << 20
@@ -20,15 +20,15 @@ const (
 // manageHeap keeps the process's memory close to the size of its state until ctx is done. Queries allocate nothing, so
 // the runtime alone would keep the garbage of a large change for minutes. memory is the number of bytes that the
 // process may use, or 0 if unknown. Setting GOGC in the environment disables manageHeap.
-func tendHeap(ctx context.Context, memory int64) {
+func manageHeap(ctx context.Context, memory int64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	paceCollector(ctx, memory)
 	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
-	tick := time.NewTicker(heapEvery)
+	tick := time.NewTicker(heapCheckInterval)
 	defer tick.Stop()
-	var b burst
+	var b burstDetector
 	for {
 		select {
 		case <-ctx.Done():
@@ -47,17 +47,17 @@ func paceCollector(ctx context.Context, memory int64) {
 	if ctx.Err() != nil {
 		return
 	}
-	live := gauge("/gc/heap/live")
-	debug.SetGCPercent(garbagePercent(live))
+	live := readRuntimeBytes("/gc/heap/live")
+	debug.SetGCPercent(gcPercent(live))
 	if os.Getenv("GOMEMLIMIT") == "" && memory > 0 {
 		const classes = "/memory/classes/"
-		debug.SetMemoryLimit(softLimit(memory, live, gauge(classes+"total", classes+"heap/released", classes+"heap/free", classes+"heap/objects")))
+		debug.SetMemoryLimit(softLimit(memory, live, readRuntimeBytes(classes+"total", classes+"heap/released", classes+"heap/free", classes+"heap/objects")))
 	}
 	runtime.AddCleanup(new(*byte), func(memory int64) { paceCollector(ctx, memory) }, memory)
 }
 
 // readRuntimeBytes returns the runtime metric name minus the metrics in less, in bytes.
-func gauge(name string, less ...string) int64 {
+func readRuntimeBytes(name string, less ...string) int64 {
 	samples := []metrics.Sample{{Name: name + ":bytes"}}
 	for _, part := range less {
 		samples = append(samples, metrics.Sample{Name: part + ":bytes"})
@@ -72,12 +72,12 @@ func gauge(name string, less ...string) int64 {
 
 // minHeapGrowth keeps collections of a small heap rare, because each one delays answers. Such a heap still triples at
 // most.
-const leastRoom = 96 << 20
+const minHeapGrowth = 96 << 20
 
 // gcPercent returns how far a heap of live bytes may grow until the next collection: by half, but at least by
 // minHeapGrowth, and by 200% at most.
-func garbagePercent(live int64) int {
-	return int(min(100*max(live/2, leastRoom)/max(live, 1), 200))
+func gcPercent(live int64) int {
+	return int(min(100*max(live/2, minHeapGrowth)/max(live, 1), 200))
 }
 
 // softLimit returns the runtime's soft memory limit, given the memory that the process may use. Unlike the GC
@@ -89,15 +89,15 @@ func softLimit(memory, live, overhead int64) int64 {
 	usable := memory - memory/16 // the program and Raft's mapped log take the rest
 	half := usable / 2
 	full := half * 4 / 5
-	return max(min(half+3*max(0, live-full), usable), live+overhead+min(leastRoom/2, memory/16))
+	return max(min(half+3*max(0, live-full), usable), live+overhead+min(minHeapGrowth/2, memory/16))
 }
 
 // burstDetector detects the end of an allocation burst. Its fields hold the total of allocated bytes at the last calm
 // reading and at the last reading.
-type burst struct{ calm, last uint64 }
+type burstDetector struct{ calm, last uint64 }
 
 // ended records the total of allocated bytes, and reports whether this is the first calm reading after a burst.
-func (b *burst) ended(allocated uint64) (ended bool) {
+func (b *burstDetector) ended(allocated uint64) (ended bool) {
 	if allocated-b.last < calmBytes {
 		ended = allocated-b.calm >= burstBytes
 		b.calm = allocated

@@ -6,7 +6,7 @@ import (
 )
 
 func TestMemoryIsReturnedOnceAfterABurst(t *testing.T) {
-	var b burst
+	var b burstDetector
 	var total uint64
 	for i, mib := range []uint64{15, 15, 15, 15, 15, 15, 15, 15, 15, 15, 100, 100, 1, 1, 50, 1} {
 		total += mib << 20
@@ -16,9 +16,9 @@ func TestMemoryIsReturnedOnceAfterABurst(t *testing.T) {
 	}
 }
 
-func TestSmallHeapsGetMoreRoomForGarbage(t *testing.T) {
+func TestSmallHeapsMayGrowMore(t *testing.T) {
 	for mib, want := range map[int64]int{0: 200, 20: 200, 96: 100, 500: 50, 4000: 50} {
-		if got := garbagePercent(mib << 20); got != want {
+		if got := gcPercent(mib << 20); got != want {
 			t.Errorf("%d MiB may grow by %d%%, want %d%%", mib, got, want)
 		}
 	}

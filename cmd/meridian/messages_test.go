@@ -14,7 +14,7 @@ import (
 )
 
 // rawMessage builds a DNS message from its flags, its four section counts and its body. It validates nothing.
-func handmade(flags uint16, qd, an, ns, ar int, parts ...[]byte) []byte {
+func rawMessage(flags uint16, qd, an, ns, ar int, parts ...[]byte) []byte {
 	b := []byte{0, 0}
 	for _, v := range []uint16{flags, uint16(qd), uint16(an), uint16(ns), uint16(ar)} {
 		b = be.BigEndian.AppendUint16(b, v)
@@ -23,7 +23,7 @@ func handmade(flags uint16, qd, an, ns, ar int, parts ...[]byte) []byte {
 }
 
 // rawQuestion returns a question section entry in wire format.
-func ask(name string, typ, class uint16) []byte {
+func rawQuestion(name string, typ, class uint16) []byte {
 	b := make([]byte, 300)
 	n, err := dns.PackDomainName(name, b, 0, nil, false)
 	if err != nil {
@@ -33,7 +33,7 @@ func ask(name string, typ, class uint16) []byte {
 }
 
 // rawOPT returns an OPT record with a version, flags, and options given in hexadecimal.
-func edns(version uint8, flags uint16, options string) []byte {
+func rawOPT(version uint8, flags uint16, options string) []byte {
 	data, err := hex.DecodeString(strings.ReplaceAll(options, " ", ""))
 	if err != nil {
 		panic(err)
@@ -50,81 +50,81 @@ ns A 192.0.2.53
 `}
 
 var (
-	askSOA = ask("msg.test.", dns.TypeSOA, 1)
-	askA   = ask("ns.msg.test.", dns.TypeA, 1)
+	questionSOA = rawQuestion("msg.test.", dns.TypeSOA, 1)
+	questionA   = rawQuestion("ns.msg.test.", dns.TypeA, 1)
 )
 
 // messageCases covers D-01 to D-38. BIND, NSD and Knot DNS get the same messages. Where they disagree, or Meridian
 // differs from them, own is Meridian's response and why is the reason. docs/conformance.md lists the same differences.
-var messages = []struct {
+var messageCases = []struct {
 	id     string
 	packet []byte
 	own    string
 	why    string
 }{
-	{"D-01 SOA", handmade(0, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-02 type 1000", handmade(0, 1, 0, 0, 0, ask("msg.test.", 1000, 1)), "", ""},
-	{"D-03 CD", handmade(0x10, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-04 AD", handmade(0x20, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-05 Z", handmade(0x40, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-06 RD", handmade(0x100, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-07 opcode 15", handmade(15<<11, 0, 0, 0, 0), "", ""},
-	{"D-09 EDNS", handmade(0, 1, 0, 0, 1, askSOA, edns(0, 0, "")), "", ""},
-	{"D-10 EDNS 1", handmade(0, 1, 0, 0, 1, askSOA, edns(1, 0, "")), "", ""},
-	{"D-11 unknown option", handmade(0, 1, 0, 0, 1, askSOA, edns(0, 0, "0064 0000")), "", ""},
-	{"D-12 unknown EDNS flag", handmade(0, 1, 0, 0, 1, askSOA, edns(0, 0x40, "")), "", ""},
-	{"D-13 EDNS 1, unknown flag", handmade(0, 1, 0, 0, 1, askSOA, edns(1, 0x40, "")), "", ""},
-	{"D-14 EDNS 1, unknown option", handmade(0, 1, 0, 0, 1, askSOA, edns(1, 0, "0064 0000")), "", ""},
-	{"D-16 DO", handmade(0, 1, 0, 0, 1, askSOA, edns(0, 0x8000, "")), "", ""},
-	{"D-17 EDNS 1, DO", handmade(0, 1, 0, 0, 1, askSOA, edns(1, 0x8000, "")), "", ""},
-	{"D-20 a response", handmade(0x8000, 1, 0, 0, 0, askSOA), "", ""},
+	{"D-01 SOA", rawMessage(0, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-02 type 1000", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", 1000, 1)), "", ""},
+	{"D-03 CD", rawMessage(0x10, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-04 AD", rawMessage(0x20, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-05 Z", rawMessage(0x40, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-06 RD", rawMessage(0x100, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-07 opcode 15", rawMessage(15<<11, 0, 0, 0, 0), "", ""},
+	{"D-09 EDNS", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(0, 0, "")), "", ""},
+	{"D-10 EDNS 1", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(1, 0, "")), "", ""},
+	{"D-11 unknown option", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(0, 0, "0064 0000")), "", ""},
+	{"D-12 unknown EDNS flag", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(0, 0x40, "")), "", ""},
+	{"D-13 EDNS 1, unknown flag", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(1, 0x40, "")), "", ""},
+	{"D-14 EDNS 1, unknown option", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(1, 0, "0064 0000")), "", ""},
+	{"D-16 DO", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(0, 0x8000, "")), "", ""},
+	{"D-17 EDNS 1, DO", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(1, 0x8000, "")), "", ""},
+	{"D-20 a response", rawMessage(0x8000, 1, 0, 0, 0, questionSOA), "", ""},
 	{"D-20 11 octets", make([]byte, 11), "", ""},
-	{"D-21 a question promised", handmade(0, 1, 0, 0, 0), "", ""},
-	{"D-22 two questions", handmade(0, 2, 0, 0, 0, askSOA, askA), "", ""},
-	{"D-23 no question", handmade(0, 0, 0, 0, 0), "", ""},
-	{"D-24 two OPTs", handmade(0, 1, 0, 0, 2, askSOA, edns(0, 0, ""), edns(0, 0, "")), "", ""},
-	{"D-24 OPT with a name", handmade(0, 1, 0, 0, 1, askSOA, []byte("\x01a"), edns(0, 0, "")), "", ""},
-	{"D-24 option beyond RDLENGTH", handmade(0, 1, 0, 0, 1, askSOA, edns(0, 0, "0064 0010 01")), "", ""},
-	{"D-25 pointer to itself", handmade(0, 1, 0, 0, 0, []byte{0xc0, 12, 0, 1, 0, 1}), "", ""},
-	{"D-25 label type 01", handmade(0, 1, 0, 0, 0, []byte{0x41, 'a', 0, 0, 1, 0, 1}), "", ""},
-	{"D-25 name of 257 octets", handmade(0, 1, 0, 0, 0, bytes.Repeat([]byte("\x01a"), 128), []byte{0, 0, 1, 0, 1}), "", ""},
-	{"D-25 name cut off", handmade(0, 1, 0, 0, 0, []byte("\x03msg\x04te")), "", ""},
-	{"D-26 octets after the message", handmade(0, 1, 0, 0, 0, askSOA, []byte("after")), "", ""},
-	{"D-27 NOTIFY", handmade(4<<11, 1, 0, 0, 0, askSOA), "REFUSED", "no two agree; a primary takes no NOTIFY"},
-	{"D-28 UPDATE", handmade(5<<11, 1, 0, 0, 0, askSOA), "REFUSED", "no two agree"},
-	{"D-28 STATUS", handmade(2<<11, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-28 IQUERY", handmade(1<<11, 0, 0, 0, 0), "", ""},
-	{"D-28 DSO", handmade(6<<11, 0, 0, 0, 0), "", ""},
-	{"D-29 class CH", handmade(0, 1, 0, 0, 0, ask("other.name.", dns.TypeTXT, 3)), "", ""},
-	{"D-29 class HS", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeTXT, 4)), "", ""},
-	{"D-29 class ANY", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeSOA, 255)), "REFUSED", "no two agree"},
-	{"D-29 class NONE", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeSOA, 254)), "", ""},
-	{"D-29 class 0", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeSOA, 0)), "", ""},
-	{"D-30 TC and an RCODE", handmade(0x020f, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-30 AA and RA", handmade(0x0480, 1, 0, 0, 0, askSOA), "", ""},
-	{"D-31 OPT", handmade(0, 1, 0, 0, 0, ask("msg.test.", 41, 1)), "FORMERR", "as BIND: a meta type is no question"},
-	{"D-31 TSIG", handmade(0, 1, 0, 0, 0, ask("msg.test.", 250, 1)), "FORMERR", "as BIND: a meta type is no question"},
-	{"D-31 TKEY", handmade(0, 1, 0, 0, 0, ask("msg.test.", 249, 1)), "FORMERR", "as BIND: a meta type is no question"},
-	{"D-31 NXNAME", handmade(0, 1, 0, 0, 0, ask("msg.test.", 128, 1)), "FORMERR", "as BIND (RFC 9824 section 3.5)"},
-	{"D-31 MAILA", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeMAILA, 1)), "NOTIMP", "as BIND: obsolete"},
-	{"D-31 MAILB", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeMAILB, 1)), "NOTIMP", "as BIND: obsolete"},
-	{"D-31 type 0", handmade(0, 1, 0, 0, 0, ask("msg.test.", 0, 1)), "", ""},
-	{"D-31 type 65535", handmade(0, 1, 0, 0, 0, ask("msg.test.", 65535, 1)), "", ""},
-	{"D-34 elsewhere", handmade(0, 1, 0, 0, 0, ask("www.example.org.", dns.TypeA, 1)), "", ""},
-	{"D-34 elsewhere, EDNS", handmade(0, 1, 0, 0, 1, ask("www.example.org.", dns.TypeA, 1), edns(0, 0, "")), "", ""},
-	{"D-34 the root", handmade(0, 1, 0, 0, 0, ask(".", dns.TypeNS, 1)), "", ""},
-	{"D-36 AXFR over UDP", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeAXFR, 1)), "REFUSED", "as BIND: it is not only UDP that has none"},
-	{"D-37 ANY", handmade(0, 1, 0, 0, 0, ask("msg.test.", dns.TypeANY, 1)), "", ""},
-	{"D-38 NXDOMAIN", handmade(0, 1, 0, 0, 0, ask("none.msg.test.", dns.TypeA, 1)), "", ""},
-	{"record in the answer section", handmade(0, 1, 1, 0, 0, askSOA, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 1, 2, 3, 4}), "", ""},
-	{"record in the authority section", handmade(0, 1, 0, 1, 0, askSOA, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 1, 2, 3, 4}), "", ""},
-	{"record in the additional section", handmade(0, 1, 0, 0, 1, askSOA, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 1, 2, 3, 4}), "", ""},
-	{"EDNS size 0", handmade(0, 1, 0, 0, 1, askSOA, []byte{0, 0, 41, 0, 0, 0, 0, 0, 0, 0, 0}), "", ""},
-	{"EDNS option of no octets cut off", handmade(0, 1, 0, 0, 1, askSOA, edns(0, 0, "0064")), "", ""},
+	{"D-21 a question promised", rawMessage(0, 1, 0, 0, 0), "", ""},
+	{"D-22 two questions", rawMessage(0, 2, 0, 0, 0, questionSOA, questionA), "", ""},
+	{"D-23 no question", rawMessage(0, 0, 0, 0, 0), "", ""},
+	{"D-24 two OPTs", rawMessage(0, 1, 0, 0, 2, questionSOA, rawOPT(0, 0, ""), rawOPT(0, 0, "")), "", ""},
+	{"D-24 OPT with a name", rawMessage(0, 1, 0, 0, 1, questionSOA, []byte("\x01a"), rawOPT(0, 0, "")), "", ""},
+	{"D-24 option beyond RDLENGTH", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(0, 0, "0064 0010 01")), "", ""},
+	{"D-25 pointer to itself", rawMessage(0, 1, 0, 0, 0, []byte{0xc0, 12, 0, 1, 0, 1}), "", ""},
+	{"D-25 label type 01", rawMessage(0, 1, 0, 0, 0, []byte{0x41, 'a', 0, 0, 1, 0, 1}), "", ""},
+	{"D-25 name of 257 octets", rawMessage(0, 1, 0, 0, 0, bytes.Repeat([]byte("\x01a"), 128), []byte{0, 0, 1, 0, 1}), "", ""},
+	{"D-25 name cut off", rawMessage(0, 1, 0, 0, 0, []byte("\x03msg\x04te")), "", ""},
+	{"D-26 octets after the message", rawMessage(0, 1, 0, 0, 0, questionSOA, []byte("after")), "", ""},
+	{"D-27 NOTIFY", rawMessage(4<<11, 1, 0, 0, 0, questionSOA), "REFUSED", "no two agree; a primary takes no NOTIFY"},
+	{"D-28 UPDATE", rawMessage(5<<11, 1, 0, 0, 0, questionSOA), "REFUSED", "no two agree"},
+	{"D-28 STATUS", rawMessage(2<<11, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-28 IQUERY", rawMessage(1<<11, 0, 0, 0, 0), "", ""},
+	{"D-28 DSO", rawMessage(6<<11, 0, 0, 0, 0), "", ""},
+	{"D-29 class CH", rawMessage(0, 1, 0, 0, 0, rawQuestion("other.name.", dns.TypeTXT, 3)), "", ""},
+	{"D-29 class HS", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeTXT, 4)), "", ""},
+	{"D-29 class ANY", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeSOA, 255)), "REFUSED", "no two agree"},
+	{"D-29 class NONE", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeSOA, 254)), "", ""},
+	{"D-29 class 0", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeSOA, 0)), "", ""},
+	{"D-30 TC and an RCODE", rawMessage(0x020f, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-30 AA and RA", rawMessage(0x0480, 1, 0, 0, 0, questionSOA), "", ""},
+	{"D-31 OPT", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", 41, 1)), "FORMERR", "as BIND: a meta type is no question"},
+	{"D-31 TSIG", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", 250, 1)), "FORMERR", "as BIND: a meta type is no question"},
+	{"D-31 TKEY", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", 249, 1)), "FORMERR", "as BIND: a meta type is no question"},
+	{"D-31 NXNAME", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", 128, 1)), "FORMERR", "as BIND (RFC 9824 section 3.5)"},
+	{"D-31 MAILA", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeMAILA, 1)), "NOTIMP", "as BIND: obsolete"},
+	{"D-31 MAILB", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeMAILB, 1)), "NOTIMP", "as BIND: obsolete"},
+	{"D-31 type 0", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", 0, 1)), "", ""},
+	{"D-31 type 65535", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", 65535, 1)), "", ""},
+	{"D-34 elsewhere", rawMessage(0, 1, 0, 0, 0, rawQuestion("www.example.org.", dns.TypeA, 1)), "", ""},
+	{"D-34 elsewhere, EDNS", rawMessage(0, 1, 0, 0, 1, rawQuestion("www.example.org.", dns.TypeA, 1), rawOPT(0, 0, "")), "", ""},
+	{"D-34 the root", rawMessage(0, 1, 0, 0, 0, rawQuestion(".", dns.TypeNS, 1)), "", ""},
+	{"D-36 AXFR over UDP", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeAXFR, 1)), "REFUSED", "as BIND: it is not only UDP that has none"},
+	{"D-37 ANY", rawMessage(0, 1, 0, 0, 0, rawQuestion("msg.test.", dns.TypeANY, 1)), "", ""},
+	{"D-38 NXDOMAIN", rawMessage(0, 1, 0, 0, 0, rawQuestion("none.msg.test.", dns.TypeA, 1)), "", ""},
+	{"record in the answer section", rawMessage(0, 1, 1, 0, 0, questionSOA, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 1, 2, 3, 4}), "", ""},
+	{"record in the authority section", rawMessage(0, 1, 0, 1, 0, questionSOA, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 1, 2, 3, 4}), "", ""},
+	{"record in the additional section", rawMessage(0, 1, 0, 0, 1, questionSOA, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 1, 2, 3, 4}), "", ""},
+	{"EDNS size 0", rawMessage(0, 1, 0, 0, 1, questionSOA, []byte{0, 0, 41, 0, 0, 0, 0, 0, 0, 0, 0}), "", ""},
+	{"EDNS option of no octets cut off", rawMessage(0, 1, 0, 0, 1, questionSOA, rawOPT(0, 0, "0064")), "", ""},
 }
 
 // describeResponse returns the RCODE, flags, counts and EDNS fields of a response as text for comparison.
-func outline(b []byte) string {
+func describeResponse(b []byte) string {
 	if b == nil {
 		return "no response"
 	}
@@ -165,15 +165,15 @@ func outline(b []byte) string {
 }
 
 func TestMessages(t *testing.T) {
-	peers := startPeers(t, []zoneText{messageZone})
-	c := single(t)
+	peers := startReferenceServers(t, []zoneText{messageZone})
+	c := startSingleNode(t)
 	c.must(c.putZone(messageZone))
-	servers := append([]peer{{"meridian", c.nodes[0].dns}}, peers...)
-	for _, m := range messages {
+	servers := append([]nameserver{{"meridian", c.nodes[0].dnsAddr}}, peers...)
+	for _, m := range messageCases {
 		got := make([]string, len(servers))
 		count := map[string]int{}
 		for i, s := range servers {
-			if got[i] = outline(once(t, s.addr, m.packet)); i > 0 {
+			if got[i] = describeResponse(exchangeRaw(t, s.addr, m.packet)); i > 0 {
 				count[got[i]]++
 			}
 		}
@@ -186,7 +186,7 @@ func TestMessages(t *testing.T) {
 }
 
 // exchangeRaw sends a packet over UDP, twice at most, and returns the response, or nil if none comes.
-func once(t *testing.T, addr string, packet []byte) []byte {
+func exchangeRaw(t *testing.T, addr string, packet []byte) []byte {
 	t.Helper()
 	conn, err := net.Dial("udp", addr)
 	if err != nil {

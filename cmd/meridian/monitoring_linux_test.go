@@ -36,15 +36,15 @@ func newPageShell(t *testing.T, page, dir string, peers ...string) *pageShell {
 	for _, peer := range peers {
 		peertest.Program(t, peer)
 	}
-	s := &pageShell{t: t, network: newNamespace(t, page), dir: dir, commands: docCommands(page, deployFile(t, "docs/"+page))}
-	shell, err := docShell(t.Context(), t.TempDir(), "", "MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+token, "TMPDIR="+t.TempDir())
+	s := &pageShell{t: t, network: newNamespace(t, page), dir: dir, commands: docCommands(page, readRepoFile(t, "docs/"+page))}
+	shell, err := docShell(t.Context(), t.TempDir(), "", "MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+adminToken, "TMPDIR="+t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.env = shell.Env
 	t.Cleanup(func() {
 		if len(s.commands) > 0 && !t.Failed() {
-			t.Errorf("%s was not run", s.commands[0].at)
+			t.Errorf("%s was not run", s.commands[0].position)
 		}
 	})
 	return s
@@ -131,7 +131,7 @@ func TestPrometheusWatchesTheDemo(t *testing.T) {
 
 	s.run("dig @127.0.0.1 -p 5301 www.example.com")
 	panels, annotations := dashboardQueries(t)
-	s.awaitData(regexp.MustCompile("(?s)```promql\n(.*?)```").FindStringSubmatch(deployFile(t, "docs/metrics.md"))[1])
+	s.awaitData(regexp.MustCompile("(?s)```promql\n(.*?)```").FindStringSubmatch(readRepoFile(t, "docs/metrics.md"))[1])
 	s.awaitData(panels...)
 
 	s.run(`meridian apply -f - <<END
@@ -158,7 +158,7 @@ END`)
 func TestDnstapPage(t *testing.T) {
 	t.Parallel()
 	s := newPageShell(t, "dnstap.md", t.TempDir(), "fstrm_capture", "dnstap-read", "dig")
-	config := examples("dnstap.md", deployFile(t, "docs/dnstap.md"))[0].text + "metrics: {requireToken: true}\n"
+	config := findExamples("dnstap.md", readRepoFile(t, "docs/dnstap.md"))[0].text + "metrics: {requireToken: true}\n"
 	for name, text := range map[string][]byte{
 		"node.yaml": []byte(strings.Replace(config, "/var/lib/meridian", "data", 1)), "example.com.zone": demoZone, "config.yaml": demoDocument,
 	} {
@@ -176,7 +176,7 @@ func TestDnstapPage(t *testing.T) {
 	collector := s.command(s.next())
 	stop := peertest.Start(t, collector, os.Interrupt)
 	eventually(t, time.Minute, "the node connects", func() error {
-		if scrape, err := s.get(firstNodeMetrics, token); !strings.Contains(scrape, "\nmeridian_dnstap_connected 1") {
+		if scrape, err := s.get(firstNodeMetrics, adminToken); !strings.Contains(scrape, "\nmeridian_dnstap_connected 1") {
 			return fmt.Errorf("not connected (%v)", err)
 		}
 		return nil
@@ -184,7 +184,7 @@ func TestDnstapPage(t *testing.T) {
 	s.run(s.next())
 	eventually(t, time.Minute, "the sample arrives", func() error {
 		_ = collector.Process.Signal(syscall.SIGHUP) // flushes its file
-		_, err := fileWith(filepath.Join(s.dir, "queries.dnstap"), `"service"`)
+		_, err := readFileContaining(filepath.Join(s.dir, "queries.dnstap"), `"service"`)
 		return err
 	})
 	stop()

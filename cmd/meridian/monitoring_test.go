@@ -14,7 +14,7 @@ import (
 
 // pagesWithOwnTests lists the pages that TestDocsCommands skips, because their commands need other servers or a cluster
 // of their own.
-var peerPages = map[string]bool{"dnssec.md": true, "dnssec-migration.md": true, updatesPage: true, certificatesPage: true, "transfers.md": true, "monitoring.md": true, "secondary.md": true, "dnstap.md": true}
+var pagesWithOwnTests = map[string]bool{"dnssec.md": true, "dnssec-migration.md": true, updatesPage: true, certificatesPage: true, "transfers.md": true, "monitoring.md": true, "secondary.md": true, "dnstap.md": true}
 
 const alertRules = "deploy/prometheus/alerts.yml"
 
@@ -47,8 +47,8 @@ func declaredMetrics(t *testing.T) map[string]bool {
 }
 
 func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
-	runbook, tests := deployFile(t, "docs/alerts.md"), deployFile(t, "deploy/prometheus/alerts_test.yml")
-	alerts := regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(deployFile(t, alertRules), -1)
+	runbook, tests := readRepoFile(t, "docs/alerts.md"), readRepoFile(t, "deploy/prometheus/alerts_test.yml")
+	alerts := regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(readRepoFile(t, alertRules), -1)
 	if n := strings.Count(runbook, "`Meridian"); n != len(alerts) || n == 0 {
 		t.Errorf("docs/alerts.md lists %d alerts, but there are %d", n, len(alerts))
 	}
@@ -62,8 +62,8 @@ func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
 // Alert rules and dashboards use only documented metrics. TestDocsCommands checks that those exist.
 func TestRulesAndDashboardsUseDocumentedMetrics(t *testing.T) {
 	panels, annotations := dashboardQueries(t)
-	reference, used := deployFile(t, "docs/metrics.md"), deployFile(t, alertRules)+strings.Join(append(panels, annotations...), " ")
-	for _, name := range metricName.FindAllString(used, -1) {
+	reference, used := readRepoFile(t, "docs/metrics.md"), readRepoFile(t, alertRules)+strings.Join(append(panels, annotations...), " ")
+	for _, name := range metricPattern.FindAllString(used, -1) {
 		if !strings.Contains(reference, "`"+strings.TrimSuffix(name, "_bucket")+"`") {
 			t.Errorf("docs/metrics.md does not list %s", name)
 		}
@@ -88,7 +88,7 @@ func dashboardQueries(t *testing.T) (panels, annotations []string) {
 			Panels                  []struct{ Targets []query }
 			Annotations, Templating struct{ List []query }
 		}
-		if err := json.Unmarshal([]byte(deployFile(t, "deploy/grafana/"+filepath.Base(file))), &d); err != nil {
+		if err := json.Unmarshal([]byte(readRepoFile(t, "deploy/grafana/"+filepath.Base(file))), &d); err != nil {
 			t.Fatal(file, err)
 		}
 		for _, p := range d.Panels {

@@ -10,7 +10,7 @@ import (
 )
 
 // enter runs fn in the namespace. Sockets that fn creates stay in the namespace.
-func (n *namespace) within(fn func() error) error {
+func (n *namespace) enter(fn func() error) error {
 	runtime.LockOSThread()
 	here, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
@@ -35,12 +35,12 @@ func (n *namespace) within(fn func() error) error {
 
 // dial connects to addr from inside the namespace.
 func (n *namespace) dial(network, addr string) (conn net.Conn, err error) {
-	err = n.within(func() error { conn, err = net.Dial(network, addr); return err })
+	err = n.enter(func() error { conn, err = net.Dial(network, addr); return err })
 	return conn, err
 }
 
 // listen opens a TCP listener inside the namespace.
 func (n *namespace) listen(addr string) (l net.Listener, err error) {
-	err = n.within(func() error { l, err = net.Listen("tcp", addr); return err })
+	err = n.enter(func() error { l, err = net.Listen("tcp", addr); return err })
 	return l, err
 }

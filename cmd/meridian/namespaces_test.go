@@ -30,21 +30,21 @@ func newNamespace(t *testing.T, name string, addrs ...string) *namespace {
 	if _, err := exec.LookPath("ip"); err != nil {
 		t.Skip("ip is not installed (Debian: apt-get install iproute2)")
 	}
-	sweepNamespaces()
+	removeStaleNamespaces()
 	n := &namespace{t, fmt.Sprintf("meridian-%d-%s", os.Getpid(), name)}
 	if out, err := exec.Command("ip", "netns", "add", n.name).CombinedOutput(); err != nil {
 		t.Skipf("no network namespace can be made: %v: %s", err, out)
 	}
 	t.Cleanup(func() { _ = exec.Command("ip", "netns", "delete", n.name).Run() })
-	n.must("ip", "link", "set", "lo", "up")
+	n.mustRun("ip", "link", "set", "lo", "up")
 	for _, a := range addrs {
-		n.address(a, "lo")
+		n.addAddress(a, "lo")
 	}
 	return n
 }
 
 // removeStaleNamespaces deletes the namespaces of test processes that were killed, and kills the daemons in them.
-func sweepNamespaces() {
+func removeStaleNamespaces() {
 	list, _ := filepath.Glob(filepath.Join(namespaceDir, "meridian-*"))
 	for _, file := range list {
 		name := filepath.Base(file)
@@ -63,12 +63,12 @@ func sweepNamespaces() {
 }
 
 // addAddress assigns an IPv4 or IPv6 address to a device.
-func (n *namespace) address(addr, device string) {
+func (n *namespace) addAddress(addr, device string) {
 	n.t.Helper()
 	if strings.Contains(addr, ":") {
-		n.must("ip", "-6", "address", "add", addr+"/128", "dev", device, "nodad")
+		n.mustRun("ip", "-6", "address", "add", addr+"/128", "dev", device, "nodad")
 	} else {
-		n.must("ip", "address", "add", addr+"/32", "dev", device)
+		n.mustRun("ip", "address", "add", addr+"/32", "dev", device)
 	}
 }
 
@@ -83,20 +83,20 @@ type lan struct {
 func newLAN(t *testing.T) *lan {
 	t.Helper()
 	l := &lan{t, newNamespace(t, "hub")}
-	l.hub.must("ip", "link", "add", "bridge", "type", "bridge")
-	l.hub.must("ip", "link", "set", "bridge", "up")
+	l.hub.mustRun("ip", "link", "add", "bridge", "type", "bridge")
+	l.hub.mustRun("ip", "link", "set", "bridge", "up")
 	return l
 }
 
 // addHost adds a host, which reaches every other host directly, whatever its address.
-func (l *lan) host(name, addr string) *namespace {
+func (l *lan) addHost(name, addr string) *namespace {
 	l.t.Helper()
 	n := newNamespace(l.t, name)
-	l.hub.must("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", n.name)
-	l.hub.must("ip", "link", "set", name, "master", "bridge", "up")
-	n.address(addr, "eth0")
-	n.must("ip", "link", "set", "eth0", "up")
-	n.must("ip", "route", "add", "default", "dev", "eth0")
+	l.hub.mustRun("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", n.name)
+	l.hub.mustRun("ip", "link", "set", name, "master", "bridge", "up")
+	n.addAddress(addr, "eth0")
+	n.mustRun("ip", "link", "set", "eth0", "up")
+	n.mustRun("ip", "route", "add", "default", "dev", "eth0")
 	return n
 }
 
@@ -109,7 +109,7 @@ func (n *namespace) command(args ...string) *exec.Cmd {
 }
 
 // mustRun runs a command in the namespace, and fails the test if it fails.
-func (n *namespace) must(args ...string) {
+func (n *namespace) mustRun(args ...string) {
 	n.t.Helper()
 	if out, err := n.command(args...).CombinedOutput(); err != nil {
 		n.t.Fatalf("%s: %v\n%s", strings.Join(args, " "), err, out)
@@ -129,7 +129,7 @@ func (n *namespace) start(env []string, args ...string) {
 		n.t.Fatal(err)
 	}
 	n.t.Cleanup(func() {
-		stop(cmd)
+		stopProcess(cmd)
 		log.Close()
 		if text, _ := os.ReadFile(log.Name()); n.t.Failed() {
 			n.t.Logf("log of %s:\n%s", args[0], tail(text, 2000))

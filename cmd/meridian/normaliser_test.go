@@ -10,27 +10,27 @@ import (
 )
 
 // normalizer replaces the parts of the CLI's output that differ between runs with fixed values.
-type normaliser struct {
+type normalizer struct {
 	known *strings.Replacer // replaces this run's addresses and ports
-	rules []rule
+	rules []replacement
 }
 
 // replacement replaces the matches of a regular expression.
-type rule struct {
-	find *regexp.Regexp
-	put  string
+type replacement struct {
+	pattern *regexp.Regexp
+	with    string
 }
 
-func (c *cluster) normaliser() *normaliser {
+func (c *cluster) newNormalizer() *normalizer {
 	var pairs []string
 	for i, p := range c.nodes {
 		n := fmt.Sprint(i + 1)
-		pairs = append(pairs, p.api, "127.0.0.1:808"+fmt.Sprint(i), p.dns, "127.0.0.1:530"+n, p.cluster, "127.0.0.1:730"+n)
+		pairs = append(pairs, p.apiAddr, "127.0.0.1:808"+fmt.Sprint(i), p.dnsAddr, "127.0.0.1:530"+n, p.clusterAddr, "127.0.0.1:730"+n)
 		pairs = append(pairs, c.regions[i].addr, "10.0."+n+".1:8000", c.regions[i].host(), "10.0."+n+".1")
 	}
 	_, port, _ := net.SplitHostPort(c.regions[0].addr)
 	pairs = append(pairs, ":"+port, ":8000", "port: "+port, "port: 8000", `"port": `+port, `"port": 8000`)
-	n := &normaliser{known: strings.NewReplacer(pairs...)}
+	n := &normalizer{known: strings.NewReplacer(pairs...)}
 	for _, r := range [][2]string{
 		{`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3}Z`, "2026-01-02 03:04:05.678Z"},
 		{`\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ`, "2026-01-02 03:04:05Z"},
@@ -61,26 +61,26 @@ func (c *cluster) normaliser() *normaliser {
 		{`"(version|commit|go|platform)": "[^"]*"`, `"$1": "..."`},
 		{`\bmeridian \S+( \(\S+\))?, go\S+ \S+`, "meridian v1.0.0, go1.26.0 linux/amd64"},
 	} {
-		n.rules = append(n.rules, rule{regexp.MustCompile(r[0]), r[1]})
+		n.rules = append(n.rules, replacement{regexp.MustCompile(r[0]), r[1]})
 	}
 	return n
 }
 
 var (
-	tokenID  = regexp.MustCompile(`^[0-9a-f]{8}$`)
-	duration = regexp.MustCompile(`^\d[\d.]*(ns|µs|ms|s)$`)
-	voteList = regexp.MustCompile(`^(us-east|eu-central|ap-southeast) (up|down|pending)(, \S+ \S+)*$`)
-	tookLine = regexp.MustCompile(`(?m)^  (dns|connect|tls|first byte|took) +\S+.*$`)
+	tokenID         = regexp.MustCompile(`^[0-9a-f]{8}$`)
+	durationPattern = regexp.MustCompile(`^\d[\d.]*(ns|µs|ms|s)$`)
+	voteList        = regexp.MustCompile(`^(us-east|eu-central|ap-southeast) (up|down|pending)(, \S+ \S+)*$`)
+	tookLine        = regexp.MustCompile(`(?m)^  (dns|connect|tls|first byte|took) +\S+.*$`)
 	// headingLine matches a table's heading line, including headings such as 1ST BYTE.
 	headingLine = regexp.MustCompile(`^[A-Z]{2,}( [A-Z]+)*(  +[A-Z0-9 ]+)+$`)
 	anyGap      = regexp.MustCompile(`  +`)
 )
 
 // normalize returns text with fixed values, and with $HOME in place of the directory work.
-func (n *normaliser) normal(text, work string) string {
+func (n *normalizer) normalize(text, work string) string {
 	text = n.known.Replace(strings.ReplaceAll(text, work, "$HOME"))
 	for _, r := range n.rules {
-		text = r.find.ReplaceAllString(text, r.put)
+		text = r.pattern.ReplaceAllString(text, r.with)
 	}
 	text = tookLine.ReplaceAllStringFunc(text, func(l string) string { return fmt.Sprintf("  %-10s %8s", tookLine.FindStringSubmatch(l)[1], "1.23ms") })
 	var out []string
@@ -95,14 +95,14 @@ func (n *normaliser) normal(text, work string) string {
 		for end < len(lines) && !headingLine.MatchString(lines[end]) && len(anyGap.Split(lines[end], -1)) == len(anyGap.Split(lines[i], -1)) {
 			end++
 		}
-		out = append(out, aligned(lines[i:end])...)
+		out = append(out, normalizeTable(lines[i:end])...)
 		i = end
 	}
 	return strings.Join(out, "\n")
 }
 
 // normalizeTable replaces the cells of a table that differ between runs, and realigns its columns.
-func aligned(lines []string) []string {
+func normalizeTable(lines []string) []string {
 	var rows [][]string
 	for _, l := range lines {
 		rows = append(rows, anyGap.Split(l, -1))
@@ -124,7 +124,7 @@ func aligned(lines []string) []string {
 				row[i] = "expires 2027-01-02"
 			case (h == "ID" || h == "BY") && tokenID.MatchString(cell):
 				row[i] = "0a1b2c3d"
-			case slices.Contains(heading, "VANTAGE") && duration.MatchString(cell):
+			case slices.Contains(heading, "VANTAGE") && durationPattern.MatchString(cell):
 				row[i] = "1.23ms"
 			case h == "VOTED" && cell == "pending":
 				row[i] = "up"

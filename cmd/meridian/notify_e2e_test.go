@@ -20,45 +20,45 @@ import (
 )
 
 // notice is one notification in a webhook's body.
-type told struct {
+type notice struct {
 	ID, Event, What, Key, Text string
 	Firing, Resolves           bool
 }
 
 // webhookReceiver receives signed webhooks and records their notices.
-type hook struct {
-	url     string
-	mu      sync.Mutex
-	refuses bool
-	asked   int // accepted or not
-	bad     []string
-	notices map[string]told   // by ID
-	bodies  map[string]string // of messages, by ID
-	again   int               // messages that arrived more than once
+type webhookReceiver struct {
+	url        string
+	mu         sync.Mutex
+	refusing   bool
+	requests   int // accepted or not
+	problems   []string
+	notices    map[string]notice // by ID
+	bodies     map[string]string // of messages, by ID
+	duplicates int               // messages that arrived more than once
 }
 
 const hookSecret = "hook-secret-0123456789"
 
-func startHook(t *testing.T) *hook {
-	h := &hook{notices: map[string]told{}, bodies: map[string]string{}}
-	server := httptest.NewServer(http.HandlerFunc(h.take))
+func startWebhookReceiver(t *testing.T) *webhookReceiver {
+	h := &webhookReceiver{notices: map[string]notice{}, bodies: map[string]string{}}
+	server := httptest.NewServer(http.HandlerFunc(h.handle))
 	t.Cleanup(server.Close)
 	h.url = server.URL + "/hook"
 	return h
 }
 
 // handle checks a message's signature and IDs, and records it.
-func (h *hook) take(w http.ResponseWriter, req *http.Request) {
+func (h *webhookReceiver) handle(w http.ResponseWriter, req *http.Request) {
 	body, err := io.ReadAll(req.Body)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.asked++; h.refuses {
+	if h.requests++; h.refusing {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
 	var m struct {
 		ID, Text string
-		Notices  []told
+		Notices  []notice
 		More     int
 	}
 	signature := req.Header.Get("X-Meridian-Signature")
@@ -66,33 +66,33 @@ func (h *hook) take(w http.ResponseWriter, req *http.Request) {
 	at, _ := strconv.ParseInt(stamp, 10, 64)
 	switch {
 	case err != nil || json.Unmarshal(body, &m) != nil || len(m.Notices) == 0:
-		h.bad = append(h.bad, fmt.Sprintf("no message: %v, %s", err, body))
+		h.problems = append(h.problems, fmt.Sprintf("no message: %v, %s", err, body))
 	case signature != notify.Sign(hookSecret, time.Unix(at, 0), body) || time.Since(time.Unix(at, 0)).Abs() > 5*time.Minute:
-		h.bad = append(h.bad, fmt.Sprintf("signed with %q: %s", signature, body))
+		h.problems = append(h.problems, fmt.Sprintf("signed with %q: %s", signature, body))
 	case m.ID == "" || m.ID != req.Header.Get("X-Meridian-Id"):
-		h.bad = append(h.bad, fmt.Sprintf("its ids are %q and %q", m.ID, req.Header.Get("X-Meridian-Id")))
+		h.problems = append(h.problems, fmt.Sprintf("its ids are %q and %q", m.ID, req.Header.Get("X-Meridian-Id")))
 	}
 	if _, seen := h.bodies[m.ID]; seen {
-		h.again++
+		h.duplicates++
 	}
 	h.bodies[m.ID] = string(body)
 	for _, v := range m.Notices {
 		if was, seen := h.notices[v.ID]; seen && (was.Key != v.Key || was.What != v.What) {
-			h.bad = append(h.bad, fmt.Sprintf("one id for two notices: %+v, %+v", was, v))
+			h.problems = append(h.problems, fmt.Sprintf("one id for two notices: %+v, %+v", was, v))
 		}
 		h.notices[v.ID] = v
 	}
 }
 
 // setRefusing makes the receiver answer 503, or stop doing so, and resets its request count.
-func (h *hook) refuse(yes bool) {
+func (h *webhookReceiver) setRefusing(yes bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.refuses, h.asked = yes, 0
+	h.refusing, h.requests = yes, 0
 }
 
 // count returns the number of distinct notices with the given key and kind of change.
-func (h *hook) count(key, what string) (n int) {
+func (h *webhookReceiver) count(key, what string) (n int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, v := range h.notices {
@@ -107,16 +107,16 @@ func (h *hook) count(key, what string) (n int) {
 // between: at least once, and always under the same ID.
 func TestE2ENotifications(t *testing.T) {
 	t.Parallel()
-	h := startHook(t)
+	h := startWebhookReceiver(t)
 	c := newCluster(t)
-	c.up(fast, 5)
+	c.startAndConfigure(fastMonitor, 5)
 	eventually(t, 30*time.Second, "the secret is put", func() error {
-		return c.do(0, http.MethodPut, "/secrets/hook", "application/json", fmt.Appendf(nil, `{"value":%q}`, hookSecret), nil)
+		return c.callAPI(0, http.MethodPut, "/secrets/hook", "application/json", fmt.Appendf(nil, `{"value":%q}`, hookSecret), nil)
 	})
 	eventually(t, 30*time.Second, "the receiver is put", func() error {
-		return c.do(1, http.MethodPut, "/notifications/hook", "application/json", fmt.Appendf(nil, `{"name":"hook","webhook":{"url":%q,"secret":{"secret":"hook"}}}`, h.url), nil)
+		return c.callAPI(1, http.MethodPut, "/notifications/hook", "application/json", fmt.Appendf(nil, `{"name":"hook","webhook":{"url":%q,"secret":{"secret":"hook"}}}`, h.url), nil)
 	})
-	comes := func(key, what string, want int) {
+	awaitNotices := func(key, what string, want int) {
 		t.Helper()
 		eventually(t, 60*time.Second, fmt.Sprintf("told that %s is %s", key, what), func() error {
 			if n := h.count(key, what); n != want {
@@ -127,49 +127,49 @@ func TestE2ENotifications(t *testing.T) {
 	}
 	// Each region fails once, because a second failure would earn it a flap penalty.
 	name := func(i int) string { return "endpoint/web-" + c.regions[i].name + "/a" }
-	c.regions[0].breaks(t)
-	comes(name(0), "down", 1)
-	comes("pool/web-"+c.regions[0].name, "down", 1)
-	comes("region/"+c.regions[0].name, "down", 1)
+	c.regions[0].fail(t)
+	awaitNotices(name(0), "down", 1)
+	awaitNotices("pool/web-"+c.regions[0].name, "down", 1)
+	awaitNotices("region/"+c.regions[0].name, "down", 1)
 	c.regions[0].heal(t)
-	comes(name(0), "up", 1)
-	comes("region/"+c.regions[0].name, "up", 1)
+	awaitNotices(name(0), "up", 1)
+	awaitNotices("region/"+c.regions[0].name, "up", 1)
 
 	// The leader dies. The webhook learns of the new leader and of later events.
 	dead := c.leader()
 	c.nodes[dead].kill()
-	comes("leader", "changed", 1)
-	c.regions[1].breaks(t)
-	comes(name(1), "down", 1)
-	comes("member/"+c.nodes[dead].name, "lost", 1)
+	awaitNotices("leader", "changed", 1)
+	c.regions[1].fail(t)
+	awaitNotices(name(1), "down", 1)
+	awaitNotices("member/"+c.nodes[dead].name, "lost", 1)
 	c.start(dead)
-	comes("member/"+c.nodes[dead].name, "back", 1)
+	awaitNotices("member/"+c.nodes[dead].name, "back", 1)
 	c.regions[1].heal(t)
-	comes(name(1), "up", 1)
-	eventually(t, 60*time.Second, "all is well", c.healthy)
+	awaitNotices(name(1), "up", 1)
+	eventually(t, 60*time.Second, "all is well", c.checkHealthy)
 
 	// The leader dies with undelivered notices, which the next leader must deliver.
-	h.refuse(true)
+	h.setRefusing(true)
 	dead = c.leader()
-	c.regions[2].breaks(t)
+	c.regions[2].fail(t)
 	eventually(t, 60*time.Second, "a message that is refused", func() error {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if h.asked == 0 {
+		if h.requests == 0 {
 			return errors.New("none was sent")
 		}
 		return nil
 	})
 	c.nodes[dead].kill()
-	h.refuse(false)
-	comes(name(2), "down", 1)
+	h.setRefusing(false)
+	awaitNotices(name(2), "down", 1)
 	c.start(dead)
 	c.regions[2].heal(t)
-	comes(name(2), "up", 1)
+	awaitNotices(name(2), "up", 1)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, text := range h.bad {
+	for _, text := range h.problems {
 		t.Error(text)
 	}
 	twice := map[string]int{}
@@ -183,7 +183,7 @@ func TestE2ENotifications(t *testing.T) {
 			t.Errorf("%s: told with %d ids", what, n)
 		}
 	}
-	t.Logf("%d messages with %d notices, %d came again", len(h.bodies), len(h.notices), h.again)
+	t.Logf("%d messages with %d notices, %d came again", len(h.bodies), len(h.notices), h.duplicates)
 	if t.Failed() {
 		for _, id := range slices.Sorted(maps.Keys(h.notices)) {
 			t.Logf("%+v", h.notices[id])

@@ -18,14 +18,14 @@ import (
 )
 
 // rawRequest calls node i's API with extra headers, and returns the response and its body, whatever the status.
-func (c *cluster) call(i int, method, path, body string, headers map[string]string) (*http.Response, []byte, error) {
+func (c *cluster) rawRequest(i int, method, path, body string, headers map[string]string) (*http.Response, []byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.nodes[i].api+"/api/v1"+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.nodes[i].apiAddr+"/api/v1"+path, strings.NewReader(body))
 	if err != nil {
 		return nil, nil, err
 	}
-	req.Header.Set("Authorization", "Bearer "+token)
+	req.Header.Set("Authorization", "Bearer "+adminToken)
 	req.Header.Set("Content-Type", "application/json")
 	for k, v := range headers {
 		req.Header.Set(k, v)
@@ -40,7 +40,7 @@ func (c *cluster) call(i int, method, path, body string, headers map[string]stri
 }
 
 // idempotentWrite is a write that is retried with the same idempotency key until it is acknowledged.
-type onceWrite struct {
+type idempotentWrite struct {
 	key, kind          string // idempotency key, and kind of change
 	method, path, body string
 	index              uint64
@@ -48,9 +48,9 @@ type onceWrite struct {
 }
 
 // newIdempotentWrites returns n writes of several kinds. Each leaves a unique trace in the state.
-func onceWrites(run, n int) (list []*onceWrite) {
+func newIdempotentWrites(run, n int) (list []*idempotentWrite) {
 	for i := range n {
-		w := &onceWrite{key: fmt.Sprintf("once-%d-%d", run, i)}
+		w := &idempotentWrite{key: fmt.Sprintf("once-%d-%d", run, i)}
 		switch i % 3 {
 		case 0:
 			w.kind, w.method, w.path = "zone.edit", http.MethodPut, "/zones/example.com/rrsets/"+w.key+".example.com/TXT"
@@ -68,16 +68,16 @@ func onceWrites(run, n int) (list []*onceWrite) {
 }
 
 // errRetry marks a write that must be sent again, because it failed or its outcome is unknown.
-var errAgain = errors.New("not acknowledged")
+var errRetry = errors.New("not acknowledged")
 
 // sendWrite sends w to node i once. If w was acknowledged before, the response must be a replay with the same index.
-func (c *cluster) send(i int, w *onceWrite) error {
-	res, b, err := c.call(i, w.method, w.path, w.body, map[string]string{"Idempotency-Key": w.key})
+func (c *cluster) sendWrite(i int, w *idempotentWrite) error {
+	res, b, err := c.rawRequest(i, w.method, w.path, w.body, map[string]string{"Idempotency-Key": w.key})
 	if err != nil {
-		return fmt.Errorf("%w: %w", errAgain, err)
+		return fmt.Errorf("%w: %w", errRetry, err)
 	}
 	if res.StatusCode == http.StatusServiceUnavailable {
-		return fmt.Errorf("%w: %s", errAgain, b)
+		return fmt.Errorf("%w: %s", errRetry, b)
 	}
 	var r struct {
 		Index    uint64
@@ -94,9 +94,9 @@ func (c *cluster) send(i int, w *onceWrite) error {
 }
 
 // auditedKinds returns the kinds of the accepted changes in node i's audit log after an index, by idempotency key.
-func (c *cluster) audited(i int, after uint64) map[string][]string {
+func (c *cluster) auditedKinds(i int, after uint64) map[string][]string {
 	c.t.Helper()
-	res, b, err := c.call(i, http.MethodGet, "/audit?refused=false", "", map[string]string{"Accept": "application/x-ndjson"})
+	res, b, err := c.rawRequest(i, http.MethodGet, "/audit?refused=false", "", map[string]string{"Accept": "application/x-ndjson"})
 	if err != nil || res.StatusCode != http.StatusOK {
 		c.t.Fatalf("%v, %s", err, b)
 	}
@@ -118,7 +118,7 @@ func (c *cluster) audited(i int, after uint64) map[string][]string {
 }
 
 // awaitSameState waits until all nodes hold the same state, and returns its index.
-func (c *cluster) sameState() (index uint64) {
+func (c *cluster) awaitSameState() (index uint64) {
 	c.t.Helper()
 	eventually(c.t, 60*time.Second, "all nodes hold the same state", func() error {
 		for i := range c.nodes {
@@ -130,7 +130,7 @@ func (c *cluster) sameState() (index uint64) {
 					Applied    uint64
 				}
 			}
-			if err := c.do(i, http.MethodGet, "/cluster", "", nil, &st); err != nil {
+			if err := c.callAPI(i, http.MethodGet, "/cluster", "", nil, &st); err != nil {
 				return err
 			}
 			if len(st.Members) != 3 || st.Leader == "" {
@@ -150,36 +150,36 @@ func (c *cluster) sameState() (index uint64) {
 }
 
 // startWithAudit starts and configures the cluster, and waits until writes are audited.
-func (c *cluster) upAudited() {
+func (c *cluster) startWithAudit() {
 	c.t.Helper()
-	c.up(fast, 5)
+	c.startAndConfigure(fastMonitor, 5)
 	tries := 0
 	eventually(c.t, 30*time.Second, "writes are audited", func() error {
 		tries++
-		if text, err := c.run(1, "token", "create", fmt.Sprintf("try-%d", tries), "--role", "viewer"); err != nil {
+		if text, err := c.runCLI(1, "token", "create", fmt.Sprintf("try-%d", tries), "--role", "viewer"); err != nil {
 			return errors.New(text)
 		}
-		if len(c.audited(1, 0)) == 0 {
+		if len(c.auditedKinds(1, 0)) == 0 {
 			return errors.New("no entry yet")
 		}
 		return nil
 	})
 }
 
-// TestE2EOnce sends many concurrent writes through all nodes while the leader is killed. Each acknowledged write must
+// TestE2EExactlyOnce sends many concurrent writes through all nodes while the leader is killed. Each acknowledged write must
 // be in the state exactly once, and the state must hold nothing else.
-func TestE2EOnce(t *testing.T) {
+func TestE2EExactlyOnce(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.upAudited()
+	c.startWithAudit()
 	n, times := 100, 1
-	if runs() > 1 {
-		n, times = 500, min(runs(), 10)
+	if e2eRuns() > 1 {
+		n, times = 500, min(e2eRuns(), 10)
 	}
 	for run := range times {
-		before := c.sameState()
+		before := c.awaitSameState()
 		dead := c.leader()
-		writes := onceWrites(run, n)
+		writes := newIdempotentWrites(run, n)
 		var acknowledged, again, lost atomic.Int64
 		kill := make(chan struct{})
 		var all sync.WaitGroup
@@ -188,7 +188,7 @@ func TestE2EOnce(t *testing.T) {
 				lose := i%10 == 0 // pretend that the first response was lost
 				deadline := time.Now().Add(90 * time.Second)
 				for at := i % 3; ; at = (at + 1) % 3 {
-					err := c.send(at, w)
+					err := c.sendWrite(at, w)
 					switch {
 					case err == nil && lose:
 						lose = false
@@ -198,7 +198,7 @@ func TestE2EOnce(t *testing.T) {
 							close(kill)
 						}
 						return
-					case !errors.Is(err, errAgain) || time.Now().After(deadline):
+					case !errors.Is(err, errRetry) || time.Now().After(deadline):
 						t.Errorf("%s: %v", w.key, err)
 						return
 					default:
@@ -220,7 +220,7 @@ func TestE2EOnce(t *testing.T) {
 			return
 		}
 		c.start(dead)
-		c.sameState()
+		c.awaitSameState()
 		replayed := 0
 		for _, w := range writes {
 			if w.replayed {
@@ -232,16 +232,16 @@ func TestE2EOnce(t *testing.T) {
 		}
 		t.Logf("run %d: %d writes, %d attempts that failed or whose outcome was unknown, %d answers lost, %d replays", run, n, again.Load(), lost.Load(), replayed)
 		for i := range c.nodes {
-			c.onlyOnce(i, before, run, writes)
+			c.assertAppliedOnce(i, before, run, writes)
 		}
 	}
 }
 
 // assertAppliedOnce checks that node i's audit log and objects contain each write once, and no others.
-func (c *cluster) onlyOnce(i int, before uint64, run int, writes []*onceWrite) {
+func (c *cluster) assertAppliedOnce(i int, before uint64, run int, writes []*idempotentWrite) {
 	t := c.t
 	t.Helper()
-	found := c.audited(i, before)
+	found := c.auditedKinds(i, before)
 	sent := map[string]string{}
 	for _, w := range writes {
 		sent[w.key] = w.path
@@ -257,7 +257,7 @@ func (c *cluster) onlyOnce(i int, before uint64, run int, writes []*onceWrite) {
 	}
 	var page struct{ Items []struct{ Index uint64 } }
 	for _, w := range writes[:min(30, len(writes))] {
-		if c.must(c.do(i, http.MethodGet, "/audit?refused=false&request="+w.key, "", nil, &page)); len(page.Items) != 1 || page.Items[0].Index != w.index {
+		if c.must(c.callAPI(i, http.MethodGet, "/audit?refused=false&request="+w.key, "", nil, &page)); len(page.Items) != 1 || page.Items[0].Index != w.index {
 			t.Errorf("node %d: %+v of %s, which was acknowledged as index %d", i, page.Items, w.key, w.index)
 		}
 	}
@@ -282,7 +282,7 @@ func (c *cluster) onlyOnce(i int, before uint64, run int, writes []*onceWrite) {
 			}
 			Next string
 		}
-		c.must(c.do(i, http.MethodGet, "/zones/example.com/rrsets?type=TXT&limit=1000&after="+after, "", nil, &p))
+		c.must(c.callAPI(i, http.MethodGet, "/zones/example.com/rrsets?type=TXT&limit=1000&after="+after, "", nil, &p))
 		for _, v := range p.Items {
 			note(strings.TrimSuffix(v.Name, ".example.com."), strings.Join(v.Records, " "))
 		}
@@ -296,14 +296,14 @@ func (c *cluster) onlyOnce(i int, before uint64, run int, writes []*onceWrite) {
 			Endpoints []struct{ Address string }
 		}
 	}
-	c.must(c.do(i, http.MethodGet, "/pools", "", nil, &pools))
+	c.must(c.callAPI(i, http.MethodGet, "/pools", "", nil, &pools))
 	for _, p := range pools.Items {
 		note(p.Name, p.Endpoints[0].Address)
 	}
 	var controls struct {
 		Items []struct{ Reason, Target string }
 	}
-	c.must(c.do(i, http.MethodGet, "/controls", "", nil, &controls))
+	c.must(c.callAPI(i, http.MethodGet, "/controls", "", nil, &controls))
 	for _, k := range controls.Items {
 		note(k.Reason, k.Target)
 	}

@@ -18,15 +18,15 @@ import (
 
 // fakeResolver is the nodes' resolver for external names. It answers with the records that a test has set, or else with
 // NXDOMAIN.
-type foreignDNS struct {
-	addr string
-	mu   sync.Mutex
-	says map[string][]string
+type fakeResolver struct {
+	addr    string
+	mu      sync.Mutex
+	records map[string][]string
 }
 
-func newForeignDNS(t *testing.T) *foreignDNS {
+func newFakeResolver(t *testing.T) *fakeResolver {
 	t.Helper()
-	f := &foreignDNS{says: map[string][]string{}}
+	f := &fakeResolver{records: map[string][]string{}}
 	pc, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -39,17 +39,17 @@ func newForeignDNS(t *testing.T) *foreignDNS {
 }
 
 // set replaces the records of a name. The single record "SERVFAIL" makes queries for it fail.
-func (f *foreignDNS) say(name string, records ...string) {
+func (f *fakeResolver) set(name string, records ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.says[name] = records
+	f.records[name] = records
 }
 
-func (f *foreignDNS) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
+func (f *fakeResolver) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	r := new(dns.Msg).SetReply(q)
-	records, ok := f.says[strings.ToLower(q.Question[0].Name)]
+	records, ok := f.records[strings.ToLower(q.Question[0].Name)]
 	switch {
 	case !ok:
 		r.Rcode = dns.RcodeNameError
@@ -69,24 +69,24 @@ func (f *foreignDNS) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 
 // An external host name is flattened into addresses at the apex. All nodes follow its changes and keep its last
 // addresses when it cannot be resolved. A node that restarts alone gives the same answer.
-func TestE2EOutside(t *testing.T) {
+func TestE2EFlattenedHostname(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	foreign := newForeignDNS(t)
+	external := newFakeResolver(t)
 	for _, p := range c.nodes {
-		text, err := os.ReadFile(p.config)
+		text, err := os.ReadFile(p.configFile)
 		c.must(err)
-		text = []byte(strings.Replace(string(text), `allow: ["127.0.0.0/8"]`, fmt.Sprintf(`allow: ["127.0.0.0/8", "::1/128"], resolvers: [%q]`, foreign.addr), 1))
-		c.must(os.WriteFile(p.config, text, 0o600))
+		text = []byte(strings.Replace(string(text), `allow: ["127.0.0.0/8"]`, fmt.Sprintf(`allow: ["127.0.0.0/8", "::1/128"], resolvers: [%q]`, external.addr), 1))
+		c.must(os.WriteFile(p.configFile, text, 0o600))
 	}
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(t, 60*time.Second, "three voters", func() error { return c.voters(3) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	eventually(t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
 	answers := func(i int, ttl uint32, v4, v6 string) error {
 		for typ, want := range map[uint16]string{dns.TypeA: v4, dns.TypeAAAA: v6} {
-			m, err := dns.Exchange(new(dns.Msg).SetQuestion("example.com.", typ), c.nodes[i].dns)
+			m, err := dns.Exchange(new(dns.Msg).SetQuestion("example.com.", typ), c.nodes[i].dnsAddr)
 			if err != nil {
 				return err
 			}
@@ -106,19 +106,19 @@ func TestE2EOutside(t *testing.T) {
 			return nil
 		}
 	}
-	doc := strings.Replace(c.document(fast, 5), "\nservices:\n", "\n  - {name: db, monitor: web, endpoints: [{name: main, hostname: db.example.net, resolve: flatten}]}\nservices:\n  - {name: example.com, ttl: 300, steer: {pool: db}}\n", 1)
-	put := func() error { return c.do(1, http.MethodPut, "/config", "application/yaml", []byte(doc), nil) }
+	doc := strings.Replace(c.defaultConfig(fastMonitor, 5), "\nservices:\n", "\n  - {name: db, monitor: web, endpoints: [{name: main, hostname: db.example.net, resolve: flatten}]}\nservices:\n  - {name: example.com, ttl: 300, steer: {pool: db}}\n", 1)
+	put := func() error { return c.callAPI(1, http.MethodPut, "/config", "application/yaml", []byte(doc), nil) }
 	if err := put(); err == nil || !strings.Contains(err.Error(), "db.example.net cannot be resolved: 3 of 3 vantages get no answer; ") || !strings.Contains(err.Error(), "NXDOMAIN") {
 		t.Errorf("a name that there is not: %v", err)
 	}
 
 	first, second := c.regions[0].host(), c.regions[1].host()
-	foreign.say("db.example.net.", "7 A "+first, "60 AAAA ::1")
+	external.set("db.example.net.", "7 A "+first, "60 AAAA ::1")
 	eventually(t, 30*time.Second, "it is let in", func() error {
 		var plan struct {
 			Warnings []string
 		}
-		if err := c.do(1, http.MethodPut, "/config?dryRun=true", "application/yaml", []byte(doc), &plan); err != nil || strings.Contains(fmt.Sprint(plan.Warnings), "is skipped") {
+		if err := c.callAPI(1, http.MethodPut, "/config?dryRun=true", "application/yaml", []byte(doc), &plan); err != nil || strings.Contains(fmt.Sprint(plan.Warnings), "is skipped") {
 			return fmt.Errorf("%v: %v", err, plan.Warnings)
 		}
 		return put()
@@ -126,53 +126,53 @@ func TestE2EOutside(t *testing.T) {
 	if err := everywhere(7, first, "::1")(); err != nil {
 		t.Errorf("from the first moment: %v", err)
 	}
-	eventually(t, 30*time.Second, "the endpoint is up", func() error { return c.allUp(4) }) // probes go to the host name
+	eventually(t, 30*time.Second, "the endpoint is up", func() error { return c.checkEndpointsUp(4) }) // probes go to the host name
 
-	foreign.say("back.example.net.", "www.example.com. 7 A "+first)
-	if err := c.do(1, http.MethodPut, "/pools/back", "application/json", []byte(`{"name":"back","endpoints":[{"name":"a","hostname":"back.example.net","resolve":"flatten"}]}`), nil); err == nil || !strings.Contains(err.Error(), "it points back to www.example.com, which service www.example.com steers") {
+	external.set("back.example.net.", "www.example.com. 7 A "+first)
+	if err := c.callAPI(1, http.MethodPut, "/pools/back", "application/json", []byte(`{"name":"back","endpoints":[{"name":"a","hostname":"back.example.net","resolve":"flatten"}]}`), nil); err == nil || !strings.Contains(err.Error(), "it points back to www.example.com, which service www.example.com steers") {
 		t.Errorf("a name that leads back here: %v", err)
 	}
 
 	events := c.events(2)
 	began := time.Now()
-	foreign.say("db.example.net.", "9 A "+second, "60 AAAA ::1")
+	external.set("db.example.net.", "9 A "+second, "60 AAAA ::1")
 	eventually(t, 30*time.Second, "the nodes follow", everywhere(9, second, "::1"))
 	t.Logf("other addresses are answered by all nodes after %v, with a TTL of 7 s", time.Since(began))
 
-	foreign.say("db.example.net.", "SERVFAIL")
-	var trouble string
+	external.set("db.example.net.", "SERVFAIL")
+	var problem string
 	began = time.Now()
 	eventually(t, 90*time.Second, "they say that it cannot be resolved", func() error {
 		for i := range c.nodes {
 			var h api.EndpointHealth
-			if err := c.do(i, http.MethodGet, "/health/db/main", "", nil, &h); err != nil {
+			if err := c.callAPI(i, http.MethodGet, "/health/db/main", "", nil, &h); err != nil {
 				return err
 			}
 			if h.Resolved.FailingSince.IsZero() {
 				return fmt.Errorf("node %d shows %+v", i, h.Resolved)
 			}
-			trouble = h.Resolved.Problem
+			problem = h.Resolved.Problem
 		}
 		return everywhere(9, second, "::1")()
 	})
 	t.Logf("that it cannot be resolved is told after %v", time.Since(began))
-	if !strings.Contains(trouble, "SERVFAIL; its last addresses stay") {
-		t.Errorf("the problem is %q", trouble)
+	if !strings.Contains(problem, "SERVFAIL; its last addresses stay") {
+		t.Errorf("the problem is %q", problem)
 	}
 	for _, args := range [][]string{{"get", "health"}, {"get", "health", "db/main"}, {"explain", "example.com"}, {"cluster", "status"}} {
-		if out, _ := c.run(0, args...); !strings.Contains(strings.Join(strings.Fields(out), " "), trouble) {
-			t.Errorf("meridian %s does not say %q:\n%s", strings.Join(args, " "), trouble, out)
+		if out, _ := c.runCLI(0, args...); !strings.Contains(strings.Join(strings.Fields(out), " "), problem) {
+			t.Errorf("meridian %s does not say %q:\n%s", strings.Join(args, " "), problem, out)
 		}
 	}
-	told := ""
-	for told != trouble {
+	eventText := ""
+	for eventText != problem {
 		select {
 		case e := <-events:
 			if e.Type == "hostname" {
-				told = e.Text
+				eventText = e.Text
 			}
 		case <-time.After(30 * time.Second):
-			t.Fatalf("the last event is %q", told)
+			t.Fatalf("the last event is %q", eventText)
 		}
 	}
 
@@ -181,11 +181,11 @@ func TestE2EOutside(t *testing.T) {
 	}
 	c.start(2)
 	eventually(t, 60*time.Second, "a node that starts alone answers the same", func() error { return answers(2, 9, second, "::1") })
-	foreign.say("db.example.net.", "11 A "+first, "60 AAAA ::1")
+	external.set("db.example.net.", "11 A "+first, "60 AAAA ::1")
 	c.start(0)
 	c.start(1)
 	eventually(t, 90*time.Second, "it is resolved again", everywhere(11, first, "::1"))
-	if out, err := c.run(0, "get", "health"); err != nil || strings.Contains(out, "failed to resolve") {
+	if out, err := c.runCLI(0, "get", "health"); err != nil || strings.Contains(out, "failed to resolve") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

@@ -41,7 +41,7 @@ func TestPackages(t *testing.T) {
 		}
 	}
 	dir := t.TempDir()
-	hostShell(t, root, buildPackages, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+released[0])
+	hostShell(t, root, buildPackages, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+releasedCommits[0])
 	base := os.Getenv("MERIDIAN_DEBIAN_ROOT")
 	if base == "" {
 		base = t.TempDir()
@@ -50,7 +50,7 @@ func TestPackages(t *testing.T) {
 	t.Run("deb", func(t *testing.T) { debLifeCycle(bootDebian(t, base, dir)) })
 	t.Run("oldest", func(t *testing.T) { debFromOldest(bootDebian(t, base, dir)) })
 	t.Run("rpm", func(t *testing.T) { rpmLifeCycle(t, base, dir) })
-	t.Run("image", func(t *testing.T) { imageServes(t, filepath.Join(dir, "1.0.0")) })
+	t.Run("image", func(t *testing.T) { testImageServes(t, filepath.Join(dir, "1.0.0")) })
 }
 
 // hostShell runs a script in dir on this machine, and fails the test if the script fails.
@@ -59,7 +59,7 @@ func hostShell(t *testing.T, dir, script string, env ...string) {
 	cmd := exec.Command("sh", "-exc", script)
 	cmd.Dir = dir
 	cmd.Env = append(cmd.Environ(), env...)
-	outputOf(t, cmd)
+	mustOutput(t, cmd)
 }
 
 // debian is a booted Debian container with no network but loopback. The packages are under /mnt.
@@ -208,15 +208,15 @@ func rpmLifeCycle(t *testing.T, base, packages string) {
 		ls etc/meridian/node.yaml var/lib/meridian/data`, "BASE="+base, "DIR="+packages)
 }
 
-// imageServes pushes the image to a directory, unpacks it, and runs a node in it as the image's user.
-func imageServes(t *testing.T, dir string) {
+// testImageServes pushes the image to a directory, unpacks it, and runs a node in it as the image's user.
+func testImageServes(t *testing.T, dir string) {
 	push, _, _ := strings.Cut(shellBlocks(t, "docs/install.md", "Containers")[0], "docker://")
 	hostShell(t, dir, push+`oci:registry:all
 		skopeo copy oci:registry:all oci:pulled:one
 		umoci unpack --image pulled:one bundle
-		echo "$CONFIG" > bundle/rootfs/etc/meridian/node.yaml`, "CONFIG="+deployFile(t, "deploy/package/node.yaml"))
+		echo "$CONFIG" > bundle/rootfs/etc/meridian/node.yaml`, "CONFIG="+readRepoFile(t, "deploy/package/node.yaml"))
 	ns := newNamespace(t, "image")
-	ns.must("sysctl", "net.ipv4.ip_unprivileged_port_start=0") // as Docker does
+	ns.mustRun("sysctl", "net.ipv4.ip_unprivileged_port_start=0") // as Docker does
 	ns.start(nil, "chroot", "--userspec=65532:65532", filepath.Join(dir, "bundle/rootfs"), "/usr/local/bin/meridian", "serve")
-	ns.must("sh", "-ec", awaitReady+"curl -fs http://127.0.0.1:8080/ | grep /assets/")
+	ns.mustRun("sh", "-ec", awaitReady+"curl -fs http://127.0.0.1:8080/ | grep /assets/")
 }

@@ -23,12 +23,12 @@ type zoneText struct {
 }
 
 // nameserver is a running server whose responses are compared.
-type peer struct {
+type nameserver struct {
 	name, addr string
 }
 
 // referencePrograms lists the servers that Meridian is compared with, and how to configure and start each.
-var peerPrograms = []struct {
+var referencePrograms = []struct {
 	program string
 	config  func(dir, host, port string, zones []zoneText) string
 	args    func(dir string) []string
@@ -40,25 +40,25 @@ var peerPrograms = []struct {
 
 // startReferenceServers runs BIND, NSD and Knot DNS on loopback with the zones. A server answers SERVFAIL or REFUSED
 // for a zone that it rejects. The test is skipped if a server is not installed.
-func startPeers(t *testing.T, zones []zoneText) []peer {
+func startReferenceServers(t *testing.T, zones []zoneText) []nameserver {
 	t.Helper()
 	var programs []string
-	for _, p := range peerPrograms {
-		programs = append(programs, lookPeer(t, p.program))
+	for _, p := range referencePrograms {
+		programs = append(programs, requireProgram(t, p.program))
 	}
-	var list []peer
-	for i, p := range peerPrograms {
+	var list []nameserver
+	for i, p := range referencePrograms {
 		dir := t.TempDir()
 		for _, z := range zones {
 			writeFile(t, zoneFile(dir, z), z.text)
 		}
-		addr := freePort(t, "127.0.0.1")
+		addr := freeAddr(t, "127.0.0.1")
 		host, port, _ := net.SplitHostPort(addr)
 		// readyZone comes last, so a server that answers for it has loaded all the others.
 		writeFile(t, zoneFile(dir, readyZone), readyZone.text)
 		writeFile(t, filepath.Join(dir, "conf"), p.config(dir, host, port, append(zones[:len(zones):len(zones)], readyZone)))
-		runPeer(t, p.program, addr, programs[i], p.args(dir)...)
-		list = append(list, peer{p.program, addr})
+		startReferenceServer(t, p.program, addr, programs[i], p.args(dir)...)
+		list = append(list, nameserver{p.program, addr})
 	}
 	return list
 }
@@ -66,7 +66,7 @@ func startPeers(t *testing.T, zones []zoneText) []peer {
 var readyZone = zoneText{"ready.invalid", "@ 60 IN SOA ns.invalid. h.invalid. 1 60 60 60 60\n@ 60 IN NS ns.invalid.\n"}
 
 // startReferenceServer runs a server until the test ends, and waits until it has loaded its zones.
-func runPeer(t *testing.T, name, addr, program string, args ...string) {
+func startReferenceServer(t *testing.T, name, addr, program string, args ...string) {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
@@ -78,7 +78,7 @@ func runPeer(t *testing.T, name, addr, program string, args ...string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		stop(cmd)
+		stopProcess(cmd)
 		log.Close()
 		if t.Failed() {
 			text, _ := os.ReadFile(log.Name())
@@ -103,7 +103,7 @@ func runPeer(t *testing.T, name, addr, program string, args ...string) {
 
 // stopProcess sends SIGTERM, so that NSD can end its children, and kills the process if it still runs after ten
 // seconds.
-func stop(cmd *exec.Cmd) {
+func stopProcess(cmd *exec.Cmd) {
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	timer := time.AfterFunc(10*time.Second, func() { _ = cmd.Process.Kill() })
 	_ = cmd.Wait()
@@ -174,11 +174,11 @@ func knotConfig(dir, host, port string, zones []zoneText) string {
 }
 
 // queryWindow is the most queries that are outstanding at one server.
-const window = 64
+const queryWindow = 64
 
 // exchangeAllUDP sends the packets over UDP, and returns the responses in the same order. A response is nil if three
 // tries got none. It overwrites each packet's ID with its index.
-func volley(addr string, packets [][]byte) ([][]byte, error) {
+func exchangeAllUDP(addr string, packets [][]byte) ([][]byte, error) {
 	conn, err := net.Dial("udp", addr)
 	if err != nil {
 		return nil, err
@@ -186,8 +186,8 @@ func volley(addr string, packets [][]byte) ([][]byte, error) {
 	defer conn.Close()
 	out := make([][]byte, len(packets))
 	buf := make([]byte, 65535)
-	for start := 0; start < len(packets); start += window {
-		n := min(window, len(packets)-start)
+	for start := 0; start < len(packets); start += queryWindow {
+		n := min(queryWindow, len(packets)-start)
 		missing := n
 		for try := 0; try < 3 && missing > 0; try++ {
 			for i := range n {
@@ -219,15 +219,15 @@ func volley(addr string, packets [][]byte) ([][]byte, error) {
 
 // exchangeAllTCP pipelines the packets over one TCP connection, and returns the responses in the same order. It
 // overwrites each packet's ID with its index.
-func volleyTCP(addr string, packets [][]byte) ([][]byte, error) {
+func exchangeAllTCP(addr string, packets [][]byte) ([][]byte, error) {
 	conn, err := net.DialTimeout("tcp", addr, 5*time.Second)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
 	out := make([][]byte, len(packets))
-	for start := 0; start < len(packets); start += window {
-		n := min(window, len(packets)-start)
+	for start := 0; start < len(packets); start += queryWindow {
+		n := min(queryWindow, len(packets)-start)
 		_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
 		var all []byte
 		for i := range n {
@@ -251,7 +251,7 @@ func volleyTCP(addr string, packets [][]byte) ([][]byte, error) {
 }
 
 // queryAllServers sends the same packets to all servers concurrently, and returns the responses by server and packet.
-func askAll(t *testing.T, servers []peer, packets [][]byte, how func(string, [][]byte) ([][]byte, error)) [][][]byte {
+func queryAllServers(t *testing.T, servers []nameserver, packets [][]byte, exchange func(string, [][]byte) ([][]byte, error)) [][][]byte {
 	t.Helper()
 	out := make([][][]byte, len(servers))
 	var running sync.WaitGroup
@@ -262,7 +262,7 @@ func askAll(t *testing.T, servers []peer, packets [][]byte, how func(string, [][
 				own[j] = append([]byte{}, p...)
 			}
 			var err error
-			if out[i], err = how(s.addr, own); err != nil {
+			if out[i], err = exchange(s.addr, own); err != nil {
 				t.Errorf("%s: %v", s.name, err)
 				out[i] = make([][]byte, len(packets))
 			}

@@ -17,7 +17,7 @@ import (
 )
 
 // probedEndpoints is the number of endpoints that one vantage probes every 5 s.
-const manyEndpoints = 10_000
+const probedEndpoints = 10_000
 
 // TestBenchProbing measures what it costs the leader to be the only vantage of 10,000 endpoints, and whether any cost
 // rises when all of them fail at once (A-04, A-05). It asserts nothing. `make bench` runs it.
@@ -45,18 +45,18 @@ func TestBenchProbing(t *testing.T) {
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(t, 60*time.Second, "three voters", func() error { return c.voters(3) })
+	eventually(t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
 	lead := c.leader()
 	pid := c.nodes[lead].cmd.Process.Pid
 	if out, err := exec.Command("taskset", "-a", "-p", "-c", "0", strconv.Itoa(pid)).CombinedOutput(); err != nil {
 		t.Logf("the node is not kept to one core: %v, %s", err, out)
 	}
-	c.must(c.do(lead, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
-	c.must(c.do(lead, http.MethodPut, "/config", "application/yaml", []byte(manyDocument(c, lead, l)), nil))
+	c.must(c.callAPI(lead, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	c.must(c.callAPI(lead, http.MethodPut, "/config", "application/yaml", []byte(probingConfig(c, lead, l)), nil))
 	ups := func(want string) {
 		eventually(t, 120*time.Second, "every verdict is "+want, func() error {
-			n, err := c.metric(lead, `meridian_probe_opinions\{status="`+want+`"\}`)
-			if err == nil && n != manyEndpoints {
+			n, err := c.readMetric(lead, `meridian_probe_opinions\{status="`+want+`"\}`)
+			if err == nil && n != probedEndpoints {
 				err = fmt.Errorf("%v are", n)
 			}
 			return err
@@ -68,8 +68,8 @@ func TestBenchProbing(t *testing.T) {
 	type reading struct{ cpu, entries, octets float64 }
 	read := func() (r reading) {
 		var st struct{ Commit uint64 }
-		c.must(c.do(lead, http.MethodGet, "/cluster", "", nil, &st))
-		octets, err := c.metric(lead, "meridian_probe_report_octets_total")
+		c.must(c.callAPI(lead, http.MethodGet, "/cluster", "", nil, &st))
+		octets, err := c.readMetric(lead, "meridian_probe_report_octets_total")
 		c.must(err)
 		return reading{cpu: cpuTime(t, pid).Seconds(), entries: float64(st.Commit), octets: octets}
 	}
@@ -88,9 +88,9 @@ func TestBenchProbing(t *testing.T) {
 		h := hits[i%len(hits)].Load()
 		peak, sum, n = max(peak, h), sum+h, n+1
 	}
-	rss, err := c.metric(lead, "process_resident_memory_bytes")
+	rss, err := c.readMetric(lead, "process_resident_memory_bytes")
 	c.must(err)
-	t.Logf("%d endpoints at 5 s: %.0f probes a second, in the busiest 100 ms %.2f times the mean; %.0f MiB resident", manyEndpoints, float64(sum)/float64(n)*10,
+	t.Logf("%d endpoints at 5 s: %.0f probes a second, in the busiest 100 ms %.2f times the mean; %.0f MiB resident", probedEndpoints, float64(sum)/float64(n)*10,
 		float64(peak)*float64(n)/float64(sum), rss/(1<<20))
 	failing.Store(true)
 	fail := measure("from the moment that all fail")
@@ -104,7 +104,7 @@ func TestBenchProbing(t *testing.T) {
 
 // probingConfig returns a configuration in which only the leader's region probes the endpoints, each at its own
 // address.
-func manyDocument(c *cluster, lead int, l net.Listener) string {
+func probingConfig(c *cluster, lead int, l net.Listener) string {
 	var b strings.Builder
 	for i, r := range c.regions {
 		if i == 0 {
@@ -114,7 +114,7 @@ func manyDocument(c *cluster, lead int, l net.Listener) string {
 	}
 	fmt.Fprintf(&b, "monitors:\n  - {name: web, http: {port: %d, path: /}, interval: 5s, timeout: 1s, fall: 3, rise: 2, vantages: {sameRegion: true}}\npools:\n",
 		l.Addr().(*net.TCPAddr).Port)
-	for i := range manyEndpoints / 100 {
+	for i := range probedEndpoints / 100 {
 		fmt.Fprintf(&b, "  - name: p%d\n    region: %s\n    monitor: web\n    endpoints:\n", i, c.regions[lead].name)
 		for j := range 100 {
 			n := i*100 + j
@@ -122,15 +122,15 @@ func manyDocument(c *cluster, lead int, l net.Listener) string {
 		}
 	}
 	b.WriteString("services:\n")
-	for i := range manyEndpoints / 100 {
+	for i := range probedEndpoints / 100 {
 		fmt.Fprintf(&b, "  - {name: s%d.example.com, ttl: 30, steer: {pool: p%d}}\n", i, i)
 	}
 	return b.String()
 }
 
 // readMetric returns the value of a metric of node i. name is a regular expression for its name and labels.
-func (c *cluster) metric(i int, name string) (float64, error) {
-	res, err := http.Get("http://" + c.nodes[i].api + "/metrics")
+func (c *cluster) readMetric(i int, name string) (float64, error) {
+	res, err := http.Get("http://" + c.nodes[i].apiAddr + "/metrics")
 	if err != nil {
 		return 0, err
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // postgresPair is a PostgreSQL primary and its replica. n numbers their pools and services.
-type pair struct {
+type postgresPair struct {
 	n                int
 	primary, replica *peertest.PG
 	addr             [2]string
@@ -28,29 +28,29 @@ type pair struct {
 func TestE2EPromotion(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	pairs := make([]pair, 1)
-	if runs() > 1 {
-		pairs = make([]pair, 10)
+	pairs := make([]postgresPair, 1)
+	if e2eRuns() > 1 {
+		pairs = make([]postgresPair, 10)
 	}
 	for i := range pairs {
-		pairs[i] = pair{n: i, addr: [2]string{fmt.Sprintf("192.0.2.%d", 10+2*i), fmt.Sprintf("192.0.2.%d", 11+2*i)}}
+		pairs[i] = postgresPair{n: i, addr: [2]string{fmt.Sprintf("192.0.2.%d", 10+2*i), fmt.Sprintf("192.0.2.%d", 11+2*i)}}
 		pairs[i].primary = peertest.Postgres(t)
 		pairs[i].replica = pairs[i].primary.Replica(t)
 	}
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(t, 60*time.Second, "three voters", func() error { return c.voters(3) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	eventually(t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
 	secret, _ := json.Marshal(map[string]string{"value": peertest.Password})
-	c.must(c.do(0, http.MethodPut, "/secrets/pg", "application/json", secret, nil))
+	c.must(c.callAPI(0, http.MethodPut, "/secrets/pg", "application/json", secret, nil))
 	eventually(t, 30*time.Second, "the feature level is raised", func() error {
-		return c.do(0, http.MethodPut, "/config", "application/yaml", []byte(databaseDocument(pairs)), nil)
+		return c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(databaseConfig(pairs)), nil)
 	})
 	answers := func(name string, want ...string) error {
 		for _, p := range c.nodes {
-			a, _, err := new(dns.Client).Exchange(new(dns.Msg).SetQuestion(name+".example.com.", dns.TypeA), p.dns)
-			if err != nil || !slices.Contains(want, strings.Join(addresses(a), " ")) {
+			a, _, err := new(dns.Client).Exchange(new(dns.Msg).SetQuestion(name+".example.com.", dns.TypeA), p.dnsAddr)
+			if err != nil || !slices.Contains(want, strings.Join(answerAddresses(a), " ")) {
 				return fmt.Errorf("%s answers %v for %s, %v; want one of %v", p.name, a, name, err, want)
 			}
 		}
@@ -74,7 +74,7 @@ func TestE2EPromotion(t *testing.T) {
 		var all sync.WaitGroup
 		for _, node := range c.nodes {
 			all.Go(func() {
-				at, err := lastNamed(node.dns, fmt.Sprintf("write%d", p.n), p.addr[0], 60*time.Second)
+				at, err := lastAnswerWith(node.dnsAddr, fmt.Sprintf("write%d", p.n), p.addr[0], 60*time.Second)
 				mu.Lock()
 				defer mu.Unlock()
 				took[i] = max(took[i], at.Sub(began))
@@ -93,15 +93,15 @@ func TestE2EPromotion(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	percentiles(t, "pg_ctl promote alone", promoted)
-	percentiles(t, "pg_ctl promote begun to the last answer at any node that named the old primary (interval 1s, fall 2, rise 1)", took)
+	logPercentiles(t, "pg_ctl promote alone", promoted)
+	logPercentiles(t, "pg_ctl promote begun to the last answer at any node that named the old primary (interval 1s, fall 2, rise 1)", took)
 
 	p := pairs[0]
 	p.primary.Restart(t) // it does not know of the promotion
 	eventually(t, 60*time.Second, "both are named as rivals", func() error {
 		for i := range 2 {
 			var h api.EndpointHealth
-			if err := c.do(0, http.MethodGet, fmt.Sprintf("/health/db%d/%c", p.n, 'a'+i), "", nil, &h); err != nil {
+			if err := c.callAPI(0, http.MethodGet, fmt.Sprintf("/health/db%d/%c", p.n, 'a'+i), "", nil, &h); err != nil {
 				return err
 			}
 			k := slices.IndexFunc(h.Checks, func(c api.CheckHealth) bool { return c.Monitor == "writes" })
@@ -117,7 +117,7 @@ func TestE2EPromotion(t *testing.T) {
 }
 
 // databaseConfig returns a configuration with two pools for each pair, one for writers and one for readers.
-func databaseDocument(pairs []pair) string {
+func databaseConfig(pairs []postgresPair) string {
 	var b strings.Builder
 	const login = "user: postgres, password: {secret: pg}, tls: disable"
 	fmt.Fprintf(&b, `monitors:

@@ -23,11 +23,11 @@ import (
 )
 
 var (
-	lastFence  = regexp.MustCompile("(?s)## Rehearse it\n\n```\n(.*?)```")
-	yamlFence  = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```")
-	docAddress = regexp.MustCompile(`\b(192\.0\.2|198\.51\.100|203\.0\.113)\.\d+\b`)
-	docPort    = regexp.MustCompile(`\bport: (\d+)|(\d):(\d+)"`)
-	docTimes   = strings.NewReplacer("interval: 2s", everySecond, "interval: 5s", everySecond, "ttl: 30", "ttl: 3", "ttl: 10", "ttl: 3", "max: 30, min: 5", "max: 3, min: 1", "max: 60, min: 10", "max: 3, min: 1")
+	rehearsalFence = regexp.MustCompile("(?s)## Rehearse it\n\n```\n(.*?)```")
+	yamlFence      = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```")
+	docAddress     = regexp.MustCompile(`\b(192\.0\.2|198\.51\.100|203\.0\.113)\.\d+\b`)
+	docPort        = regexp.MustCompile(`\bport: (\d+)|(\d):(\d+)"`)
+	docTimes       = strings.NewReplacer("interval: 2s", everySecond, "interval: 5s", everySecond, "ttl: 30", "ttl: 3", "ttl: 10", "ttl: 3", "max: 30, min: 5", "max: 3, min: 1", "max: 60, min: 10", "max: 3, min: 1")
 )
 
 // everySecond keeps the timeout long: probes that fail on a loaded machine earn a flap penalty that outlasts the test.
@@ -35,7 +35,7 @@ const everySecond = "interval: 1s, timeout: 950ms"
 
 // recipeConfig returns the configuration in a page of docs/recipes, with the test's servers in place of its addresses
 // and ports, a probe each second and TTLs of 3 s. An address or port without a replacement fails the test.
-func recipe(t *testing.T, page string, hosts map[string]string, ports map[int]int) string {
+func recipeConfig(t *testing.T, page string, hosts map[string]string, ports map[int]int) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "recipes", page+".md"))
 	if err != nil {
@@ -63,19 +63,19 @@ func recipe(t *testing.T, page string, hosts map[string]string, ports map[int]in
 }
 
 // rehearse runs the meridian commands in a page's rehearsal section.
-func (k *kitchen) rehearse(t *testing.T, page string) {
+func (env *recipeEnv) rehearse(t *testing.T, page string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "recipes", page+".md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	found := lastFence.FindSubmatch(text)
+	found := rehearsalFence.FindSubmatch(text)
 	if found == nil {
 		t.Fatalf("%s.md does not say how to rehearse it", page)
 	}
 	for line := range strings.Lines(string(found[1])) {
 		if strings.HasPrefix(line, "meridian ") {
-			if err := (docCommand{command: line}).run(k.cluster, k.dir); err != nil {
+			if err := (docCommand{command: line}).run(env.cluster, env.dir); err != nil {
 				t.Errorf("%s.md: %s: %v", page, line, err)
 			}
 		}
@@ -83,14 +83,14 @@ func (k *kitchen) rehearse(t *testing.T, page string) {
 }
 
 // liftControls lifts all controls that a rehearsal has left.
-func (k *kitchen) undone(t *testing.T) {
+func (env *recipeEnv) liftControls(t *testing.T) {
 	t.Helper()
 	var list struct{ Items []struct{ ID string } }
-	if err := k.do(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
+	if err := env.callAPI(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range list.Items {
-		if err := k.do(0, http.MethodDelete, "/controls/"+c.ID, "", nil, nil); err != nil {
+		if err := env.callAPI(0, http.MethodDelete, "/controls/"+c.ID, "", nil, nil); err != nil {
 			t.Error(err)
 		}
 	}
@@ -119,13 +119,13 @@ func (m *mockSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(status)
 }
 
-func (m *mockSite) says(path string, status int) {
+func (m *mockSite) setStatus(path string, status int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.status[path] = status
 }
 
-func (m *mockSite) takes(d time.Duration) {
+func (m *mockSite) setDelay(d time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.delay = d
@@ -139,13 +139,13 @@ type mockSites struct {
 }
 
 // startMockSites starts a server for each address, with TLS if secure is set.
-func (k *kitchen) mockSites(t *testing.T, secure bool, addresses []string, paths ...string) *mockSites {
+func (env *recipeEnv) startMockSites(t *testing.T, secure bool, addresses []string, paths ...string) *mockSites {
 	t.Helper()
 	s := &mockSites{hosts: map[string]string{}, at: map[string]*mockSite{}}
 	for _, a := range addresses {
-		s.hosts[a] = k.host(t)
+		s.hosts[a] = env.takeHost(t)
 		if s.port == 0 {
-			_, port, _ := net.SplitHostPort(freePort(t, s.hosts[a]))
+			_, port, _ := net.SplitHostPort(freeAddr(t, s.hosts[a]))
 			s.port, _ = strconv.Atoi(port)
 		}
 		l, err := net.Listen("tcp", net.JoinHostPort(s.hosts[a], strconv.Itoa(s.port)))
@@ -153,7 +153,7 @@ func (k *kitchen) mockSites(t *testing.T, secure bool, addresses []string, paths
 			t.Fatal(err)
 		}
 		if secure {
-			l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{k.certificate}})
+			l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{env.certificate}})
 		}
 		m := &mockSite{status: map[string]int{}}
 		for _, p := range paths {
@@ -168,7 +168,7 @@ func (k *kitchen) mockSites(t *testing.T, secure bool, addresses []string, paths
 }
 
 // recipeEnv is the cluster that runs the recipes, with a certificate and the loopback addresses that it is valid for.
-type kitchen struct {
+type recipeEnv struct {
 	*cluster
 	certificate       tls.Certificate
 	certFile, keyFile string
@@ -177,26 +177,26 @@ type kitchen struct {
 }
 
 // takeHost returns an unused address that the certificate is valid for.
-func (k *kitchen) host(t *testing.T) string {
+func (env *recipeEnv) takeHost(t *testing.T) string {
 	t.Helper()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if len(k.hosts) == 0 {
+	env.mu.Lock()
+	defer env.mu.Unlock()
+	if len(env.hosts) == 0 {
 		t.Fatal("no address is left: newKitchen makes them")
 	}
-	host := k.hosts[0]
-	k.hosts = k.hosts[1:]
+	host := env.hosts[0]
+	env.hosts = env.hosts[1:]
 	return host
 }
 
 // awaitPoolsUp waits until all endpoints of the pools are up. Before the first verdicts, the answers prove nothing.
-func (k *kitchen) up(t *testing.T, pools ...string) {
+func (env *recipeEnv) awaitPoolsUp(t *testing.T, pools ...string) {
 	t.Helper()
 	eventually(t, 60*time.Second, fmt.Sprintf("%v are up", pools), func() error {
 		var h struct {
 			Items []struct{ Pool, Endpoint, Measured string }
 		}
-		if err := k.do(0, http.MethodGet, "/health", "", nil, &h); err != nil {
+		if err := env.callAPI(0, http.MethodGet, "/health", "", nil, &h); err != nil {
 			return err
 		}
 		seen := map[string]bool{}
@@ -216,23 +216,23 @@ func (k *kitchen) up(t *testing.T, pools ...string) {
 
 // awaitAnswers waits until every node gives a client only these addresses, and each of them at least once in 30
 // answers.
-func (k *kitchen) becomes(t *testing.T, name, client string, hosts ...string) {
+func (env *recipeEnv) awaitAnswers(t *testing.T, name, client string, hosts ...string) {
 	t.Helper()
 	slices.Sort(hosts)
-	q := question(client)
+	q := wwwQuery(client)
 	q.Question[0].Name = name + "."
 	eventually(t, 60*time.Second, fmt.Sprintf("%s is %v for %s", name, hosts, client), func() error {
-		for _, p := range k.nodes {
+		for _, p := range env.nodes {
 			got := map[string]bool{}
 			for range 30 {
-				m, _, err := new(dns.Client).Exchange(q, p.dns)
+				m, _, err := new(dns.Client).Exchange(q, p.dnsAddr)
 				if err != nil {
 					return err
 				}
 				if len(m.Answer) == 0 {
 					return errors.New("an empty answer")
 				}
-				for _, a := range addresses(m) {
+				for _, a := range answerAddresses(m) {
 					got[a] = true
 				}
 			}

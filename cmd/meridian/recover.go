@@ -40,7 +40,7 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 			if err != nil {
 				return err
 			}
-			log, err := logger(cmd.ErrOrStderr(), "error")
+			log, err := newLogger(cmd.ErrOrStderr(), "error")
 			if err != nil {
 				return err
 			}
@@ -50,14 +50,14 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 			}
 			defer r.Close()
 			out := cmd.OutOrStdout()
-			goes := findings(out, cfg, r)
+			warning := printRecoveryStatus(out, cfg, r)
 			if yes || dryRun {
-				fmt.Fprintln(out, goes)
+				fmt.Fprintln(out, warning)
 			}
 			if dryRun {
 				return nil
 			}
-			if err := client.Confirm(cmd, yes, goes); err != nil {
+			if err := client.Confirm(cmd, yes, warning); err != nil {
 				return err
 			}
 			if err := r.Run(); err != nil {
@@ -75,7 +75,7 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 
 // printRecoveryStatus prints the node's revision and which members it reaches. It returns the warning that the operator
 // must confirm.
-func findings(out io.Writer, cfg *node.Config, r *node.Recovery) string {
+func printRecoveryStatus(out io.Writer, cfg *node.Config, r *node.Recovery) string {
 	s := r.State()
 	fmt.Fprintf(out, "%s is at revision %d, last changed %s.\n", cfg.Node, s.Revision, time.Unix(0, s.Clock).UTC().Format(time.DateTime+" MST"))
 	if err := r.Short(); err != nil {
@@ -90,9 +90,9 @@ func findings(out io.Writer, cfg *node.Config, r *node.Recovery) string {
 		fmt.Fprintf(out, "%s at %s is unreachable.\n", m.Node, m.Cluster)
 		lost = append(lost, m.Node)
 	}
-	goes := fmt.Sprintf("This is permanent: %s becomes a single-node cluster.", cfg.Node)
+	warning := fmt.Sprintf("This is permanent: %s becomes a single-node cluster.", cfg.Node)
 	if len(lost) > 0 {
-		goes += fmt.Sprintf(" Recent changes that reached only %s will be lost, even if they were acknowledged.", strings.Join(lost, " and "))
+		warning += fmt.Sprintf(" Recent changes that reached only %s will be lost, even if they were acknowledged.", strings.Join(lost, " and "))
 	}
-	return goes
+	return warning
 }

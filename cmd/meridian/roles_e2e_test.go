@@ -14,7 +14,7 @@ import (
 )
 
 // databaseMonitor is the monitor timing of these tests. A loaded machine may miss one probe, but not two.
-const brisk = "interval: 1s, timeout: 800ms, fall: 2, rise: 1"
+const databaseMonitor = "interval: 1s, timeout: 800ms, fall: 2, rise: 1"
 
 // TestE2ERoles runs real databases behind three nodes, breaks them in many ways, and checks every answer given
 // meanwhile. Writers get the primary, or the last one while there is none. Readers get a live member while there is
@@ -22,32 +22,32 @@ const brisk = "interval: 1s, timeout: 800ms, fall: 2, rise: 1"
 func TestE2ERoles(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.ready(t)
+	c.startForDatabases(t)
 	// Each kind of database declares its own monitors, pools and services beside the others.
-	if runs() > 1 { // TestE2EHandover also covers Patroni
-		t.Run("patroni", func(t *testing.T) { t.Parallel(); c.patroniRoles(t) })
+	if e2eRuns() > 1 { // TestE2EHandover also covers Patroni
+		t.Run("patroni", func(t *testing.T) { t.Parallel(); c.testPatroniRoles(t) })
 	}
-	t.Run("mariadb", func(t *testing.T) { t.Parallel(); c.mariadbRoles(t) })
-	t.Run("redis", func(t *testing.T) { t.Parallel(); c.redisRoles(t) })
+	t.Run("mariadb", func(t *testing.T) { t.Parallel(); c.testMariaDBRoles(t) })
+	t.Run("redis", func(t *testing.T) { t.Parallel(); c.testRedisRoles(t) })
 }
 
 // startForDatabases starts the nodes, and loads the demo zone and the databases' password.
-func (c *cluster) ready(t *testing.T) {
+func (c *cluster) startForDatabases(t *testing.T) {
 	t.Helper()
 	for i := range c.nodes {
 		c.start(i)
 	}
-	eventually(t, 60*time.Second, "three voters", func() error { return c.voters(3) })
-	c.must(c.do(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
+	eventually(t, 60*time.Second, "three voters", func() error { return c.checkVoters(3) })
+	c.must(c.callAPI(0, http.MethodPut, "/zones/"+c.zone, "text/dns", demoZone, nil))
 	secret, _ := json.Marshal(map[string]string{"value": peertest.Password})
-	c.must(c.do(0, http.MethodPut, "/secrets/db", "application/json", secret, nil))
+	c.must(c.callAPI(0, http.MethodPut, "/secrets/db", "application/json", secret, nil))
 }
 
 // mergeConfig merges a document into the configuration, and retries until the feature level allows it.
-func (c *cluster) declare(t *testing.T, document string) {
+func (c *cluster) mergeConfig(t *testing.T, document string) {
 	t.Helper()
 	eventually(t, 60*time.Second, "the feature level is raised", func() error {
-		err := c.do(0, http.MethodPut, "/config?merge=true", "application/yaml", []byte(document), nil)
+		err := c.callAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", []byte(document), nil)
 		var refused *httpError
 		if errors.As(err, &refused) && refused.status == http.StatusBadRequest {
 			t.Fatalf("%v\n%s", err, document)
@@ -58,7 +58,7 @@ func (c *cluster) declare(t *testing.T, document string) {
 
 // patroniConfig returns a configuration with two pools of the same servers, one probed through Patroni's REST API and
 // one through SQL.
-func patroniDocument(p *peertest.Patroni) string {
+func patroniConfig(p *peertest.Patroni) string {
 	var endpoints strings.Builder
 	for _, m := range p.Members {
 		fmt.Fprintf(&endpoints, "{name: %s, address: %s}, ", m.Name, m.Host)
@@ -74,22 +74,22 @@ services:
   - {name: orders-ro.example.com, ttl: 5, steer: {pool: orders, role: replica}}
   - {name: sql-rw.example.com, ttl: 5, steer: {pool: orders-sql, role: primary}}
   - {name: sql-ro.example.com, ttl: 5, steer: {pool: orders-sql, role: replica}}
-`, brisk, p.API, p.Port, endpoints.String())
+`, databaseMonitor, p.API, p.Port, endpoints.String())
 }
 
 // testPatroniRoles takes a Patroni cluster through a switchover, lag, a crash, a split brain and a partition.
-func (c *cluster) patroniRoles(t *testing.T) {
+func (c *cluster) testPatroniRoles(t *testing.T) {
 	p := peertest.StartPatroni(t, false)
 	pg1, pg2, pg3 := p.Members[0], p.Members[1], p.Members[2]
 	pg1.Query(t, "CREATE TABLE filler (t text)")
-	c.declare(t, patroniDocument(p))
+	c.mergeConfig(t, patroniConfig(p))
 	writers, readers := []string{"orders-rw.example.com", "sql-rw.example.com"}, []string{"orders-ro.example.com", "sql-ro.example.com"}
 	all := func(fn func(name string), names []string) {
 		for _, name := range names {
 			fn(name)
 		}
 	}
-	var w *watch
+	var w *answerWatch
 	var primaries []string
 	state := func(step string, primary *peertest.Member, replicas ...*peertest.Member) {
 		t.Helper()
@@ -97,16 +97,16 @@ func (c *cluster) patroniRoles(t *testing.T) {
 		if len(primaries) == 0 || primaries[len(primaries)-1] != primary.Host {
 			primaries = append(primaries, primary.Host)
 		}
-		all(func(name string) { w.settles(name, primary.Host) }, writers)
+		all(func(name string) { w.awaitAnswers(name, primary.Host) }, writers)
 		var hosts []string
 		for _, m := range replicas {
 			hosts = append(hosts, m.Host)
 		}
-		all(func(name string) { w.settles(name, hosts...) }, readers)
+		all(func(name string) { w.awaitAnswers(name, hosts...) }, readers)
 	}
 	w = c.watchNames(t, append(writers, readers...)...)
-	all(func(name string) { w.settles(name, pg1.Host) }, writers)
-	w.forget()
+	all(func(name string) { w.awaitAnswers(name, pg1.Host) }, writers)
+	w.reset()
 	state("all is well", pg1, pg2, pg3)
 
 	p.Switchover(t, pg1, pg2)
@@ -123,43 +123,43 @@ func (c *cluster) patroniRoles(t *testing.T) {
 
 	pg2.Kill()
 	second := p.AwaitOther(t, pg2)
-	state("the machine of the primary died", second, other(p, pg2, second))
-	all(func(name string) { w.leaves(name, pg2.Host) }, readers)
-	w.returns(pg2.Host)
+	state("the machine of the primary died", second, thirdMember(p, pg2, second))
+	all(func(name string) { w.awaitAbsence(name, pg2.Host) }, readers)
+	w.endAbsence(pg2.Host)
 	pg2.Revive(t)
 
 	second.KillPatroni() // its server keeps accepting writes, unfenced
 	third := p.AwaitOther(t, second)
-	state("Patroni died alone, and there are two primaries", third, other(p, second, third))
+	state("Patroni died alone, and there are two primaries", third, thirdMember(p, second, third))
 	if got := second.Query(t, "SELECT pg_is_in_recovery()"); got != "f" {
 		t.Errorf("%s is no primary any more (%s): there are not two", second.Name, got)
 	}
 	second.Revive(t)
 
 	second.AwaitReplica(t) // or Patroni might promote it again, without the writes that the third has confirmed
-	other(p, second, third).AwaitReplica(t)
+	thirdMember(p, second, third).AwaitReplica(t)
 	third.Freeze()
 	fourth := p.AwaitOther(t, third)
-	state("the primary is cut off", fourth, other(p, third, fourth))
-	all(func(name string) { w.leaves(name, third.Host) }, readers)
-	w.returns(third.Host)
+	state("the primary is cut off", fourth, thirdMember(p, third, fourth))
+	all(func(name string) { w.awaitAbsence(name, third.Host) }, readers)
+	w.endAbsence(third.Host)
 	third.Thaw() // it briefly knows of no other primary, and Patroni may promote it again
 	last, replicas := p.AwaitAll(t)
 	state("it is back", last, replicas...)
 
-	w.judge()
-	all(func(name string) { w.followed(name, primaries) }, writers)
+	w.stopAndVerify()
+	all(func(name string) { w.assertSequence(name, primaries) }, writers)
 }
 
 // thirdMember returns the member that is neither a nor b.
-func other(p *peertest.Patroni, a, b *peertest.Member) *peertest.Member {
+func thirdMember(p *peertest.Patroni, a, b *peertest.Member) *peertest.Member {
 	return p.Members[slices.IndexFunc(p.Members, func(m *peertest.Member) bool { return m != a && m != b })]
 }
 
 // checkMeasured returns nil if the first node's measured status of an endpoint is want.
-func (c *cluster) measured(endpoint, want string) error {
+func (c *cluster) checkMeasured(endpoint, want string) error {
 	var h struct{ Measured string }
-	if err := c.do(0, http.MethodGet, "/health/"+endpoint, "", nil, &h); err != nil {
+	if err := c.callAPI(0, http.MethodGet, "/health/"+endpoint, "", nil, &h); err != nil {
 		return err
 	}
 	if h.Measured != want {
@@ -170,64 +170,64 @@ func (c *cluster) measured(endpoint, want string) error {
 
 // testMariaDBRoles tests a group without a cluster manager: an operator promotes a replica, and the old primary accepts
 // writes again when it returns.
-func (c *cluster) mariadbRoles(t *testing.T) {
+func (c *cluster) testMariaDBRoles(t *testing.T) {
 	group := peertest.StartMariaDB(t)
 	sql1, sql2, sql3 := group[0], group[1], group[2]
-	c.declare(t, fmt.Sprintf(`monitors:
+	c.mergeConfig(t, fmt.Sprintf(`monitors:
   - {name: shop, %s, mysql: {port: %d, user: %s, password: {secret: db}, tls: disable, role: observe, maxLag: 2s}}
 pools:
   - {name: shop, monitor: shop, endpoints: [{name: sql1, address: %s}, {name: sql2, address: %s}, {name: sql3, address: %s}]}
 services:
   - {name: shop-rw.example.com, ttl: 5, steer: {pool: shop, role: primary}}
   - {name: shop-ro.example.com, ttl: 5, steer: {pool: shop, role: replica}}
-`, brisk, sql1.Port, peertest.MariaDBUser, sql1.Host, sql2.Host, sql3.Host))
+`, databaseMonitor, sql1.Port, peertest.MariaDBUser, sql1.Host, sql2.Host, sql3.Host))
 	const writers, readers = "shop-rw.example.com", "shop-ro.example.com"
 	w := c.watchNames(t, writers, readers)
-	w.settles(writers, sql1.Host)
-	w.forget()
-	w.settles(readers, sql2.Host, sql3.Host)
+	w.awaitAnswers(writers, sql1.Host)
+	w.reset()
+	w.awaitAnswers(readers, sql2.Host, sql3.Host)
 
 	sql3.Lag(t)
 	sql1.Query(t, "INSERT INTO shop.orders VALUES (1)")
-	w.settles(readers, sql2.Host)
+	w.awaitAnswers(readers, sql2.Host)
 	sql3.Follow(t, sql1)
-	w.settles(readers, sql2.Host, sql3.Host)
+	w.awaitAnswers(readers, sql2.Host, sql3.Host)
 
 	sql1.Kill()
-	eventually(t, 60*time.Second, "the death is seen", func() error { return c.measured("shop/sql1", "down") })
-	w.settles(writers, sql1.Host)
-	w.settles(readers, sql2.Host, sql3.Host)
+	eventually(t, 60*time.Second, "the death is seen", func() error { return c.checkMeasured("shop/sql1", "down") })
+	w.awaitAnswers(writers, sql1.Host)
+	w.awaitAnswers(readers, sql2.Host, sql3.Host)
 	sql2.Promote(t)
 	sql3.Follow(t, sql2)
-	w.settles(writers, sql2.Host)
-	w.settles(readers, sql3.Host)
+	w.awaitAnswers(writers, sql2.Host)
+	w.awaitAnswers(readers, sql3.Host)
 
 	sql1.Revive(t) // it knows of no other primary, and accepts writes
-	eventually(t, 60*time.Second, "it is seen", func() error { return c.measured("shop/sql1", "up") })
-	w.settles(writers, sql2.Host)
+	eventually(t, 60*time.Second, "it is seen", func() error { return c.checkMeasured("shop/sql1", "up") })
+	w.awaitAnswers(writers, sql2.Host)
 	sql1.Follow(t, sql2)
-	w.settles(readers, sql1.Host, sql3.Host)
-	w.judge()
-	w.followed(writers, []string{sql1.Host, sql2.Host})
+	w.awaitAnswers(readers, sql1.Host, sql3.Host)
+	w.stopAndVerify()
+	w.assertSequence(writers, []string{sql1.Host, sql2.Host})
 }
 
 // testRedisRoles tests a group with Sentinels. The old primary returns as a primary, and they demote it after ten
 // seconds.
-func (c *cluster) redisRoles(t *testing.T) {
+func (c *cluster) testRedisRoles(t *testing.T) {
 	s := peertest.StartRedis(t, "cache")
 	first := s.Members[0]
 	var endpoints strings.Builder
 	for _, r := range s.Members {
 		fmt.Fprintf(&endpoints, "{name: %s, address: %s}, ", r.Name, r.Host)
 	}
-	c.declare(t, fmt.Sprintf(`monitors:
+	c.mergeConfig(t, fmt.Sprintf(`monitors:
   - {name: cache, %s, redis: {port: %d, password: {secret: db}, tls: disable, role: observe, sentinels: {master: cache, password: {secret: db}, addresses: ["%s"]}}}
 pools:
   - {name: cache, monitor: cache, endpoints: [%s]}
 services:
   - {name: cache-rw.example.com, ttl: 5, steer: {pool: cache, role: primary}}
   - {name: cache-ro.example.com, ttl: 5, steer: {pool: cache, role: replica}}
-`, brisk, s.Port, strings.Join(s.Addresses, `", "`), endpoints.String()))
+`, databaseMonitor, s.Port, strings.Join(s.Addresses, `", "`), endpoints.String()))
 	const writers, readers = "cache-rw.example.com", "cache-ro.example.com"
 	others := func(primary *peertest.Redis) (hosts []string) {
 		for _, r := range s.Members {
@@ -238,22 +238,22 @@ services:
 		return hosts
 	}
 	w := c.watchNames(t, writers, readers)
-	w.settles(writers, first.Host)
-	w.forget()
-	w.settles(readers, others(first)...)
+	w.awaitAnswers(writers, first.Host)
+	w.reset()
+	w.awaitAnswers(readers, others(first)...)
 
 	second := s.Switchover(t)
-	w.settles(writers, second.Host)
-	w.settles(readers, others(second)...)
+	w.awaitAnswers(writers, second.Host)
+	w.awaitAnswers(readers, others(second)...)
 
 	second.Kill()
 	third := s.AwaitOther(t, second)
-	w.settles(writers, third.Host)
-	w.leaves(readers, second.Host)
-	w.returns(second.Host)
+	w.awaitAnswers(writers, third.Host)
+	w.awaitAbsence(readers, second.Host)
+	w.endAbsence(second.Host)
 	second.Revive(t)
 	second.AwaitLink(t)
-	w.settles(readers, others(third)...)
-	w.judge()
-	w.followed(writers, []string{first.Host, second.Host, third.Host})
+	w.awaitAnswers(readers, others(third)...)
+	w.stopAndVerify()
+	w.assertSequence(writers, []string{first.Host, second.Host, third.Host})
 }

@@ -23,45 +23,45 @@ func TestRolesFollowed(t *testing.T) {
 		t.Skip("it takes some minutes: run make roles")
 	}
 	c := newCluster(t)
-	c.ready(t)
+	c.startForDatabases(t)
 	p := peertest.StartPatroni(t, false)
-	c.declare(t, patroniDocument(p))
+	c.mergeConfig(t, patroniConfig(p))
 	names := map[string]string{"Patroni's REST API": "orders-rw.example.com", "SQL": "sql-rw.example.com"}
 	w := c.watchNames(t, "orders-rw.example.com", "sql-rw.example.com")
 	for _, name := range names {
-		w.settles(name, p.Members[0].Host)
+		w.awaitAnswers(name, p.Members[0].Host)
 	}
 	changed, left := map[string][]time.Duration{}, map[string][]time.Duration{}
 	for i := range times {
 		old, next := p.Members[i%3], p.Members[(i+1)%3]
 		next.AwaitReplica(t)
 		began := time.Now()
-		until := writable(t, old)
-		since := writable(t, next)
+		until := watchWritable(t, old)
+		since := watchWritable(t, next)
 		p.Switchover(t, old, next)
 		for how, name := range names {
-			w.settles(name, next.Host)
+			w.awaitAnswers(name, next.Host)
 			demoted, promoted := until().last, since().first
 			changed[how] = append(changed[how], w.lastToChange(name, next.Host, began).Sub(promoted))
-			left[how] = append(left[how], w.last(name, old.Host).Sub(demoted))
+			left[how] = append(left[how], w.lastAnswerWith(name, old.Host).Sub(demoted))
 		}
 	}
-	w.judge()
+	w.stopAndVerify()
 	for how := range names {
-		percentiles(t, "the new primary takes writes to the last node that answers with it, by "+how, changed[how])
-		percentiles(t, "the old primary takes no more writes to the last answer that names it, by "+how, left[how])
+		logPercentiles(t, "the new primary takes writes to the last node that answers with it, by "+how, changed[how])
+		logPercentiles(t, "the old primary takes no more writes to the last answer that names it, by "+how, left[how])
 	}
 }
 
 // writableSpan holds when a server was first and last seen to accept writes.
-type stretch struct{ first, last time.Time }
+type writableSpan struct{ first, last time.Time }
 
 // watchWritable asks a server every 5 ms whether it accepts writes, until the returned function is first called.
-func writable(t *testing.T, m *peertest.Member) func() stretch {
+func watchWritable(t *testing.T, m *peertest.Member) func() writableSpan {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	var seen atomic.Pointer[stretch]
-	seen.Store(&stretch{})
+	var seen atomic.Pointer[writableSpan]
+	seen.Store(&writableSpan{})
 	done := make(chan struct{})
 	dsn := fmt.Sprintf("postgres://postgres:%s@%s/postgres?sslmode=disable", peertest.Password, net.JoinHostPort(m.Host, strconv.Itoa(m.Port)))
 	go func() {
@@ -90,5 +90,5 @@ func writable(t *testing.T, m *peertest.Member) func() stretch {
 		}
 	}()
 	t.Cleanup(func() { cancel(); <-done })
-	return func() stretch { cancel(); <-done; return *seen.Load() }
+	return func() writableSpan { cancel(); <-done; return *seen.Load() }
 }

@@ -17,17 +17,17 @@ import (
 )
 
 // lastQuery is the query of the latest ask step, and its explanation.
-type asking struct {
-	name   policy.Name
-	typ    uint16
-	client netip.Prefix
-	ecs    bool
-	assume []string // only Explain supports assumptions
-	x      *snapshot.Explanation
+type lastQuery struct {
+	name        policy.Name
+	typ         uint16
+	client      netip.Prefix
+	ecs         bool
+	assume      []string // only Explain supports assumptions
+	explanation *snapshot.Explanation
 }
 
 // answerStep runs the steps that query and check answers.
-func (s *scenario) asked(verb, rest string, args []string) {
+func (s *scenario) answerStep(verb, rest string, args []string) {
 	switch verb {
 	case "ask":
 		s.ask(args)
@@ -35,7 +35,7 @@ func (s *scenario) asked(verb, rest string, args []string) {
 		s.expect(rest)
 	case "why":
 		want := args[len(args)-1]
-		text := s.last.x.Text() + "\n" + strings.Join(s.last.x.Reasons, "\n")
+		text := s.last.explanation.Text() + "\n" + strings.Join(s.last.explanation.Reasons, "\n")
 		if strings.Contains(text, want) == (args[0] == "not") {
 			s.Errorf("the explanation is\n%s", text)
 		}
@@ -50,7 +50,7 @@ func (s *scenario) asked(verb, rest string, args []string) {
 	case "crowd":
 		s.crowd(args)
 	case "moved":
-		s.move(args)
+		s.checkMoved(args)
 	default:
 		s.Fatalf("%s is no step", verb)
 	}
@@ -66,7 +66,7 @@ func (s *scenario) ask(args []string) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	s.last = asking{name: policy.MustName(name), typ: typ, client: netip.MustParsePrefix("127.0.0.1/32")}
+	s.last = lastQuery{name: policy.MustName(name), typ: typ, client: netip.MustParsePrefix("127.0.0.1/32")}
 	for i := 2; i+1 < len(args); i += 2 {
 		switch args[i] {
 		case "from":
@@ -82,13 +82,13 @@ func (s *scenario) ask(args []string) {
 			s.Fatalf("ask has no %q", args[i])
 		}
 	}
-	if s.last.x, err = s.snap.Explain(snapshot.ExplainQuery{Name: s.last.name, Type: typ, Client: s.last.client, Assume: s.last.assume}); err != nil {
+	if s.last.explanation, err = s.snap.Explain(snapshot.ExplainQuery{Name: s.last.name, Type: typ, Client: s.last.client, Assume: s.last.assume}); err != nil {
 		s.Fatal(err)
 	}
 }
 
 // expectation is the parsed form of an "=" step.
-type expected struct {
+type expectation struct {
 	result     string
 	answers    map[string]float64
 	ttl, scope int // -1 if not specified
@@ -96,10 +96,10 @@ type expected struct {
 }
 
 // sharePattern matches an answer followed by its probability, such as 25% or 3/4.
-var share = regexp.MustCompile(`^(.*\S) ([0-9.]+)(%|/[0-9.]+)$`)
+var sharePattern = regexp.MustCompile(`^(.*\S) ([0-9.]+)(%|/[0-9.]+)$`)
 
-func (s *scenario) expected(text string) expected {
-	e := expected{result: "answer", answers: map[string]float64{}, ttl: -1, scope: -1}
+func (s *scenario) parseExpectation(text string) expectation {
+	e := expectation{result: "answer", answers: map[string]float64{}, ttl: -1, scope: -1}
 	parts := strings.Split(text, ";")
 	first := strings.TrimSpace(parts[0])
 	switch word, rest, _ := strings.Cut(first, " "); word {
@@ -111,7 +111,7 @@ func (s *scenario) expected(text string) expected {
 	for one := range strings.SplitSeq(first, ",") {
 		one = strings.TrimSpace(one)
 		p := 1.0
-		if m := share.FindStringSubmatch(one); m != nil {
+		if m := sharePattern.FindStringSubmatch(one); m != nil {
 			one = m[1]
 			p, _ = strconv.ParseFloat(m[2], 64)
 			by := 100.0
@@ -121,7 +121,7 @@ func (s *scenario) expected(text string) expected {
 			p /= by
 		}
 		if one != "" {
-			e.answers[together(strings.Split(one, "+"))] = p
+			e.answers[joinRecords(strings.Split(one, "+"))] = p
 		}
 	}
 	for _, option := range parts[1:] {
@@ -142,7 +142,7 @@ func (s *scenario) expected(text string) expected {
 }
 
 // joinRecords returns the records of one answer as a string that does not depend on their order.
-func together(records []string) string {
+func joinRecords(records []string) string {
 	list := slices.Clone(records)
 	slices.Sort(list)
 	return strings.Join(list, " + ")
@@ -150,17 +150,17 @@ func together(records []string) string {
 
 // expect runs an "=" step, over UDP or against Explain and Decide.
 func (s *scenario) expect(text string) {
-	e := s.expected(text)
+	e := s.parseExpectation(text)
 	if s.dns != nil {
 		if s.last.assume == nil {
 			s.expectUDP(e)
 		}
 		return
 	}
-	x := s.last.x
+	x := s.last.explanation
 	got := map[string]float64{}
 	for _, d := range x.Distribution {
-		got[together(d.Answers)] += d.Probability
+		got[joinRecords(d.Answers)] += d.Probability
 	}
 	same := x.Result == e.result && len(got) == len(e.answers)
 	for a, p := range e.answers {
@@ -175,7 +175,7 @@ func (s *scenario) expect(text string) {
 // service returns the service of the last query and its index in the snapshot, or nil.
 func (s *scenario) service() (*snapshot.Service, int32) {
 	for i, svc := range s.snap.Services.All() {
-		if s.last.x.Service != "" && svc.ID == s.last.x.Service {
+		if s.last.explanation.Service != "" && svc.ID == s.last.explanation.Service {
 			return svc, int32(i)
 		}
 	}
@@ -183,9 +183,9 @@ func (s *scenario) service() (*snapshot.Service, int32) {
 }
 
 // expectDecide checks the probabilities of Decide's answers by sweeping Query.Rand evenly over its range.
-func (s *scenario) expectDecide(e expected) {
+func (s *scenario) expectDecide(e expectation) {
 	svc, _ := s.service()
-	if svc == nil || s.last.assume != nil || s.last.x.Result != "answer" {
+	if svc == nil || s.last.assume != nil || s.last.explanation.Result != "answer" {
 		return
 	}
 	const n = 1024
@@ -226,7 +226,7 @@ func (s *scenario) decide(client netip.Prefix, rand uint64) string {
 		}
 		list = append(list, text)
 	}
-	return together(list)
+	return joinRecords(list)
 }
 
 // exchange sends the last query over UDP, and returns the response, its records and its ECS scope, or -1 for none.
@@ -257,11 +257,11 @@ func (s *scenario) exchange(client netip.Prefix) (m *dns.Msg, records string, sc
 			}
 		}
 	}
-	return m, together(list), scope
+	return m, joinRecords(list), scope
 }
 
 // expectUDP repeats the query until every expected answer should have come, and fails on any other answer.
-func (s *scenario) expectUDP(e expected) {
+func (s *scenario) expectUDP(e expectation) {
 	rcode := map[string]int{"nxdomain": dns.RcodeNameError, "refused": dns.RcodeRefused}[e.result]
 	svc, _ := s.service()
 	sticky := svc != nil && svc.Spec().Sticky != nil
@@ -319,7 +319,7 @@ func (s *scenario) crowd(args []string) {
 }
 
 // checkMoved runs the step "moved", which compares the last two crowd steps.
-func (s *scenario) move(args []string) {
+func (s *scenario) checkMoved(args []string) {
 	moved, had := 0, 0
 	for client, a := range s.moved {
 		changed := a[0] != a[1]

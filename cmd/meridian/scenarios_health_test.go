@@ -16,83 +16,83 @@ import (
 )
 
 // evaluationInterval is the time between the leader's evaluations while an endpoint flaps.
-const look = 500 * time.Millisecond
+const evaluationInterval = 500 * time.Millisecond
 
 // nodeClock is a simulated node's view of the State clock, and the offset of its wall clock.
-type machine struct {
+type nodeClock struct {
 	keeper *raftstore.Timekeeper
-	set    time.Duration
+	offset time.Duration
 }
 
 // leadership holds the simulated leader and the nodes' clocks.
-type leading struct {
-	machines map[string]*machine
-	passed   time.Duration // true time since the start
-	leader   string
-	base     int64           // the State clock when the leader took over
-	began    time.Duration   // elapsed at that moment
-	reported map[string]bool // vantages that the leader has reports from; nil means all
-	edges    map[string]int  // verdict changes by check since the last "edges" step
-	list     []policy.Check  // cached for the configuration at revision, as they are costly to build
-	revision uint64
-	each     bool // change the leader after each step that advances time or takes samples
+type leadership struct {
+	nodeClocks    map[string]*nodeClock
+	elapsed       time.Duration // true time since the start
+	leader        string
+	base          int64           // the State clock when the leader took over
+	began         time.Duration   // elapsed at that moment
+	reported      map[string]bool // vantages that the leader has reports from; nil means all
+	edges         map[string]int  // verdict changes by check since the last "edges" step
+	cachedChecks  []policy.Check  // cached for the configuration at revision, as they are costly to build
+	revision      uint64
+	changeLeaders bool // change the leader after each step that advances time or takes samples
 }
 
-func newLeading(start int64, each bool) leading {
-	l := leading{machines: map[string]*machine{}, leader: vantages[0], base: start, edges: map[string]int{}, each: each}
+func newLeadership(start int64, each bool) leadership {
+	l := leadership{nodeClocks: map[string]*nodeClock{}, leader: vantages[0], base: start, edges: map[string]int{}, changeLeaders: each}
 	for _, v := range vantages {
-		l.machines[v] = &machine{keeper: raftstore.NewTimekeeper(raftstore.Reading{Wall: start})}
+		l.nodeClocks[v] = &nodeClock{keeper: raftstore.NewTimekeeper(raftstore.Reading{Wall: start})}
 	}
 	return l
 }
 
 // allChecks returns all checks of the current configuration.
-func (s *scenario) every() []policy.Check {
-	if s.list == nil || s.revision != s.state.ConfigRevision {
-		s.list, s.revision = s.state.Checks(), s.state.ConfigRevision
+func (s *scenario) allChecks() []policy.Check {
+	if s.cachedChecks == nil || s.revision != s.state.ConfigRevision {
+		s.cachedChecks, s.revision = s.state.Checks(), s.state.ConfigRevision
 	}
-	return s.list
+	return s.cachedChecks
 }
 
 // clockReading returns a node's wall and monotonic clocks.
-func (s *scenario) clocks(node string) raftstore.Reading {
-	return raftstore.Reading{Wall: s.start + int64(s.passed+s.machines[node].set), Mono: s.passed}
+func (s *scenario) clockReading(node string) raftstore.Reading {
+	return raftstore.Reading{Wall: s.start + int64(s.elapsed+s.nodeClocks[node].offset), Mono: s.elapsed}
 }
 
 // observeClock shows the State clock to every node's Timekeeper.
-func (s *scenario) saw() {
-	for node, m := range s.machines {
-		m.keeper.Saw(s.state.Clock, s.clocks(node))
+func (s *scenario) observeClock() {
+	for node, m := range s.nodeClocks {
+		m.keeper.Saw(s.state.Clock, s.clockReading(node))
 	}
 }
 
 // advance moves time forward, including the leader's clock.
-func (s *scenario) pass(d time.Duration) {
-	s.passed += d
-	s.now = s.base + int64(s.passed-s.began)
+func (s *scenario) advance(d time.Duration) {
+	s.elapsed += d
+	s.now = s.base + int64(s.elapsed-s.began)
 }
 
 // leaderStep runs the step "leader [NODE] [clock +1h]".
-func (s *scenario) leaders(args []string) {
-	next := s.successor()
+func (s *scenario) leaderStep(args []string) {
+	next := s.nextLeader()
 	if len(args) > 0 && args[0] != "clock" {
 		next, args = args[0], args[1:]
 	}
-	if s.machines[next] == nil || len(args)%2 != 0 {
+	if s.nodeClocks[next] == nil || len(args)%2 != 0 {
 		s.Fatalf("%q: no such node, or no such setting", args)
 	}
 	if len(args) > 0 {
-		s.machines[next].set += time.Duration(s.duration(args[1]))
+		s.nodeClocks[next].offset += time.Duration(s.parseDuration(args[1]))
 	}
-	s.lead(next)
+	s.changeLeader(next)
 }
 
 // nextLeader returns the next node that is not silent, or "".
-func (s *scenario) successor() string {
+func (s *scenario) nextLeader() string {
 	at := slices.Index(vantages, s.leader)
 	for i := range vantages {
 		v := vantages[(at+1+i)%len(vantages)]
-		if s.voice[v] != health.Silent {
+		if s.nonVoting[v] != health.Silent {
 			return v
 		}
 	}
@@ -100,15 +100,15 @@ func (s *scenario) successor() string {
 }
 
 // maybeChangeLeader hands leadership to the next node, in the variants that change leaders.
-func (s *scenario) midst() {
-	if next := s.successor(); s.each && next != "" && s.down == nil {
-		s.lead(next)
+func (s *scenario) maybeChangeLeader() {
+	if next := s.nextLeader(); s.changeLeaders && next != "" && s.down == nil {
+		s.changeLeader(next)
 	}
 }
 
 // changeLeader makes next the leader. It restores the State from a Raft snapshot, starts without reports, and then gets
 // them one by one.
-func (s *scenario) lead(next string) {
+func (s *scenario) changeLeader(next string) {
 	var image bytes.Buffer
 	if err := change.WriteState(&image, s.state); err != nil {
 		s.Fatal(err)
@@ -121,27 +121,27 @@ func (s *scenario) lead(next string) {
 		s.Fatal("the state is another one after its snapshot")
 	}
 	s.state = state
-	s.leader, s.began = next, s.passed
-	s.base = s.machines[next].keeper.Begin(s.clocks(next))
+	s.leader, s.began = next, s.elapsed
+	s.base = s.nodeClocks[next].keeper.Begin(s.clockReading(next))
 	if s.base < s.state.Clock {
 		s.Fatalf("%s leads by a clock that goes back by %v", next, time.Duration(s.state.Clock-s.base))
 	}
-	s.pass(0)
+	s.advance(0)
 	s.expire()
 	s.reported = map[string]bool{}
 	index := s.state.Index
-	if s.judge(); s.state.Index != index {
+	if s.evaluate(); s.state.Index != index {
 		s.Fatalf("%s has heard nothing, and changes verdicts", next)
 	}
 	for _, v := range vantages {
 		s.reported[v] = true
-		s.judge()
+		s.evaluate()
 	}
 	s.reported = nil
 }
 
 // countEdges counts the verdicts that change between up and down.
-func (s *scenario) count(edges []policy.Edge) {
+func (s *scenario) countEdges(edges []policy.Edge) {
 	for _, e := range edges {
 		if e.Was != policy.Unknown && e.Was != e.Status {
 			s.edges[e.Check]++
@@ -150,7 +150,7 @@ func (s *scenario) count(edges []policy.Edge) {
 }
 
 // edgesStep runs the step "edges TARGET <= 6", which checks how often verdicts have changed since the last such step.
-func (s *scenario) edged(args []string) {
+func (s *scenario) edgesStep(args []string) {
 	if len(args) != 3 {
 		s.Fatal("write edges TARGET <= 6, or = 6")
 	}
@@ -158,7 +158,7 @@ func (s *scenario) edged(args []string) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	for _, c := range s.checks(args[0]) {
+	for _, c := range s.checksOf(args[0]) {
 		got := s.edges[c.ID]
 		if ok := got == want || args[1] == "<=" && got < want; !ok {
 			s.Errorf("%s changed %d times, want %s %d", c.ID, got, args[1], want)
@@ -169,13 +169,13 @@ func (s *scenario) edged(args []string) {
 
 // sample has a vantage take one sample, as its prober does.
 func (s *scenario) sample(vantage string, c policy.Check, ok bool) {
-	key := trackOf(vantage, c)
-	s.tracks[key] = s.tracks[key].Next(policy.Sample{OK: ok, Blind: s.voice[vantage] == health.Abstains, Error: "no answer"}, c.Monitor)
+	key := trackKey(vantage, c)
+	s.tracks[key] = s.tracks[key].Next(policy.Sample{OK: ok, Blind: s.nonVoting[vantage] == health.Abstains, Error: "no answer"}, c.Monitor)
 }
 
 // parseOutcome parses "ok", "fail" or "lose 30%". It returns a function that draws a sample's result, and the remaining
 // arguments.
-func (s *scenario) outcome(args []string) (draw func(*rand.Rand) bool, rest []string) {
+func (s *scenario) parseOutcome(args []string) (draw func(*rand.Rand) bool, rest []string) {
 	switch {
 	case args[0] == "ok" || args[0] == "fail":
 		return func(*rand.Rand) bool { return args[0] == "ok" }, args[1:]
@@ -191,7 +191,7 @@ func (s *scenario) outcome(args []string) (draw func(*rand.Rand) bool, rest []st
 }
 
 // parseVantages parses "all" or a comma-separated list of vantages.
-func names(list string) []string {
+func parseVantages(list string) []string {
 	if list == "all" {
 		return vantages
 	}
@@ -199,7 +199,7 @@ func names(list string) []string {
 }
 
 // parseSeed returns a generator for the optional "seed 7" at the end of a step.
-func (s *scenario) seeded(args []string) *rand.Rand {
+func (s *scenario) parseSeed(args []string) *rand.Rand {
 	seed := uint64(1)
 	if len(args) == 2 && args[0] == "seed" {
 		var err error
@@ -214,7 +214,7 @@ func (s *scenario) seeded(args []string) *rand.Rand {
 
 // probe has vantages take samples, one interval apart, and evaluates the reports after each round.
 func (s *scenario) probe(args []string) {
-	draw, rest := s.outcome(args[2:])
+	draw, rest := s.parseOutcome(args[2:])
 	rounds := 1
 	if len(rest) > 0 && strings.HasPrefix(rest[0], "x") {
 		var err error
@@ -223,17 +223,17 @@ func (s *scenario) probe(args []string) {
 		}
 		rest = rest[1:]
 	}
-	r := s.seeded(rest)
-	checks := s.checks(args[1])
+	r := s.parseSeed(rest)
+	checks := s.checksOf(args[1])
 	for range rounds {
-		s.pass(time.Duration(checks[0].Monitor.Interval))
+		s.advance(time.Duration(checks[0].Monitor.Interval))
 		for _, c := range checks {
-			for _, v := range names(args[0]) {
+			for _, v := range parseVantages(args[0]) {
 				s.sample(v, c, draw(r))
 			}
 		}
-		s.judge()
-		s.midst()
+		s.evaluate()
+		s.maybeChangeLeader()
 	}
 }
 
@@ -243,22 +243,22 @@ func (s *scenario) flap(args []string) {
 	if len(args) < 6 || args[2] != "every" || args[4] != "for" {
 		s.Fatal("write flap VANTAGES TARGET every 0.5 for 10m")
 	}
-	checks := s.checks(args[1])
+	checks := s.checksOf(args[1])
 	interval := time.Duration(checks[0].Monitor.Interval)
 	intervals, err := strconv.ParseFloat(args[3], 64)
 	if err != nil {
 		s.Fatal(err)
 	}
 	spell := time.Duration(intervals * float64(interval))
-	r := s.seeded(args[6:])
+	r := s.parseSeed(args[6:])
 	next, samples := map[string]time.Duration{}, 0
-	for _, v := range names(args[0]) {
+	for _, v := range parseVantages(args[0]) {
 		next[v] = time.Duration(r.Float64() * float64(interval))
 	}
-	for at := time.Duration(0); at < time.Duration(s.duration(args[5])); at += look {
-		s.pass(look)
+	for at := time.Duration(0); at < time.Duration(s.parseDuration(args[5])); at += evaluationInterval {
+		s.advance(evaluationInterval)
 		before := samples
-		for _, v := range names(args[0]) {
+		for _, v := range parseVantages(args[0]) {
 			if next[v] > at {
 				continue
 			}
@@ -268,8 +268,8 @@ func (s *scenario) flap(args []string) {
 			next[v] += interval
 			samples++
 		}
-		if s.judge(); samples/4 > before/4 { // after each vantage in turn, and in each phase of the flapping
-			s.midst()
+		if s.evaluate(); samples/4 > before/4 { // after each vantage in turn, and in each phase of the flapping
+			s.maybeChangeLeader()
 		}
 	}
 }

@@ -29,17 +29,17 @@ type scenario struct {
 	now     int64
 	snap    *snapshot.Snapshot
 	view    *dnsserver.View
-	dns     *loopback // nil to use Explain and Decide
-	refused string    // why the last step was rejected, or ""
+	dns     *loopbackServer // nil to use Explain and Decide
+	refused string          // why the last step was rejected, or ""
 
 	tracks     map[string]health.Track    // by vantage, check and its revision
-	voice      map[string]string          // vantages that do not vote: "silent" or "abstains"
+	nonVoting  map[string]string          // vantages that do not vote: "silent" or "abstains"
 	down       map[string]bool            // checks that an island considers down
 	near       map[string]policy.Duration // how soon verdicts may change
 	generation uint64                     // generation of down and near
-	leading
+	leadership
 
-	last   asking
+	last   lastQuery
 	crowds map[string]map[string]string // by query: the answer for each client subnet
 	moved  map[string][2]string         // by client subnet: the answers of the previous and the latest crowd step
 }
@@ -48,14 +48,14 @@ var vantages = []string{"ns1", "ns2", "ns3"}
 
 // runScenario runs a script's steps on top of the files of base. With udp it queries a real server, and with leaders it
 // changes the leader in each step.
-func runScenario(t *testing.T, world, script script, udp, leaders bool) {
-	s := &scenario{T: t, files: maps.Clone(world.files), state: policy.NewState(), start: 1_800_000_000e9,
-		tracks: map[string]health.Track{}, voice: map[string]string{}, crowds: map[string]map[string]string{}}
+func runScenario(t *testing.T, base, script scenarioScript, udp, leaders bool) {
+	s := &scenario{T: t, files: maps.Clone(base.files), state: policy.NewState(), start: 1_800_000_000e9,
+		tracks: map[string]health.Track{}, nonVoting: map[string]string{}, crowds: map[string]map[string]string{}}
 	maps.Copy(s.files, script.files)
-	s.now, s.leading = s.start, newLeading(s.start, leaders)
-	s.places, s.table = geoOf(t, s.files["geo.csv"])
+	s.now, s.leadership = s.start, newLeadership(s.start, leaders)
+	s.places, s.table = loadGeo(t, s.files["geo.csv"])
 	if udp {
-		s.dns = newLoopback(t)
+		s.dns = newLoopbackServer(t)
 	}
 	s.apply("", change.RaiseFeature{Level: policy.FeatureLevel})
 	s.step("zone zone")
@@ -63,25 +63,25 @@ func runScenario(t *testing.T, world, script script, udp, leaders bool) {
 	if s.files["config.yaml"] != "" {
 		s.step("config config.yaml")
 	}
-	s.settled("the files")
+	s.assertNotRefused("the files")
 	for i, line := range strings.Split(s.files["steps"], "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}
 		if !strings.HasPrefix(line, "refused ") {
-			s.settled(line)
+			s.assertNotRefused(line)
 		}
 		s.step(line)
 		if t.Failed() {
 			t.Fatalf("steps:%d: %s", i+1, line)
 		}
 	}
-	s.settled("the end")
+	s.assertNotRefused("the end")
 }
 
 // assertNotRefused fails the test if a step was rejected and no "refused" step expected that.
-func (s *scenario) settled(before string) {
+func (s *scenario) assertNotRefused(before string) {
 	if s.Helper(); s.refused != "" {
 		s.Fatalf("before %s: refused: %s", before, s.refused)
 	}
@@ -101,44 +101,44 @@ func (s *scenario) step(line string) {
 	}
 	switch verb {
 	case "at", "wait":
-		s.clock(verb, args[0])
-		s.midst()
+		s.clockStep(verb, args[0])
+		s.maybeChangeLeader()
 	case "leader":
-		s.leaders(args)
+		s.leaderStep(args)
 	case "flap":
 		s.flap(args)
 	case "edges":
-		s.edged(args)
+		s.edgesStep(args)
 	case "up", "down", "unknown":
-		s.decree(verb, args)
+		s.setVerdicts(verb, args)
 	case "probe":
 		s.probe(args)
 	case "silent", "abstain", "votes":
 		for _, v := range args {
-			s.voice[v] = map[string]string{"silent": health.Silent, "abstain": health.Abstains}[verb]
+			s.nonVoting[v] = map[string]string{"silent": health.Silent, "abstain": health.Abstains}[verb]
 		}
-		s.judge()
-		s.midst()
+		s.evaluate()
+		s.maybeChangeLeader()
 	case "is":
-		s.is(args[0], args[1])
+		s.assertVerdict(args[0], args[1])
 	case "island", "mainland":
 		s.island(args)
 	case "drain", "lift", "force-up", "force-down", "share":
-		reason, body := s.control(verb, args)
+		reason, body := s.parseControl(verb, args)
 		s.apply(reason, body)
 	case "batch":
 		s.batch(rest)
 	case "switch":
 		s.apply("why", change.PutSwitch{Name: args[0], On: args[1] == "on"})
 	case "config", "replace":
-		s.config(args[0], verb == "config")
+		s.applyConfig(args[0], verb == "config")
 	case "zone":
 		z, _, err := zonefile.Parse(strings.NewReader(s.files[args[0]]), policy.MustName("example.com"), args[0], zonefile.Limits{})
-		if s.refuse(err); err == nil {
+		if s.recordRefusal(err); err == nil {
 			s.apply("", change.PutZone{Zone: z})
 		}
 	case "latency", "load":
-		s.measured(verb, args)
+		s.measurementStep(verb, args)
 	case "signal":
 		s.signal(args)
 	case "refused":
@@ -147,7 +147,7 @@ func (s *scenario) step(line string) {
 		}
 		s.refused = ""
 	default:
-		s.asked(verb, rest, args)
+		s.answerStep(verb, rest, args)
 	}
 }
 
@@ -155,7 +155,7 @@ func (s *scenario) step(line string) {
 func (s *scenario) apply(reason string, body change.Body) {
 	b, err := change.Encode(change.Change{Actor: "operator", Reason: reason, Clock: s.now, Body: body})
 	if err != nil {
-		s.refuse(err)
+		s.recordRefusal(err)
 		return
 	}
 	c, err := change.Decode(b)
@@ -167,15 +167,15 @@ func (s *scenario) apply(reason string, body change.Body) {
 		s.Fatal(err)
 	}
 	if outcome.Refused != nil {
-		s.refuse(outcome.Refused)
+		s.recordRefusal(outcome.Refused)
 	}
 	s.state = next
-	s.saw()
+	s.observeClock()
 	s.publish()
 }
 
 // recordRefusal keeps err, if any, for the next "refused" step.
-func (s *scenario) refuse(err error) {
+func (s *scenario) recordRefusal(err error) {
 	if err != nil {
 		s.refused = strings.TrimSpace(s.refused + "\n" + err.Error())
 	}
@@ -195,7 +195,7 @@ func (s *scenario) publish() {
 	}
 }
 
-func (s *scenario) duration(text string) int64 {
+func (s *scenario) parseDuration(text string) int64 {
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		s.Fatal(err)
@@ -204,17 +204,17 @@ func (s *scenario) duration(text string) int64 {
 }
 
 // clockStep runs the steps "at" and "wait": it advances time, and does the leader's periodic work.
-func (s *scenario) clock(verb, text string) {
-	by := time.Duration(s.duration(text))
+func (s *scenario) clockStep(verb, text string) {
+	by := time.Duration(s.parseDuration(text))
 	if verb == "at" {
-		by -= s.passed
+		by -= s.elapsed
 	}
 	if by < 0 {
 		s.Fatalf("%s has been", text)
 	}
-	s.pass(by)
+	s.advance(by)
 	s.expire()
-	s.judge()
+	s.evaluate()
 }
 
 // expire removes the controls and measurements that have expired, as the leader does.
@@ -227,16 +227,16 @@ func (s *scenario) expire() {
 	}
 }
 
-func (s *scenario) config(file string, merge bool) {
+func (s *scenario) applyConfig(file string, merge bool) {
 	c, err := document.Decode([]byte(s.files[file]), file)
-	if s.refuse(err); err == nil {
+	if s.recordRefusal(err); err == nil {
 		s.apply("", change.PutConfig{Config: *c, Merge: merge})
 	}
 }
 
 // parseControl parses the arguments of a step that creates a control, `region/us [20] for 1h steps 50,0 every 1m pause
 // signal:x back signal:y "why"`, or of lift, `region/us over 1m`.
-func (s *scenario) control(verb string, args []string) (reason string, body change.Body) {
+func (s *scenario) parseControl(verb string, args []string) (reason string, body change.Body) {
 	if verb == "lift" {
 		b := change.DeleteControl{ID: args[0]}
 		for id, c := range s.state.Controls.All {
@@ -245,7 +245,7 @@ func (s *scenario) control(verb string, args []string) (reason string, body chan
 			}
 		}
 		if len(args) == 3 && args[1] == "over" {
-			b.Over = policy.Duration(s.duration(args[2]))
+			b.Over = policy.Duration(s.parseDuration(args[2]))
 		}
 		return "", b
 	}
@@ -262,12 +262,12 @@ func (s *scenario) control(verb string, args []string) (reason string, body chan
 	for ; len(args) > 1; args = args[2:] {
 		switch args[0] {
 		case "for":
-			b.ExpiresIn = policy.Duration(s.duration(args[1]))
+			b.ExpiresIn = policy.Duration(s.parseDuration(args[1]))
 			continue
 		case "over":
-			ramp.Over = policy.Duration(s.duration(args[1]))
+			ramp.Over = policy.Duration(s.parseDuration(args[1]))
 		case "every":
-			ramp.Every = policy.Duration(s.duration(args[1]))
+			ramp.Every = policy.Duration(s.parseDuration(args[1]))
 		case "steps":
 			for text := range strings.SplitSeq(args[1], ",") {
 				n, err := strconv.Atoi(text)
@@ -293,14 +293,14 @@ func (s *scenario) batch(text string) {
 	var b change.Batch
 	for one := range strings.SplitSeq(text, ";") {
 		args := stepToken.FindAllString(one, -1)
-		reason, body := s.control(args[0], args[1:])
+		reason, body := s.parseControl(args[0], args[1:])
 		b.Parts = append(b.Parts, change.Part{Reason: strings.Trim(reason, `"`), Body: body})
 	}
 	s.apply("", b)
 }
 
 // measurementStep runs the steps "latency" and "load", which submit measurements.
-func (s *scenario) measured(verb string, args []string) {
+func (s *scenario) measurementStep(verb string, args []string) {
 	number := func(text string) float64 {
 		f, err := strconv.ParseFloat(text, 64)
 		if err != nil {
@@ -325,7 +325,7 @@ func (s *scenario) measured(verb string, args []string) {
 func (s *scenario) signal(args []string) {
 	if args[1] == "deleted" {
 		s.apply("", change.DeleteSignal{Name: args[0]})
-		s.judge()
+		s.evaluate()
 		return
 	}
 	b := change.PutSignal{Name: args[0]}
@@ -333,15 +333,15 @@ func (s *scenario) signal(args []string) {
 		s.Fatal(err)
 	}
 	if len(args) > 3 {
-		b.MaxAge = policy.Duration(s.duration(args[3]))
+		b.MaxAge = policy.Duration(s.parseDuration(args[3]))
 	}
 	s.apply("", b)
-	s.judge()
+	s.evaluate()
 }
 
 // checksOf returns the checks of a pool, of an endpoint, or of "all".
-func (s *scenario) checks(target string) (list []policy.Check) {
-	for _, c := range s.every() {
+func (s *scenario) checksOf(target string) (list []policy.Check) {
+	for _, c := range s.allChecks() {
 		endpoint, _, _ := strings.Cut(c.ID, "@")
 		if pool, _, _ := strings.Cut(endpoint, "/"); target == "all" || target == pool || target == endpoint {
 			list = append(list, c)
@@ -354,19 +354,19 @@ func (s *scenario) checks(target string) (list []policy.Check) {
 }
 
 // trackKey returns the key of a vantage's track of a check.
-func trackOf(vantage string, c policy.Check) string {
+func trackKey(vantage string, c policy.Check) string {
 	return vantage + " " + c.ID + " " + strconv.FormatUint(c.Revision, 36)
 }
 
 // setVerdicts records verdicts as if all vantages had voted for them, and sets their tracks to match.
-func (s *scenario) decree(verb string, targets []string) {
+func (s *scenario) setVerdicts(verb string, targets []string) {
 	var status policy.Status
 	if err := status.UnmarshalText([]byte(verb)); err != nil {
 		s.Fatal(err)
 	}
 	var edges []policy.Edge
 	for _, target := range targets {
-		for _, c := range s.checks(target) {
+		for _, c := range s.checksOf(target) {
 			v := policy.Verdict{Check: c.ID, Status: status, Since: s.now, Revision: c.Revision, Ramp: 100}
 			for _, name := range vantages {
 				v.Ballots = append(v.Ballots, policy.Ballot{Vantage: name, Status: status})
@@ -374,7 +374,7 @@ func (s *scenario) decree(verb string, targets []string) {
 				for range max(c.Monitor.Fall, c.Monitor.Rise) * int(min(status, 1)) {
 					track = track.Next(policy.Sample{OK: status == policy.Up, Error: "decreed"}, c.Monitor)
 				}
-				s.tracks[trackOf(name, c)] = track
+				s.tracks[trackKey(name, c)] = track
 			}
 			was, _ := s.state.Verdicts.Get(c.ID)
 			edges = append(edges, policy.Edge{Verdict: v, Was: was.Status})
@@ -384,16 +384,16 @@ func (s *scenario) decree(verb string, targets []string) {
 }
 
 // reports returns the leader's reports from those of the named vantages that are not silent, and the voting rule.
-func (s *scenario) heard(names []string) (list []health.Heard, rule health.Rule) {
+func (s *scenario) reports(names []string) (list []health.Heard, rule health.Rule) {
 	rule.Reachable = true
 	for _, v := range names {
 		rule.Assigned = append(rule.Assigned, health.Assigned{ID: v, Label: v})
-		if s.voice[v] == health.Silent || s.reported != nil && !s.reported[v] {
+		if s.nonVoting[v] == health.Silent || s.reported != nil && !s.reported[v] {
 			continue
 		}
-		h := health.Heard{Vantage: v, Node: v, Abstaining: s.voice[v] == health.Abstains}
-		for _, c := range s.every() {
-			h.Opinions = append(h.Opinions, s.tracks[trackOf(v, c)].Opinion(c))
+		h := health.Heard{Vantage: v, Node: v, Abstaining: s.nonVoting[v] == health.Abstains}
+		for _, c := range s.allChecks() {
+			h.Opinions = append(h.Opinions, s.tracks[trackKey(v, c)].Opinion(c))
 		}
 		list = append(list, h)
 	}
@@ -401,17 +401,17 @@ func (s *scenario) heard(names []string) (list []health.Heard, rule health.Rule)
 }
 
 // evaluate turns the vantages' reports into verdicts, as the leader does.
-func (s *scenario) judge() {
-	list, rule := s.heard(vantages)
-	if edges := health.Step(s.state, s.every(), list, rule, s.now); len(edges) > 0 {
-		s.count(edges)
+func (s *scenario) evaluate() {
+	list, rule := s.reports(vantages)
+	if edges := health.Step(s.state, s.allChecks(), list, rule, s.now); len(edges) > 0 {
+		s.countEdges(edges)
 		s.apply("", change.RecordVerdicts{Edges: edges})
 	}
 	if s.state.Ahead() == 0 {
 		return
 	}
 	// Each node also predicts verdict changes, for services with a TTL range.
-	checks := s.every()
+	checks := s.allChecks()
 	all := make([]bool, len(checks))
 	for i := range all {
 		all[i] = true
@@ -424,8 +424,8 @@ func (s *scenario) judge() {
 }
 
 // assertVerdict checks the verdicts of all checks of a target.
-func (s *scenario) is(target, want string) {
-	for _, c := range s.checks(target) {
+func (s *scenario) assertVerdict(target, want string) {
+	for _, c := range s.checksOf(target) {
 		if v, _ := s.state.Verdicts.Get(c.ID); v.Status.String() != want {
 			s.Errorf("%s is %s, want %s", c.ID, v.Status, want)
 		}
@@ -434,13 +434,13 @@ func (s *scenario) is(target, want string) {
 
 // island evaluates as a node without a leader does: it uses only the reachable vantages, and only marks checks down.
 // Without vantages it ends island mode.
-func (s *scenario) island(hears []string) {
+func (s *scenario) island(reachable []string) {
 	s.down = nil
-	if len(hears) > 0 {
+	if len(reachable) > 0 {
 		s.down = map[string]bool{}
-		list, rule := s.heard(hears)
+		list, rule := s.reports(reachable)
 		rule.OnlyRemove = true
-		for _, e := range health.Step(s.state, s.every(), list, rule, s.now) {
+		for _, e := range health.Step(s.state, s.allChecks(), list, rule, s.now) {
 			s.down[e.Check] = true
 		}
 	}

@@ -29,7 +29,7 @@ var scenarioGroups = []struct {
 }
 
 // inapplicable lists the IDs that have no script, each with the reason.
-var notApplying = map[string]string{}
+var inapplicable = map[string]string{}
 
 func scenarioIDs() (ids []string) {
 	for _, g := range scenarioGroups {
@@ -48,21 +48,21 @@ func scenarioID(group string, n int) string {
 }
 
 // scenarioScript is a parsed scenario file.
-type script struct {
-	id, there, here string // the ID, what the other system does, and what Meridian does
-	files           map[string]string
+type scenarioScript struct {
+	id, theirs, ours string // the ID, what the other system does, and what Meridian does
+	files            map[string]string
 }
 
-func readScript(t *testing.T, id string) script {
+func readScript(t *testing.T, id string) scenarioScript {
 	t.Helper()
 	a, err := txtar.ParseFile(filepath.Join(scenarioDir, id+".txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := script{id: id, files: map[string]string{}}
+	s := scenarioScript{id: id, files: map[string]string{}}
 	there, here, ok := strings.Cut(string(a.Comment), "Meridian:")
-	s.there, s.here = sentence(there), sentence(here)
-	if id != "world" && (!ok || s.there == "" || s.here == "") {
+	s.theirs, s.ours = toSentence(there), toSentence(here)
+	if id != "world" && (!ok || s.theirs == "" || s.ours == "") {
 		t.Fatalf("%s: the comment says what others do, and after \"Meridian:\" what Meridian does", id)
 	}
 	for _, f := range a.Files {
@@ -72,7 +72,7 @@ func readScript(t *testing.T, id string) script {
 }
 
 // toSentence collapses white space and capitalizes the first letter.
-func sentence(text string) string {
+func toSentence(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	if text == "" {
 		return ""
@@ -89,7 +89,7 @@ func TestScenarios(t *testing.T) {
 	world := readScript(t, "world")
 	for _, id := range scenarioIDs() {
 		if !haveScript(id) {
-			if notApplying[id] == "" {
+			if inapplicable[id] == "" {
 				t.Errorf("%s has neither a script nor a reason not to have one", id)
 			}
 			continue
@@ -116,10 +116,10 @@ func TestScenarioFiles(t *testing.T) {
 			t.Errorf("%s is no id", f)
 		}
 	}
-	if len(notApplying) > 5 {
-		t.Errorf("%d ids are said not to apply; 5 are the most", len(notApplying))
+	if len(inapplicable) > 5 {
+		t.Errorf("%d ids are said not to apply; 5 are the most", len(inapplicable))
 	}
-	for id := range notApplying {
+	for id := range inapplicable {
 		if haveScript(id) || !slices.Contains(ids, id) {
 			t.Errorf("%s is said not to apply; it has a script or is no id", id)
 		}
@@ -128,7 +128,7 @@ func TestScenarioFiles(t *testing.T) {
 
 // Every row of docs/comparison.md cites a scenario.
 func TestScenariosOfTheComparison(t *testing.T) {
-	_, rows, _ := strings.Cut(deployFile(t, "docs/comparison.md"), "---|\n")
+	_, rows, _ := strings.Cut(readRepoFile(t, "docs/comparison.md"), "---|\n")
 	rows, _, _ = strings.Cut(rows, "\n\n")
 	cited := regexp.MustCompile(`^\| [^|]+ \((\S+)\) \|`)
 	for row := range strings.SplitSeq(strings.TrimSpace(rows), "\n") {

@@ -23,7 +23,7 @@ import (
 type place struct{ net, client netip.Prefix }
 
 // loadGeo converts geo.csv to MaxMind databases, and loads them as an operator's files would be loaded.
-func geoOf(t *testing.T, text string) (map[string]place, *geo.Table) {
+func loadGeo(t *testing.T, text string) (map[string]place, *geo.Table) {
 	t.Helper()
 	r := csv.NewReader(strings.NewReader(text))
 	r.Comment = '#'
@@ -85,12 +85,12 @@ func geoOf(t *testing.T, text string) (map[string]place, *geo.Table) {
 }
 
 // loopbackServer is a DNS server on loopback, and a connection to it.
-type loopback struct {
+type loopbackServer struct {
 	*dnsserver.Server
 	conn *dns.Conn
 }
 
-func newLoopback(t *testing.T) *loopback {
+func newLoopbackServer(t *testing.T) *loopbackServer {
 	t.Helper()
 	config := dnsserver.Config{Listen: []string{"127.0.0.1:0"}, ReadBuffer: 64 << 10}
 	sockets, err := dnsserver.Listen(config)
@@ -115,5 +115,5 @@ func newLoopback(t *testing.T) *loopback {
 			t.Error(err)
 		}
 	})
-	return &loopback{server, conn}
+	return &loopbackServer{server, conn}
 }

@@ -15,7 +15,7 @@ import (
 func scriptPrimary(ts *testscript.TestScript, _ bool, _ []string) {
 	var tcp net.Listener
 	var udp net.PacketConn
-	ts.Check(within(time.Minute, func() (err error) { // until a port is free for both
+	ts.Check(poll(time.Minute, func() (err error) { // until a port is free for both
 		if tcp, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 			return err
 		}

@@ -36,30 +36,30 @@ var updateTranscripts = flag.Bool("update-transcripts", false, "write what the c
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(fast, 5)
-	c.must(c.do(0, http.MethodPut, "/config", "application/yaml", []byte(c.scripted(fast)), nil))
-	eventually(t, time.Minute, "every endpoint is up by the cluster's verdict", c.agreed)
+	c.startAndConfigure(fastMonitor, 5)
+	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.sampleConfig(fastMonitor)), nil))
+	eventually(t, time.Minute, "every endpoint is up by the cluster's verdict", c.checkUnanimouslyUp)
 	file, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := c.normaliser()
-	testscript.RunT(inTurn{t}, testscript.Params{
+	n := c.newNormalizer()
+	testscript.RunT(sequentialT{t}, testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *updateTranscripts,
 		Setup: func(e *testscript.Env) error {
-			if err := c.settle(); err != nil {
+			if err := c.resetCluster(); err != nil {
 				return err
 			}
 			e.Setenv("PATH", filepath.Dir(file)+string(filepath.ListSeparator)+e.Getenv("PATH"))
-			e.Setenv("MERIDIAN_ADDR", "http://"+c.nodes[0].api)
-			e.Setenv("MERIDIAN_TOKEN", token)
-			e.Setenv("ADMIN_TOKEN", token)
+			e.Setenv("MERIDIAN_ADDR", "http://"+c.nodes[0].apiAddr)
+			e.Setenv("MERIDIAN_TOKEN", adminToken)
+			e.Setenv("ADMIN_TOKEN", adminToken)
 			e.Setenv("HOME", e.WorkDir)
 			e.Setenv("XDG_CACHE_HOME", filepath.Join(e.WorkDir, ".cache"))
 			e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, ".config"))
 			for i, p := range c.nodes {
-				e.Setenv(fmt.Sprintf("NODE%d", i+1), "http://"+p.api)
+				e.Setenv(fmt.Sprintf("NODE%d", i+1), "http://"+p.apiAddr)
 			}
 			return nil
 		},
@@ -74,14 +74,14 @@ func TestScripts(t *testing.T) {
 				} else {
 					ts.Check(err)
 				}
-				if strings.Contains(text, token) {
+				if strings.Contains(text, adminToken) {
 					ts.Fatalf("the token is shown:\n%s", text)
 				}
-				_, err = ts.Stdout().Write([]byte(n.normal(text, ts.Getenv("WORK"))))
+				_, err = ts.Stdout().Write([]byte(n.normalize(text, ts.Getenv("WORK"))))
 				ts.Check(err)
 			},
 			"until": func(ts *testscript.TestScript, _ bool, args []string) {
-				ts.Check(within(20*time.Second, func() error {
+				ts.Check(poll(20*time.Second, func() error {
 					if b, err := os.ReadFile(ts.MkAbs(args[0])); err != nil || !strings.Contains(string(b), args[1]) {
 						return fmt.Errorf("%s has no %q: %q (%v)", args[0], args[1], b, err)
 					}
@@ -92,11 +92,11 @@ func TestScripts(t *testing.T) {
 				ts.Setenv(args[0], strings.TrimSpace(ts.ReadFile("stdout")))
 			},
 			"primary": scriptPrimary,
-			"settled": func(ts *testscript.TestScript, _ bool, _ []string) { ts.Check(c.settle()) },
-			"break":   func(_ *testscript.TestScript, _ bool, args []string) { c.region(args[0]).breaks(t) },
-			"heal":    func(_ *testscript.TestScript, _ bool, args []string) { c.region(args[0]).heal(t) },
+			"settled": func(ts *testscript.TestScript, _ bool, _ []string) { ts.Check(c.resetCluster()) },
+			"break":   func(_ *testscript.TestScript, _ bool, args []string) { c.regionNamed(args[0]).fail(t) },
+			"heal":    func(_ *testscript.TestScript, _ bool, args []string) { c.regionNamed(args[0]).heal(t) },
 			"normal": func(ts *testscript.TestScript, _ bool, args []string) {
-				text := n.normal(ts.ReadFile(args[0]), ts.Getenv("WORK"))
+				text := n.normalize(ts.ReadFile(args[0]), ts.Getenv("WORK"))
 				ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(text), 0o600))
 			},
 		},
@@ -104,7 +104,7 @@ func TestScripts(t *testing.T) {
 }
 
 // poll calls fn until it returns nil. After limit, it returns the last error.
-func within(limit time.Duration, fn func() error) error {
+func poll(limit time.Duration, fn func() error) error {
 	deadline := time.Now().Add(limit)
 	for {
 		err := fn()
@@ -116,16 +116,16 @@ func within(limit time.Duration, fn func() error) error {
 }
 
 // sequentialT makes testscript run the scripts one after another, because they share a cluster.
-type inTurn struct{ *testing.T }
+type sequentialT struct{ *testing.T }
 
-func (inTurn) Parallel()     {}
-func (inTurn) Verbose() bool { return testing.Verbose() }
-func (t inTurn) Run(name string, f func(testscript.T)) {
-	t.T.Run(name, func(t *testing.T) { f(inTurn{t}) })
+func (sequentialT) Parallel()     {}
+func (sequentialT) Verbose() bool { return testing.Verbose() }
+func (t sequentialT) Run(name string, f func(testscript.T)) {
+	t.T.Run(name, func(t *testing.T) { f(sequentialT{t}) })
 }
 
 // regionNamed returns the backend of a region.
-func (c *cluster) region(name string) *region {
+func (c *cluster) regionNamed(name string) *region {
 	i := slices.IndexFunc(c.regions[:], func(r *region) bool { return r.name == name })
 	if i < 0 {
 		c.t.Fatalf("there is no region %q", name)
@@ -135,7 +135,7 @@ func (c *cluster) region(name string) *region {
 
 // sampleConfig returns the configuration that scripts and documentation samples expect. Its endpoints have
 // documentation addresses, and are probed at the regions' backends.
-func (c *cluster) scripted(monitor string) string {
+func (c *cluster) sampleConfig(monitor string) string {
 	addresses := []string{"192.0.2.10", "198.51.100.10", "203.0.113.10"}
 	providers := []string{"aws, azs: [a, b]", "gcp", "azure"}
 	_, port, _ := net.SplitHostPort(c.regions[0].addr)
@@ -151,8 +151,8 @@ func (c *cluster) scripted(monitor string) string {
 }
 
 // checkUnanimouslyUp returns nil if every vantage sees every endpoint up, all nodes agree, and nothing is drained.
-func (c *cluster) agreed() error {
-	if err := c.healthy(); err != nil {
+func (c *cluster) checkUnanimouslyUp() error {
+	if err := c.checkHealthy(); err != nil {
 		return err
 	}
 	for i := range c.nodes {
@@ -167,7 +167,7 @@ func (c *cluster) agreed() error {
 				}
 			}
 		}
-		if err := c.do(i, http.MethodGet, "/health", "", nil, &h); err != nil {
+		if err := c.callAPI(i, http.MethodGet, "/health", "", nil, &h); err != nil {
 			return err
 		}
 		for _, e := range h.Items {
@@ -186,25 +186,25 @@ func (c *cluster) agreed() error {
 }
 
 // resetCluster heals all backends, lifts all controls, and waits until every endpoint is up.
-func (c *cluster) settle() error {
+func (c *cluster) resetCluster() error {
 	for _, r := range c.regions {
 		r.mu.Lock()
-		broken := r.refuser != nil
+		broken := r.resetListener != nil
 		r.mu.Unlock()
 		if broken {
 			r.heal(c.t)
 		}
 	}
 	var list struct{ Items []struct{ ID string } }
-	if err := c.do(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
+	if err := c.callAPI(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
 		return err
 	}
 	for _, v := range list.Items {
-		if err := c.do(0, http.MethodDelete, "/controls/"+v.ID, "", nil, nil); err != nil {
+		if err := c.callAPI(0, http.MethodDelete, "/controls/"+v.ID, "", nil, nil); err != nil {
 			return err
 		}
 	}
-	return within(time.Minute, c.agreed)
+	return poll(time.Minute, c.checkUnanimouslyUp)
 }
 
 // scriptedCommands returns the command lines of the scripts.

@@ -17,10 +17,10 @@ import (
 )
 
 // transferKey is the TSIG key of all transfers in these tests.
-var upstreamKey = &peertest.Key{Name: "transfer", Secret: "c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0c2U="}
+var transferKey = &peertest.Key{Name: "transfer", Secret: "c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0c2U="}
 
 // testSize returns full under `make e2e`, and small otherwise.
-func upstreamSize(small, full int) int {
+func testSize(small, full int) int {
 	if os.Getenv("MERIDIAN_E2E_RUNS") == "" {
 		return small
 	}
@@ -29,7 +29,7 @@ func upstreamSize(small, full int) int {
 
 // serialZone returns a zone file with the given number of hosts, and a few records that depend on the serial. Its
 // refresh timer is too long to play a part.
-func upstreamZone(serial, hosts int) string {
+func serialZone(serial, hosts int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "$TTL 300\n@ SOA ns hostmaster %[1]d 3600 600 86400 60\n@ NS ns\n@ MX %[1]d ns\nns A 127.0.0.1\nv%[1]d CNAME ns\n", serial)
 	b.WriteString("www A 192.0.2.80\nwww TXT visible\n")
@@ -40,7 +40,7 @@ func upstreamZone(serial, hosts int) string {
 }
 
 // catalogZone returns the zone file of a catalog with the given members.
-func upstreamCatalog(serial int, members ...string) string {
+func catalogZone(serial int, members ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "$TTL 0\n@ SOA invalid. invalid. %d 3600 600 86400 0\n@ NS invalid.\nversion TXT \"2\"\n", serial)
 	for _, zone := range members {
@@ -50,27 +50,27 @@ func upstreamCatalog(serial int, members ...string) string {
 }
 
 // secondaryCluster is a cluster that transfers zones from other servers.
-type downstream struct{ *cluster }
+type secondaryCluster struct{ *cluster }
 
-func startDownstream(t *testing.T, nodes int) downstream {
+func startSecondaryCluster(t *testing.T, nodes int) secondaryCluster {
 	c := newCluster(t)
 	c.nodes = c.nodes[:nodes]
 	for i := range nodes {
 		c.start(i)
 	}
-	eventually(t, time.Minute, "all voters", func() error { return c.voters(nodes) })
-	return downstream{c}
+	eventually(t, time.Minute, "all voters", func() error { return c.checkVoters(nodes) })
+	return secondaryCluster{c}
 }
 
-func (c downstream) importKey() {
-	c.must(c.do(0, http.MethodPost, "/tsig-keys", "application/json", fmt.Appendf(nil, `{"name":%q,"secret":%q}`, upstreamKey.Name, upstreamKey.Secret), nil))
+func (c secondaryCluster) importKey() {
+	c.must(c.callAPI(0, http.MethodPost, "/tsig-keys", "application/json", fmt.Appendf(nil, `{"name":%q,"secret":%q}`, transferKey.Name, transferKey.Secret), nil))
 }
 
 // awaitOutput repeats a `meridian zone secondary` command until its output contains want.
-func (c downstream) says(want string, args ...string) {
+func (c secondaryCluster) awaitOutput(want string, args ...string) {
 	c.t.Helper()
 	eventually(c.t, time.Minute, want, func() error {
-		if out, err := c.run(0, append([]string{"zone", "secondary"}, args...)...); !strings.Contains(out, want) {
+		if out, err := c.runCLI(0, append([]string{"zone", "secondary"}, args...)...); !strings.Contains(out, want) {
 			return fmt.Errorf("%v: %s", err, out)
 		}
 		return nil
@@ -78,10 +78,10 @@ func (c downstream) says(want string, args ...string) {
 }
 
 // awaitResponse waits until a node's response to an A query, as text, contains want.
-func (c downstream) answers(node int, name, want string) {
+func (c secondaryCluster) awaitResponse(node int, name, want string) {
 	c.t.Helper()
 	eventually(c.t, time.Minute, name+" gives "+want, func() error {
-		m, err := dns.Exchange(new(dns.Msg).SetQuestion(name+".", dns.TypeA).SetEdns0(1232, true), c.nodes[node].dns)
+		m, err := dns.Exchange(new(dns.Msg).SetQuestion(name+".", dns.TypeA).SetEdns0(1232, true), c.nodes[node].dnsAddr)
 		if err == nil && !strings.Contains(m.String(), want) {
 			err = fmt.Errorf("the response is %v", m)
 		}
@@ -90,16 +90,16 @@ func (c downstream) answers(node int, name, want string) {
 }
 
 // missingRecords queries a node for each of the primary's records, and returns those that it does not serve.
-func (c downstream) unserved(node int, ns *peertest.Nameserver, zone string) (missing []string) {
+func (c secondaryCluster) missingRecords(node int, ns *peertest.Nameserver, zone string) (missing []string) {
 	records, err := peertest.Transfer(ns.Addr, zone, ns.Key)
 	c.must(err)
 	for batch := range slices.Chunk(records, 1000) {
 		var queries [][]byte
 		for _, text := range batch {
 			fields := strings.Fields(text)
-			queries = append(queries, handmade(0, 1, 0, 0, 0, ask(fields[0], dns.StringToType[fields[3]], dns.ClassINET)))
+			queries = append(queries, rawMessage(0, 1, 0, 0, 0, rawQuestion(fields[0], dns.StringToType[fields[3]], dns.ClassINET)))
 		}
-		responses, err := volleyTCP(c.nodes[node].dns, queries)
+		responses, err := exchangeAllTCP(c.nodes[node].dnsAddr, queries)
 		c.must(err)
 		for i, packed := range responses {
 			var m dns.Msg
@@ -117,51 +117,51 @@ func TestE2ESecondary(t *testing.T) {
 	for i, program := range peertest.Nameservers {
 		primaries[fmt.Sprintf("p%d.example", i)] = peertest.NewNameserver(t, program)
 	}
-	c, hosts := startDownstream(t, 3), upstreamSize(500, 100_000)
+	c, hosts := startSecondaryCluster(t, 3), testSize(500, 100_000)
 	c.importKey()
 	leader := c.leader()
 	follower, last := (leader+1)%3, (leader+2)%3
 	for zone, ns := range primaries {
-		ns.Key = upstreamKey
-		ns.Start(peertest.Zone{Name: zone, Text: upstreamZone(1, hosts), Notify: []string{c.nodes[follower].dns}})
-		c.must(c.do(0, http.MethodPut, "/config?merge=true", "application/yaml", fmt.Appendf(nil, `
+		ns.Key = transferKey
+		ns.Start(peertest.Zone{Name: zone, Text: serialZone(1, hosts), Notify: []string{c.nodes[follower].dnsAddr}})
+		c.must(c.callAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", fmt.Appendf(nil, `
 secondaryZones: [{name: %[1]s, primaries: [%[2]q], key: transfer, serveExpired: %[3]v}]
 pools: [{name: shop, endpoints: [{name: a, address: 203.0.113.10}]}]
 services: [{name: www.%[1]s, steer: {pool: shop}}]`, zone, ns.Addr, zone == "p0.example"), nil))
-		c.answers(last, "www."+zone, "203.0.113.10")
-		c.says("A record at www."+zone+" is hidden", "status", zone)
+		c.awaitResponse(last, "www."+zone, "203.0.113.10")
+		c.awaitOutput("A record at www."+zone+" is hidden", "status", zone)
 		for serial := 2; serial <= 4; serial++ {
-			ns.Load(zone, upstreamZone(serial, hosts))
+			ns.Load(zone, serialZone(serial, hosts))
 		}
-		c.answers(last, "v4."+zone, "CNAME")
-		c.answers(last, "v1."+zone, "NXDOMAIN")
-		if missing := c.unserved(last, ns, zone); len(missing) != 1 || !strings.HasSuffix(missing[0], "192.0.2.80") {
+		c.awaitResponse(last, "v4."+zone, "CNAME")
+		c.awaitResponse(last, "v1."+zone, "NXDOMAIN")
+		if missing := c.missingRecords(last, ns, zone); len(missing) != 1 || !strings.HasSuffix(missing[0], "192.0.2.80") {
 			t.Errorf("%s: only the hidden record should be missing, not %.500s", ns.Program, fmt.Sprint(missing))
 		}
 	}
 
 	c.nodes[leader].kill()
 	for _, zone := range []string{"p0.example", "p1.example"} {
-		primaries[zone].Load(zone, strings.Replace(upstreamZone(5, hosts), "3600 600 86400", "1 1 5", 1))
-		c.answers(last, "v5."+zone, "CNAME")
+		primaries[zone].Load(zone, strings.Replace(serialZone(5, hosts), "3600 600 86400", "1 1 5", 1))
+		c.awaitResponse(last, "v5."+zone, "CNAME")
 	}
 	c.nodes[follower].kill()
-	c.answers(last, "www.p1.example", "SERVFAIL")
+	c.awaitResponse(last, "www.p1.example", "SERVFAIL")
 	c.nodes[last].kill()
 	c.start(last)
-	c.answers(last, "www.p1.example", "SERVFAIL")
-	c.answers(last, "www.p0.example", "203.0.113.10")
+	c.awaitResponse(last, "www.p1.example", "SERVFAIL")
+	c.awaitResponse(last, "www.p0.example", "203.0.113.10")
 	c.start(leader)
-	c.answers(last, "www.p1.example", "203.0.113.10")
+	c.awaitResponse(last, "www.p1.example", "203.0.113.10")
 }
 
 // produceCatalog starts a server with a catalog of zones. Knot DNS and PowerDNS generate it themselves.
 // The function that it returns drops the first zones from the catalog.
 func produceCatalog(t *testing.T, ns *peertest.Nameserver, members []string) (drop func(n int)) {
-	catalog := peertest.Zone{Name: "catalog.example", Text: upstreamCatalog(1, members...)}
+	catalog := peertest.Zone{Name: "catalog.example", Text: catalogZone(1, members...)}
 	var zones []peertest.Zone
 	for _, name := range members {
-		zones = append(zones, peertest.Zone{Name: name, Text: upstreamZone(1, 0)})
+		zones = append(zones, peertest.Zone{Name: name, Text: serialZone(1, 0)})
 	}
 	switch ns.Program {
 	case peertest.Knot:
@@ -179,7 +179,7 @@ func produceCatalog(t *testing.T, ns *peertest.Nameserver, members []string) (dr
 			writeFile(t, filepath.Join(ns.Dir, "catalog.sql"), text)
 			ns.Run("sqlite3", "zones.db", ".read catalog.sql")
 		}
-		catalog.Text = upstreamCatalog(1)
+		catalog.Text = catalogZone(1)
 		ns.Start(catalog)
 		ns.Stop()
 		sql(`UPDATE domains SET type = 'PRODUCER'; DELETE FROM records WHERE type = 'TXT';
@@ -196,36 +196,36 @@ INSERT INTO domainmetadata (domain_id, kind, content) SELECT id, 'TSIG-ALLOW-AXF
 		}
 	}
 	ns.Start(append(zones, catalog)...)
-	return func(n int) { ns.Load(catalog.Name, upstreamCatalog(2, members[n:]...)) }
+	return func(n int) { ns.Load(catalog.Name, catalogZone(2, members[n:]...)) }
 }
 
 func TestE2EConsumedCatalog(t *testing.T) {
 	t.Parallel()
-	members := make([]string, upstreamSize(20, 10_000))
+	members := make([]string, testSize(20, 10_000))
 	for i := range members {
 		members[i] = fmt.Sprintf("z%d.example", i)
 	}
 	for _, program := range []string{peertest.BIND, peertest.Knot, peertest.PowerDNS} {
 		t.Run(program, func(t *testing.T) {
-			ns, c := peertest.NewNameserver(t, program), startDownstream(t, 1)
-			ns.Key = upstreamKey
+			ns, c := peertest.NewNameserver(t, program), startSecondaryCluster(t, 1)
+			ns.Key = transferKey
 			c.importKey()
 			drop, began := produceCatalog(t, ns, members), time.Now()
-			c.says(fmt.Sprintf(" %d zones", len(members)), "add", "catalog.example", "--catalog", "--primary", ns.Addr, "--key", "transfer")
+			c.awaitOutput(fmt.Sprintf(" %d zones", len(members)), "add", "catalog.example", "--catalog", "--primary", ns.Addr, "--key", "transfer")
 			for _, zone := range slices.Sorted(slices.Values(members)) {
-				c.answers(0, "www."+zone, "192.0.2.80")
+				c.awaitResponse(0, "www."+zone, "192.0.2.80")
 			}
 			var written api.WriteResult
-			c.must(c.do(0, http.MethodPost, "/secondary-zones/z0.example/refresh", "", nil, &written))
+			c.must(c.callAPI(0, http.MethodPost, "/secondary-zones/z0.example/refresh", "", nil, &written))
 			t.Logf("%d zones in %v and %d log entries", len(members), time.Since(began), written.Index)
-			c.answers(0, "catalog.example", "REFUSED")
+			c.awaitResponse(0, "catalog.example", "REFUSED")
 
 			drop(len(members) / 4)
-			c.says("more than 20%", "refresh", "catalog.example", "--full")
-			c.answers(0, "www.z0.example", "192.0.2.80")
-			c.says("Deleted", "approve", "catalog.example", "--yes")
-			c.answers(0, "www.z0.example", "REFUSED")
-			c.answers(0, "www."+members[len(members)-1], "192.0.2.80")
+			c.awaitOutput("more than 20%", "refresh", "catalog.example", "--full")
+			c.awaitResponse(0, "www.z0.example", "192.0.2.80")
+			c.awaitOutput("Deleted", "approve", "catalog.example", "--yes")
+			c.awaitResponse(0, "www.z0.example", "REFUSED")
+			c.awaitResponse(0, "www."+members[len(members)-1], "192.0.2.80")
 		})
 	}
 }
@@ -233,28 +233,28 @@ func TestE2EConsumedCatalog(t *testing.T) {
 // TestDocsSecondary follows the page with BIND as the primary.
 func TestDocsSecondary(t *testing.T) {
 	t.Parallel()
-	ns, c := peertest.NewNameserver(t, peertest.BIND), startDownstream(t, 1)
-	ns.Key = upstreamKey
+	ns, c := peertest.NewNameserver(t, peertest.BIND), startSecondaryCluster(t, 1)
+	ns.Key = transferKey
 	ns.Start(
-		peertest.Zone{Name: "example.org", Text: upstreamZone(1, 3)},
-		peertest.Zone{Name: "example.net", Text: upstreamZone(1, 3)},
-		peertest.Zone{Name: "catalog.example", Text: upstreamCatalog(1, "example.net")},
+		peertest.Zone{Name: "example.org", Text: serialZone(1, 3)},
+		peertest.Zone{Name: "example.net", Text: serialZone(1, 3)},
+		peertest.Zone{Name: "catalog.example", Text: catalogZone(1, "example.net")},
 	)
-	page := strings.ReplaceAll(deployFile(t, "docs/secondary.md"), "192.0.2.53", ns.Addr) +
-		fmt.Sprintf("```text\n# transfer.key\nkey \"transfer\" { algorithm hmac-sha256; secret %q; };\n```\n", upstreamKey.Secret)
+	page := strings.ReplaceAll(readRepoFile(t, "docs/secondary.md"), "192.0.2.53", ns.Addr) +
+		fmt.Sprintf("```text\n# transfer.key\nkey \"transfer\" { algorithm hmac-sha256; secret %q; };\n```\n", transferKey.Secret)
 	if ran := runPage(t, c.cluster, filepath.Join(t.TempDir(), "secondary.md"), page); ran < 10 {
 		t.Errorf("only %d commands were found", ran)
 	}
-	c.answers(0, "www.example.org", "203.0.113.10")
-	c.answers(0, "new.example.org", "203.0.113.20")
+	c.awaitResponse(0, "www.example.org", "203.0.113.10")
+	c.awaitResponse(0, "new.example.org", "203.0.113.20")
 
-	c.says("--yes", "add", "example.org", "--primary", ns.Addr)
-	c.says("is current", "add", "example.org", "--primary", ns.Addr, "--key", "transfer", "--yes")
-	c.answers(0, "new.example.org", "NXDOMAIN")
+	c.awaitOutput("--yes", "add", "example.org", "--primary", ns.Addr)
+	c.awaitOutput("is current", "add", "example.org", "--primary", ns.Addr, "--key", "transfer", "--yes")
+	c.awaitResponse(0, "new.example.org", "NXDOMAIN")
 
-	c.says("will keep trying", "add", "example.net", "--primary", freePort(t, "127.0.0.2"))
+	c.awaitOutput("will keep trying", "add", "example.net", "--primary", freeAddr(t, "127.0.0.2"))
 	for zone, want := range map[string]int{"example.org.": dns.RcodeSuccess, "example.net.": dns.RcodeRefused, "other.example.": dns.RcodeNotAuth} {
-		if m, err := dns.Exchange(new(dns.Msg).SetNotify(zone), c.nodes[0].dns); err != nil || m.Rcode != want {
+		if m, err := dns.Exchange(new(dns.Msg).SetNotify(zone), c.nodes[0].dnsAddr); err != nil || m.Rcode != want {
 			t.Errorf("NOTIFY for %s gives %v, %v", zone, m, err)
 		}
 	}
@@ -264,12 +264,12 @@ func TestDocsSecondary(t *testing.T) {
 func TestE2EPresignedSecondary(t *testing.T) {
 	t.Parallel()
 	const zone, wildcard = "example.org", "*.wild A 192.0.2.7\n"
-	ns, c := peertest.NewNameserver(t, peertest.Knot), startDownstream(t, 1)
-	ns.Start(peertest.Zone{Name: zone, Text: upstreamZone(10, 20), Signed: true, Notify: []string{c.nodes[0].dns}})
-	c.says("is current", "add", zone, "--primary", ns.Addr)
-	ns.Load(zone, upstreamZone(20, 20)+wildcard)
-	c.answers(0, "v20."+zone, "CNAME")
-	c.says("by IXFR", "status", zone)
+	ns, c := peertest.NewNameserver(t, peertest.Knot), startSecondaryCluster(t, 1)
+	ns.Start(peertest.Zone{Name: zone, Text: serialZone(10, 20), Signed: true, Notify: []string{c.nodes[0].dnsAddr}})
+	c.awaitOutput("is current", "add", zone, "--primary", ns.Addr)
+	ns.Load(zone, serialZone(20, 20)+wildcard)
+	c.awaitResponse(0, "v20."+zone, "CNAME")
+	c.awaitOutput("by IXFR", "status", zone)
 
 	keys, err := dns.Exchange(new(dns.Msg).SetQuestion(zone+".", dns.TypeDNSKEY), ns.Addr)
 	c.must(err)
@@ -279,7 +279,7 @@ func TestE2EPresignedSecondary(t *testing.T) {
 		anchors += fmt.Sprintf("%s static-key %d 3 %d %q;", zone, key.Flags, key.Algorithm, key.PublicKey)
 	}
 	writeFile(t, filepath.Join(ns.Dir, "anchors"), "trust-anchors {"+anchors+"};")
-	host, port, _ := strings.Cut(c.nodes[0].dns, ":")
+	host, port, _ := strings.Cut(c.nodes[0].dnsAddr, ":")
 	for _, label := range []string{"www.", "v20.", "v10.", "a.wild.", "wild.", ""} {
 		if out := ns.Run("delv", "-a", "anchors", "+root="+zone, "-p", port, "@"+host, label+zone); !strings.Contains(out, "fully validated") {
 			t.Errorf("%s%s does not validate:\n%s", label, zone, out)

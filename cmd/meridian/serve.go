@@ -53,13 +53,13 @@ binary and configuration file, and takes over once it is serving.`,
 		Example: "  meridian serve --config /etc/meridian/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			sockets, before := inherited()
+			sockets, predecessor := inheritedFiles()
 			defer func() {
-				if err != nil && before == nil {
-					_ = dropSockets()
+				if err != nil && predecessor == nil {
+					_ = releaseStoredSockets()
 				}
 			}()
-			log, err := logger(cmd.ErrOrStderr(), level)
+			log, err := newLogger(cmd.ErrOrStderr(), level)
 			if err != nil {
 				return err
 			}
@@ -70,14 +70,14 @@ binary and configuration file, and takes over once it is serving.`,
 			memory := availableMemory(os.DirFS("/"))
 			heapCtx, stopHeap := context.WithCancel(cmd.Context())
 			defer stopHeap()
-			go tendHeap(heapCtx, memory) // before the state loads
+			go manageHeap(heapCtx, memory) // before the state loads
 			version, _ := buildVersion()
 			options := node.Options{
 				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Terminal: term.IsTerminal(int(os.Stdout.Fd())),
 				Notify:  func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
-				Sockets: sockets, Before: before, Succession: succession(),
+				Sockets: sockets, Before: predecessor, Succession: gracefulRestart(),
 				Answers: func(sockets []*os.File) {
-					if err := tellSystemd(sockets); err != nil {
+					if err := notifySystemdReady(sockets); err != nil {
 						log.Warn("cannot notify systemd that this process is ready", "error", err)
 					}
 				},
@@ -94,7 +94,7 @@ binary and configuration file, and takes over once it is serving.`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
-			if cfg.Role != node.RoleAgent && before == nil {
+			if cfg.Role != node.RoleAgent && predecessor == nil {
 				options.Notify("Web UI and API: " + uiAddress(cfg))
 			}
 			return n.Run(ctx)
@@ -118,7 +118,7 @@ func uiAddress(cfg *node.Config) string {
 }
 
 // newLogger returns a text logger for the level named by --log-level.
-func logger(w io.Writer, level string) (*slog.Logger, error) {
+func newLogger(w io.Writer, level string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
 		return nil, fmt.Errorf("--log-level %q is not debug, info, warn or error", level)

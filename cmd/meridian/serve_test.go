@@ -11,7 +11,7 @@ import (
 )
 
 // readFileContaining returns a file's contents, and an error unless they contain want.
-func fileWith(name, want string) (string, error) {
+func readFileContaining(name, want string) (string, error) {
 	text, err := os.ReadFile(name)
 	if err == nil && !strings.Contains(string(text), want) {
 		err = fmt.Errorf("%q is missing from:\n%s", want, text)
@@ -23,9 +23,9 @@ func TestServeNamesTheUI(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.start(0)
-	url := "http://" + c.nodes[0].api
+	url := "http://" + c.nodes[0].apiAddr
 	eventually(t, time.Minute, "the node prints the UI's address", func() error {
-		_, err := fileWith(c.nodes[0].log.Name(), "Web UI and API: "+url+"\n")
+		_, err := readFileContaining(c.nodes[0].log.Name(), "Web UI and API: "+url+"\n")
 		return err
 	})
 }

@@ -16,14 +16,14 @@ import (
 )
 
 // firstInheritedFD is the first file descriptor after standard input, output and error.
-const firstFile = 3
+const firstInheritedFD = 3
 
 // predecessorEnv names the environment variable that gives a new process the descriptor of its connection to the old
 // one. The inherited sockets are the descriptors below that one.
-const lineVariable = "MERIDIAN_PREDECESSOR"
+const predecessorEnv = "MERIDIAN_PREDECESSOR"
 
 // gracefulRestart returns the hooks with which SIGUSR2 replaces this process by the binary that is then on disk.
-func succession() node.Succession {
+func gracefulRestart() node.Succession {
 	wanted := make(chan os.Signal, 1)
 	signal.Notify(wanted, syscall.SIGUSR2)
 	return node.Succession{Wanted: wanted, Start: startSuccessor}
@@ -42,37 +42,37 @@ func startSuccessor(sockets []*os.File) (io.ReadWriteCloser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a socket pair for the new process: %w", err)
 	}
-	line, its := os.NewFile(uintptr(pair[0]), "successor"), os.NewFile(uintptr(pair[1]), "predecessor")
-	defer its.Close()
+	ours, theirs := os.NewFile(uintptr(pair[0]), "successor"), os.NewFile(uintptr(pair[1]), "predecessor")
+	defer theirs.Close()
 	cmd := exec.Command(program, os.Args[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.ExtraFiles = append(sockets, its)
-	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", lineVariable, firstFile+len(sockets)))
+	cmd.ExtraFiles = append(sockets, theirs)
+	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", predecessorEnv, firstInheritedFD+len(sockets)))
 	if err := cmd.Start(); err != nil {
-		line.Close()
+		ours.Close()
 		return nil, err
 	}
 	go func() { _ = cmd.Wait() }() // the new process logs its own errors
-	return line, nil
+	return ours, nil
 }
 
 // inheritedFiles returns the sockets passed in by the old process or by systemd, which keeps them across a restart. It
 // also returns the connection to the old process, or nil if there is none.
-func inherited() (sockets []*os.File, line io.ReadWriteCloser) {
-	last, err := strconv.Atoi(os.Getenv(lineVariable))
+func inheritedFiles() (sockets []*os.File, predecessor io.ReadWriteCloser) {
+	last, err := strconv.Atoi(os.Getenv(predecessorEnv))
 	if err == nil {
-		line = inheritedFile(last)
+		predecessor = inheritedFile(last)
 	} else if os.Getenv("LISTEN_PID") == strconv.Itoa(os.Getpid()) {
 		count, _ := strconv.Atoi(os.Getenv("LISTEN_FDS"))
-		last = firstFile + count
+		last = firstInheritedFD + count
 	}
-	for fd := firstFile; fd < last; fd++ {
+	for fd := firstInheritedFD; fd < last; fd++ {
 		sockets = append(sockets, inheritedFile(fd))
 	}
-	for _, name := range []string{lineVariable, "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"} {
+	for _, name := range []string{predecessorEnv, "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"} {
 		os.Unsetenv(name) // programs that probes start must not see it
 	}
-	return sockets, line
+	return sockets, predecessor
 }
 
 // inheritedFile wraps an inherited descriptor, and keeps it from leaking to child processes.

@@ -11,10 +11,10 @@ import (
 
 // Other systems have no graceful restart and no systemd: a node is stopped and started again.
 
-func succession() node.Succession { return node.Succession{} }
+func gracefulRestart() node.Succession { return node.Succession{} }
 
-func inherited() (sockets []*os.File, line io.ReadWriteCloser) { return nil, nil }
+func inheritedFiles() (sockets []*os.File, predecessor io.ReadWriteCloser) { return nil, nil }
 
-func tellSystemd([]*os.File) error { return nil }
+func notifySystemdReady([]*os.File) error { return nil }
 
-func dropSockets() error { return nil }
+func releaseStoredSockets() error { return nil }

@@ -11,22 +11,22 @@ import (
 )
 
 // maxFDsPerMessage is the most descriptors sent in one message. The kernel's limit is 253.
-const atOnce = 200
+const maxFDsPerMessage = 200
 
 // notifySystemdReady tells systemd that this process is the service's main process and is ready. It also stores the
 // sockets in systemd, so that queries wait in them during a restart instead of being lost. It does nothing outside
 // systemd.
-func tellSystemd(sockets []*os.File) error {
-	err := errors.Join(sdNotify(fmt.Sprintf("MAINPID=%d\nREADY=1", os.Getpid())), dropSockets())
-	for some := range slices.Chunk(sockets, atOnce) {
-		err = errors.Join(err, sdNotify("FDSTORE=1\nFDNAME=dns", some...))
+func notifySystemdReady(sockets []*os.File) error {
+	err := errors.Join(sdNotify(fmt.Sprintf("MAINPID=%d\nREADY=1", os.Getpid())), releaseStoredSockets())
+	for batch := range slices.Chunk(sockets, maxFDsPerMessage) {
+		err = errors.Join(err, sdNotify("FDSTORE=1\nFDNAME=dns", batch...))
 	}
 	return err
 }
 
 // releaseStoredSockets has systemd close the stored sockets, so that resolvers get an error at once instead of a
 // timeout.
-func dropSockets() error { return sdNotify("FDSTOREREMOVE=1\nFDNAME=dns") }
+func releaseStoredSockets() error { return sdNotify("FDSTOREREMOVE=1\nFDNAME=dns") }
 
 // sdNotify sends a message, and optionally descriptors, to NOTIFY_SOCKET if that is set. See sd_notify(3).
 func sdNotify(text string, files ...*os.File) error {

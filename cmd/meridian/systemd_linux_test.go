@@ -19,26 +19,26 @@ import (
 
 // fakeSystemd supervises one node as systemd does under the unit: it passes sockets in, receives notifications, and
 // stores descriptors.
-type manager struct {
-	t      *testing.T
-	notify *net.UnixConn
-	main   int        // the service's main process
-	ready  bool       // READY=1 has arrived
-	kept   []*os.File // the file descriptor store
+type fakeSystemd struct {
+	t       *testing.T
+	notify  *net.UnixConn
+	mainPID int        // the service's main process
+	ready   bool       // READY=1 has arrived
+	stored  []*os.File // the file descriptor store
 }
 
-func newManager(t *testing.T) *manager {
+func newFakeSystemd(t *testing.T) *fakeSystemd {
 	t.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(t.TempDir(), "notify"), Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &manager{t: t, notify: conn}
+	m := &fakeSystemd{t: t, notify: conn}
 	t.Cleanup(func() {
 		conn.Close()
-		closeFiles(m.kept)
-		if m.main != 0 {
-			_ = syscall.Kill(m.main, syscall.SIGKILL)
+		closeFiles(m.stored)
+		if m.mainPID != 0 {
+			_ = syscall.Kill(m.mainPID, syscall.SIGKILL)
 		}
 	})
 	return m
@@ -51,7 +51,7 @@ func closeFiles(list []*os.File) {
 }
 
 // start runs a node with the sockets of a .socket unit and the stored ones.
-func (m *manager) start(c *cluster, p *process, listening ...*os.File) {
+func (m *fakeSystemd) start(c *cluster, p *process, listening ...*os.File) {
 	m.t.Helper()
 	file, err := binary()
 	if err != nil {
@@ -62,40 +62,40 @@ func (m *manager) start(c *cluster, p *process, listening ...*os.File) {
 			m.t.Fatal(err)
 		}
 	}
-	files := slices.Concat(listening, m.kept)
-	cmd := exec.Command("sh", "-c", `LISTEN_PID=$$ exec "$0" serve --config "$1"`, file, p.config)
+	files := slices.Concat(listening, m.stored)
+	cmd := exec.Command("sh", "-c", `LISTEN_PID=$$ exec "$0" serve --config "$1"`, file, p.configFile)
 	cmd.ExtraFiles = files
-	cmd.Env = append(os.Environ(), "MERIDIAN_TOKEN="+token, "NOTIFY_SOCKET="+m.notify.LocalAddr().String(), "LISTEN_FDS="+strconv.Itoa(len(files)))
+	cmd.Env = append(os.Environ(), "MERIDIAN_TOKEN="+adminToken, "NOTIFY_SOCKET="+m.notify.LocalAddr().String(), "LISTEN_FDS="+strconv.Itoa(len(files)))
 	cmd.Stdout, cmd.Stderr = p.log, p.log
 	if err := cmd.Start(); err != nil {
 		m.t.Fatal(err)
 	}
 	go func() { _ = cmd.Wait() }()
-	m.main, m.ready = cmd.Process.Pid, false
+	m.mainPID, m.ready = cmd.Process.Pid, false
 }
 
 // receiveUntil processes notifications until done returns true.
-func (m *manager) hear(what string, enough func() bool) {
+func (m *fakeSystemd) receiveUntil(what string, done func() bool) {
 	m.t.Helper()
 	m.notify.SetReadDeadline(time.Now().Add(30 * time.Second))
-	for !enough() {
+	for !done() {
 		text, rights := make([]byte, 4096), make([]byte, 4096)
 		n, r, _, _, err := m.notify.ReadMsgUnix(text, rights)
 		if err != nil {
 			m.t.Fatalf("%s: %v", what, err)
 		}
-		said := map[string]string{}
+		fields := map[string]string{}
 		for _, l := range strings.Split(string(text[:n]), "\n") {
 			key, value, _ := strings.Cut(l, "=")
-			said[key] = value
+			fields[key] = value
 		}
-		if pid, err := strconv.Atoi(said["MAINPID"]); err == nil {
-			m.main = pid
+		if pid, err := strconv.Atoi(fields["MAINPID"]); err == nil {
+			m.mainPID = pid
 		}
-		m.ready = m.ready || said["READY"] == "1"
-		if said["FDSTOREREMOVE"] == "1" {
-			closeFiles(m.kept)
-			m.kept = nil
+		m.ready = m.ready || fields["READY"] == "1"
+		if fields["FDSTOREREMOVE"] == "1" {
+			closeFiles(m.stored)
+			m.stored = nil
 		}
 		messages, err := unix.ParseSocketControlMessage(rights[:r])
 		if err != nil {
@@ -107,21 +107,21 @@ func (m *manager) hear(what string, enough func() bool) {
 				m.t.Fatal(err)
 			}
 			for _, fd := range list {
-				m.kept = append(m.kept, os.NewFile(uintptr(fd), said["FDNAME"]))
+				m.stored = append(m.stored, os.NewFile(uintptr(fd), fields["FDNAME"]))
 			}
 		}
 	}
 }
 
 // awaitExit calls trigger, and waits for a process to exit. The process need not be a child of this one.
-func ended(t *testing.T, pid int, then func()) {
+func awaitExit(t *testing.T, pid int, trigger func()) {
 	t.Helper()
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer unix.Close(fd)
-	then()
+	trigger()
 	if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 30_000); n != 1 {
 		t.Fatalf("process %d goes on: %v", pid, err)
 	}
@@ -132,7 +132,7 @@ func TestSystemdKeepsTheSockets(t *testing.T) {
 	c := newCluster(t)
 	p := c.nodes[0]
 	ask := func(network string) *dns.Conn {
-		conn, err := net.Dial(network, p.dns)
+		conn, err := net.Dial(network, p.dnsAddr)
 		c.must(err)
 		asked := &dns.Conn{Conn: conn}
 		c.must(asked.WriteMsg(new(dns.Msg).SetQuestion("example.com.", dns.TypeSOA)))
@@ -149,9 +149,9 @@ func TestSystemdKeepsTheSockets(t *testing.T) {
 		}
 	}
 
-	tcp, err := net.Listen("tcp", p.dns)
+	tcp, err := net.Listen("tcp", p.dnsAddr)
 	c.must(err)
-	udp, err := net.ListenPacket("udp", p.dns)
+	udp, err := net.ListenPacket("udp", p.dnsAddr)
 	c.must(err)
 	var unit []*os.File
 	for _, s := range []interface{ File() (*os.File, error) }{tcp.(*net.TCPListener), udp.(*net.UDPConn)} {
@@ -162,27 +162,27 @@ func TestSystemdKeepsTheSockets(t *testing.T) {
 	tcp.Close()
 	udp.Close()
 
-	m := newManager(t)
+	m := newFakeSystemd(t)
 	early := []*dns.Conn{ask("udp"), ask("tcp")}
 	m.start(c, p, unit...)
 	answered("asked before the start", early...)
-	m.hear("the node is ready, and hands over its sockets", func() bool { return m.ready && len(m.kept) > 1 })
+	m.receiveUntil("the node is ready, and hands over its sockets", func() bool { return m.ready && len(m.stored) > 1 })
 	closeFiles(unit)
 
-	before := m.main
-	ended(t, before, func() { c.must(syscall.Kill(before, syscall.SIGUSR2)) })
-	m.hear("another process is the service", func() bool { return m.main != before && len(m.kept) > 1 })
+	before := m.mainPID
+	awaitExit(t, before, func() { c.must(syscall.Kill(before, syscall.SIGUSR2)) })
+	m.receiveUntil("another process is the service", func() bool { return m.mainPID != before && len(m.stored) > 1 })
 	answered("after a reload", ask("udp"), ask("tcp"))
 
-	ended(t, m.main, func() { c.must(syscall.Kill(m.main, syscall.SIGTERM)) })
+	awaitExit(t, m.mainPID, func() { c.must(syscall.Kill(m.mainPID, syscall.SIGTERM)) })
 	early = []*dns.Conn{ask("udp"), ask("tcp")}
 	m.start(c, p)
 	answered("asked while nothing ran", early...)
-	m.hear("the node is ready", func() bool { return m.ready && len(m.kept) > 1 })
+	m.receiveUntil("the node is ready", func() bool { return m.ready && len(m.stored) > 1 })
 
-	ended(t, m.main, func() { c.must(syscall.Kill(m.main, syscall.SIGTERM)) })
-	c.must(os.WriteFile(p.config, []byte(fmt.Sprintf("node: %s\nnoSuchKey: 1\n", p.name)), 0o600))
+	awaitExit(t, m.mainPID, func() { c.must(syscall.Kill(m.mainPID, syscall.SIGTERM)) })
+	c.must(os.WriteFile(p.configFile, []byte(fmt.Sprintf("node: %s\nnoSuchKey: 1\n", p.name)), 0o600))
 	m.start(c, p)
-	m.hear("a node that does not start leaves no queries waiting", func() bool { return len(m.kept) == 0 })
-	m.main = 0
+	m.receiveUntil("a node that does not start leaves no queries waiting", func() bool { return len(m.stored) == 0 })
+	m.mainPID = 0
 }

@@ -16,18 +16,18 @@ import (
 func TestE2ETokens(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(fast, 5)
+	c.startAndConfigure(fastMonitor, 5)
 	eventually(t, 30*time.Second, "the feature level is raised", func() error {
-		_, err := c.run(1, "token", "create", "first", "--role", "viewer")
+		_, err := c.runCLI(1, "token", "create", "first", "--role", "viewer")
 		return err
 	})
-	text, err := c.run(1, "token", "create", "ci", "--role", "operator", "--expires-in", "1h", "-o", "json")
+	text, err := c.runCLI(1, "token", "create", "ci", "--role", "operator", "--expires-in", "1h", "-o", "json")
 	var made api.TokenMade
 	if err != nil || json.Unmarshal([]byte(text), &made) != nil {
 		t.Fatalf("%s, %v", text, err)
 	}
 	status := func(i int, method, path string) int {
-		req, err := http.NewRequest(method, "http://"+c.nodes[i].api+"/api/v1"+path, strings.NewReader("{}"))
+		req, err := http.NewRequest(method, "http://"+c.nodes[i].apiAddr+"/api/v1"+path, strings.NewReader("{}"))
 		c.must(err)
 		req.Header.Set("Authorization", "Bearer "+made.Token)
 		req.Header.Set("Content-Type", "application/json")
@@ -46,10 +46,10 @@ func TestE2ETokens(t *testing.T) {
 			}
 		}
 	}
-	if text, err := c.run(2, "token", "list"); err != nil || !strings.Contains(text, made.Id) || strings.Contains(text, made.Token) {
+	if text, err := c.runCLI(2, "token", "list"); err != nil || !strings.Contains(text, made.Id) || strings.Contains(text, made.Token) {
 		t.Errorf("%s, %v", text, err)
 	}
-	if text, err := c.run(0, "token", "revoke", made.Id, "--yes"); err != nil {
+	if text, err := c.runCLI(0, "token", "revoke", made.Id, "--yes"); err != nil {
 		t.Fatalf("%s, %v", text, err)
 	}
 	for i := range c.nodes {

@@ -18,9 +18,9 @@ import (
 )
 
 // requireProgram returns the path of a program, or skips the test if it is not installed.
-func lookPeer(t *testing.T, name string) string {
+func requireProgram(t *testing.T, name string) string {
 	t.Helper()
-	file, ok := program(name)
+	file, ok := findProgram(name)
 	if !ok {
 		t.Skipf("%s is not installed (Debian: apt-get install %s)", name, strings.TrimSuffix(name, "d"))
 	}
@@ -28,7 +28,7 @@ func lookPeer(t *testing.T, name string) string {
 }
 
 // findProgram looks for a program in PATH and in the sbin directories.
-func program(name string) (file string, ok bool) {
+func findProgram(name string) (file string, ok bool) {
 	for _, dir := range append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/usr/local/sbin") {
 		file := filepath.Join(dir, name)
 		if st, err := os.Stat(file); err == nil && st.Mode()&0o111 != 0 && !st.IsDir() {
@@ -39,14 +39,14 @@ func program(name string) (file string, ok bool) {
 }
 
 // startUnbound starts an unbound that queries the cluster's nodes for example.com, and returns its address.
-func (c *cluster) unbound() string {
+func (c *cluster) startUnbound() string {
 	c.t.Helper()
-	program := lookPeer(c.t, "unbound")
-	addr := freePort(c.t, "127.0.0.1")
+	program := requireProgram(c.t, "unbound")
+	addr := freeAddr(c.t, "127.0.0.1")
 	host, port, _ := net.SplitHostPort(addr)
 	var servers []string
 	for _, p := range c.nodes {
-		servers = append(servers, p.dns)
+		servers = append(servers, p.dnsAddr)
 	}
 	file := filepath.Join(c.dir, "unbound.conf")
 	c.must(os.WriteFile(file, []byte(unboundConfig(c.dir, host, port, servers)), 0o644))
@@ -62,7 +62,7 @@ func (c *cluster) unbound() string {
 		}
 	})
 	eventually(c.t, 30*time.Second, "unbound answers", func() error {
-		_, err := resolve(addr)
+		_, err := resolveWWW(addr)
 		return err
 	})
 	return addr
@@ -96,36 +96,36 @@ stub-zone:
 }
 
 // resolveWWW returns the addresses of www.example.com from a resolver.
-func resolve(addr string) ([]string, error) {
+func resolveWWW(addr string) ([]string, error) {
 	q := new(dns.Msg).SetQuestion("www.example.com.", dns.TypeA)
 	a, _, err := (&dns.Client{Timeout: 5 * time.Second}).Exchange(q, addr)
 	if err != nil {
 		return nil, err
 	}
-	if a.Rcode != dns.RcodeSuccess || len(addresses(a)) == 0 {
-		return nil, fmt.Errorf("rcode %s, answers %v", dns.RcodeToString[a.Rcode], addresses(a))
+	if a.Rcode != dns.RcodeSuccess || len(answerAddresses(a)) == 0 {
+		return nil, fmt.Errorf("rcode %s, answers %v", dns.RcodeToString[a.Rcode], answerAddresses(a))
 	}
-	return addresses(a), nil
+	return answerAddresses(a), nil
 }
 
 // Behind a real caching resolver, the region's own log shows no client later than the TTL plus two seconds after the
 // drain command returns. Undraining brings the clients back.
 func TestE2EDrainBehindUnbound(t *testing.T) {
 	t.Parallel()
-	lookPeer(t, "unbound")
+	requireProgram(t, "unbound")
 	const ttl = 5 * time.Second
 	c := newCluster(t)
-	c.up(fast, int(ttl.Seconds()))
-	addr := c.unbound()
+	c.startAndConfigure(fastMonitor, int(ttl.Seconds()))
+	addr := c.startUnbound()
 	var late []time.Duration
-	for range runs() {
+	for range e2eRuns() {
 		// Loopback clients have no location, so they get the configuration's first region.
 		r := c.regions[0]
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan struct{})
-		go func() { defer close(done); visit(ctx, t, addr, r.addr) }()
-		eventually(t, 30*time.Second, "clients come to the region", func() error { return visited(r, time.Now().Add(-time.Second)) })
-		if out, err := c.run(1, "drain", "region/"+r.name, "--reason", "test with unbound"); err != nil {
+		go func() { defer close(done); runClients(ctx, t, addr, r.addr) }()
+		eventually(t, 30*time.Second, "clients come to the region", func() error { return checkVisited(r, time.Now().Add(-time.Second)) })
+		if out, err := c.runCLI(1, "drain", "region/"+r.name, "--reason", "test with unbound"); err != nil {
 			t.Fatalf("drain: %v\n%s", err, out)
 		}
 		returned := time.Now()
@@ -138,19 +138,19 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 		} else {
 			late = append(late, after)
 		}
-		if out, err := c.run(2, "undrain", "region/"+r.name); err != nil {
+		if out, err := c.runCLI(2, "undrain", "region/"+r.name); err != nil {
 			t.Fatalf("undrain: %v\n%s", err, out)
 		}
 		back := time.Now()
-		eventually(t, 30*time.Second, "clients come back to the region", func() error { return visited(r, back) })
+		eventually(t, 30*time.Second, "clients come back to the region", func() error { return checkVisited(r, back) })
 		cancel()
 		<-done
 	}
-	percentiles(t, "drain returned to the last client of unbound at the region (TTL 5s)", late)
+	logPercentiles(t, "drain returned to the last client of unbound at the region (TTL 5s)", late)
 }
 
 // checkVisited returns nil if a client has reached the region after the given time.
-func visited(r *region, after time.Time) error {
+func checkVisited(r *region, after time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.hits) == 0 || !r.hits[len(r.hits)-1].After(after) {
@@ -161,8 +161,8 @@ func visited(r *region, after time.Time) error {
 
 // runClients simulates 20 clients a second until ctx is done. Each resolves the name and sends a request to the answer,
 // at the port of backendAddr.
-func visit(ctx context.Context, t *testing.T, resolver, like string) {
-	_, port, _ := net.SplitHostPort(like)
+func runClients(ctx context.Context, t *testing.T, resolver, backendAddr string) {
+	_, port, _ := net.SplitHostPort(backendAddr)
 	client := &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -172,7 +172,7 @@ func visit(ctx context.Context, t *testing.T, resolver, like string) {
 			return
 		case <-tick.C:
 		}
-		list, err := resolve(resolver)
+		list, err := resolveWWW(resolver)
 		if err != nil {
 			t.Errorf("a client of unbound got no answer: %v", err)
 			continue

@@ -30,32 +30,34 @@ func TestE2EUpdatesLikeBIND(t *testing.T) {
 		t.Skip("make e2e runs this")
 	}
 	c := newCluster(t)
-	c.up(steadyMonitor, 30)
+	c.startAndConfigure(steadyMonitor, 30)
 	compareUpdates(t, c, rand.Uint64(), 5000)
 }
 
 // compareUpdates sends the same updates to BIND and the cluster. Response codes and zones must be equal.
 func compareUpdates(t *testing.T, c *cluster, seed uint64, rounds int) {
 	bind := peertest.NewNameserver(t, peertest.BIND)
-	c.must(c.do(0, http.MethodPut, "/zones/dyn.test", "text/dns", []byte(updatedZone), nil))
-	key := c.updateKey("both", "--grant", "subtree:dyn.test")
-	c.must(c.do(0, http.MethodPut, "/zone-transfers/dyn", "application/json", []byte(`{"name":"dyn","zones":["dyn.test"],"key":"both"}`), nil))
+	c.must(c.callAPI(0, http.MethodPut, "/zones/dyn.test", "text/dns", []byte(updatedZone), nil))
+	key := c.createUpdateKey("both", "--grant", "subtree:dyn.test")
+	c.must(c.callAPI(0, http.MethodPut, "/zone-transfers/dyn", "application/json", []byte(`{"name":"dyn","zones":["dyn.test"],"key":"both"}`), nil))
 	bind.Key = &key
 	bind.Start(peertest.Zone{Name: "dyn.test", Text: updatedZone, Updates: true})
 	for _, tool := range []string{"nsupdate", "knsupdate"} {
-		t.Run(tool, func(t *testing.T) { compareUpdateTool(t, peertest.Program(t, tool), key, bind.Addr, c.nodes[0].dns) })
+		t.Run(tool, func(t *testing.T) {
+			compareUpdateTool(t, peertest.Program(t, tool), key, bind.Addr, c.nodes[0].dnsAddr)
+		})
 	}
 	random, seen := rand.New(rand.NewPCG(seed, 0)), map[string]int{}
 	for round := range rounds {
 		serial, err := bind.Serial("dyn.test")
 		c.must(err)
-		m, node := randomUpdate(t, random, serial), c.nodes[round%len(c.nodes)].dns
+		m, node := randomUpdate(t, random, serial), c.nodes[round%len(c.nodes)].dnsAddr
 		u := signUpdate(t, m, key)
 		want, got := u.send(t, bind.Addr), u.send(t, node)
 		if seen[want]++; got != want {
 			t.Fatalf("seed %d, round %d: got %s, BIND says %s to\n%v", seed, round, got, want, m)
 		}
-		if err := within(20*time.Second, func() error { return sameUpdatedZone(key, bind.Addr, node) }); err != nil {
+		if err := poll(20*time.Second, func() error { return checkSameZone(key, bind.Addr, node) }); err != nil {
 			t.Fatalf("seed %d, round %d: %v\nafter\n%v", seed, round, err, m)
 		}
 	}
@@ -65,7 +67,7 @@ func compareUpdates(t *testing.T, c *cluster, seed uint64, rounds int) {
 }
 
 // checkSameZone returns nil if BIND and the node transfer the same records.
-func sameUpdatedZone(key peertest.Key, bind, node string) error {
+func checkSameZone(key peertest.Key, bind, node string) error {
 	var zones [2]string
 	for i, addr := range []string{bind, node} {
 		records, err := peertest.Transfer(addr, "dyn.test", &key)
@@ -118,7 +120,7 @@ func randomUpdate(t *testing.T, random *rand.Rand, serial uint32) *dns.Msg {
 	return m
 }
 
-var updateVerdict = regexp.MustCompile(`\b([NY]X(DOMAIN|RRSET)|NOT(AUTH|ZONE)|REFUSED|SERVFAIL|FORMERR|BAD[A-Z]+)\b|verif\w+`)
+var updateResultPattern = regexp.MustCompile(`\b([NY]X(DOMAIN|RRSET)|NOT(AUTH|ZONE)|REFUSED|SERVFAIL|FORMERR|BAD[A-Z]+)\b|verif\w+`)
 
 // compareUpdateTool runs scripts against both servers. Each script can be repeated, in case the machine is too slow.
 func compareUpdateTool(t *testing.T, tool string, key peertest.Key, bind, node string) {
@@ -143,7 +145,7 @@ func compareUpdateTool(t *testing.T, tool string, key peertest.Key, bind, node s
 			cmd := exec.Command(tool, strings.Fields(test.flags)...)
 			cmd.Stdin = strings.NewReader(fmt.Sprintf("server %s\nzone dyn.test.\n%s\nsend\n", strings.Replace(addr, ":", " ", 1), test.script))
 			out, _ := cmd.CombinedOutput() // the exit status is compared
-			return fmt.Sprint(cmd.ProcessState, updateVerdict.FindAllString(string(out), -1))
+			return fmt.Sprint(cmd.ProcessState, updateResultPattern.FindAllString(string(out), -1))
 		}
 		eventually(t, 20*time.Second, test.script, func() error {
 			if want, got := run(bind), run(node); got != want || !strings.Contains(got, test.want) {

@@ -26,21 +26,21 @@ const (
 // runDNSCommand runs a documented command with a node's DNS address in $NS and $PORT. It retries after SERVFAIL, which
 // a busy machine can cause.
 func (c *cluster) runDNSCommand(t *testing.T, d docCommand, node int, dir string) (err error) {
-	host, port, _ := net.SplitHostPort(c.nodes[node].dns)
+	host, port, _ := net.SplitHostPort(c.nodes[node].dnsAddr)
 	session := docSession{append(c.docSession()[node], "NS="+host, "PORT="+port)}
 	for range 5 {
 		if _, err = d.check(t, session, dir); err == nil || !strings.Contains(err.Error(), "SERVFAIL") {
 			break
 		}
-		t.Log("repeating", d.at)
+		t.Log("repeating", d.position)
 	}
 	return err
 }
 
 // runTSIGCommand runs `meridian tsig`, and returns the first line of its output.
-func (c *cluster) tsig(args ...string) string {
+func (c *cluster) runTSIGCommand(args ...string) string {
 	c.t.Helper()
-	out, err := c.run(0, append([]string{"tsig"}, args...)...)
+	out, err := c.runCLI(0, append([]string{"tsig"}, args...)...)
 	if err != nil {
 		c.t.Fatal(out, err)
 	}
@@ -49,13 +49,13 @@ func (c *cluster) tsig(args ...string) string {
 }
 
 // createUpdateKey creates a TSIG key, and waits until every node has it.
-func (c *cluster) updateKey(name string, flags ...string) peertest.Key {
+func (c *cluster) createUpdateKey(name string, flags ...string) peertest.Key {
 	c.t.Helper()
-	key := peertest.Key{Name: name, Secret: c.tsig(append([]string{"create", name, "--format", "secret"}, flags...)...)}
+	key := peertest.Key{Name: name, Secret: c.runTSIGCommand(append([]string{"create", name, "--format", "secret"}, flags...)...)}
 	client := dns.Client{TsigSecret: map[string]string{name + ".": key.Secret}}
 	for _, p := range c.nodes {
 		eventually(c.t, time.Minute, p.name+" has the key", func() error {
-			_, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeSOA).SetTsig(name+".", dns.HmacSHA256, 300, 0), p.dns)
+			_, _, err := client.Exchange(new(dns.Msg).SetQuestion("example.com.", dns.TypeSOA).SetTsig(name+".", dns.HmacSHA256, 300, 0), p.dnsAddr)
 			return err
 		})
 	}
@@ -107,7 +107,7 @@ func txtUpdate(label string, op func(*dns.Msg, []dns.RR)) *dns.Msg {
 func (c *cluster) awaitTXT(t *testing.T, node int, label string, count int) {
 	t.Helper()
 	eventually(t, time.Minute, "the TXT records of "+label, func() error {
-		m, err := dns.Exchange(new(dns.Msg).SetQuestion(label+".example.com.", dns.TypeTXT), c.nodes[node].dns)
+		m, err := dns.Exchange(new(dns.Msg).SetQuestion(label+".example.com.", dns.TypeTXT), c.nodes[node].dnsAddr)
 		if err == nil && len(m.Answer) != count {
 			return fmt.Errorf("node %d answers %v", node, m.Answer)
 		}
@@ -118,24 +118,24 @@ func (c *cluster) awaitTXT(t *testing.T, node int, label string, count int) {
 func TestUpdates(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.up(steadyMonitor, 30)
+	c.startAndConfigure(steadyMonitor, 30)
 	want := func(t *testing.T, u signedUpdate, node int, rcode string) {
 		t.Helper()
-		if got := u.send(t, c.nodes[node].dns); got != rcode {
+		if got := u.send(t, c.nodes[node].dnsAddr); got != rcode {
 			t.Errorf("node %d says %s, want %s", node, got, rcode)
 		}
 	}
 	t.Run("docs", func(t *testing.T) {
 		peertest.Program(t, "nsupdate")
-		text := deployFile(t, "docs/"+updatesPage)
+		text := readRepoFile(t, "docs/"+updatesPage)
 		dir := pageDir(t, text)
 		for _, d := range docCommands(updatesPage, text) {
 			if err := c.runDNSCommand(t, d, 0, dir); err != nil {
-				t.Fatalf("%s: %v", d.at, err)
+				t.Fatalf("%s: %v", d.position, err)
 			}
 		}
 	})
-	key := c.updateKey("all", "--grant", "subtree:example.com")
+	key := c.createUpdateKey("all", "--grant", "subtree:example.com")
 	t.Run("replay", func(t *testing.T) {
 		add := signUpdate(t, txtUpdate("once", (*dns.Msg).Insert), key)
 		absent := signUpdate(t, txtUpdate("once", (*dns.Msg).NameNotUsed), key)
@@ -149,9 +149,9 @@ func TestUpdates(t *testing.T) {
 		}
 	})
 	t.Run("rate limit", func(t *testing.T) {
-		slow := c.updateKey("slow", "--grant", "*.example.com TXT", "--updates-per-minute", "1")
+		slow := c.createUpdateKey("slow", "--grant", "*.example.com TXT", "--updates-per-minute", "1")
 		eventually(t, time.Minute, "a refusal", func() error {
-			if rcode := signUpdate(t, txtUpdate("slow", (*dns.Msg).Insert), slow).send(t, c.nodes[0].dns); rcode != "REFUSED" {
+			if rcode := signUpdate(t, txtUpdate("slow", (*dns.Msg).Insert), slow).send(t, c.nodes[0].dnsAddr); rcode != "REFUSED" {
 				return fmt.Errorf("got %s", rcode)
 			}
 			return nil
@@ -159,18 +159,18 @@ func TestUpdates(t *testing.T) {
 		c.awaitTXT(t, 0, "slow", 1)
 	})
 	t.Run("roll", func(t *testing.T) {
-		next := peertest.Key{Name: key.Name, Secret: c.tsig("roll", key.Name, "--format", "secret")}
+		next := peertest.Key{Name: key.Name, Secret: c.runTSIGCommand("roll", key.Name, "--format", "secret")}
 		m := txtUpdate("www", (*dns.Msg).NameUsed)
 		want(t, signUpdate(t, m, key), 0, "NOERROR")
 		want(t, signUpdate(t, m, next), 0, "NOERROR")
-		c.tsig("retire", key.Name, "--yes")
+		c.runTSIGCommand("retire", key.Name, "--yes")
 		want(t, signUpdate(t, m, key), 0, "NOTAUTH")
 		want(t, signUpdate(t, m, next), 0, "NOERROR")
 	})
 	t.Run("secrets stay hidden", func(t *testing.T) {
 		var audit, keys any
-		c.must(c.do(0, http.MethodGet, "/audit", "", nil, &audit))
-		c.must(c.do(0, http.MethodGet, "/tsig-keys", "", nil, &keys))
+		c.must(c.callAPI(0, http.MethodGet, "/audit", "", nil, &audit))
+		c.must(c.callAPI(0, http.MethodGet, "/tsig-keys", "", nil, &keys))
 		seen := fmt.Sprint(audit, keys)
 		if !strings.Contains(seen, "actor:tsig/all") {
 			t.Errorf("the audit log does not name the key: %s", seen)
@@ -192,10 +192,10 @@ func TestUpdates(t *testing.T) {
 // updateSignedZone checks that an update to a signed zone is signed, and that CDS records cannot be updated.
 func updateSignedZone(t *testing.T, c *cluster) {
 	zone := "@ 3600 SOA ns.invalid. ops 1 3600 600 86400 301\n@ 3600 NS ns.invalid.\n"
-	c.must(c.do(0, http.MethodPut, "/zones/signed.test", "text/dns", []byte(zone), nil))
-	key := c.updateKey("signed")
+	c.must(c.callAPI(0, http.MethodPut, "/zones/signed.test", "text/dns", []byte(zone), nil))
+	key := c.createUpdateKey("signed")
 	for _, command := range []string{"zone sign signed.test --parent none", "tsig set signed --grant subtree:signed.test"} {
-		if out, err := c.run(0, strings.Fields(command)...); err != nil || strings.Count(out, "SOA minimum") != 1 {
+		if out, err := c.runCLI(0, strings.Fields(command)...); err != nil || strings.Count(out, "SOA minimum") != 1 {
 			t.Errorf("%s does not warn once of the SOA minimum: %v\n%s", command, err, out)
 		}
 	}
@@ -204,12 +204,12 @@ func updateSignedZone(t *testing.T, c *cluster) {
 		c.must(err)
 		m := new(dns.Msg).SetUpdate("signed.test.")
 		m.Insert([]dns.RR{rr})
-		if got := signUpdate(t, m, key).send(t, c.nodes[1].dns); got != want {
+		if got := signUpdate(t, m, key).send(t, c.nodes[1].dnsAddr); got != want {
 			t.Errorf("%s: got %s, want %s", record, got, want)
 		}
 	}
 	eventually(t, time.Minute, "the new record is signed", func() error {
-		m, err := dns.Exchange(new(dns.Msg).SetQuestion("new.signed.test.", dns.TypeTXT).SetEdns0(1232, true), c.nodes[2].dns)
+		m, err := dns.Exchange(new(dns.Msg).SetQuestion("new.signed.test.", dns.TypeTXT).SetEdns0(1232, true), c.nodes[2].dnsAddr)
 		if err == nil && (len(m.Answer) != 2 || m.Answer[1].Header().Rrtype != dns.TypeRRSIG) {
 			return fmt.Errorf("got %v", m)
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 // resolverProgram describes how to configure and start a caching resolver.
-type resolver struct {
+type resolverProgram struct {
 	program string
 	config  func(dir, host string, servers []string) string
 	args    func(file string) []string
@@ -24,7 +24,7 @@ type resolver struct {
 
 // resolverPrograms lists caching resolvers that honor TTLs. Each is configured to query the given servers for
 // example.com.
-var resolvers = []resolver{
+var resolverPrograms = []resolverProgram{
 	{"unbound", func(dir, host string, servers []string) string {
 		return strings.Replace(unboundConfig(dir, host, "53", servers), "server:\n", "server:\n  minimal-responses: no\n", 1)
 	}, func(file string) []string { return []string{"-d", "-c", file} }},
@@ -64,8 +64,8 @@ zone "example.com" { type static-stub; server-addresses { %s}; };
 
 // resolverClients simulates the clients behind one resolver. They query 50 new names a second, keep repeating the most
 // recent ones, and send a request to every address that they get.
-type callers struct {
-	w    *world
+type resolverClients struct {
+	w    *windowEnv
 	name string // the resolver's program
 	addr string // the resolver's address
 	ns   *namespace
@@ -90,24 +90,24 @@ type fetch struct {
 const keepFetches = 4
 
 // newResolverClients starts a resolver at host. Its clients do not query yet.
-func newCallers(w *world, r resolver, ns *namespace, host string) *callers {
+func newResolverClients(w *windowEnv, r resolverProgram, ns *namespace, host string) *resolverClients {
 	dir := w.t.TempDir()
 	var servers []string
 	for _, p := range w.nodes {
-		servers = append(servers, p.dns)
+		servers = append(servers, p.dnsAddr)
 	}
 	file := filepath.Join(dir, "conf")
 	writeFile(w.t, file, r.config(dir, host, servers))
-	program, _ := program(r.program)
+	program, _ := findProgram(r.program)
 	ns.start(nil, append([]string{program}, r.args(file)...)...)
-	return &callers{
+	return &resolverClients{
 		w: w, name: r.program, addr: host + ":53", ns: ns, fetched: map[string][]fetch{},
 		http: &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DialContext: ns.dialContext, MaxIdleConnsPerHost: 4}},
 	}
 }
 
 // start waits until the resolver has shown that it caches, and then runs the clients until the test ends.
-func (c *callers) start() {
+func (c *resolverClients) start() {
 	c.w.t.Helper()
 	conn, err := c.ns.dial("udp", c.addr)
 	c.w.must(err)
@@ -122,16 +122,16 @@ func (c *callers) start() {
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { c.every(ctx, 20*time.Millisecond, c.fresh()) })
-	running.Go(func() { c.every(ctx, 50*time.Millisecond, c.again) })
+	running.Go(func() { c.repeat(ctx, 20*time.Millisecond, c.newNameQuerier()) })
+	running.Go(func() { c.repeat(ctx, 50*time.Millisecond, c.requeryRecent) })
 	c.w.t.Cleanup(func() { cancel(); running.Wait() })
 }
 
 // repeat calls do with a connection to the resolver at the interval d until ctx is done, and records its errors.
-func (c *callers) every(ctx context.Context, d time.Duration, do func(*dns.Conn) error) {
+func (c *resolverClients) repeat(ctx context.Context, d time.Duration, do func(*dns.Conn) error) {
 	conn, err := c.ns.dial("udp", c.addr)
 	if err != nil {
-		c.note(err)
+		c.recordError(err)
 		return
 	}
 	defer conn.Close()
@@ -144,13 +144,13 @@ func (c *callers) every(ctx context.Context, d time.Duration, do func(*dns.Conn)
 		case <-tick.C:
 		}
 		if err := do(&dns.Conn{Conn: conn}); err != nil {
-			c.note(err)
+			c.recordError(err)
 		}
 	}
 }
 
 // newNameQuerier returns a function that queries a new name on each call, cycling through services and record types.
-func (c *callers) fresh() func(*dns.Conn) error {
+func (c *resolverClients) newNameQuerier() func(*dns.Conn) error {
 	ways := []struct {
 		below string
 		qtype uint16
@@ -163,7 +163,7 @@ func (c *callers) fresh() func(*dns.Conn) error {
 		way := ways[n%len(ways)]
 		n++
 		f := fetch{name: fmt.Sprintf("n%d.%s", n, way.below), qtype: way.qtype}
-		hosts, err := c.call(conn, &f)
+		hosts, err := c.queryAndVisit(conn, &f)
 		if err != nil {
 			return err
 		}
@@ -179,7 +179,7 @@ func (c *callers) fresh() func(*dns.Conn) error {
 }
 
 // requeryRecent repeats the most recent queries that returned one of the first two sites.
-func (c *callers) again(conn *dns.Conn) error {
+func (c *resolverClients) requeryRecent(conn *dns.Conn) error {
 	c.mu.Lock()
 	var list []fetch
 	for _, s := range c.w.sites[:2] {
@@ -187,7 +187,7 @@ func (c *callers) again(conn *dns.Conn) error {
 	}
 	c.mu.Unlock()
 	for _, f := range list {
-		if _, err := c.call(conn, &f); err != nil {
+		if _, err := c.queryAndVisit(conn, &f); err != nil {
 			return err
 		}
 	}
@@ -195,7 +195,7 @@ func (c *callers) again(conn *dns.Conn) error {
 }
 
 // queryAndVisit queries the resolver, and sends a request to each site whose address is in any section of the response.
-func (c *callers) call(conn *dns.Conn, f *fetch) (hosts []string, err error) {
+func (c *resolverClients) queryAndVisit(conn *dns.Conn, f *fetch) (hosts []string, err error) {
 	q := new(dns.Msg).SetQuestion(f.name, f.qtype)
 	q.SetEdns0(1232, false)
 	f.asked = time.Now()
@@ -217,7 +217,7 @@ func (c *callers) call(conn *dns.Conn, f *fetch) (hosts []string, err error) {
 	for i, section := range [][]dns.RR{m.Answer, m.Ns, m.Extra} {
 		for _, rr := range section {
 			for _, host := range hostsIn(rr) {
-				if c.w.at(host) != nil && !given[host] {
+				if c.w.siteAt(host) != nil && !given[host] {
 					given[host] = true
 					hosts = append(hosts, host)
 					f.direct = f.direct || i == 0
@@ -251,7 +251,7 @@ func hostsIn(rr dns.RR) (list []string) {
 }
 
 // visit sends a site a request that identifies the resolver and the query.
-func (c *callers) visit(host string, f *fetch) error {
+func (c *resolverClients) visit(host string, f *fetch) error {
 	req, err := http.NewRequest(http.MethodGet, "http://"+host+"/", nil)
 	if err != nil {
 		return err
@@ -266,14 +266,14 @@ func (c *callers) visit(host string, f *fetch) error {
 	return res.Body.Close()
 }
 
-func (c *callers) note(err error) {
+func (c *resolverClients) recordError(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.problem = errors.Join(c.problem, err)
 }
 
 // takeErrors returns and clears the recorded errors.
-func (c *callers) trouble() error {
+func (c *resolverClients) takeErrors() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	err := c.problem
@@ -282,7 +282,7 @@ func (c *callers) trouble() error {
 }
 
 // lastDirectFetch returns the last fetch that had a site's address in its answer section.
-func (c *callers) latest(host string) (last fetch) {
+func (c *resolverClients) lastDirectFetch(host string) (last fetch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, f := range c.fetched[host] {
@@ -294,23 +294,23 @@ func (c *callers) latest(host string) (last fetch) {
 }
 
 // nodeObserver sends a node 200 queries a second, for one name of each service, and records when its answers change.
-type lookout struct {
+type nodeObserver struct {
 	mu    sync.Mutex
-	spans map[string][]span // by query name, in time order
+	spans map[string][]answerSpan // by query name, in time order
 }
 
 // answerSpan is a period in which a node gave the same address.
-type span struct {
+type answerSpan struct {
 	host        string
 	first, last time.Time
 }
 
 // observeNode starts observing node i, and returns a function that stops it.
-func (w *world) lookout(i int) (*lookout, func()) {
+func (w *windowEnv) observeNode(i int) (*nodeObserver, func()) {
 	w.t.Helper()
-	conn, err := w.caches[0].ns.dial("udp", w.nodes[i].dns)
+	conn, err := w.resolvers[0].ns.dial("udp", w.nodes[i].dnsAddr)
 	w.must(err)
-	out := &lookout{spans: map[string][]span{}}
+	out := &nodeObserver{spans: map[string][]answerSpan{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -336,14 +336,14 @@ func (w *world) lookout(i int) (*lookout, func()) {
 			}
 			var m dns.Msg
 			if err == nil && m.Unpack(buf[:n]) == nil && len(m.Question) == 1 {
-				out.saw(m.Question[0].Name, strings.Join(addresses(&m), " "), time.Now())
+				out.record(m.Question[0].Name, strings.Join(answerAddresses(&m), " "), time.Now())
 			}
 		}
 	})
 	return out, func() { cancel(); running.Wait() }
 }
 
-func (o *lookout) saw(name, host string, at time.Time) {
+func (o *nodeObserver) record(name, host string, at time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	list := o.spans[name]
@@ -351,12 +351,12 @@ func (o *lookout) saw(name, host string, at time.Time) {
 		list[n-1].last = at
 		return
 	}
-	o.spans[name] = append(list, span{host, at, at})
+	o.spans[name] = append(list, answerSpan{host, at, at})
 }
 
 // departure returns the times of the node's last answer with an address and its first without it. Both are zero if the
 // address has not left.
-func (o *lookout) left(host string) (last, without time.Time) {
+func (o *nodeObserver) departure(host string) (last, without time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, list := range o.spans {

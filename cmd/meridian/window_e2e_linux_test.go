@@ -20,59 +20,59 @@ const (
 	// maxPadding is the longest that a window may outlast its last client, if a resolver fetched within recentFetch
 	// before the publication. It allows for recentFetch, the clients' 50 ms interval, and resolvers that count whole
 	// seconds.
-	unpadded = 1250 * time.Millisecond
-	lately   = 100 * time.Millisecond
+	maxPadding  = 1250 * time.Millisecond
+	recentFetch = 100 * time.Millisecond
 	// tolerance is the most that reported and observed times may differ.
-	agree = 250 * time.Millisecond
+	tolerance = 250 * time.Millisecond
 )
 
 // departureKind is one way in which regions leave the answers.
-type windowKind struct {
+type departureKind struct {
 	name    string
-	regions func(w *world, run int) []*site
+	regions func(w *windowEnv, run int) []*site
 	// begin removes the regions. It returns functions that read a region's window from the API and that undo the
 	// removal.
-	begin func(w *world, run int, regions []*site) (report func(*site) (windowReport, error), undo func())
+	begin func(w *windowEnv, run int, regions []*site) (report func(*site) (windowReport, error), undo func())
 }
 
 // oneRegion selects one of the two preferred sites, alternating between runs.
-func one(w *world, run int) []*site { return w.sites[run%2 : run%2+1] }
-func both(w *world, _ int) []*site  { return w.sites[:2] }
+func oneRegion(w *windowEnv, run int) []*site { return w.sites[run%2 : run%2+1] }
+func bothRegions(w *windowEnv, _ int) []*site { return w.sites[:2] }
 
 // byDrain returns a begin function that drains the target that it computes from the regions.
-func drains(target func([]*site) string) func(*world, int, []*site) (func(*site) (windowReport, error), func()) {
-	return func(w *world, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
+func byDrain(target func([]*site) string) func(*windowEnv, int, []*site) (func(*site) (windowReport, error), func()) {
+	return func(w *windowEnv, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
 		id, _ := w.drain(0, target(regions))
-		return func(*site) (windowReport, error) { return w.control(id) }, func() { w.lift(0, id) }
+		return func(*site) (windowReport, error) { return w.controlWindow(id) }, func() { w.lift(0, id) }
 	}
 }
 
 // byFailure is a begin function that makes the regions' health checks fail.
-func fails(w *world, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
+func byFailure(w *windowEnv, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
 	began := time.Now()
 	for _, s := range regions {
-		s.breaks(true)
+		s.setUnhealthy(true)
 	}
-	return func(s *site) (windowReport, error) { return w.failover(s, began) }, func() {
+	return func(s *site) (windowReport, error) { return w.failoverWindow(s, began) }, func() {
 		for _, s := range regions {
-			s.breaks(false)
+			s.setUnhealthy(false)
 		}
-		w.renew()
+		w.renewEndpoints()
 	}
 }
 
 // byDrill is a begin function that evacuates a region with a drill, which lasts until it is aborted.
-func drilled(w *world, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
+func byDrill(w *windowEnv, _ int, regions []*site) (func(*site) (windowReport, error), func()) {
 	plan := "away-" + regions[0].name
-	w.must(w.do(0, http.MethodPut, "/drill-plans/"+plan, "application/json", fmt.Appendf(nil, `{"name":%q,"evacuate":["region/%s"],"hold":"5m"}`, plan, regions[0].name), nil))
+	w.must(w.callAPI(0, http.MethodPut, "/drill-plans/"+plan, "application/json", fmt.Appendf(nil, `{"name":%q,"evacuate":["region/%s"],"hold":"5m"}`, plan, regions[0].name), nil))
 	var run struct{ ID string }
-	w.must(w.do(0, http.MethodPost, "/drills", "application/json", fmt.Appendf(nil, `{"plan":%q}`, plan), &run))
+	w.must(w.callAPI(0, http.MethodPost, "/drills", "application/json", fmt.Appendf(nil, `{"plan":%q}`, plan), &run))
 	id := ""
 	eventually(w.t, 30*time.Second, "the drill's drain", func() error {
 		var list struct {
 			Items []struct{ ID, Drill, Phase string }
 		}
-		if err := w.do(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
+		if err := w.callAPI(0, http.MethodGet, "/controls", "", nil, &list); err != nil {
 			return err
 		}
 		for _, c := range list.Items {
@@ -83,22 +83,22 @@ func drilled(w *world, _ int, regions []*site) (func(*site) (windowReport, error
 		}
 		return fmt.Errorf("the drill %s drains nothing yet", run.ID)
 	})
-	return func(*site) (windowReport, error) { return w.control(id) }, func() {
-		w.must(w.do(0, http.MethodPost, "/drills/"+run.ID+"/abort", "", nil, nil))
-		w.reported(run.ID)
+	return func(*site) (windowReport, error) { return w.controlWindow(id) }, func() {
+		w.must(w.callAPI(0, http.MethodPost, "/drills/"+run.ID+"/abort", "", nil, nil))
+		w.awaitAndCheckReport(run.ID)
 	}
 }
 
 // awaitAndCheckReport waits for a report, and checks its nodes' observations.
-func (w *world) reported(id string) {
+func (w *windowEnv) awaitAndCheckReport(id string) {
 	w.t.Helper()
-	var r evacuation
-	eventually(w.t, 30*time.Second, "the report "+id, func() error { return w.do(0, http.MethodGet, "/reports/"+id, "", nil, &r) })
-	w.seen(&r)
+	var r evacuationReport
+	eventually(w.t, 30*time.Second, "the report "+id, func() error { return w.callAPI(0, http.MethodGet, "/reports/"+id, "", nil, &r) })
+	w.checkObservations(&r)
 }
 
 // evacuationReport holds the fields of a drill or failover report that the tests read.
-type evacuation struct {
+type evacuationReport struct {
 	ID, Kind string
 	At       struct{ First, Decided, Published, Closed time.Time }
 	Nodes    []struct {
@@ -110,7 +110,7 @@ type evacuation struct {
 
 // checkObservations checks that each node answered all of its peers' queries, and was not seen with the old answer
 // after its reported publication.
-func (w *world) seen(r *evacuation) {
+func (w *windowEnv) checkObservations(r *evacuationReport) {
 	w.t.Helper()
 	if len(r.Nodes) != len(w.nodes) {
 		w.t.Errorf("the report %s has %d nodes", r.ID, len(r.Nodes))
@@ -119,20 +119,20 @@ func (w *world) seen(r *evacuation) {
 		if n.Asked == 0 || n.Answered != n.Asked {
 			w.t.Errorf("the report %s says that %s answered %d of %d questions", r.ID, n.Node, n.Answered, n.Asked)
 		}
-		if n.LastSeenAt.Sub(n.PublishedAt) > agree {
-			w.t.Errorf("the report %s says that %s published at %v, and was seen to name what had left at %v", r.ID, n.Node, milli(n.PublishedAt), milli(n.LastSeenAt))
+		if n.LastSeenAt.Sub(n.PublishedAt) > tolerance {
+			w.t.Errorf("the report %s says that %s published at %v, and was seen to name what had left at %v", r.ID, n.Node, formatMillis(n.PublishedAt), formatMillis(n.LastSeenAt))
 		}
 	}
 }
 
 // testFailoverReports checks the reports of the automatic failovers.
-func (w *world) failovers(t *testing.T) {
-	var list struct{ Items []evacuation }
+func (w *windowEnv) testFailoverReports(t *testing.T) {
+	var list struct{ Items []evacuationReport }
 	eventually(t, 2*time.Minute, "a report of a failover", func() error {
-		if err := w.do(0, http.MethodGet, "/reports", "", nil, &list); err != nil {
+		if err := w.callAPI(0, http.MethodGet, "/reports", "", nil, &list); err != nil {
 			return err
 		}
-		list.Items = slices.DeleteFunc(list.Items, func(r evacuation) bool { return r.Kind != "failover" })
+		list.Items = slices.DeleteFunc(list.Items, func(r evacuationReport) bool { return r.Kind != "failover" })
 		if len(list.Items) == 0 { // failures within ten seconds share a report
 			return errors.New("there is none")
 		}
@@ -141,12 +141,12 @@ func (w *world) failovers(t *testing.T) {
 	known := 0
 	for i := range list.Items {
 		r := &list.Items[i]
-		w.seen(r)
+		w.checkObservations(r)
 		if !r.At.First.IsZero() {
 			known++
 		}
 		if r.At.First.After(r.At.Decided) {
-			t.Errorf("the report %s says that the first probe failed at %v, and that it was decided at %v", r.ID, milli(r.At.First), milli(r.At.Decided))
+			t.Errorf("the report %s says that the first probe failed at %v, and that it was decided at %v", r.ID, formatMillis(r.At.First), formatMillis(r.At.Decided))
 		}
 	}
 	if known == 0 {
@@ -154,36 +154,36 @@ func (w *world) failovers(t *testing.T) {
 	}
 }
 
-var windowKinds = []windowKind{
-	{"planned drain", one, drains(func(r []*site) string { return "region/" + r[0].name })},
-	{"automatic failover", one, fails},
-	{"provider drained", both, drains(func(r []*site) string { return "provider/" + r[0].provider })},
-	{"provider outage", both, fails},
-	{"drill", one, drilled},
+var departureKinds = []departureKind{
+	{"planned drain", oneRegion, byDrain(func(r []*site) string { return "region/" + r[0].name })},
+	{"automatic failover", oneRegion, byFailure},
+	{"provider drained", bothRegions, byDrain(func(r []*site) string { return "provider/" + r[0].provider })},
+	{"provider outage", bothRegions, byFailure},
+	{"drill", oneRegion, byDrill},
 }
 
 func TestE2EWindowBehindResolvers(t *testing.T) {
-	if runs() == 1 {
+	if e2eRuns() == 1 {
 		t.Skip("part of make e2e: its times want a machine that does little else")
 	}
-	w := newWorld(t)
-	for _, k := range windowKinds {
-		w.part(k.name, func(t *testing.T) {
+	w := newWindowEnv(t)
+	for _, k := range departureKinds {
+		w.subtest(k.name, func(t *testing.T) {
 			out := windowResults{last: map[string][]time.Duration{}}
-			for run := range runs() {
-				w.window(t, k, run, &out)
+			for run := range e2eRuns() {
+				w.measureWindow(t, k, run, &out)
 			}
 			out.print(t, k.name)
 		})
 	}
-	w.part("reports of failovers", w.failovers)
-	w.part("a node that is cut off", w.cutOff)
-	w.part("publication", w.publication)
-	w.part("static records", w.static)
+	w.subtest("reports of failovers", w.testFailoverReports)
+	w.subtest("a node that is cut off", w.testPartitionedNode)
+	w.subtest("publication", w.testPublicationDelay)
+	w.subtest("static records", w.testStaticRecordWarnings)
 }
 
 // subtest runs do as a subtest, and directs the environment's failures to it meanwhile.
-func (w *world) part(name string, do func(*testing.T)) {
+func (w *windowEnv) subtest(name string, do func(*testing.T)) {
 	whole := w.t
 	defer func() { w.t = whole }()
 	whole.Run(name, func(t *testing.T) {
@@ -200,25 +200,25 @@ type windowResults struct {
 }
 
 func (r *windowResults) print(t *testing.T, kind string) {
-	for _, res := range resolvers {
-		percentiles(t, kind+", behind "+res.program+": last client at the region relative to the reported end of the window", r.last[res.program])
+	for _, res := range resolverPrograms {
+		logPercentiles(t, kind+", behind "+res.program+": last client at the region relative to the reported end of the window", r.last[res.program])
 	}
 	if len(r.latest) == 0 {
 		t.Fatal("in no run had a resolver fetched just before the publication")
 	}
-	percentiles(t, kind+", the last of unbound and kresd, when they fetched in the 100 ms before publication", r.latest)
-	percentiles(t, kind+", a node's publication as observed less as reported", r.observed)
+	logPercentiles(t, kind+", the last of unbound and kresd, when they fetched in the 100 ms before publication", r.latest)
+	logPercentiles(t, kind+", a node's publication as observed less as reported", r.observed)
 }
 
 // measureWindow removes regions once, waits for their windows to close, and checks them.
-func (w *world) window(t *testing.T, k windowKind, run int, out *windowResults) {
+func (w *windowEnv) measureWindow(t *testing.T, k departureKind, run int, out *windowResults) {
 	t.Helper()
-	w.settled()
+	w.awaitSteadyState()
 	regions := k.regions(w, run)
-	watches := make([]*lookout, len(w.nodes))
+	watches := make([]*nodeObserver, len(w.nodes))
 	stops := make([]func(), len(w.nodes))
 	for i := range w.nodes {
-		watches[i], stops[i] = w.lookout(i)
+		watches[i], stops[i] = w.observeNode(i)
 	}
 	defer func() {
 		for _, stop := range stops {
@@ -228,7 +228,7 @@ func (w *world) window(t *testing.T, k windowKind, run int, out *windowResults) 
 	eventually(t, 30*time.Second, "each node answers each region", func() error {
 		for i, o := range watches {
 			for _, s := range regions {
-				if !o.seen(s.host) {
+				if !o.currentlyAnswers(s.host) {
 					return fmt.Errorf("%s does not answer %s", w.nodes[i].name, s.name)
 				}
 			}
@@ -251,27 +251,27 @@ func (w *world) window(t *testing.T, k windowKind, run int, out *windowResults) 
 	}
 	for i, s := range regions {
 		after, err := report(s)
-		if apart := after.ClosesAt.Sub(reports[i].ClosesAt); err != nil || after.State != "drained" || apart.Abs() > agree {
+		if apart := after.ClosesAt.Sub(reports[i].ClosesAt); err != nil || after.State != "drained" || apart.Abs() > tolerance {
 			t.Errorf("run %d, %s: the window was %+v and is %+v a second after it closed, %v", run, s.name, reports[i], after, err)
 		} else if apart > 0 {
 			after.ClosesAt = reports[i].ClosesAt // nodes report ages, not times, so use the earlier reading
 		}
-		w.judge(t, fmt.Sprintf("%s %d, %s", k.name, run, s.name), s, &after, watches, out)
+		w.checkWindow(t, fmt.Sprintf("%s %d, %s", k.name, run, s.name), s, &after, watches, out)
 	}
-	for _, c := range w.caches {
-		if err := c.trouble(); err != nil {
+	for _, c := range w.resolvers {
+		if err := c.takeErrors(); err != nil {
 			t.Errorf("%s %d: %v", k.name, run, err)
 		}
 	}
 }
 
 // checkWindow compares a region's reported window with its server's hits and each node's observed answers.
-func (w *world) judge(t *testing.T, what string, s *site, r *windowReport, watches []*lookout, out *windowResults) {
+func (w *windowEnv) checkWindow(t *testing.T, what string, s *site, r *windowReport, watches []*nodeObserver, out *windowResults) {
 	t.Helper()
 	if r.MaxTTL != windowTTL {
 		t.Errorf("%s: the largest TTL handed out is reported as %d", what, r.MaxTTL)
 	}
-	if r.CommittedAt.Before(r.DecidedAt.Add(-agree)) || r.PublishedAt.Before(r.CommittedAt) {
+	if r.CommittedAt.Before(r.DecidedAt.Add(-tolerance)) || r.PublishedAt.Before(r.CommittedAt) {
 		t.Errorf("%s: decided %v, committed %v, published %v", what, r.DecidedAt, r.CommittedAt, r.PublishedAt)
 	}
 	for i, o := range watches {
@@ -281,27 +281,27 @@ func (w *world) judge(t *testing.T, what string, s *site, r *windowReport, watch
 			continue
 		}
 		node := r.Nodes[n]
-		last, without := o.left(s.host)
-		if apart := without.Sub(node.PublishedAt); without.IsZero() || apart.Abs() > agree || last.Sub(node.PublishedAt) > agree {
-			t.Errorf("%s: %s reports that it published at %v; its last answer with the region came at %v, the first without it at %v", what, node.Node, milli(node.PublishedAt), milli(last), milli(without))
+		last, without := o.departure(s.host)
+		if apart := without.Sub(node.PublishedAt); without.IsZero() || apart.Abs() > tolerance || last.Sub(node.PublishedAt) > tolerance {
+			t.Errorf("%s: %s reports that it published at %v; its last answer with the region came at %v, the first without it at %v", what, node.Node, formatMillis(node.PublishedAt), formatMillis(last), formatMillis(without))
 		} else {
 			out.observed = append(out.observed, apart)
 		}
-		if !node.LastAnswerAt.IsZero() && (last.Sub(node.LastAnswerAt) > agree || node.LastAnswerAt.Sub(node.PublishedAt) > agree) {
-			t.Errorf("%s: %s reports its last answer at %v; one came at %v, and it published at %v", what, node.Node, milli(node.LastAnswerAt), milli(last), milli(node.PublishedAt))
+		if !node.LastAnswerAt.IsZero() && (last.Sub(node.LastAnswerAt) > tolerance || node.LastAnswerAt.Sub(node.PublishedAt) > tolerance) {
+			t.Errorf("%s: %s reports its last answer at %v; one came at %v, and it published at %v", what, node.Node, formatMillis(node.LastAnswerAt), formatMillis(last), formatMillis(node.PublishedAt))
 		}
 	}
 	var latest time.Duration
 	fetched := false
-	for _, c := range w.caches {
-		hit := s.last(c.name)
+	for _, c := range w.resolvers {
+		hit := s.lastHit(c.name)
 		rel := hit.at.Sub(r.ClosesAt)
 		out.last[c.name] = append(out.last[c.name], rel)
 		if rel > 0 {
-			t.Errorf("%s: a client of %s came %v after the window had closed at %v (published %v): it had asked for %s", what, c.name, rel, milli(r.ClosesAt), milli(r.PublishedAt), hit.question)
+			t.Errorf("%s: a client of %s came %v after the window had closed at %v (published %v): it had asked for %s", what, c.name, rel, formatMillis(r.ClosesAt), formatMillis(r.PublishedAt), hit.question)
 		}
 		// BIND drops a record up to a second before its TTL ends, so it cannot show padding.
-		if f := c.latest(s.host); c.name != "named" && f.asked.After(r.PublishedAt.Add(-lately)) {
+		if f := c.lastDirectFetch(s.host); c.name != "named" && f.asked.After(r.PublishedAt.Add(-recentFetch)) {
 			if !fetched || rel > latest {
 				latest = rel
 			}
@@ -310,14 +310,14 @@ func (w *world) judge(t *testing.T, what string, s *site, r *windowReport, watch
 	}
 	if fetched {
 		out.latest = append(out.latest, latest)
-		if latest < -unpadded {
+		if latest < -maxPadding {
 			t.Errorf("%s: the last client came %v before the window closed, which was too careful", what, -latest)
 		}
 	}
 }
 
 // currentlyAnswers reports whether the node's latest answer for some name is host.
-func (o *lookout) seen(host string) bool {
+func (o *nodeObserver) currentlyAnswers(host string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, list := range o.spans {
@@ -329,20 +329,20 @@ func (o *lookout) seen(host string) bool {
 }
 
 // formatMillis formats a time of day with milliseconds.
-func milli(t time.Time) string { return t.Local().Format("15:04:05.000") }
+func formatMillis(t time.Time) string { return t.Local().Format("15:04:05.000") }
 
 // testPartitionedNode drains a region while one node is cut off from its peers but still answers clients.
-func (w *world) cutOff(t *testing.T) {
-	w.settled()
+func (w *windowEnv) testPartitionedNode(t *testing.T) {
+	w.awaitSteadyState()
 	lead := w.leader()
 	cut, ask := (lead+1)%len(w.nodes), (lead+2)%len(w.nodes)
 	p := w.nodes[cut]
-	p.ns.must(lookPeer(t, "nft"), "table ip cut { chain in { type filter hook input priority 0; tcp dport 7300 drop; tcp sport 7300 drop; }; chain out { type filter hook output priority 0; tcp dport 7300 drop; tcp sport 7300 drop; }; }")
-	mend := func() { _ = p.ns.command("nft", "delete", "table", "ip", "cut").Run() }
-	defer mend()
+	p.ns.mustRun(requireProgram(t, "nft"), "table ip cut { chain in { type filter hook input priority 0; tcp dport 7300 drop; tcp sport 7300 drop; }; chain out { type filter hook output priority 0; tcp dport 7300 drop; tcp sport 7300 drop; }; }")
+	reconnect := func() { _ = p.ns.command("nft", "delete", "table", "ip", "cut").Run() }
+	defer reconnect()
 	east := w.sites[0]
 	answers := func(i int) string {
-		list, err := w.direct(i)
+		list, err := w.queryNodeDirectly(i)
 		if err != nil {
 			return err.Error()
 		}
@@ -351,7 +351,7 @@ func (w *world) cutOff(t *testing.T) {
 	id, _ := w.drain(ask, "region/"+east.name)
 	defer w.lift(ask, id)
 	eventually(t, 60*time.Second, "the window is incomplete for the node that is cut off", func() error {
-		r, err := w.control(id)
+		r, err := w.controlWindow(id)
 		if err != nil {
 			return err
 		}
@@ -370,10 +370,10 @@ func (w *world) cutOff(t *testing.T) {
 			t.Errorf("%s answers %s", n.name, a)
 		}
 	}
-	mend()
+	reconnect()
 	var r windowReport
 	eventually(t, 60*time.Second, "the window closes when the node is back", func() (err error) {
-		if r, err = w.control(id); err == nil && r.State != "drained" {
+		if r, err = w.controlWindow(id); err == nil && r.State != "drained" {
 			err = fmt.Errorf("it is %+v", r)
 		}
 		return err
@@ -381,22 +381,22 @@ func (w *world) cutOff(t *testing.T) {
 	if a := answers(cut); a == east.host {
 		t.Errorf("%s still answers %s", p.name, a)
 	}
-	for _, c := range w.caches {
-		if hit := east.last(c.name); hit.at.After(r.ClosesAt) {
+	for _, c := range w.resolvers {
+		if hit := east.lastHit(c.name); hit.at.After(r.ClosesAt) {
 			t.Errorf("a client of %s came %v after the window had closed: it had asked for %s", c.name, hit.at.Sub(r.ClosesAt), hit.question)
 		}
 	}
 }
 
 // testPublicationDelay measures the time from a drain's commit to its publication on each node.
-func (w *world) publication(t *testing.T) {
+func (w *windowEnv) testPublicationDelay(t *testing.T) {
 	var nodes, all []time.Duration
-	for range min(50, 2*runs()) {
-		w.settled()
+	for range min(50, 2*e2eRuns()) {
+		w.awaitSteadyState()
 		id, _ := w.drain(0, "region/"+w.sites[0].name)
 		var r windowReport
 		eventually(t, 60*time.Second, "the drain is published", func() (err error) {
-			if r, err = w.control(id); err == nil && (r.PublishedAt.IsZero() || r.CommittedAt.IsZero()) {
+			if r, err = w.controlWindow(id); err == nil && (r.PublishedAt.IsZero() || r.CommittedAt.IsZero()) {
 				err = errors.New("not yet")
 			}
 			return err
@@ -407,29 +407,29 @@ func (w *world) publication(t *testing.T) {
 		all = append(all, r.PublishedAt.Sub(r.CommittedAt))
 		w.lift(0, id)
 	}
-	percentiles(t, "a drain's commit to a node's publication", nodes)
-	percentiles(t, "a drain's commit to the publication on the last of five nodes", all)
+	logPercentiles(t, "a drain's commit to a node's publication", nodes)
+	logPercentiles(t, "a drain's commit to the publication on the last of five nodes", all)
 }
 
 // drain drains a target through node i, and returns the control's ID and the API's warnings.
-func (w *world) drain(i int, target string) (id string, warnings []string) {
+func (w *windowEnv) drain(i int, target string) (id string, warnings []string) {
 	w.t.Helper()
 	var made struct {
 		ID       string
 		Warnings []string
 	}
-	w.must(w.do(i, http.MethodPost, "/controls", "application/json", fmt.Appendf(nil, `{"target":%q,"action":"drain","reason":"test of windows"}`, target), &made))
+	w.must(w.callAPI(i, http.MethodPost, "/controls", "application/json", fmt.Appendf(nil, `{"target":%q,"action":"drain","reason":"test of windows"}`, target), &made))
 	return made.ID, made.Warnings
 }
 
-func (w *world) lift(i int, id string) {
+func (w *windowEnv) lift(i int, id string) {
 	w.t.Helper()
-	w.must(w.do(i, http.MethodDelete, "/controls/"+id, "", nil, nil))
+	w.must(w.callAPI(i, http.MethodDelete, "/controls/"+id, "", nil, nil))
 }
 
 // testStaticRecordWarnings checks that static records still lead clients to a drained region, and that the drain warns
 // of them.
-func (w *world) static(t *testing.T) {
+func (w *windowEnv) testStaticRecordWarnings(t *testing.T) {
 	id, warnings := w.drain(0, "region/"+w.sites[1].name)
 	w.lift(0, id)
 	if all := strings.Join(warnings, "\n"); strings.Contains(all, legacyName) {
@@ -442,10 +442,10 @@ func (w *world) static(t *testing.T) {
 		if !slices.ContainsFunc(warnings, func(s string) bool { return strings.Contains(s, legacyName) && strings.Contains(s, kind) }) {
 			t.Errorf("nothing warns of the %s record of %s: %q", kind, legacyName, warnings)
 		}
-		for _, c := range w.caches {
+		for _, c := range w.resolvers {
 			conn, err := c.ns.dial("udp", c.addr)
 			w.must(err)
-			hosts, err := c.call(&dns.Conn{Conn: conn}, &fetch{name: legacyName + ".", qtype: qtype})
+			hosts, err := c.queryAndVisit(&dns.Conn{Conn: conn}, &fetch{name: legacyName + ".", qtype: qtype})
 			conn.Close()
 			if err != nil || !slices.Equal(hosts, []string{w.sites[0].host}) {
 				t.Errorf("%s gives %v of %s %s, %v", c.name, hosts, legacyName, kind, err)

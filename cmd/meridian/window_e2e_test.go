@@ -17,84 +17,84 @@ func TestE2EWindow(t *testing.T) {
 	t.Parallel()
 	const seconds = 2
 	c := newCluster(t)
-	c.up(fast, seconds)
+	c.startAndConfigure(fastMonitor, seconds)
 	events := c.events(1)
-	stop := c.load(0, 1, 2)
+	stop := c.startLoad(0, 1, 2)
 	r := c.regions[0]
-	out, err := c.run(1, "drain", "region/"+r.name, "--reason", "rehearsal", "--wait")
+	out, err := c.runCLI(1, "drain", "region/"+r.name, "--reason", "rehearsal", "--wait")
 	done := time.Now()
 	if err != nil || !strings.Contains(out, "\ndraining: the TTL window closes at ") || !strings.HasSuffix(out, "\ndrained: cached answers have expired at every resolver that honours TTLs\n") {
 		t.Fatalf("%v: %s", err, out)
 	}
-	askers := stop()
-	list := into[api.ControlList](t, c, 2, "/controls")
-	v := into[api.Control](t, c, 2, "/controls/"+list.Items[0].Id)
+	loads := stop()
+	list := getJSON[api.ControlList](t, c, 2, "/controls")
+	v := getJSON[api.Control](t, c, 2, "/controls/"+list.Items[0].Id)
 	w := v.Window
 	if w.State != api.WindowStateDrained || w.MaxTTL != seconds || len(w.Nodes) != 3 || w.CommittedAt.IsZero() || w.DecidedAt.IsZero() || w.ClosesAt.After(done.Add(time.Second)) {
 		t.Fatalf("the window is %+v", w)
 	}
-	for i, a := range askers {
+	for i, a := range loads {
 		at := slices.IndexFunc(w.Nodes, func(n api.NodeWindow) bool { return n.Node == c.nodes[i].name })
 		n := w.Nodes[at]
-		if last := a.seen(r.host()); last.Add(seconds * time.Second).After(n.ClosesAt) {
+		if last := a.lastSeen(r.host()); last.Add(seconds * time.Second).After(n.ClosesAt) {
 			t.Errorf("node %s answered with it at %v, and its window of %d s closed at %v", n.Node, last, seconds, n.ClosesAt)
 		}
 		if n.LastAnswerAt.IsZero() || n.LastAnswerAt.After(n.PublishedAt.Add(10*time.Millisecond)) {
 			t.Errorf("node %s gave its last answer at %v and published at %v", n.Node, n.LastAnswerAt, n.PublishedAt)
 		}
 	}
-	told := map[string]bool{}
-	for len(told) < 2 {
+	announced := map[string]bool{}
+	for len(announced) < 2 {
 		select {
 		case e := <-events:
 			if e.Type == "window" && e.Object == "control/"+v.Id {
-				told[strings.SplitN(e.Text, "; ", 2)[0]] = true
+				announced[strings.SplitN(e.Text, "; ", 2)[0]] = true
 			}
 		case <-time.After(20 * time.Second):
-			t.Fatalf("events tell of %v", told)
+			t.Fatalf("events tell of %v", announced)
 		}
 	}
 
 	body := fmt.Sprintf(`{"client":"91.10.3.77","endpoint":%q,"source":"nginx","at":%q}`, r.host(), w.ClosesAt.Add(time.Second).Format(time.RFC3339Nano))
-	c.must(c.do(0, http.MethodPut, "/observations", "application/x-ndjson", []byte(body), nil))
-	if out, err := c.run(2, "residual", v.Id); err != nil || !strings.Contains(out, "91.10.3.0/24") || !strings.Contains(out, "DE") {
+	c.must(c.callAPI(0, http.MethodPut, "/observations", "application/x-ndjson", []byte(body), nil))
+	if out, err := c.runCLI(2, "residual", v.Id); err != nil || !strings.Contains(out, "91.10.3.0/24") || !strings.Contains(out, "DE") {
 		t.Errorf("%v: %s", err, out)
 	}
 
 	// While a node is down, the window is incomplete and names it. It closes once the node is back.
-	if out, err := c.run(0, "undrain", "region/"+r.name); err != nil {
+	if out, err := c.runCLI(0, "undrain", "region/"+r.name); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	gone := (c.leader() + 1) % 3
 	asked := (gone + 1) % 3
 	c.nodes[gone].kill()
-	out, err = c.run(asked, "drain", "region/"+r.name, "--reason", "rehearsal", "-o", "json")
+	out, err = c.runCLI(asked, "drain", "region/"+r.name, "--reason", "rehearsal", "-o", "json")
 	c.must(err)
 	if !strings.Contains(out, `"incomplete"`) {
 		t.Errorf("the drain without a node is %s", out)
 	}
-	list = into[api.ControlList](t, c, asked, "/controls")
+	list = getJSON[api.ControlList](t, c, asked, "/controls")
 	id := list.Items[0].Id
-	if v := into[api.Control](t, c, asked, "/controls/"+id); v.Window.State != api.WindowStateIncomplete || !v.Window.ClosesAt.IsZero() {
+	if v := getJSON[api.Control](t, c, asked, "/controls/"+id); v.Window.State != api.WindowStateIncomplete || !v.Window.ClosesAt.IsZero() {
 		t.Errorf("the window is %+v", v.Window)
 	}
-	if out, err := c.run(asked, "get", "control", id); err != nil || !strings.Contains(out, "\nincomplete: "+c.nodes[gone].name+" cannot be reached\n") {
+	if out, err := c.runCLI(asked, "get", "control", id); err != nil || !strings.Contains(out, "\nincomplete: "+c.nodes[gone].name+" cannot be reached\n") {
 		t.Errorf("%v: %s", err, out)
 	}
 	c.start(gone)
 	eventually(t, 60*time.Second, "the window closes when the node is back", func() error {
 		var v api.Control
-		if err := c.do(asked, http.MethodGet, "/controls/"+id, "", nil, &v); err != nil || v.Window.State != api.WindowStateDrained {
+		if err := c.callAPI(asked, http.MethodGet, "/controls/"+id, "", nil, &v); err != nil || v.Window.State != api.WindowStateDrained {
 			return fmt.Errorf("%v: %+v", err, v.Window)
 		}
 		return nil
 	})
 
 	b := c.regions[1]
-	b.breaks(t)
+	b.fail(t)
 	eventually(t, 60*time.Second, "a failover has a window on every node", func() error {
 		var list api.DepartureList
-		if err := c.do(asked, http.MethodGet, "/windows", "", nil, &list); err != nil {
+		if err := c.callAPI(asked, http.MethodGet, "/windows", "", nil, &list); err != nil {
 			return err
 		}
 		for _, d := range list.Items {
@@ -107,8 +107,8 @@ func TestE2EWindow(t *testing.T) {
 }
 
 // getJSON returns the decoded response to a GET request to node i.
-func into[T any](t *testing.T, c *cluster, i int, path string) (v T) {
+func getJSON[T any](t *testing.T, c *cluster, i int, path string) (v T) {
 	t.Helper()
-	c.must(c.do(i, http.MethodGet, path, "", nil, &v))
+	c.must(c.callAPI(i, http.MethodGet, path, "", nil, &v))
 	return v
 }

@@ -27,22 +27,22 @@ type nodeReport struct {
 }
 
 // controlWindow returns the window of a control.
-func (w *world) control(id string) (windowReport, error) {
+func (w *windowEnv) controlWindow(id string) (windowReport, error) {
 	var c struct{ Window windowReport }
-	err := w.do(0, http.MethodGet, "/controls/"+id, "", nil, &c)
+	err := w.callAPI(0, http.MethodGet, "/controls/"+id, "", nil, &c)
 	return c.Window, err
 }
 
 // failoverWindow returns the window of a site that failed after since: the last to close among the services that had it
 // in their answers.
-func (w *world) failover(s *site, since time.Time) (r windowReport, err error) {
+func (w *windowEnv) failoverWindow(s *site, since time.Time) (r windowReport, err error) {
 	var list struct {
 		Items []struct {
 			Endpoint, Cause string
 			windowReport
 		}
 	}
-	if err := w.do(0, http.MethodGet, "/windows", "", nil, &list); err != nil {
+	if err := w.callAPI(0, http.MethodGet, "/windows", "", nil, &list); err != nil {
 		return r, err
 	}
 	for _, d := range list.Items {
@@ -63,8 +63,8 @@ func (w *world) failover(s *site, since time.Time) (r windowReport, err error) {
 }
 
 // queryNodeDirectly queries node i from the first resolver's host, bypassing the resolver.
-func (w *world) direct(i int) ([]string, error) {
-	conn, err := w.caches[0].ns.dial("udp", w.nodes[i].dns)
+func (w *windowEnv) queryNodeDirectly(i int) ([]string, error) {
+	conn, err := w.resolvers[0].ns.dial("udp", w.nodes[i].dnsAddr)
 	if err != nil {
 		return nil, err
 	}
@@ -74,5 +74,5 @@ func (w *world) direct(i int) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return addresses(m), nil
+	return answerAddresses(m), nil
 }

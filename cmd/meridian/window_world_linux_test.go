@@ -25,18 +25,18 @@ const (
 )
 
 // windowEnv holds the nodes, sites and resolvers. The sites replace the cluster's usual backends.
-type world struct {
+type windowEnv struct {
 	*cluster
-	sites  [4]*site
-	caches []*callers
-	round  int // part of the endpoints' names, because an endpoint's second failure would earn it a flap penalty
+	sites     [4]*site
+	resolvers []*resolverClients
+	round     int // part of the endpoints' names, because an endpoint's second failure would earn it a flap penalty
 }
 
 // site is a region's HTTP server in a network namespace. It records the last hit from each resolver's clients.
 type site struct {
 	name, provider, iata, host string
 	mu                         sync.Mutex
-	sick                       bool // fails its health check, but still serves clients
+	unhealthy                  bool // fails its health check, but still serves clients
 	hits                       map[string]hit
 }
 
@@ -46,12 +46,12 @@ type hit struct {
 	question string
 }
 
-func newWorld(t *testing.T) *world {
+func newWindowEnv(t *testing.T) *windowEnv {
 	t.Helper()
-	for _, r := range resolvers {
-		lookPeer(t, r.program)
+	for _, r := range resolverPrograms {
+		requireProgram(t, r.program)
 	}
-	w := &world{cluster: &cluster{t: t, dir: t.TempDir(), zone: "example.com"}}
+	w := &windowEnv{cluster: &cluster{t: t, dir: t.TempDir(), zone: "example.com"}}
 	net := newLAN(t)
 	w.sites = [4]*site{
 		{name: "us-east", provider: "aws", iata: "IAD"}, {name: "us-west", provider: "aws", iata: "SFO"},
@@ -59,51 +59,51 @@ func newWorld(t *testing.T) *world {
 	}
 	for i, s := range w.sites {
 		s.host, s.hits = fmt.Sprintf("45.33.%d.80", 21+i), map[string]hit{}
-		s.serve(t, net.host(s.name, s.host))
+		s.serve(t, net.addHost(s.name, s.host))
 	}
 	for i := range 5 {
-		w.node(net, i)
+		w.addNode(net, i)
 	}
 	t.Cleanup(w.killAll)
-	for i, r := range resolvers {
+	for i, r := range resolverPrograms {
 		host := fmt.Sprintf("8.8.8.%d", 11+i) // places it in the United States
-		w.caches = append(w.caches, newCallers(w, r, net.host(r.program, host), host))
+		w.resolvers = append(w.resolvers, newResolverClients(w, r, net.addHost(r.program, host), host))
 	}
-	here := w.caches[0].ns
+	here := w.resolvers[0].ns
 	w.client = &http.Client{Transport: &http.Transport{DialContext: here.dialContext}}
 	for i := range w.nodes {
 		w.start(i)
 	}
-	eventually(t, 90*time.Second, "five voters", func() error { return w.voters(5) })
-	w.must(w.do(0, http.MethodPut, "/zones/"+w.zone, "text/dns", []byte(w.zoneText()), nil))
-	w.renew()
-	for _, c := range w.caches {
+	eventually(t, 90*time.Second, "five voters", func() error { return w.checkVoters(5) })
+	w.must(w.callAPI(0, http.MethodPut, "/zones/"+w.zone, "text/dns", []byte(w.zoneText()), nil))
+	w.renewEndpoints()
+	for _, c := range w.resolvers {
 		c.start()
 	}
-	w.settled()
+	w.awaitSteadyState()
 	return w
 }
 
 // addNode adds a host with node i, which is not started yet.
-func (w *world) node(net *lan, i int) {
+func (w *windowEnv) addNode(net *lan, i int) {
 	host := fmt.Sprintf("45.33.%d.53", 11+i)
-	p := &process{name: fmt.Sprintf("ns%d", i+1), dns: host + ":53", api: host + ":8080", cluster: host + ":7300"}
-	p.ns = net.host(p.name, host)
-	p.dataDir, p.config = filepath.Join(w.dir, p.name), filepath.Join(w.dir, p.name+".yaml")
+	p := &process{name: fmt.Sprintf("ns%d", i+1), dnsAddr: host + ":53", apiAddr: host + ":8080", clusterAddr: host + ":7300"}
+	p.ns = net.addHost(p.name, host)
+	p.dataDir, p.configFile = filepath.Join(w.dir, p.name), filepath.Join(w.dir, p.name+".yaml")
 	how := "bootstrap: true"
 	if i > 0 {
-		how = fmt.Sprintf("join: [%q]", w.nodes[0].cluster)
+		how = fmt.Sprintf("join: [%q]", w.nodes[0].clusterAddr)
 	}
-	writeFile(w.t, p.config, fmt.Sprintf("node: %s\nregion: %s\ndataDir: %s\ndns: {listen: [%q], rateLimit: {exempt: [8.8.8.0/24]}}\napi: {listen: %q, insecure: true}\ncluster: {listen: %q, %s}\n",
-		p.name, w.sites[i%4].name, p.dataDir, p.dns, p.api, p.cluster, how))
+	writeFile(w.t, p.configFile, fmt.Sprintf("node: %s\nregion: %s\ndataDir: %s\ndns: {listen: [%q], rateLimit: {exempt: [8.8.8.0/24]}}\napi: {listen: %q, insecure: true}\ncluster: {listen: %q, %s}\n",
+		p.name, w.sites[i%4].name, p.dataDir, p.dnsAddr, p.apiAddr, p.clusterAddr, how))
 	w.nodes = append(w.nodes, p)
 }
 
-func (w *world) zoneText() string {
+func (w *windowEnv) zoneText() string {
 	var b strings.Builder
 	b.WriteString("$TTL 2\n@ 300 IN SOA ns1 hostmaster 1 3600 900 1209600 60\n")
 	for _, p := range w.nodes {
-		host, _, _ := net.SplitHostPort(p.dns)
+		host, _, _ := net.SplitHostPort(p.dnsAddr)
 		fmt.Fprintf(&b, "@ 300 IN NS %s\n%s 300 IN A %s\n", p.name, p.name, host)
 	}
 	fmt.Fprintf(&b, "@ IN MX 10 www\n*.mx IN MX 10 www\n*.srv IN SRV 10 5 80 www\nlegacy IN A %s\nlegacy IN HTTPS 1 . ipv4hint=%[1]s\n", w.sites[0].host)
@@ -111,7 +111,7 @@ func (w *world) zoneText() string {
 }
 
 // renewEndpoints applies the configuration with endpoints that have not failed yet, and waits until all are up.
-func (w *world) renew() {
+func (w *windowEnv) renewEndpoints() {
 	w.t.Helper()
 	w.round++
 	var b strings.Builder
@@ -132,29 +132,31 @@ func (w *world) renew() {
 		fmt.Fprintf(&b, "{pool: web-%s}, ", w.sites[i].name)
 	}
 	b.WriteString("]}}\n")
-	w.must(w.do(0, http.MethodPut, "/config", "application/yaml", []byte(b.String()), nil))
-	eventually(w.t, 60*time.Second, "every endpoint is up by the cluster's verdict", func() error { return w.allUp(len(w.sites)) })
+	w.must(w.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(b.String()), nil))
+	eventually(w.t, 60*time.Second, "every endpoint is up by the cluster's verdict", func() error { return w.checkEndpointsUp(len(w.sites)) })
 }
 
 // endpoint returns the current name of a site's endpoint.
-func (w *world) endpoint(s *site) string { return fmt.Sprintf("endpoint/web-%s/r%d", s.name, w.round) }
+func (w *windowEnv) endpoint(s *site) string {
+	return fmt.Sprintf("endpoint/web-%s/r%d", s.name, w.round)
+}
 
 // awaitSteadyState waits until every resolver's clients reach both preferred sites, and no others.
-func (w *world) settled() {
+func (w *windowEnv) awaitSteadyState() {
 	w.t.Helper()
 	since := time.Now()
 	eventually(w.t, 60*time.Second, "clients come to both regions", func() error {
-		for _, c := range w.caches {
-			if err := c.trouble(); err != nil {
+		for _, c := range w.resolvers {
+			if err := c.takeErrors(); err != nil {
 				return err
 			}
 			for _, s := range w.sites[:2] {
-				if !s.last(c.name).at.After(since) {
+				if !s.lastHit(c.name).at.After(since) {
 					return fmt.Errorf("no client of %s has come to %s", c.name, s.name)
 				}
 			}
 			for _, s := range w.sites[2:] {
-				if last := s.last(c.name).at; time.Since(last) < windowTTL*time.Second+time.Second {
+				if last := s.lastHit(c.name).at; time.Since(last) < windowTTL*time.Second+time.Second {
 					return fmt.Errorf("a client of %s still comes to %s", c.name, s.name)
 				}
 			}
@@ -177,7 +179,7 @@ func (s *site) serve(t *testing.T, ns *namespace) {
 		switch {
 		case req.URL.Path != "/healthz":
 			s.hits[req.Header.Get("Client")] = hit{now, req.Header.Get("Question")}
-		case s.sick:
+		case s.unhealthy:
 			rw.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})}
@@ -186,21 +188,21 @@ func (s *site) serve(t *testing.T, ns *namespace) {
 }
 
 // setUnhealthy makes the health check fail or succeed.
-func (s *site) breaks(sick bool) {
+func (s *site) setUnhealthy(unhealthy bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sick = sick
+	s.unhealthy = unhealthy
 }
 
 // lastHit returns the last hit from a resolver's clients.
-func (s *site) last(resolver string) hit {
+func (s *site) lastHit(resolver string) hit {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hits[resolver]
 }
 
 // siteAt returns the site with an address, or nil.
-func (w *world) at(host string) *site {
+func (w *windowEnv) siteAt(host string) *site {
 	if i := slices.IndexFunc(w.sites[:], func(s *site) bool { return s.host == host }); i >= 0 {
 		return w.sites[i]
 	}

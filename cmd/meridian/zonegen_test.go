@@ -11,7 +11,7 @@ import (
 
 // zoneGenerator generates small random zones whose records are likely to interact: few labels, three levels, wildcards
 // anywhere, empty non-terminals, cuts with and without glue, and CNAMEs and DNAMEs to any of them.
-type zoneMaker struct {
+type zoneGenerator struct {
 	*rand.Rand
 	apex  string
 	lines []string
@@ -22,11 +22,11 @@ type zoneMaker struct {
 // oddLabels are used rarely. They need escaping, or resemble special labels.
 var oddLabels = []string{`\*`, `x\.y`, `\000`, `\255`, `**`, `*a`, `_x`, `a\032b`, `\@`}
 
-func (g *zoneMaker) pick(list ...string) string { return list[g.IntN(len(list))] }
+func (g *zoneGenerator) pick(list ...string) string { return list[g.IntN(len(list))] }
 
-func (g *zoneMaker) chance(percent int) bool { return g.IntN(100) < percent }
+func (g *zoneGenerator) chance(percent int) bool { return g.IntN(100) < percent }
 
-func (g *zoneMaker) label() string {
+func (g *zoneGenerator) label() string {
 	switch n := g.IntN(100); {
 	case n < 25:
 		return "*"
@@ -39,7 +39,7 @@ func (g *zoneMaker) label() string {
 }
 
 // nameBelow returns a name 1 to n labels below name.
-func (g *zoneMaker) below(name string, n int) string {
+func (g *zoneGenerator) nameBelow(name string, n int) string {
 	for range 1 + g.IntN(n) {
 		name = g.label() + "." + name
 	}
@@ -47,26 +47,26 @@ func (g *zoneMaker) below(name string, n int) string {
 }
 
 // owner returns a name in the zone. It favors existing names and their children.
-func (g *zoneMaker) owner() string {
+func (g *zoneGenerator) owner() string {
 	if len(g.lines) > 2 && g.chance(40) {
 		name := strings.Fields(g.lines[g.IntN(len(g.lines))])[0]
 		if g.chance(50) {
 			return name
 		}
 		if dns.CountLabel(name) < dns.CountLabel(g.apex)+4 {
-			return g.below(name, 1)
+			return g.nameBelow(name, 1)
 		}
 	}
-	return g.below(g.apex, 3)
+	return g.nameBelow(g.apex, 3)
 }
 
 // target returns a target for an alias or NS record.
-func (g *zoneMaker) target() string {
+func (g *zoneGenerator) target() string {
 	switch n := g.IntN(100); {
 	case n < 8:
 		return g.pick("ns.outside.invalid.", "x.", "outside.invalid.")
 	case n < 14 && len(g.other) > 0:
-		return g.below(g.pick(g.other...), 1)
+		return g.nameBelow(g.pick(g.other...), 1)
 	case n < 18:
 		return g.apex
 	case n < 22:
@@ -76,7 +76,7 @@ func (g *zoneMaker) target() string {
 }
 
 // add adds a record, unless that would make the zone invalid.
-func (g *zoneMaker) add(owner, typ, data string) {
+func (g *zoneGenerator) add(owner, typ, data string) {
 	owner = strings.ReplaceAll(owner, `\*`, "*") // the same name
 	key := strings.ToLower(owner)
 	types := g.taken[key]
@@ -98,7 +98,7 @@ func (g *zoneMaker) add(owner, typ, data string) {
 }
 
 // addRandomRecord adds a record of a random type, sometimes with glue or a DS record.
-func (g *zoneMaker) record() {
+func (g *zoneGenerator) addRandomRecord() {
 	owner := g.owner()
 	switch n := g.IntN(100); {
 	case n < 20:
@@ -140,7 +140,7 @@ func (g *zoneMaker) record() {
 }
 
 // generate returns a new zone. The same seed gives the same zone.
-func (g *zoneMaker) make() zoneText {
+func (g *zoneGenerator) generate() zoneText {
 	g.taken = map[string]map[string]bool{}
 	g.lines = nil
 	g.add(g.apex, "SOA", "ns.outside.invalid. h.outside.invalid. 1 3600 600 86400 "+g.pick("60", "900"))
@@ -151,14 +151,14 @@ func (g *zoneMaker) make() zoneText {
 		}
 	}
 	for range 1 + g.IntN(12) {
-		g.record()
+		g.addRandomRecord()
 	}
-	g.hide()
+	g.removeOccluded()
 	return zoneText{strings.TrimSuffix(g.apex, "."), strings.Join(g.lines, "\n") + "\n"}
 }
 
 // removeOccluded removes the records below a DNAME, which only BIND loads.
-func (g *zoneMaker) hide() {
+func (g *zoneGenerator) removeOccluded() {
 	owner := func(line string) string { return strings.ToLower(strings.Fields(line)[0]) }
 	var dnames []string
 	for _, l := range g.lines {
@@ -173,8 +173,8 @@ func (g *zoneMaker) hide() {
 
 // generateZones returns n zones. related is the percentage that are children of the previous zone, delegated or not,
 // and also the percentage with aliases into it.
-func makeZones(seed uint64, n, related int) []zoneText {
-	g := &zoneMaker{Rand: rand.New(rand.NewPCG(seed, 0))}
+func generateZones(seed uint64, n, related int) []zoneText {
+	g := &zoneGenerator{Rand: rand.New(rand.NewPCG(seed, 0))}
 	var list []zoneText
 	for i := range n {
 		g.apex = fmt.Sprintf("z%d.test.", i)
@@ -185,13 +185,13 @@ func makeZones(seed uint64, n, related int) []zoneText {
 		if i > 0 && g.chance(related) {
 			g.other = []string{list[i-1].name + "."}
 		}
-		list = append(list, g.make())
+		list = append(list, g.generate())
 	}
 	return list
 }
 
 // queriedTypes lists the types that every name is queried for.
-var asked = []uint16{dns.TypeA, dns.TypeNS, dns.TypeCNAME, dns.TypeSOA, dns.TypeTXT, dns.TypeDNAME, dns.TypeDS, dns.TypeMX, 65280}
+var queriedTypes = []uint16{dns.TypeA, dns.TypeNS, dns.TypeCNAME, dns.TypeSOA, dns.TypeTXT, dns.TypeDNAME, dns.TypeDS, dns.TypeMX, 65280}
 
 // zoneQuestion is a query about the zone with the given index.
 type zoneQuestion struct {
@@ -234,7 +234,7 @@ func questionsOf(r *rand.Rand, at int, z zoneText) (list []zoneQuestion) {
 		if r.IntN(8) == 0 {
 			n = strings.ToUpper(n)
 		}
-		for _, typ := range asked {
+		for _, typ := range queriedTypes {
 			list = append(list, zoneQuestion{at, n, typ})
 		}
 	}

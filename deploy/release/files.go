@@ -17,7 +17,7 @@ import (
 type fileSet map[string][]byte
 
 // packagedFiles maps patterns in the repository to the directories in which nfpm.yml expects those files.
-var copied = map[string]string{
+var packagedFiles = map[string]string{
 	"deploy/package/*":                 "",
 	"deploy/package/node.yaml":         "share/",
 	"deploy/examples/*/*.zone":         "share/",
@@ -32,7 +32,7 @@ var copied = map[string]string{
 // packageFiles collects the files that all packages share. It runs the binary for its help and completion scripts.
 func packageFiles(binary string) (fileSet, error) {
 	files := fileSet{}
-	for pattern, dir := range copied {
+	for pattern, dir := range packagedFiles {
 		names, err := filepath.Glob(pattern)
 		if err != nil {
 			return nil, err

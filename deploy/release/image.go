@@ -23,7 +23,7 @@ const (
 )
 
 // writeImage writes an OCI archive with one multi-architecture image.
-func (r *release) image(programs []program) error {
+func (r *release) writeImage(programs []program) error {
 	if !slices.Contains(r.formats, "image") {
 		return nil
 	}
@@ -31,25 +31,25 @@ func (r *release) image(programs []program) error {
 	if err != nil {
 		return err
 	}
-	layout := fileSet{"oci-layout": encode(object{"imageLayoutVersion": "1.0.0"})}
-	var manifests []object
+	layout := fileSet{"oci-layout": encodeJSON(jsonObject{"imageLayoutVersion": "1.0.0"})}
+	var manifests []jsonObject
 	for _, p := range programs {
 		layer, err := r.tar(imageFiles(p, roots))
 		if err != nil {
 			return err
 		}
-		manifest := layout.addBlob("manifest.v1+json", encode(object{
+		manifest := layout.addBlob("manifest.v1+json", encodeJSON(jsonObject{
 			"schemaVersion": 2,
 			"mediaType":     mediaPrefix + "manifest.v1+json",
 			"config":        layout.addBlob("config.v1+json", r.imageConfig(p.arch, layer)),
-			"layers":        []object{layout.addBlob("layer.v1.tar+gzip", gzipped(layer))},
+			"layers":        []jsonObject{layout.addBlob("layer.v1.tar+gzip", gzipped(layer))},
 		}))
-		manifest["platform"] = object{"os": "linux", "architecture": p.arch}
+		manifest["platform"] = jsonObject{"os": "linux", "architecture": p.arch}
 		manifests = append(manifests, manifest)
 	}
-	top := layout.addBlob("index.v1+json", index(manifests...))
-	top["annotations"] = object{"org.opencontainers.image.ref.name": strings.NewReplacer("+", "-", "~", "-").Replace(r.version)}
-	layout["index.json"] = index(top)
+	top := layout.addBlob("index.v1+json", imageIndex(manifests...))
+	top["annotations"] = jsonObject{"org.opencontainers.image.ref.name": strings.NewReplacer("+", "-", "~", "-").Replace(r.version)}
+	layout["index.json"] = imageIndex(top)
 	archive, err := r.tar(layout)
 	if err != nil {
 		return err
@@ -74,17 +74,17 @@ func imageFiles(p program, roots []byte) fileSet {
 
 // imageConfig returns the OCI configuration of an image with one uncompressed layer.
 func (r *release) imageConfig(arch string, layer []byte) []byte {
-	return encode(object{
+	return encodeJSON(jsonObject{
 		"created": r.date, "os": "linux", "architecture": arch,
-		"rootfs": object{"type": "layers", "diff_ids": []string{digest(layer)}},
-		"config": object{
+		"rootfs": jsonObject{"type": "layers", "diff_ids": []string{digest(layer)}},
+		"config": jsonObject{
 			"User":         fmt.Sprintf("%d:%[1]d", imageUser),
 			"Env":          []string{"PATH=/" + path.Dir(imageBinary)},
 			"Entrypoint":   []string{"/" + imageBinary},
 			"Cmd":          []string{"serve", "--config", "/etc/meridian/node.yaml"},
 			"ExposedPorts": map[string]struct{}{"53/udp": {}, "53/tcp": {}, "7300/tcp": {}, "8080/tcp": {}},
 			"Volumes":      map[string]struct{}{path.Join("/", imageData): {}},
-			"Labels": object{
+			"Labels": jsonObject{
 				"org.opencontainers.image.title":    "Meridian",
 				"org.opencontainers.image.version":  r.version,
 				"org.opencontainers.image.licenses": "Apache-2.0",
@@ -107,20 +107,20 @@ func rootCertificates() ([]byte, error) {
 }
 
 // addBlob stores data under its digest and returns its descriptor.
-func (f fileSet) addBlob(media string, data []byte) object {
+func (f fileSet) addBlob(media string, data []byte) jsonObject {
 	id := digest(data)
 	f["blobs/"+strings.Replace(id, ":", "/", 1)] = data
-	return object{"mediaType": mediaPrefix + media, "digest": id, "size": len(data)}
+	return jsonObject{"mediaType": mediaPrefix + media, "digest": id, "size": len(data)}
 }
 
 // imageIndex returns an OCI index of the manifests.
-func index(manifests ...object) []byte {
-	return encode(object{"schemaVersion": 2, "mediaType": mediaPrefix + "index.v1+json", "manifests": manifests})
+func imageIndex(manifests ...jsonObject) []byte {
+	return encodeJSON(jsonObject{"schemaVersion": 2, "mediaType": mediaPrefix + "index.v1+json", "manifests": manifests})
 }
 
 func digest(data []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(data)) }
 
-func encode(o object) []byte {
+func encodeJSON(o jsonObject) []byte {
 	data, _ := json.Marshal(o) // plain values always encode
 	return data
 }

@@ -61,16 +61,16 @@ func (r *release) run() (err error) {
 	}
 	var programs []program
 	for _, arch := range r.arches {
-		p, err := r.program(arch)
+		p, err := r.buildProgram(arch)
 		if err != nil {
 			return err
 		}
 		programs = append(programs, p)
 	}
-	if err := errors.Join(r.packages(programs), r.image(programs)); err != nil {
+	if err := errors.Join(r.buildPackages(programs), r.writeImage(programs)); err != nil {
 		return err
 	}
-	return r.checksums()
+	return r.writeChecksums()
 }
 
 // program is the Linux binary for one architecture, with the documents that must accompany it.
@@ -80,7 +80,7 @@ type program struct {
 }
 
 // buildProgram compiles the binary for an architecture, and writes its SBOM to the output directory.
-func (r *release) program(arch string) (program, error) {
+func (r *release) buildProgram(arch string) (program, error) {
 	log.Printf("building meridian %s for %s", r.version, arch)
 	p := program{arch: arch}
 	file, err := r.compile("linux", arch)
@@ -105,7 +105,7 @@ func (r *release) compile(system, arch string) (file string, err error) {
 }
 
 // buildPackages runs nfpm for every architecture and format.
-func (r *release) packages(programs []program) error {
+func (r *release) buildPackages(programs []program) error {
 	formats := slices.DeleteFunc(slices.Clone(r.formats), func(f string) bool { return f == "image" })
 	if len(formats) == 0 {
 		return nil
@@ -137,7 +137,7 @@ func (r *release) packages(programs []program) error {
 }
 
 // writeChecksums writes SHA256SUMS for the output files.
-func (r *release) checksums() error {
+func (r *release) writeChecksums() error {
 	names, err := filepath.Glob(filepath.Join(r.out, "meridian*"))
 	if err != nil {
 		return err
@@ -166,12 +166,12 @@ func sourceDate() time.Time {
 }
 
 // gitDescribePattern splits the output of git describe into a version, a pre-release, and the suffix for later commits.
-var described = regexp.MustCompile(`^v?(\d+(?:\.\d+)+)(-.+?)??((?:-\d+-g[0-9a-f]+)?(?:-dirty)?)$`)
+var gitDescribePattern = regexp.MustCompile(`^v?(\d+(?:\.\d+)+)(-.+?)??((?:-\d+-g[0-9a-f]+)?(?:-dirty)?)$`)
 
 // packageVersion returns a version that dpkg and rpm both accept, and sort in the order of the commits.
 func packageVersion(name string, date time.Time) string {
 	version := "0.0.0+git" + date.Format("20060102150405") + "." + name
-	if m := described.FindStringSubmatch(name); m != nil {
+	if m := gitDescribePattern.FindStringSubmatch(name); m != nil {
 		version = m[1] + strings.Replace(m[2], "-", "~", 1) + strings.Replace(m[3], "-", "+", 1)
 	}
 	return strings.ReplaceAll(version, "-", ".")

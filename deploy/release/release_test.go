@@ -32,7 +32,7 @@ func TestVersionsSortInCommitOrder(t *testing.T) {
 	}
 }
 
-func contains(t *testing.T, text string, wants ...string) {
+func assertContains(t *testing.T, text string, wants ...string) {
 	t.Helper()
 	for _, want := range wants {
 		if !strings.Contains(text, want) {
@@ -49,12 +49,12 @@ func TestPackagedUnit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	contains(t, string(unit), "\nUser=meridian\n", "\nExecStart=/usr/bin/meridian ", "\nExecReload=", "\nProtectSystem=strict\n")
+	assertContains(t, string(unit), "\nUser=meridian\n", "\nExecStart=/usr/bin/meridian ", "\nExecReload=", "\nProtectSystem=strict\n")
 }
 
 func TestManPageKeepsTextLiteral(t *testing.T) {
 	help := ".zone files use \\DDD.\n\nUsage:\n  meridian x 'a'\n\nFlags:\n  -y, --yes   do not ask\n"
-	contains(t, manPage("meridian-x", "Do it", help, []string{"meridian"}),
+	assertContains(t, manPage("meridian-x", "Do it", help, []string{"meridian"}),
 		".SH SYNOPSIS\n.nf\n  meridian x \\(aqa\\(aq\n", "\n\\&.zone files use \\eDDD.\n", ".TP\n\\fB\\-y, \\-\\-yes\\fR\n")
 }
 
@@ -77,7 +77,7 @@ func TestSkopeoReadsBothArchitectures(t *testing.T) {
 	}
 	r := release{version: "1.0.0~rc.1+2", date: time.Unix(0, 0), formats: []string{"image"}, out: t.TempDir()}
 	programs := []program{{arch: "amd64", binary: []byte("a")}, {arch: "arm64", binary: []byte("b")}}
-	if err := r.image(programs); err != nil {
+	if err := r.writeImage(programs); err != nil {
 		t.Fatal(err)
 	}
 	archive := "oci-archive:" + filepath.Join(r.out, "meridian.oci.tar")
@@ -89,6 +89,6 @@ func TestSkopeoReadsBothArchitectures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		contains(t, string(config), `"architecture": "`+p.arch+`"`, `"User": "65532:65532"`)
+		assertContains(t, string(config), `"architecture": "`+p.arch+`"`, `"User": "65532:65532"`)
 	}
 }

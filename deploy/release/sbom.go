@@ -15,7 +15,7 @@ import (
 )
 
 // jsonObject is a JSON object that is only ever encoded.
-type object = map[string]any
+type jsonObject = map[string]any
 
 // component is an entry of a CycloneDX bill of materials.
 type component struct {
@@ -26,7 +26,7 @@ type component struct {
 }
 
 // libraryComponent returns the entry for a dependency, with its package URL.
-func library(ecosystem, name, version string) component {
+func libraryComponent(ecosystem, name, version string) component {
 	escape := strings.NewReplacer("@", "%40", "+", "%2B").Replace
 	return component{"library", name, version, "pkg:" + ecosystem + "/" + escape(name) + "@" + escape(version)}
 }
@@ -42,18 +42,18 @@ func (r *release) inventory(binary []byte) (sbom, copyright []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	components = append(components, library("golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go")))
+	components = append(components, libraryComponent("golang", "stdlib", strings.TrimPrefix(info.GoVersion, "go")))
 	modules := []string{info.Main.Path}
 	for _, m := range info.Deps {
-		components = append(components, library("golang", m.Path, m.Version))
+		components = append(components, libraryComponent("golang", m.Path, m.Version))
 		modules = append(modules, m.Path)
 	}
 	if copyright, err = licenses(modules); err != nil {
 		return nil, nil, err
 	}
-	sbom, err = json.MarshalIndent(object{
+	sbom, err = json.MarshalIndent(jsonObject{
 		"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1,
-		"metadata":   object{"timestamp": r.date, "component": component{Type: "application", Name: "meridian", Version: r.version}},
+		"metadata":   jsonObject{"timestamp": r.date, "component": component{Type: "application", Name: "meridian", Version: r.version}},
 		"components": components,
 	}, "", "  ")
 	return sbom, copyright, err
@@ -76,7 +76,7 @@ func uiComponents() (list []component, err error) {
 	}
 	for _, path := range slices.Sorted(maps.Keys(lock.Packages)) {
 		p, nested := lock.Packages[path], strings.Split(path, "node_modules/")
-		c := library("npm", nested[len(nested)-1], p.Version)
+		c := libraryComponent("npm", nested[len(nested)-1], p.Version)
 		if path != "" && !p.Dev && !p.DevOptional && !slices.Contains(list, c) {
 			list = append(list, c)
 		}
