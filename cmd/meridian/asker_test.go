@@ -56,6 +56,11 @@ type queryLoad struct {
 	errs                       []error
 }
 
+// newQueryLoad returns an idle load for the named node.
+func newQueryLoad(node string) *queryLoad {
+	return &queryLoad{node: node, sent: map[uint16]time.Time{}, last: map[string]time.Time{}}
+}
+
 // startLoad queries the given nodes until stop is called. It returns once every node has answered with every region.
 // stop waits up to two seconds for outstanding queries, then returns the counts by node index.
 func (c *cluster) startLoad(nodes ...int) (stop func() map[int]*queryLoad) {
@@ -65,7 +70,7 @@ func (c *cluster) startLoad(nodes ...int) (stop func() map[int]*queryLoad) {
 	c.loads = loads
 	var running sync.WaitGroup
 	for _, i := range nodes {
-		a := &queryLoad{node: c.nodes[i].name, sent: map[uint16]time.Time{}, last: map[string]time.Time{}}
+		a := newQueryLoad(c.nodes[i].name)
 		loads[i] = a
 		conn, err := net.Dial("udp", c.nodes[i].dnsAddr)
 		c.must(err)

@@ -230,7 +230,7 @@ func startOtherServers(t *testing.T, w *workload, cores int) (list []contender) 
 		if !p.prepare(t, w, dir, host, port, cores) {
 			kinds = slices.DeleteFunc(kinds, func(k string) bool { return k == "steered" })
 		}
-		c := startDNSServer(t, p.name, addr, fmt.Sprintf("s%05d.%s", benchNames-1, benchZone), pinnedCommand(cores, file, p.args(dir)...))
+		c := startContender(t, p.name, addr, fmt.Sprintf("s%05d.%s", benchNames-1, benchZone), pinnedCommand(cores, file, p.args(dir)...))
 		if c.kinds = kinds; p.program == "gdnsd" {
 			c.kinds = append(kinds, benchChanging) // for reference: nothing changes for it
 		}

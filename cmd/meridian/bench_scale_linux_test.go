@@ -17,6 +17,9 @@ import (
 
 const scaleZone = "$ORIGIN example.com.\n$TTL 300\n@ SOA ns1 hostmaster 1 3600 600 86400 60\n@ NS ns1\nns1 A 192.0.2.1\n"
 
+// heapReleaseDelay is three times heapCheckInterval in cmd/meridian: long enough for an idle node to release its garbage.
+const heapReleaseDelay = 6 * time.Second
+
 // scaleNode is a single-node cluster whose process is measured from outside.
 type scaleNode struct{ *cluster }
 
@@ -59,7 +62,7 @@ func (n scaleNode) awaitIdle(period time.Duration) {
 // measureFootprint describes the resident memory at rest and at its peak, and the time from kill -9 to the first
 // answer. It restarts the node.
 func (n scaleNode) measureFootprint() string {
-	n.awaitIdle(3 * heapCheckInterval)
+	n.awaitIdle(heapReleaseDelay)
 	atRest, peak := residentBytes(n.pid())>>20, procStatusBytes(n.pid(), "VmHWM")>>20
 	n.nodes[0].kill()
 	began := time.Now()

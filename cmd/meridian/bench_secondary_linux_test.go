@@ -33,7 +33,7 @@ func TestBenchIncomingTransfer(t *testing.T) {
 	transfer := func(serial int, method, path, body string) time.Duration {
 		began := time.Now()
 		n.timedRequest(method, "/secondary-zones/"+zone+path, body, nil)
-		secondaryCluster(n).awaitResponse(0, fmt.Sprintf("v%d.%s", serial, zone), "CNAME")
+		n.awaitResponse(0, fmt.Sprintf("v%d.%s", serial, zone), "CNAME")
 		return time.Since(began).Round(time.Millisecond)
 	}
 	report := n.timeSlowest(verdict)

@@ -133,5 +133,5 @@ zone:
     journal-content: none
     zonefile-sync: -1
 `, host, port, dir, zone))
-	return startDNSServer(t, "Knot DNS", addr, "ns1."+zone, pinnedCommand(1, knotd, "-c", dir+"/conf"))
+	return startContender(t, "Knot DNS", addr, "ns1."+zone, pinnedCommand(1, knotd, "-c", dir+"/conf"))
 }

@@ -15,7 +15,7 @@ import (
 // TestBenchOutgoingTransfer sends 1,000,000 records beside Knot DNS, and times queries, writes and verdicts meanwhile.
 func TestBenchOutgoingTransfer(t *testing.T) {
 	n, hosts := startScaleNode(t), benchSetting(t, "RECORDS", 1_000_000)
-	c, text, addr := primaryCluster{secondaryCluster(n)}, serialZone(1, hosts), n.nodes[0].dnsAddr
+	c, text, addr := n.cluster, serialZone(1, hosts), n.nodes[0].dnsAddr
 	c.must(c.callAPI(0, http.MethodPut, "/zones/example.com", "text/dns", []byte(text), nil))
 	c.must(c.callAPI(0, http.MethodPut, "/config", "application/yaml", []byte(`
 monitors: [{name: told, signal: {name: told}}]
@@ -24,7 +24,7 @@ pools:
   - {name: b, endpoints: [{name: b, address: 127.0.0.3}]}
 services: [{name: app.example.com, steer: {failover: [{pool: a}, {pool: b}]}}]
 zoneTransfers: [{name: all, zones: ["*"], allow: [127.0.0.1], followHealth: true}]`), nil))
-	n.awaitIdle(3 * heapCheckInterval)
+	n.awaitIdle(heapReleaseDelay)
 	measureTransfer(t, "Meridian", addr, n.pid(), hosts)
 
 	n.timeWork("idle")

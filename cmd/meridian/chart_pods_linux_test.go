@@ -191,6 +191,7 @@ func (k *kubelet) command(p *pod, args ...string) *exec.Cmd {
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, local(arg))
 	}
+	cmd.Dir = filepath.Join(root, "cmd/meridian") // for demo_zone.txt
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + k.dir}
 	for _, env := range p.container.Env {
 		if ref := env.From.Secret; ref.Name != "" {

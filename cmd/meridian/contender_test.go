@@ -23,8 +23,15 @@ type contender struct {
 	cluster *cluster // set only for Meridian, so that a benchmark can use its API
 }
 
+// startContender starts a server that Meridian is compared with, and waits until it has an address for the name ready.
+func startContender(t *testing.T, name, addr, ready string, cmd *exec.Cmd) contender {
+	t.Helper()
+	startDNSServer(t, name, addr, ready, cmd)
+	return contender{name: name, addr: addr, pid: cmd.Process.Pid}
+}
+
 // startDNSServer runs cmd until the test ends, and waits until the server at addr has an address for the name ready.
-func startDNSServer(t *testing.T, name, addr, ready string, cmd *exec.Cmd) contender {
+func startDNSServer(t *testing.T, name, addr, ready string, cmd *exec.Cmd) {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
@@ -43,7 +50,6 @@ func startDNSServer(t *testing.T, name, addr, ready string, cmd *exec.Cmd) conte
 		}
 	})
 	awaitAddress(t, name, addr, ready)
-	return contender{name: name, addr: addr, pid: cmd.Process.Pid}
 }
 
 // awaitAddress waits until the server at addr answers an A query for ready. name identifies the server in errors.

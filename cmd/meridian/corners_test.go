@@ -27,7 +27,7 @@ func cornerZone(t *testing.T) zoneText {
 	var b strings.Builder
 	b.WriteString(read("testdata/corners.zone"))
 	// Every type, as BIND, NSD and Knot DNS all load it.
-	for i, line := range strings.Split(read("../../policy/zonefile/testdata/accept.txt"), "\n") {
+	for i, line := range strings.Split(readRepoFile(t, "policy/zonefile/testdata/accept.txt"), "\n") {
 		if rest, ok := strings.CutPrefix(line, "w "); ok && !strings.Contains(rest, "$") {
 			fmt.Fprintf(&b, "w%d %s\n", i, rest)
 		}

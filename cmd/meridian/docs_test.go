@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"io/fs"
 	"maps"
 	"net/http"
 	"os"
@@ -15,8 +16,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// namedFence matches a code block that starts with a file name in a comment.
+var namedFence = regexp.MustCompile("(?ms)^```(?:yaml|dns|text)\n[#;] ([a-z./-]+)\n.*?^```")
+
 var (
-	namedFence     = regexp.MustCompile("(?ms)^```(?:yaml|dns|text)\n[#;] ([a-z./-]+)\n.*?^```")
 	metricPattern  = regexp.MustCompile(`meridian_[a-z_]+`)
 	linkPattern    = regexp.MustCompile(`\]\(([^):]+)\)`)
 	headingPattern = regexp.MustCompile(`(?m)^#+ (.*)$`)
@@ -53,7 +56,7 @@ func TestDocsCommands(t *testing.T) {
 	eventually(t, time.Minute, "every vantage sees every endpoint up", c.checkUnanimouslyUp)
 	ran, pages := 0, docFiles(t)
 	for _, file := range slices.Sorted(maps.Keys(pages)) {
-		if base := filepath.Base(file); !pagesWithOwnTests[base] && base != gameDayPage && base != backupPage {
+		if !pagesWithOwnTests[filepath.Base(file)] {
 			ran += runPage(t, c, file, pages[file])
 		}
 	}
@@ -187,18 +190,9 @@ func firstColumn(t *testing.T, page, heading string) (names []string) {
 func TestDocsEvents(t *testing.T) {
 	literal := regexp.MustCompile(`policy\.Event\{[^}]*?\bType: +"(\w+)"`)
 	sent := map[string]bool{}
-	for _, dir := range []string{"cmd/meridian/node", "web"} {
-		files, err := os.ReadDir(filepath.Join(root, dir))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, f := range files {
-			if filepath.Ext(f.Name()) != ".go" || strings.HasSuffix(f.Name(), "_test.go") {
-				continue
-			}
-			for _, m := range literal.FindAllStringSubmatch(readRepoFile(t, filepath.Join(dir, f.Name())), -1) {
-				sent[m[1]] = true
-			}
+	for _, text := range goSources(t, "cmd/meridian/node", "web") {
+		for _, m := range literal.FindAllStringSubmatch(text, -1) {
+			sent[m[1]] = true
 		}
 	}
 	for page, want := range map[string][]string{
@@ -209,4 +203,26 @@ func TestDocsEvents(t *testing.T) {
 			t.Errorf("%s lists the events %v, but the code sends %v", page, got, want)
 		}
 	}
+}
+
+// goSources returns the text of every Go file, other than tests, in and below some directories of the repository.
+func goSources(t *testing.T, dirs ...string) (texts []string) {
+	t.Helper()
+	for _, dir := range dirs {
+		err := fs.WalkDir(os.DirFS(root), dir, func(path string, d fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case d.Name() == "node_modules":
+				return fs.SkipDir
+			case strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go"):
+				texts = append(texts, readRepoFile(t, path))
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return texts
 }

@@ -59,9 +59,7 @@ func TestE2EFailover(t *testing.T) {
 		began := time.Now()
 		r.fail(t)
 		last := awaitDeparture(t, c.loads, r.host(), time.Second, 60*time.Second)
-		r.mu.Lock()
-		probes := slices.Clone(r.resets)
-		r.mu.Unlock()
+		probes := r.resetTimes()
 		if len(probes) < 2 {
 			t.Fatalf("the region was left after %d failed probes; two vantages must have seen it", len(probes))
 		}

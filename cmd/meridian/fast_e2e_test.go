@@ -25,34 +25,34 @@ func TestE2EFast(t *testing.T) {
 	took := killEach(t, c.dnsAddrs(), list, true, 300*time.Millisecond)
 	logPercentiles(t, "meridian, killed (half refuse, half are silent) to the last answer at any of three nodes (interval 200ms, fall 2, timeout 150ms)", took)
 
-	for name, start := range map[string]func(*testing.T, string, []*killableBackend, string) contender{"gdnsd": startFastGdnsd, "pdns_server": startFastPowerDNS} {
+	for name, start := range map[string]func(*testing.T, string, []*killableBackend, string) (description, addr string){"gdnsd": startFastGdnsd, "pdns_server": startFastPowerDNS} {
 		file, ok := findProgram(name)
 		if !ok {
 			t.Logf("%s is not installed, so it is not measured", name)
 			continue
 		}
 		list, port := startBackends(t, append(numberedNames("k", repeatCount(30)), "spare"))
-		p := start(t, file, list, port)
+		description, addr := start(t, file, list, port)
 		kill := list[:len(list)-1]
 		for _, k := range kill {
 			eventually(t, 60*time.Second, name+" answers "+k.name, func() error {
-				a, _, err := new(dns.Client).Exchange(new(dns.Msg).SetQuestion(k.name+".example.com.", dns.TypeA), p.addr)
+				a, _, err := new(dns.Client).Exchange(new(dns.Msg).SetQuestion(k.name+".example.com.", dns.TypeA), addr)
 				if err != nil || !slices.Equal(answerAddresses(a), []string{k.host}) {
 					return fmt.Errorf("%v, %v", a, err)
 				}
 				return nil
 			})
 		}
-		took := killEach(t, []string{p.addr}, kill, false, 500*time.Millisecond)
-		logPercentiles(t, p.name+", killed (all refuse) to its last answer", took)
+		took := killEach(t, []string{addr}, kill, false, 500*time.Millisecond)
+		logPercentiles(t, description+", killed (all refuse) to its last answer", took)
 	}
 }
 
 // startFastGdnsd starts gdnsd with a primary and a spare address for each target. It probes every 2 s, its shortest
 // interval.
-func startFastGdnsd(t *testing.T, program string, list []*killableBackend, port string) contender {
+func startFastGdnsd(t *testing.T, program string, list []*killableBackend, port string) (description, addr string) {
 	dir := t.TempDir()
-	addr := freeAddr(t, "127.0.0.1")
+	addr = freeAddr(t, "127.0.0.1")
 	var resources, zone strings.Builder
 	last := list[len(list)-1].host
 	zone.WriteString(simpleZone)
@@ -66,13 +66,15 @@ plugins => { simplefo => { service_types => fast
 %s} }
 `, addr, dir+"/run", dir+"/state", port, resources.String()))
 	writeFile(t, filepath.Join(dir, "zones", "example.com"), zone.String())
-	return startDNSServer(t, "gdnsd (tcp_connect, interval 2 s, down_thresh 1)", addr, "mail.example.com", exec.Command(program, "-c", dir, "start"))
+	description = "gdnsd (tcp_connect, interval 2 s, down_thresh 1)"
+	startDNSServer(t, description, addr, "mail.example.com", exec.Command(program, "-c", dir, "start"))
+	return description, addr
 }
 
 // startFastPowerDNS starts PowerDNS with an ifportup record for each target and the spare, at its shortest interval.
-func startFastPowerDNS(t *testing.T, program string, list []*killableBackend, port string) contender {
+func startFastPowerDNS(t *testing.T, program string, list []*killableBackend, port string) (description, addr string) {
 	dir := t.TempDir()
-	addr := freeAddr(t, "127.0.0.1")
+	addr = freeAddr(t, "127.0.0.1")
 	host, own, _ := net.SplitHostPort(addr)
 	var zone strings.Builder
 	zone.WriteString(simpleZone)
@@ -94,7 +96,9 @@ query-cache-ttl=0
 guardian=no
 daemon=no
 `, dir, host, own, dir))
-	return startDNSServer(t, "PowerDNS (ifportup, interval 1 s)", addr, "mail.example.com", exec.Command(program, "--config-dir="+dir))
+	description = "PowerDNS (ifportup, interval 1 s)"
+	startDNSServer(t, description, addr, "mail.example.com", exec.Command(program, "--config-dir="+dir))
+	return description, addr
 }
 
 const simpleZone = "@ 300 IN SOA ns1 hostmaster 1 3600 600 86400 60\n@ 300 IN NS ns1\nns1 300 IN A 192.0.2.53\nmail 300 IN A 192.0.2.25\n"

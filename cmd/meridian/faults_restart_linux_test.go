@@ -29,7 +29,7 @@ func (f *faultCluster) startClientLoad(nodes ...int) (stop func() map[int]*query
 	for _, i := range nodes {
 		conn, err := f.clientHost.dial("udp", f.nodes[i].dnsAddr)
 		f.must(err)
-		a := &queryLoad{node: f.nodes[i].name, sent: map[uint16]time.Time{}, last: map[string]time.Time{}}
+		a := newQueryLoad(f.nodes[i].name)
 		loads[i] = a
 		running.Go(func() { a.run(ctx, conn, clients) })
 	}

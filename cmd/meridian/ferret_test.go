@@ -28,7 +28,8 @@ type ferretCase struct {
 	Authority []string // nil: not compared
 }
 
-const ferretFile = "../../../shared/conformance/ferret-sample.jsonl"
+// ferretFile is the dataset, in a directory beside the repository.
+var ferretFile = root + "/../shared/conformance/ferret-sample.jsonl"
 
 // builtinFerretCases run even where the dataset is missing.
 var builtinFerretCases = []ferretCase{

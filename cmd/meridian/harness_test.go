@@ -13,8 +13,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -93,9 +95,14 @@ var testRegions = [3]struct{ name, iata, client string }{
 	{"us-east", "IAD", "8.8.8.0/24"}, {"eu-central", "FRA", "91.10.0.0/24"}, {"ap-southeast", "SIN", "165.21.0.0/24"},
 }
 
-var loopbacks struct {
-	sync.Mutex
-	next int
+// loopbacksUsed counts the addresses that loopbackHost has returned.
+var loopbacksUsed atomic.Int32
+
+// loopbackHost returns an address in 127.0.0.0/8 that this process has not used yet. Another test process may get the
+// same address, but never the same port from [FreeAddr].
+func loopbackHost() string {
+	n := int(loopbacksUsed.Add(1)) - 1
+	return fmt.Sprintf("127.%d.%d.%d", 100+os.Getpid()%100, 1+n/200, 1+n%200)
 }
 
 // freeAddr returns an address on host whose port stays reserved for the test, across all test processes and also while
@@ -109,15 +116,10 @@ func freeAddr(t *testing.T, host string) string {
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{t: t, dir: t.TempDir(), client: http.DefaultClient, nodes: make([]*process, len(testRegions)), zone: "example.com"}
-	loopbacks.Lock()
-	base := loopbacks.next
-	loopbacks.next += 3
-	loopbacks.Unlock()
 	port := ""
 	for i, seed := range testRegions {
 		r := &region{name: seed.name, iata: seed.iata, clientSubnet: seed.client}
-		n := base + i
-		host := fmt.Sprintf("127.%d.%d.%d", 100+os.Getpid()%100, 1+n/200, 1+n%200)
+		host := loopbackHost()
 		if port == "" {
 			_, port, _ = net.SplitHostPort(freeAddr(t, host))
 		}
@@ -210,16 +212,8 @@ func (p *process) crash() {
 // eventually polls until fn returns nil. After limit, it fails the test with what and the last error.
 func eventually(t *testing.T, limit time.Duration, what string, fn func() error) {
 	t.Helper()
-	deadline := time.Now().Add(limit)
-	for {
-		err := fn()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: not within %v: %v", what, limit, err)
-		}
-		time.Sleep(20 * time.Millisecond)
+	if err := poll(limit, fn); err != nil {
+		t.Fatalf("%s: not within %v: %v", what, limit, err)
 	}
 }
 
@@ -458,10 +452,7 @@ func (r *region) heal(t *testing.T) {
 		r.resetListener.Close()
 		r.resetListener = nil
 	}
-	l, err := net.Listen("tcp", r.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := r.listen(t)
 	r.server = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path != "/healthz" {
 			r.mu.Lock()
@@ -480,16 +471,7 @@ func (r *region) fail(t *testing.T) {
 	defer r.mu.Unlock()
 	r.server.Close()
 	r.resets = nil
-	var l net.Listener
-	var err error
-	for range 100 {
-		if l, err = net.Listen("tcp", r.addr); err == nil {
-			break
-		}
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := r.listen(t)
 	r.resetListener = l
 	go func() {
 		for {
@@ -515,4 +497,39 @@ func (r *region) stop() {
 	if r.resetListener != nil {
 		r.resetListener.Close()
 	}
+}
+
+// listen opens the backend's port. It retries, because a child process that another test is starting holds a copy of
+// the previous listener until it calls exec.
+func (r *region) listen(t *testing.T) (l net.Listener) {
+	t.Helper()
+	eventually(t, 30*time.Second, "the backend listens", func() (err error) {
+		l, err = net.Listen("tcp", r.addr)
+		return err
+	})
+	return l
+}
+
+// isFailing reports whether the backend is resetting connections.
+func (r *region) isFailing() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.resetListener != nil
+}
+
+// resetTimes returns when the backend has reset connections since it last failed.
+func (r *region) resetTimes() []time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.resets)
+}
+
+// lastHit returns the time of the last request that was not a probe, or the zero time.
+func (r *region) lastHit() time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.hits) == 0 {
+		return time.Time{}
+	}
+	return r.hits[len(r.hits)-1]
 }

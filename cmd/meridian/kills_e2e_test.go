@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -39,13 +38,8 @@ const spareAddress = "192.0.2.99"
 // startBackends starts one backend per name, on different addresses with a common port.
 func startBackends(t *testing.T, names []string) (list []*killableBackend, port string) {
 	t.Helper()
-	loopbacks.Lock()
-	base := loopbacks.next
-	loopbacks.next += len(names)
-	loopbacks.Unlock()
-	for i, name := range names {
-		n := base + i
-		k := &killableBackend{name: name, host: fmt.Sprintf("127.%d.%d.%d", 100+os.Getpid()%100, 1+n/200, 1+n%200), open: map[net.Conn]bool{}}
+	for _, name := range names {
+		k := &killableBackend{name: name, host: loopbackHost(), open: map[net.Conn]bool{}}
 		if port == "" {
 			_, port, _ = net.SplitHostPort(freeAddr(t, k.host))
 		}

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -171,14 +172,18 @@ func TestMessages(t *testing.T) {
 	servers := append([]nameserver{{"meridian", c.nodes[0].dnsAddr}}, peers...)
 	for _, m := range messageCases {
 		got := make([]string, len(servers))
-		count := map[string]int{}
-		for i, s := range servers {
-			if got[i] = describeResponse(exchangeRaw(t, s.addr, m.packet)); i > 0 {
-				count[got[i]]++
+		conforms := func(timeout time.Duration) bool {
+			count := map[string]int{}
+			for i, s := range servers {
+				if got[i] = describeResponse(exchangeRaw(t, s.addr, m.packet, timeout)); i > 0 {
+					count[got[i]]++
+				}
 			}
+			agree := count[got[0]] >= 2
+			return agree && m.own == "" || !agree && got[0] == m.own
 		}
-		agree := count[got[0]] >= 2
-		if agree && m.own == "" || !agree && got[0] == m.own {
+		// On a busy machine a late response looks like none, so a missing one gets a longer wait.
+		if conforms(400*time.Millisecond) || slices.Contains(got, describeResponse(nil)) && conforms(5*time.Second) {
 			continue
 		}
 		t.Errorf("%s (expected of Meridian alone: %q %s)\n  meridian %s\n  named    %s\n  nsd      %s\n  knotd    %s", m.id, m.own, m.why, got[0], got[1], got[2], got[3])
@@ -186,7 +191,7 @@ func TestMessages(t *testing.T) {
 }
 
 // exchangeRaw sends a packet over UDP, twice at most, and returns the response, or nil if none comes.
-func exchangeRaw(t *testing.T, addr string, packet []byte) []byte {
+func exchangeRaw(t *testing.T, addr string, packet []byte, timeout time.Duration) []byte {
 	t.Helper()
 	conn, err := net.Dial("udp", addr)
 	if err != nil {
@@ -198,7 +203,7 @@ func exchangeRaw(t *testing.T, addr string, packet []byte) []byte {
 		if _, err := conn.Write(packet); err != nil {
 			t.Fatal(err)
 		}
-		_ = conn.SetReadDeadline(time.Now().Add(400 * time.Millisecond))
+		_ = conn.SetReadDeadline(time.Now().Add(timeout))
 		if n, err := conn.Read(buf); err == nil {
 			return buf[:n]
 		}

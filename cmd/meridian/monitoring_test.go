@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -14,7 +13,10 @@ import (
 
 // pagesWithOwnTests lists the pages that TestDocsCommands skips, because their commands need other servers or a cluster
 // of their own.
-var pagesWithOwnTests = map[string]bool{"dnssec.md": true, "dnssec-migration.md": true, updatesPage: true, certificatesPage: true, "transfers.md": true, "monitoring.md": true, "secondary.md": true, "dnstap.md": true}
+var pagesWithOwnTests = map[string]bool{
+	"dnssec.md": true, "dnssec-migration.md": true, "updates.md": true, "certificates.md": true,
+	"transfers.md": true, "monitoring.md": true, "secondary.md": true, "dnstap.md": true, "backup.md": true, gameDayPage: true,
+}
 
 const alertRules = "deploy/prometheus/alerts.yml"
 
@@ -24,22 +26,12 @@ func declaredMetrics(t *testing.T) map[string]bool {
 	t.Helper()
 	names, literal := map[string]bool{}, regexp.MustCompile(`"([a-z_]+)"`)
 	prefix := regexp.MustCompile(`"(meridian_\w+_)" ?\+`)
-	for _, pattern := range []string{"node/*.go", "node/*/*.go", root + "/dnsserver/*.go", root + "/dnsserver/*/*.go"} {
-		files, _ := filepath.Glob(pattern)
-		for _, file := range files {
-			if strings.HasSuffix(file, "_test.go") {
-				continue
-			}
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			shared := prefix.FindSubmatch(text)
-			for _, m := range literal.FindAllSubmatch(text, -1) {
-				names[string(m[1])] = true
-				if shared != nil {
-					names[string(shared[1])+string(m[1])] = true
-				}
+	for _, text := range goSources(t, "cmd/meridian/node", "dnsserver") {
+		shared := prefix.FindStringSubmatch(text)
+		for _, m := range literal.FindAllStringSubmatch(text, -1) {
+			names[m[1]] = true
+			if shared != nil {
+				names[shared[1]+m[1]] = true
 			}
 		}
 	}

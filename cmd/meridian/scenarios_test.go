@@ -13,7 +13,7 @@ import (
 )
 
 // scenarioDir holds the scripts, whose format the package comment describes.
-const scenarioDir = root + "/policy/testdata/scenarios"
+var scenarioDir = root + "/policy/testdata/scenarios"
 
 // scenarioGroups defines all scenario IDs: GROUP-1 to GROUP-N for each group.
 var scenarioGroups = []struct {

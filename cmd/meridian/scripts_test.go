@@ -188,10 +188,7 @@ func (c *cluster) checkUnanimouslyUp() error {
 // resetCluster heals all backends, lifts all controls, and waits until every endpoint is up.
 func (c *cluster) resetCluster() error {
 	for _, r := range c.regions {
-		r.mu.Lock()
-		broken := r.resetListener != nil
-		r.mu.Unlock()
-		if broken {
+		if r.isFailing() {
 			r.heal(c.t)
 		}
 	}
@@ -210,7 +207,7 @@ func (c *cluster) resetCluster() error {
 // scriptedCommands returns the command lines of the scripts.
 func scriptedCommands(t *testing.T) (commands []string) {
 	t.Helper()
-	files, err := filepath.Glob("testdata/script/*.txtar")
+	files, err := filepath.Glob("test/e2e/testdata/script/*.txtar")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no scripts", err)
 	}

@@ -78,7 +78,7 @@ func (c secondaryCluster) awaitOutput(want string, args ...string) {
 }
 
 // awaitResponse waits until a node's response to an A query, as text, contains want.
-func (c secondaryCluster) awaitResponse(node int, name, want string) {
+func (c *cluster) awaitResponse(node int, name, want string) {
 	c.t.Helper()
 	eventually(c.t, time.Minute, name+" gives "+want, func() error {
 		m, err := dns.Exchange(new(dns.Msg).SetQuestion(name+".", dns.TypeA).SetEdns0(1232, true), c.nodes[node].dnsAddr)
@@ -97,7 +97,7 @@ func (c secondaryCluster) missingRecords(node int, ns *peertest.Nameserver, zone
 		var queries [][]byte
 		for _, text := range batch {
 			fields := strings.Fields(text)
-			queries = append(queries, rawMessage(0, 1, 0, 0, 0, rawQuestion(fields[0], dns.StringToType[fields[3]], dns.ClassINET)))
+			queries = append(queries, packQuery(c.t, fields[0], dns.StringToType[fields[3]], false))
 		}
 		responses, err := exchangeAllTCP(c.nodes[node].dnsAddr, queries)
 		c.must(err)

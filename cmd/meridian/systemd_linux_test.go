@@ -122,13 +122,17 @@ func awaitExit(t *testing.T, pid int, trigger func()) {
 	}
 	defer unix.Close(fd)
 	trigger()
-	if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 30_000); n != 1 {
-		t.Fatalf("process %d goes on: %v", pid, err)
-	}
+	eventually(t, 30*time.Second, "the process exits", func() error {
+		if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 1000); n != 1 { // a signal may interrupt it
+			return fmt.Errorf("process %d is still running: %v", pid, err)
+		}
+		return nil
+	})
 }
 
 // Under the unit, a node takes over open sockets, reloads, and loses no query during a restart.
 func TestSystemdKeepsTheSockets(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t)
 	p := c.nodes[0]
 	ask := func(network string) *dns.Conn {

@@ -28,7 +28,7 @@ func startPrimaryCluster(t *testing.T, nodes int) primaryCluster {
 }
 
 // runZoneCommand runs `meridian zone` with args against the first node, and fails the test if it fails.
-func (c primaryCluster) runZoneCommand(args ...string) {
+func (c *cluster) runZoneCommand(args ...string) {
 	c.t.Helper()
 	if out, err := c.runCLI(0, append([]string{"zone"}, args...)...); err != nil {
 		c.t.Fatalf("zone %v: %v\n%s", args, err, out)

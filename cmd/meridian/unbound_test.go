@@ -130,9 +130,7 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 		}
 		returned := time.Now()
 		<-time.After(ttl + 4*time.Second)
-		r.mu.Lock()
-		last := r.hits[len(r.hits)-1]
-		r.mu.Unlock()
+		last := r.lastHit()
 		if after := last.Sub(returned); after > ttl+2*time.Second {
 			t.Errorf("a client came to the region %v after the drain had returned", after)
 		} else {
@@ -151,9 +149,7 @@ func TestE2EDrainBehindUnbound(t *testing.T) {
 
 // checkVisited returns nil if a client has reached the region after the given time.
 func checkVisited(r *region, after time.Time) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.hits) == 0 || !r.hits[len(r.hits)-1].After(after) {
+	if !r.lastHit().After(after) {
 		return errors.New("no client yet")
 	}
 	return nil

@@ -58,7 +58,7 @@ func newWindowEnv(t *testing.T) *windowEnv {
 		{name: "eu-central", provider: "gcp", iata: "FRA"}, {name: "ap-southeast", provider: "gcp", iata: "SIN"},
 	}
 	for i, s := range w.sites {
-		s.host, s.hits = fmt.Sprintf("45.33.%d.80", 21+i), map[string]hit{}
+		s.host = fmt.Sprintf("45.33.%d.80", 21+i)
 		s.serve(t, net.addHost(s.name, s.host))
 	}
 	for i := range 5 {
@@ -172,6 +172,7 @@ func (s *site) serve(t *testing.T, ns *namespace) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.hits = map[string]hit{}
 	server := &http.Server{Handler: http.HandlerFunc(func(rw http.ResponseWriter, req *http.Request) {
 		now := time.Now()
 		s.mu.Lock()
