@@ -2,16 +2,16 @@
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
-# Real peers that some tests speak to; .ci/run installs them.
+# Other programs that some tests need; .ci/run installs them.
 PEERS = unbound gdnsd knotd named nsd pdns_server sqlite3 dnsperf kdig nsupdate knsupdate
 PEERS += zonemaster-cli dnsviz delv ldns-verify-zone certbot lego pebble
 PEERS += pgbouncer redis-server redis-sentinel mariadbd patroni etcd nginx haproxy caddy apache2 curl
 PEERS += prometheus promtool prometheus-alertmanager fstrm_capture dnstap-read skopeo helm
-# What `make e2e` and `make faults` want besides: resolvers and nodes are put into network namespaces, as root.
+# Further programs for `make e2e` and `make faults`, which run resolvers and nodes in network namespaces, as root.
 E2E_PEERS = kresd ip nft external-dns
 export PATH := $(CURDIR)/bin/tools:$(PATH)
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-# Without the msgpack of gin, which nobody speaks here and which takes as long to compile as a fifth of all the rest.
+# Leave out gin's msgpack support, which is unused and adds a fifth to the compile time.
 export GOFLAGS := $(filter-out -tags=nomsgpack,$(shell $(GO) env GOFLAGS)) -tags=nomsgpack
 BUILD = CGO_ENABLED=0 $(GO) build -trimpath
 
@@ -37,7 +37,7 @@ test: peers ## every test, with the race detector
 	$(GO) test $(RACE) -timeout 40m ./...
 
 # These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
-PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node
+PRIVILEGED = ./dnsserver ./probes ./web ./cmd/meridian/node ./cmd/meridian/node/internal/...
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
 	$(GO) test $(RACE) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
@@ -62,34 +62,34 @@ peers:
 	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
 	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS)."; fi
 
-check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticcheck, that generated files are up to date, and where there is npm types and units of the UI
+check: $(if $(NPM),web/ui/node_modules/.installed) ## formatting, vet, staticcheck, that generated files are up to date, and with npm the UI's types and unit tests
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
 
-bench: build ## what an answer costs, beside gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
+bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/snapshot ./policy/geo ./dnsserver/...
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/meridian ./cmd/meridian/node
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/meridian
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/meridian/test/bench ./cmd/meridian/node
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/meridian/test/bench
 
 e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI
-	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m ./cmd/meridian
+	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m -p 1 ./cmd/meridian/test/e2e ./cmd/meridian/test/dnssec ./cmd/meridian/test/ttlwindow
 	@if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs; else echo 'Not installed: npm or chromium. The stories of the UI are skipped (Debian: apt-get install nodejs npm chromium).'; fi
 
-faults: ## machines of a cluster die, lose their disks and come back: what clients are answered meanwhile (as root, with iproute2 and nftables)
-	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian
+faults: ## check clients' answers while machines die, lose their disks and come back (as root, with iproute2 and nftables)
+	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
 
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
-	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian
+	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian/test/e2e
 
 current: ## the probes against current servers, whose bin directories MERIDIAN_CURRENT lists (see docs/contributing.md)
 	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT to the bin directories of the servers; see docs/contributing.md.'; exit 1; }
 	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run 'Current|Agrees|^TestPostgres' -timeout 30m ./probes
 
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
-	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian
+	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian/test/dnssec
 
 ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	cd web/ui && node stories/run.mjs --short
@@ -100,7 +100,7 @@ packages: bin/tools/nfpm ## deb, rpm, container image, SBOMs and checksums in bi
 	$(GO) run ./deploy/release -version '$(VERSION)' -arches '$(ARCHES)'
 
 packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the packages, and run the image and chart (as root, with debootstrap, systemd-container, rpm, skopeo and umoci)
-	MERIDIAN_PACKAGES=1 $(GO) test -count 1 -v -run 'TestPackage|TestChart' -timeout 60m ./cmd/meridian
+	MERIDIAN_PACKAGES=1 $(GO) test -count 1 -v -run 'TestPackage|TestChart' -timeout 60m ./cmd/meridian/test/packaging
 
 # These tools stay out of go.mod because of their many dependencies. Unoptimized, they compile faster.
 TOOLS = helm nfpm pebble external-dns

@@ -9,7 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
+
+func TestMain(m *testing.M) { harness.Main(m) }
 
 // TestEveryCommandHasHelp checks that every command has a summary and help lines that fit, and that the main commands
 // have examples.

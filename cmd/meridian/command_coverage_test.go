@@ -1,0 +1,67 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/tools/txtar"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+)
+
+// scriptedCommands returns the command lines of the scripts.
+func scriptedCommands(t *testing.T) (commands []string) {
+	t.Helper()
+	files, err := filepath.Glob("test/e2e/testdata/script/*.txtar")
+	if err != nil || len(files) == 0 {
+		t.Fatal("no scripts", err)
+	}
+	for _, file := range files {
+		a, err := txtar.ParseFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(string(a.Comment)) {
+			if line = strings.TrimSpace(line); strings.HasPrefix(line, "meridian ") {
+				commands = append(commands, line)
+			}
+		}
+	}
+	return commands
+}
+
+// TestEveryCommandIsScripted checks that every client command has a script and is in the table of docs/cli.md.
+func TestEveryCommandIsScripted(t *testing.T) {
+	listed := map[string]bool{}
+	for _, entry := range harness.FirstColumn(t, "docs/cli.md", "Commands") { // such as "drain" or "zone key list/roll"
+		last := strings.LastIndex(entry, " ") + 1
+		for verb := range strings.SplitSeq(entry[last:], "/") {
+			listed["meridian "+entry[:last]+verb] = true
+		}
+	}
+	shown := scriptedCommands(t)
+	var walk func(*cobra.Command)
+	walk = func(c *cobra.Command) {
+		for _, sub := range c.Commands() {
+			walk(sub)
+		}
+		path := c.CommandPath()
+		if c.HasSubCommands() || !c.Runnable() || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns"}, path) || strings.HasPrefix(path, "meridian import ") {
+			return // long-running commands and importers have tests of their own
+		}
+		found := false
+		for _, command := range shown {
+			found = found || command == path || strings.HasPrefix(command, path+" ")
+		}
+		if !found {
+			t.Errorf("no script runs %s", path)
+		}
+		if !listed[path] {
+			t.Errorf("docs/cli.md does not name %s", path)
+		}
+	}
+	walk(rootCommand())
+}

@@ -1,0 +1,75 @@
+package docs
+
+import (
+	"maps"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+)
+
+var (
+	metricPattern  = regexp.MustCompile(`meridian_[a-z_]+`)
+	linkPattern    = regexp.MustCompile(`\]\(([^):]+)\)`)
+	headingPattern = regexp.MustCompile(`(?m)^#+ (.*)$`)
+)
+
+// TestDocsCommands runs the commands of docs/ against three real nodes, page by page, and checks the list of metrics.
+func TestDocsCommands(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t)
+	c.StartAndConfigure(harness.SteadyMonitor, 30)
+	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.SampleConfig(harness.SteadyMonitor)), nil))
+	harness.Eventually(t, time.Minute, "every vantage sees every endpoint up", c.CheckUnanimouslyUp)
+	ran, pages := 0, harness.DocFiles(t)
+	for _, file := range slices.Sorted(maps.Keys(pages)) {
+		if !pagesWithOwnTests[filepath.Base(file)] {
+			ran += harness.RunPage(t, c, file, pages[file])
+		}
+	}
+	if ran < 30 {
+		t.Errorf("only %d commands were found; is the search broken?", ran)
+	}
+	harness.Eventually(t, time.Minute, "the pages have lifted their drains", c.CheckUnanimouslyUp)
+
+	shown, declared := harness.HTTPGet(t, "http://"+c.Nodes[0].APIAddr+"/metrics"), declaredMetrics(t)
+	for file, text := range harness.DocFiles(t) {
+		for _, name := range metricPattern.FindAllString(text, -1) {
+			if !strings.Contains(shown, "# TYPE "+name+" ") && !declared[name] {
+				t.Errorf("%s: there is no metric %s", file, name)
+			}
+		}
+	}
+	for _, m := range regexp.MustCompile(`# TYPE (meridian_\S+)`).FindAllStringSubmatch(shown, -1) {
+		if !strings.Contains(harness.DocFiles(t)[filepath.Join(harness.Root, "docs", "metrics.md")], "`"+m[1]+"`") {
+			t.Errorf("docs/metrics.md does not list the metric %s", m[1])
+		}
+	}
+}
+
+// gameDayPage gets a cluster of its own, because the services of other pages would keep its TTL windows open for long.
+const gameDayPage = "first-game-day.md"
+
+// TestFirstGameDay runs the commands of the page, up to the drill's report.
+func TestFirstGameDay(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t)
+	c.StartAndConfigure(harness.SteadyMonitor, 5)
+	file := filepath.Join(harness.Root, "docs", gameDayPage)
+	if ran := harness.RunPage(t, c, file, harness.DocFiles(t)[file]); ran < 8 {
+		t.Errorf("only %d commands were found; is the search broken?", ran)
+	}
+	c.Must(c.CheckHealthy())
+}
+
+// pagesWithOwnTests lists the pages that TestDocsCommands skips, because their commands need other servers or a cluster
+// of their own.
+var pagesWithOwnTests = map[string]bool{
+	"dnssec.md": true, "dnssec-migration.md": true, "updates.md": true, "certificates.md": true,
+	"transfers.md": true, "monitoring.md": true, "secondary.md": true, "dnstap.md": true, "backup.md": true, gameDayPage: true,
+}

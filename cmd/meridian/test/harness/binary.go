@@ -1,0 +1,83 @@
+package harness
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"testing"
+)
+
+var (
+	mainRunning bool
+	privateDir  string // holds this process's link to the binary
+)
+
+// Main runs a package's tests, and then removes this process's link to the binary. Every package that uses [Binary]
+// must call it from TestMain.
+func Main(m *testing.M) {
+	mainRunning = true
+	code := m.Run()
+	if privateDir != "" {
+		os.RemoveAll(privateDir)
+	}
+	os.Exit(code)
+}
+
+// Binary returns the path of the meridian binary under test, which it builds on the first call.
+func Binary() (string, error) { return buildOnce() }
+
+var buildOnce = sync.OnceValues(build)
+
+// build updates bin/test/meridian, which all test processes share, and returns a hard link to it.
+//
+// The go command compares build IDs, so it links only if the file is missing or stale. It replaces the file instead of
+// rewriting it, so a later build of other sources cannot change the binary behind the link.
+func build() (string, error) {
+	if !mainRunning {
+		return "", errors.New("this package's TestMain must call harness.Main")
+	}
+	dir := filepath.Join(Root, "bin", "test")
+	if err := errors.Join(os.MkdirAll(dir, 0o755), dependOnSources()); err != nil {
+		return "", err
+	}
+	lock, err := os.Create(filepath.Join(dir, "lock"))
+	if err != nil {
+		return "", err
+	}
+	defer lock.Close() // releases the lock
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		return "", fmt.Errorf("locking %s: %w", lock.Name(), err)
+	}
+
+	// The compiler flags are those of `make build`, so that the two share Go's build cache.
+	shared := filepath.Join(dir, "meridian")
+	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", shared, "./cmd/meridian")
+	cmd.Dir, cmd.Env = Root, append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building: %w\n%s", err, out)
+	}
+	if privateDir, err = os.MkdirTemp(dir, "run-"); err != nil {
+		return "", err
+	}
+	file := filepath.Join(privateDir, "meridian")
+	return file, os.Link(shared, file)
+}
+
+// dependOnSources lists the repository's directories, so that go test does not reuse a cached result after a source
+// file has changed. Its cache tracks what a test opens, but not what the test has another program build.
+func dependOnSources() error {
+	return filepath.WalkDir(Root, func(_ string, d fs.DirEntry, err error) error {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // removed during the walk
+		}
+		if err == nil && d.IsDir() && (d.Name() == ".git" || d.Name() == "bin" || d.Name() == "node_modules") {
+			return fs.SkipDir
+		}
+		return err
+	})
+}

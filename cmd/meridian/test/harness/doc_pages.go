@@ -1,0 +1,71 @@
+package harness
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// DocFiles returns the text of README.md and of every page in docs/, by path.
+func DocFiles(t *testing.T) map[string]string {
+	t.Helper()
+	texts := map[string]string{}
+	files, err := filepath.Glob(filepath.Join(Root, "docs", "*.md"))
+	if err != nil || len(files) == 0 {
+		t.Fatal("no documentation was found", err)
+	}
+	recipes, _ := filepath.Glob(filepath.Join(Root, "docs", "recipes", "*.md"))
+	for _, f := range append(append(files, recipes...), filepath.Join(Root, "README.md")) {
+		b, err := os.ReadFile(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts[f] = string(b)
+	}
+	return texts
+}
+
+// namedFence matches a code block that starts with a file name in a comment.
+var namedFence = regexp.MustCompile("(?ms)^```(?:yaml|dns|text)\n[#;] ([a-z./-]+)\n.*?^```")
+
+// RunPage runs the commands of a page in a new directory and returns how many ran. A yaml, dns or text block that
+// starts with a file name in a comment is saved there under that name.
+func RunPage(t *testing.T, c *Cluster, file, text string) int {
+	t.Helper()
+	return c.DocSession().RunCommands(t, PageDir(t, text), file, text)
+}
+
+// PageDir returns a new directory that holds the named blocks of a page as files.
+func PageDir(t *testing.T, text string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for _, m := range namedFence.FindAllStringSubmatch(text, -1) {
+		body := strings.TrimSuffix(m[0][strings.Index(m[0], "\n")+1:], "```")
+		file := filepath.Join(dir, m[1])
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, []byte(body), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+// FirstColumn returns the code spans in the first column of a section's table, sorted and without duplicates.
+func FirstColumn(t *testing.T, page, heading string) (names []string) {
+	t.Helper()
+	_, text, _ := strings.Cut(ReadRepoFile(t, page), "\n## "+heading+"\n")
+	text, _, _ = strings.Cut(text, "\n## ")
+	span := regexp.MustCompile("`([^`]+)`")
+	for _, cell := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(text, -1) {
+		for _, m := range span.FindAllStringSubmatch(cell, -1) {
+			names = append(names, m[1])
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,191 @@
+package packaging
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+)
+
+func TestChartRenders(t *testing.T) {
+	for _, c := range []struct {
+		values, set, object string
+		nodes, founders     int
+	}{
+		{"values", "image.tag=20260101", "Secret/meridian-token", 3, 1},
+		{"examples/single", "region=no", "NetworkPolicy/meridian", 1, 1},
+		{"examples/production", "serviceMonitor.labels.release=x", "ServiceMonitor/meridian", 5, 1},
+		{"examples/three-clusters", "cluster.expose[0].address=eu.example.net:7300", "Service/meridian-0", 1, 0},
+	} {
+		t.Run(c.values, func(t *testing.T) {
+			args := []string{chartDir, "-f", chartDir + "/" + c.values + ".yaml", "--set", c.set}
+			mustOutput(t, helm(t, append([]string{"lint", "--strict"}, args...)...))
+			release := renderChart(t, append([]string{"meridian"}, args...)...)
+			for _, name := range []string{c.object, "PodDisruptionBudget/meridian"} {
+				if _, ok := release[name]; !ok {
+					t.Errorf("there is no %s", name)
+				}
+			}
+			if s := release["Service/meridian-dns"].Spec; s.TrafficPolicy != "Local" || fmt.Sprint(s.Ports) != "[{53 UDP} {53 TCP}]" {
+				t.Errorf("the DNS Service is %+v", s)
+			}
+			if s := release["Service/"+release["StatefulSet/meridian"].Spec.ServiceName].Spec; s.ClusterIP != "None" || !s.NotReady {
+				t.Errorf("starting pods cannot find each other through %+v", s)
+			}
+			files, founders := release["ConfigMap/meridian"].Data, 0
+			for name, text := range files {
+				cfg, err := node.ParseConfig([]byte(text), name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if cfg.Cluster.Bootstrap {
+					founders++
+				}
+			}
+			if len(files) != c.nodes || founders != c.founders {
+				t.Errorf("%d of %d nodes bootstrap, want %d of %d", founders, len(files), c.founders, c.nodes)
+			}
+		})
+	}
+}
+
+// A probe with the wrong scheme would make Kubernetes restart every pod forever.
+func TestChartFollowsTLSSettings(t *testing.T) {
+	const acme = "serviceMonitor.enabled=true,config.acme.agreeTerms=true,config.acme.names={*.example.com}"
+	for _, c := range []struct {
+		set   string
+		https bool
+		want  []string
+	}{
+		{acme, true, []string{"scheme: https", `serverName: "metrics.example.com"`}},
+		{"config.api.tls.cert=/c,config.api.tls.key=/k", true, nil},
+		{acme + ",config.acme.for={dns},config.dns.tls.listen={:8853}", false, []string{"port: 853,", "{port: 8853,", "containerPort: 8853"}},
+	} {
+		out, err := helm(t, "template", "meridian", chartDir, "--set", c.set).CombinedOutput()
+		text := string(out)
+		if err != nil || strings.Contains(text, "scheme: HTTPS") != c.https || strings.Contains(text, "insecure: true") == c.https {
+			t.Fatalf("--set %s: %v, want HTTPS %t in:\n%s", c.set, err, c.https, text)
+		}
+		for _, want := range c.want {
+			if !strings.Contains(text, want) {
+				t.Errorf("--set %s does not render %q", c.set, want)
+			}
+		}
+	}
+}
+
+func TestChartRefusesMistakes(t *testing.T) {
+	for set, want := range map[string]string{
+		"replicaCount=5":                "replicaCount",
+		"recover=meridian-3":            "must name a pod",
+		"cluster.peers={a:1}":           "one address per replica",
+		"cluster.expose[0].address=a:1": "add it to cluster.peers",
+		"replicas=1,cluster.peers={a:1},cluster.expose[0].address=a:1": "needs tokenSecret",
+	} {
+		out, err := helm(t, "template", "meridian", chartDir, "--set", set).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) {
+			t.Errorf("--set %s: %v, want %q in:\n%.500s", set, err, want, out)
+		}
+	}
+}
+
+// boot starts all pods and loads a zone.
+func (k *kubelet) boot() {
+	k.schedule(k.pods...)
+	k.exec(k.pods[0], "zone import demo_zone.txt", "", 0)
+	k.awaitCluster()
+}
+
+// awaitCluster waits until every pod votes, and answers with a record newly added to the original zone.
+func (k *kubelet) awaitCluster() {
+	k.T.Helper()
+	name := fmt.Sprintf("start%d.example.com.", k.starts)
+	for _, p := range slices.Concat(k.pods, k.pods) { // twice, since a replaced member counts until its successor has joined
+		k.exec(p, "cluster status -o json", `"voter": true`, len(k.pods))
+	}
+	k.exec(k.pods[0], "zone set example.com "+name+" 60 A 192.0.2.1", "", 0)
+	for _, p := range k.pods {
+		for _, network := range []string{"udp", "tcp"} {
+			harness.Eventually(k.T, time.Minute, p.Name+" answers over "+network, func() error {
+				m, _, err := (&dns.Client{Net: network}).Exchange(new(dns.Msg).SetQuestion(name, dns.TypeA), p.DNSAddr)
+				if err == nil && len(m.Answer) != 1 {
+					err = fmt.Errorf("got %v", m)
+				}
+				return err
+			})
+		}
+	}
+}
+
+// raftIDs returns each pod's Raft server ID.
+func (k *kubelet) raftIDs() (ids []string) {
+	for _, p := range k.pods {
+		id, err := os.ReadFile(filepath.Join(p.DataDir, "raft/server-id"))
+		k.Must(err)
+		ids = append(ids, string(id))
+	}
+	return ids
+}
+
+func TestChartSurvivesRescheduling(t *testing.T) {
+	t.Parallel()
+	k := newKubelet(t, 71)
+	k.install(k.documentedReleases("Install")[0], "meridian")
+	k.boot()
+	before := k.raftIDs()
+
+	t.Log("all pods move at once")
+	k.evict()
+	k.schedule(k.pods...)
+	k.awaitCluster()
+	if after := k.raftIDs(); !slices.Equal(before, after) {
+		t.Errorf("identities changed from %v to %v", before, after)
+	}
+
+	t.Log("the first pod loses its volume, and returns before the others")
+	first := k.pods[0]
+	k.evict(first)
+	k.schedule(first)
+	harness.Eventually(t, time.Minute, "it waits instead of creating a cluster", func() error {
+		if err := k.probe(first, "/readyz"); err == nil || !strings.Contains(err.Error(), "waiting for meridian-1") {
+			return fmt.Errorf("readiness: %v", err)
+		}
+		return k.probe(first, "/healthz")
+	})
+	k.schedule(k.pods[1:]...)
+	k.awaitCluster()
+}
+
+func TestChartRecovers(t *testing.T) {
+	t.Parallel()
+	k := newKubelet(t, 72)
+	k.install(k.documentedReleases("Install")[0], "meridian")
+	k.boot()
+	k.evict(k.pods[:2]...)
+	steps := k.documentedReleases("Recover")
+	if during, after := steps[0]["StatefulSet/meridian"].Spec.Replicas, steps[1]["StatefulSet/meridian"].Spec.Replicas; during != 0 || after != 3 {
+		t.Fatalf("%d replicas during the recovery and %d after it", during, after)
+	}
+	mustOutput(t, k.command(k.pods[2], steps[0]["Job/meridian-recover"].Spec.Template.Spec.Containers[0].Args...))
+	k.schedule(k.pods...)
+	k.awaitCluster()
+}
+
+func TestChartSpansThreeClusters(t *testing.T) {
+	t.Parallel()
+	k := newKubelet(t, 73)
+	releases := k.documentedReleases("Across three clusters")
+	for i, site := range []string{"us", "eu", "ap"} {
+		k.install(releases[i], "meridian-"+site)
+		k.pods[i].hostname = site + ".example.net"
+	}
+	k.boot()
+}
