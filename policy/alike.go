@@ -7,12 +7,13 @@ import (
 	"sync/atomic"
 )
 
-// SteeringID tells how services are steered: those with the same one are steered alike. Most that are steered alike have
-// the same one, and none that are not. It holds within one process.
+// SteeringID is a comparable fingerprint of a service's steering. Services with equal IDs are steered identically. Most
+// identically steered services have equal IDs, but that is not guaranteed. An ID contains pointers, so it is valid only
+// within one process.
 type SteeringID struct {
 	pool, role, template string
 	kind                 string
-	first                *Branch // of the children
+	first                *Branch // address of the first child
 	children             int
 	fallback             *Steering
 	fence                bool
@@ -20,12 +21,13 @@ type SteeringID struct {
 	resorts              [2]resortID
 }
 
+// lastResortID identifies a LastResort by its mode if it has only that, and otherwise by its address.
 type resortID struct {
 	mode string
 	of   *LastResort
 }
 
-// SteeringID is how the service is steered.
+// SteeringID returns the fingerprint of the service's steering tree and last resort.
 func (s *Service) SteeringID() SteeringID {
 	t := &s.Steer
 	id := SteeringID{pool: t.Pool, role: t.Role, template: t.Template, fallback: t.Default, fence: t.Fence, least: t.MinAvailable, resorts: [2]resortID{t.LastResort.id(), s.LastResort.id()}}
@@ -45,21 +47,24 @@ func (r *LastResort) id() resortID {
 	return resortID{of: r}
 }
 
-// lists are the children of each kind.
+// childLists returns pointers to the lists of children, one for each kind of branch.
 func (s *Steering) lists() [5]*[]Branch {
 	return [5]*[]Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo}
 }
 
-// LongTree is the length of JSON from which readers remember a steering tree, so that equal ones are read once.
+// LongTree is the size, in bytes of JSON, from which decoders cache a steering tree so that equal trees are parsed
+// once.
 const LongTree = 128
 
-// listed are lists of branches that services had of late, by their hash. It is only a shortcut: what is in it is used where it is equal.
+// branchCache holds recently stored lists of branches, indexed by hash. It is only an optimization: an entry is used
+// only if it equals the list being stored.
 var (
 	listed     [1 << 10]atomic.Pointer[[]Branch]
 	listedSeed = maphash.MakeSeed()
 )
 
-// share has services that list the same branches share one copy of them: thousands may list dozens each.
+// internBranches replaces the service's lists of branches with shared copies, to save memory: thousands of services may
+// list the same dozens of branches.
 func (s *Service) share() {
 	for _, list := range s.Steer.lists() {
 		if len(*list) < 2 {
@@ -78,13 +83,13 @@ func (s *Service) share() {
 			*list = *same
 			continue
 		}
-		own := slices.Clone(*list) // whoever put it in may go on with his
+		own := slices.Clone(*list) // the caller may still modify its slice
 		*list = own
 		at.Store(&own)
 	}
 }
 
-// allAlike says whether two lists of branches are the same to the letter. What is rare is compared at length.
+// equalBranches reports whether two lists of branches are deeply equal. It uses reflection only for uncommon branches.
 func allAlike(x, y []Branch) bool {
 	if len(x) != len(y) {
 		return false
@@ -98,7 +103,7 @@ func allAlike(x, y []Branch) bool {
 	return true
 }
 
-// plain says whether nothing of a branch is set but its pool or template.
+// isSimpleBranch reports whether b sets nothing but a pool or a template.
 func plain(b *Branch) bool {
 	for _, list := range b.lists() {
 		if *list != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Services that list the same branches have one copy of them, and whatever a branch may say keeps it from passing for another.
+// Services with equal branches share one copy, and a difference in any field gives a different SteeringID.
 func TestServicesShareTheirBranches(t *testing.T) {
 	list := func() []Branch {
 		return []Branch{{Steering: Steering{Pool: "a"}}, {Steering: Steering{Pool: "b"}}}
@@ -64,7 +64,7 @@ func TestServicesShareTheirBranches(t *testing.T) {
 	}
 }
 
-// set gives a field another value than it has.
+// mutateField sets f to a value that differs from its current one.
 func set(t *testing.T, f reflect.Value) {
 	switch f.Kind() {
 	case reflect.String:

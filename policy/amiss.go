@@ -5,38 +5,40 @@ import (
 	"slices"
 )
 
-// Amiss is what an operator should look at, in words.
+// Amiss lists the problems of a node or cluster that need an operator's attention, as messages.
 type Amiss struct {
-	Warnings []string `json:"warnings,omitempty"` // all of it, what is critical first
-	Critical []string `json:"critical,omitempty"` // that of it by which answers, verdicts or changes suffer already
+	Warnings []string `json:"warnings,omitempty"` // all messages, the critical ones first
+	Critical []string `json:"critical,omitempty"` // those that already affect answers, verdicts or changes
 }
 
-// Warn adds something that can wait.
+// Warn adds a problem that is not urgent.
 func (a *Amiss) Warn(format string, args ...any) {
 	a.Warnings = append(a.Warnings, fmt.Sprintf(format, args...))
 }
 
-// Alarm adds something that cannot.
+// Alarm adds a critical problem.
 func (a *Amiss) Alarm(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	a.Warnings = slices.Insert(a.Warnings, len(a.Critical), text)
 	a.Critical = append(a.Critical, text)
 }
 
-// Spare is how many more members may go until the rest is too few; under zero: so many have to come back.
+// Spare counts how many more members the cluster can lose before it lacks a quorum. A negative number is how many
+// members must come back.
 type Spare struct {
-	Voters   int `json:"voters"`   // of nodes that vote in Raft, until nothing can be changed
-	Vantages int `json:"vantages"` // of nodes and agents that vote on health, until some verdict stands still
+	Voters   int `json:"voters"`   // Raft voters, before changes are blocked
+	Vantages int `json:"vantages"` // nodes and agents that vote on health, before some verdict freezes
 }
 
 func (s Spare) String() string { return s.Changes() + "; " + s.Verdicts() }
 
-// Changes says what becomes of changes when more voters go.
+// Changes describes how losing more voters affects changes.
 func (s Spare) Changes() string { return spare(s.Voters, "voter", "changes are blocked") }
 
-// Verdicts says what becomes of verdicts when more vantages go.
+// Verdicts describes how losing more vantages affects verdicts.
 func (s Spare) Verdicts() string { return spare(s.Vantages, "vantage", "verdicts are frozen") }
 
+// describeTolerance returns a sentence saying that n more members of a kind can be lost before the consequence follows.
 func spare(n int, who, then string) string {
 	switch {
 	case n < 0:

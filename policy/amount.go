@@ -7,16 +7,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Percent is a share in whole percent, which a document writes as "50%". 0 is none given.
+// Percent is a whole percentage, written as "50%" in a document. Zero means unset.
 type Percent int
 
-// String is the share as a document has it.
+// String formats p as in a document.
 func (p Percent) String() string { return strconv.Itoa(int(p)) + "%" }
 
-// MarshalText gives String.
+// MarshalText returns the same text as String.
 func (p Percent) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
-// UnmarshalText reads a whole number with a percent sign. A bare number is refused: it may mean a count, or a fraction of 1.
+// UnmarshalText parses a whole number with a percent sign. It rejects a bare number, which could mean a count or a
+// fraction of 1.
 func (p *Percent) UnmarshalText(text []byte) error {
 	digits, sign := strings.CutSuffix(string(text), "%")
 	n, err := strconv.ParseInt(digits, 10, 32)
@@ -27,25 +28,26 @@ func (p *Percent) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads the text; for a number it says what to write.
+// UnmarshalJSON parses a JSON string. For a JSON number, it returns an error that shows the correct form.
 func (p *Percent) UnmarshalJSON(b []byte) error { return textOrNumber(b, p.UnmarshalText) }
 
-// Reached says whether part is at least that share of whole. Of nothing no share is reached.
+// Reached reports whether part is at least p percent of whole. It is false if whole is 0.
 func (p Percent) Reached(part, whole int) bool { return whole > 0 && part*100 >= int(p)*whole }
 
+// Validate adds a problem at the JSON pointer at unless p is between 1 and 100. The message calls the value what.
 func (p Percent) validate(at, what string, problems *Problems) {
 	if p < 1 || p > 100 {
 		problems.Add(at, "%s must be between 1%% and 100%%, not %v", what, p)
 	}
 }
 
-// Amount is a number of things, written as 2, or a share of them, written as "50%". The zero Amount is none given.
+// Amount is either a count, written as 2, or a percentage, written as "50%". The zero Amount means unset.
 type Amount struct {
 	Count int     `json:"-"`
-	Share Percent `json:"-"` // not 0: instead of Count
+	Share Percent `json:"-"` // replaces Count if not 0
 }
 
-// Of is how many of n things the amount is: at least 1, and a share rounds up.
+// Of returns the amount as a count out of n. A percentage rounds up, and the result is at least 1.
 func (a Amount) Of(n int) int {
 	if a.Share != 0 {
 		return max(1, (int(a.Share)*n+99)/100)
@@ -53,7 +55,7 @@ func (a Amount) Of(n int) int {
 	return max(1, a.Count)
 }
 
-// String is the amount as a document has it.
+// String formats a as in a document.
 func (a Amount) String() string {
 	if a.Share != 0 {
 		return a.Share.String()
@@ -61,7 +63,7 @@ func (a Amount) String() string {
 	return strconv.Itoa(a.Count)
 }
 
-// MarshalJSON gives a number for a count, and text for a share.
+// MarshalJSON encodes a count as a number and a percentage as a string.
 func (a Amount) MarshalJSON() ([]byte, error) {
 	if a.Share != 0 {
 		return strconv.AppendQuote(nil, a.Share.String()), nil
@@ -69,14 +71,14 @@ func (a Amount) MarshalJSON() ([]byte, error) {
 	return strconv.AppendInt(nil, int64(a.Count), 10), nil
 }
 
-// UnmarshalText reads either form.
+// UnmarshalText parses a count or a percentage.
 func (a *Amount) UnmarshalText(text []byte) error {
 	if strings.HasSuffix(string(text), "%") {
 		var share Percent
 		if err := share.UnmarshalText(text); err != nil {
 			return err
 		}
-		if share == 0 { // which is not the same as none given
+		if share == 0 { // would be mistaken for unset
 			return message.Errorf("a share must be between 1%% and 100%%, not 0%%; omit it to use the default")
 		}
 		*a = Amount{Share: share}
@@ -90,10 +92,10 @@ func (a *Amount) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads a number or text.
+// UnmarshalJSON parses a JSON number or string.
 func (a *Amount) UnmarshalJSON(b []byte) error { return textOrNumber(b, a.UnmarshalText) }
 
-// validate checks what a pool of n endpoints asks for.
+// Validate checks the setting called name for a pool of n endpoints, and adds any problem at the JSON pointer at.
 func (a Amount) validate(at, name string, n int, p *Problems) {
 	if a.Share != 0 {
 		a.Share.validate(at, name, p)

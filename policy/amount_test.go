@@ -9,7 +9,7 @@ import (
 func TestAmount(t *testing.T) {
 	for _, c := range []struct {
 		text string
-		n    int // things there are
+		n    int // the total
 		want int
 		err  string
 	}{

@@ -2,11 +2,11 @@ package policy
 
 import "encoding/json"
 
-// Arrival is the next version of a fetched zone while it passes through the log. Building it piece by piece keeps
-// each entry quick to apply. Nothing is served from it.
+// Arrival holds the next version of a secondary zone while its pieces pass through the Raft log. Building it piece by
+// piece keeps each log entry quick to apply. No query is answered from it.
 type Arrival struct{ Zone *Zone }
 
-// MarshalJSON writes the zone's wire form.
+// MarshalJSON encodes the zone's binary form as a JSON string.
 func (a Arrival) MarshalJSON() ([]byte, error) {
 	wire, err := a.Zone.MarshalBinary()
 	if err != nil {
@@ -15,7 +15,7 @@ func (a Arrival) MarshalJSON() ([]byte, error) {
 	return json.Marshal(wire)
 }
 
-// UnmarshalJSON reads MarshalJSON.
+// UnmarshalJSON decodes the output of MarshalJSON.
 func (a *Arrival) UnmarshalJSON(text []byte) (err error) {
 	var wire []byte
 	if err = json.Unmarshal(text, &wire); err == nil {
@@ -26,11 +26,11 @@ func (a *Arrival) UnmarshalJSON(text []byte) (err error) {
 
 func hashArrival(key string, a Arrival) uint64 { return mix(hashBytes(key) + a.Zone.Owners.Sum()) }
 
-// Patch applies record sets in wire form, each after its name. A set without data is deleted.
+// Patch applies a sequence of owner names and RRsets in binary form. An RRset without data is deleted.
 func (z *Zone) Patch(sets []byte) error { return readSets(sets, z.Set) }
 
-// Extend is a faster Patch for names that sort after all others. Tree.Since does not see them, so it is only for a zone
-// that has never been served.
+// Extend is a faster Patch for names that sort after all existing ones. The owner tree does not log these names as
+// changed, so use it only on a zone that has never been served.
 func (z *Zone) Extend(sets []byte) error {
 	fill := Filler{zone: z}
 	if last, _, ok := z.Owners.m.Max(); ok {
@@ -41,11 +41,12 @@ func (z *Zone) Extend(sets []byte) error {
 			z.Owners.Set(name.Key(), &own)
 		}
 	}
-	defer z.Owners.compactFrom(fill.key) // step by step, because all at once would hold up other changes
+	defer z.Owners.compactFrom(fill.key) // compacting the whole zone at the end would delay other changes
 	defer fill.hash()
 	return readSets(sets, fill.Set)
 }
 
+// readSets decodes a sequence of owner names and RRsets, and calls put for each pair until the first error.
 func readSets(sets []byte, put func(Name, RRset) error) error {
 	r := zoneReader{b: sets}
 	for len(r.b) > 0 && r.err == nil {

@@ -9,40 +9,40 @@ import (
 	"strings"
 )
 
-// Bounds of the audit in State. What is older is forgotten there; exports keep it.
+// Limits on the audit log in State. Older entries are evicted, and survive only in exports.
 const (
 	MaxAudit      = 10_000   // entries
-	MaxAuditSize  = 64 << 20 // octets of all entries, but for the newest
-	MaxAuditEdits = 24 << 20 // octets of one entry's edits; a larger change is told of without them, and cannot be rolled back
+	MaxAuditSize  = 64 << 20 // bytes of all entries; the newest is always kept
+	MaxAuditEdits = 24 << 20 // bytes of one entry's edits; a larger change is logged without them, and cannot be rolled back
 
-	// Anybody who may change anything may be refused as often as they like, which must not push out what was done.
-	MaxAuditRefused = MaxAudit / 5 // of the entries that are kept; refusals beyond them are counted
-	MaxAuditRefusal = 2 << 10      // octets of why
+	// Any writer can cause unlimited refusals, which must not evict the entries of successful changes.
+	MaxAuditRefused = MaxAudit / 5 // refusals kept; further ones are only counted
+	MaxAuditRefusal = 2 << 10      // bytes of a refusal's explanation
 )
 
-// AuditHead is where the audit stands.
+// AuditHead summarizes the audit log: its newest entry, its oldest retained entry, and its size.
 type AuditHead struct {
-	Seq   uint64 `json:"seq"`             // of the newest entry
-	Hash  string `json:"hash"`            // its hash
-	First uint64 `json:"first"`           // the oldest entry that is kept
+	Seq   uint64 `json:"seq"`             // sequence number of the newest entry
+	Hash  string `json:"hash"`            // hash of the newest entry
+	First uint64 `json:"first"`           // sequence number of the oldest retained entry
 	Base  string `json:"base,omitempty"`  // hash of the entry before First; "" when there was none
-	Since uint64 `json:"since,omitempty"` // revision of the state before First: as far back as a rollback goes
-	Size  int    `json:"size,omitempty"`  // octets of the entries that are kept
+	Since uint64 `json:"since,omitempty"` // the earliest revision that a rollback can reach
+	Size  int    `json:"size,omitempty"`  // bytes of the retained entries
 
-	Refused int `json:"refused,omitempty"` // of the entries that are kept
-	Missed  int `json:"missed,omitempty"`  // refusals since the newest entry
+	Refused int `json:"refused,omitempty"` // refusals among the retained entries
+	Missed  int `json:"missed,omitempty"`  // unrecorded refusals since the newest entry
 }
 
-// AuditRecord is an entry of the audit as it is kept: the very bytes that its hash is over.
+// AuditRecord is an audit entry in stored form. Entry holds exactly the bytes that Hash covers.
 type AuditRecord struct {
 	Seq   uint64          `json:"seq"`
-	Hash  string          `json:"hash"` // ChainHash of the hash of the entry before and Entry
+	Hash  string          `json:"hash"` // ChainHash of the previous record's hash and Entry
 	Entry json.RawMessage `json:"entry"`
 	Note  string          `json:"note,omitempty"` // explains a refusal, from FeatureCodes; no hash covers it
 }
 
-// ChainHash is the hash of an entry of the audit that comes after another: SHA-256, in
-// hexadecimal, over the hash before, in hexadecimal, a line feed, and the entry's bytes (S-20).
+// ChainHash returns the hash of an audit entry, given the previous entry's hash. It is the hexadecimal SHA-256 of the
+// previous hash (in hexadecimal), a line feed and the entry's bytes (S-20).
 func ChainHash(before string, entry []byte) string {
 	h := sha256.New()
 	h.Write([]byte(before))
@@ -51,37 +51,38 @@ func ChainHash(before string, entry []byte) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// AuditEntry is what one change did, who made it and why.
+// AuditEntry records what one change did, who made it and why.
 type AuditEntry struct {
 	Seq      uint64      `json:"seq"`
-	Index    uint64      `json:"index"`              // of the change in Raft's log
-	Clock    int64       `json:"clock"`              // State's, in nanoseconds; near Unix time
-	Actor    string      `json:"actor,omitempty"`    // a token's id, a user, or a node for what the leader does by itself
-	From     string      `json:"from,omitempty"`     // address that the call came from
-	Request  string      `json:"request,omitempty"`  // its request id
-	Kind     string      `json:"kind"`               // of the change: "config.put"
-	Object   string      `json:"object,omitempty"`   // what the change is about, where that is one thing
-	Reason   string      `json:"reason,omitempty"`   // that was given
-	Override []string    `json:"override,omitempty"` // safety rules that the change was let break, by name
-	Revision uint64      `json:"revision,omitempty"` // that was made; 0: none
+	Index    uint64      `json:"index"`              // of the change in the Raft log
+	Clock    int64       `json:"clock"`              // state clock, in nanoseconds; close to Unix time
+	Actor    string      `json:"actor,omitempty"`    // a token ID, a user, or a node for the leader's own changes
+	From     string      `json:"from,omitempty"`     // the caller's address
+	Request  string      `json:"request,omitempty"`  // request ID
+	Kind     string      `json:"kind"`               // of the change, such as "config.put"
+	Object   string      `json:"object,omitempty"`   // the object changed, if there is just one
+	Reason   string      `json:"reason,omitempty"`   // given by the caller
+	Override []string    `json:"override,omitempty"` // names of the safety rules that the change was allowed to break
+	Revision uint64      `json:"revision,omitempty"` // the revision created; 0 if none
 	Refused  string      `json:"refused,omitempty"`  // why nothing changed; from FeatureCodes, only the kind and the broken rules
 	Code     string      `json:"code,omitempty"`     // the kind of refusal, from FeatureCodes
 	Note     string      `json:"-"`                  // AuditRecord.Note
 	Edits    []AuditEdit `json:"edits,omitempty"`
-	Omitted  int         `json:"omitted,omitempty"` // edits that were too large to keep
-	Missed   int         `json:"missed,omitempty"`  // refusals before it that have no entry: there were too many
+	Omitted  int         `json:"omitted,omitempty"` // number of edits that were too large to keep
+	Missed   int         `json:"missed,omitempty"`  // number of preceding refusals that were over the limit and have no entry
 }
 
-// AuditEdit is an object before and after. What it was after is known by its
-// hash: the object itself is in State, or in the next entry that changed it.
+// AuditEdit records the change of one object. It holds the old value and only a hash of the new one, which can be found
+// in State or in the next entry that changed the object.
 type AuditEdit struct {
 	Object string          `json:"object"`           // "service/www.example.com", "zone/example.com", "rrset/www.example.com/1" (the type's number)
-	Zone   string          `json:"zone,omitempty"`   // of an rrset
-	Before json.RawMessage `json:"before,omitempty"` // absent: there was none
-	After  string          `json:"after,omitempty"`  // AuditSum; absent: there is none any more
+	Zone   string          `json:"zone,omitempty"`   // only for an RRset
+	Before json.RawMessage `json:"before,omitempty"` // absent if the object was created
+	After  string          `json:"after,omitempty"`  // AuditSum of the new value; absent if the object was deleted
 }
 
-// ID tells the objects of an entry apart: a name may have records in two zones.
+// ID returns a key that is unique among an entry's edits. It includes the zone, because a name can have records in two
+// zones.
 func (e AuditEdit) ID() string {
 	if e.Zone == "" {
 		return e.Object
@@ -89,7 +90,7 @@ func (e AuditEdit) ID() string {
 	return e.Object + " in " + e.Zone
 }
 
-// AuditSum is the hash of an object's JSON as entries have it: the first 16 octets of SHA-256, in hexadecimal.
+// AuditSum returns the first 16 bytes of the SHA-256 of an object's JSON, in hexadecimal, or "" for nil.
 func AuditSum(object json.RawMessage) string {
 	if object == nil {
 		return ""
@@ -98,10 +99,10 @@ func AuditSum(object json.RawMessage) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// AuditKey is the key of an entry in State.
+// AuditKey returns the key in State.Audit for a sequence number.
 func AuditKey(seq uint64) string { return fmt.Sprintf("%016x", seq) }
 
-// Decode reads an entry.
+// Decode parses the record's entry.
 func (r AuditRecord) Decode() (e AuditEntry, err error) {
 	err = json.Unmarshal(r.Entry, &e)
 	e.Note = r.Note
@@ -116,6 +117,7 @@ func (e AuditEntry) Refusal() string {
 	return cmp.Or(e.Note, e.Refused)
 }
 
+// clipRefusal truncates an explanation to MaxAuditRefusal bytes.
 func clipRefusal(text string) string {
 	if len(text) > MaxAuditRefusal {
 		return strings.ToValidUTF8(text[:MaxAuditRefusal], "") + "…"
@@ -123,7 +125,7 @@ func clipRefusal(text string) string {
 	return text
 }
 
-// Record adds an entry to the audit, and forgets the oldest ones beyond the bounds.
+// Record appends an entry to the audit log, and evicts the oldest entries that exceed the limits.
 func (s *State) Record(e AuditEntry) {
 	var head AuditHead
 	if s.AuditHead != nil {
@@ -148,7 +150,7 @@ func (s *State) Record(e AuditEntry) {
 	e.Seq = head.Seq
 	entry, err := json.Marshal(e)
 	if err != nil {
-		panic("policy: an entry of the audit that cannot be encoded: " + err.Error()) // strings, numbers and valid JSON
+		panic("policy: an entry of the audit that cannot be encoded: " + err.Error()) // cannot happen: it holds only strings, numbers and valid JSON
 	}
 	r := AuditRecord{Seq: e.Seq, Hash: ChainHash(head.Hash, entry), Entry: entry, Note: e.Note}
 	head.Hash = r.Hash
@@ -168,7 +170,7 @@ func (s *State) Record(e AuditEntry) {
 		}
 	}
 	if e.Omitted > 0 && e.Revision != 0 {
-		head.Since = e.Revision // nothing before it can be brought back
+		head.Since = e.Revision // earlier revisions can no longer be restored
 	}
 	s.AuditHead = &head
 }
@@ -177,7 +179,7 @@ func hashAudit(key string, r AuditRecord) uint64 {
 	return hashBytes(key, []byte(AuditKey(r.Seq)), []byte(r.Hash), r.Entry)
 }
 
-// Check says what is wrong with a record that comes after one with a hash; "" is before the first.
+// Check verifies that the record follows the one whose hash is before ("" for the first record), and returns its entry.
 func (r AuditRecord) Check(before string) (AuditEntry, error) {
 	e, err := r.Decode()
 	switch {
@@ -189,9 +191,9 @@ func (r AuditRecord) Check(before string) (AuditEntry, error) {
 	return e, nil
 }
 
-// AuditLine is a record as an export has it, one to a line.
+// AuditLine is one line of an audit export.
 type AuditLine struct {
 	AuditRecord
-	Prev  string                     `json:"prev"`            // the hash before
-	After map[string]json.RawMessage `json:"after,omitempty"` // what the objects were after it, by AuditEdit.ID, where that is known
+	Prev  string                     `json:"prev"`            // the previous record's hash
+	After map[string]json.RawMessage `json:"after,omitempty"` // the objects' new values by AuditEdit.ID, where known
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A flood of refused changes pushes out nothing that was done: beyond a share of the audit they are counted, and the next entry
-// says how many there were.
+// A flood of refusals evicts no successful change. Beyond their quota they are only counted, and the next entry records
+// the count.
 func TestRefusalsPushNothingOut(t *testing.T) {
 	s := NewState()
 	for i := range 3 {
@@ -24,7 +24,7 @@ func TestRefusalsPushNothingOut(t *testing.T) {
 	if e, err := r.Decode(); err != nil || e.Missed != MaxAudit+10-MaxAuditRefused || s.AuditHead.Missed != 0 {
 		t.Fatalf("%v: %+v", err, e)
 	}
-	// The chain has no holes, and refusals are let in again as old ones go.
+	// The chain has no gaps, and refusals are recorded again once old ones are evicted.
 	before := ""
 	for _, r := range s.Audit.All {
 		if e, err := r.Check(before); err != nil || len(e.Refused) > MaxAuditRefusal+len("…") {

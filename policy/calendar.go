@@ -9,21 +9,21 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// TimeWindow is a span of time by the clock of UTC: every week on some days from one hour to another, which may be past
-// midnight, or once from one instant to another.
+// TimeWindow is a period in UTC. It either recurs on some weekdays between two times of day, possibly across midnight,
+// or occurs once between two timestamps.
 type TimeWindow struct {
-	Days []string `json:"days,omitempty"` // "mon" to "sun", on which it begins; default every day
+	Days []string `json:"days,omitempty"` // "mon" to "sun": the days on which it begins; default every day
 	From string   `json:"from"`           // "22:00", or RFC 3339
-	To   string   `json:"to"`             // likewise; not in it any more
+	To   string   `json:"to"`             // same format as From; exclusive
 }
 
-// Weekdays are what a TimeWindow may name, Sunday first as time.Weekday counts.
+// Weekdays lists the day names that a TimeWindow accepts, indexed by time.Weekday.
 var Weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
-// MaxWindows is how many a list may have.
+// MaxWindows is the maximum length of a list of TimeWindows.
 const MaxWindows = 50
 
-// Holds says whether a time is in the window.
+// Holds reports whether the time is within the window.
 func (w TimeWindow) Holds(at time.Time) bool {
 	at = at.UTC()
 	if from, err := time.Parse(time.RFC3339, w.From); err == nil {
@@ -46,7 +46,7 @@ func (w TimeWindow) Holds(at time.Time) bool {
 	return day(0) && now >= from || day(1) && now < to
 }
 
-// String is the window as a document has it, on one line.
+// String formats the window on one line.
 func (w TimeWindow) String() string {
 	if len(w.Days) == 0 {
 		return w.From + " to " + w.To + " UTC"
@@ -54,7 +54,7 @@ func (w TimeWindow) String() string {
 	return strings.Join(w.Days, ", ") + " " + w.From + " to " + w.To + " UTC"
 }
 
-// clockOf is "22:30" as the time since midnight; "24:00" is the day's end.
+// parseWindowTime parses a time of day such as "22:30" into the time since midnight. "24:00" is the end of the day.
 func clockOf(text string) (time.Duration, error) {
 	if text == "24:00" {
 		return 24 * time.Hour, nil
@@ -66,7 +66,7 @@ func clockOf(text string) (time.Duration, error) {
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute, nil
 }
 
-// ValidateWindows notes what is wrong with a list of windows.
+// ValidateWindows adds the problems of a list of windows to p.
 func ValidateWindows(p *Problems, at string, list []TimeWindow) {
 	if len(list) > MaxWindows {
 		p.Add(at, "there are %d windows; the limit is %d", len(list), MaxWindows)

@@ -5,29 +5,29 @@ import (
 	"strconv"
 )
 
-// Cause says why a probe failed, in one octet: reports and verdicts carry it in
-// the place of a text, so that their size does not follow what goes wrong.
+// Cause classifies a probe failure in one byte. Reports and verdicts carry it in place of a text, so that their size
+// does not grow with the number of failures.
 type Cause uint8
 
-// The causes. Their numbers are on the wire: new ones go to the end.
+// The causes. Their numbers are sent between nodes, so add new ones at the end.
 const (
 	CauseNone        Cause = iota
-	CauseTimeout           // nothing came in time
+	CauseTimeout           // no response in time
 	CauseRefused           // the connection was refused
-	CauseReset             // the connection was cut
-	CauseUnreachable       // no way to the target
-	CauseDNS               // its name has no address, or cannot be resolved
+	CauseReset             // the connection was reset
+	CauseUnreachable       // no route to the target
+	CauseDNS               // the host name has no address, or cannot be resolved
 	CauseTLS               // the handshake failed
-	CauseCertificate       // it showed a certificate that does not hold
-	CauseStatus            // another status than wanted; Detail is the HTTP status
-	CauseContent           // another answer than wanted: a header, the body
-	CauseProtocol          // the answer is not of the protocol
-	CauseRole              // it answers, but is not what it should be (a primary)
-	CauseLag               // it answers, but is too far behind
-	CauseNotSent           // this node may not or cannot probe it: nothing is known of the target
-	CauseExec              // a command failed; Detail is its exit code
+	CauseCertificate       // the server's certificate is not valid
+	CauseStatus            // unexpected status; the detail is the HTTP status
+	CauseContent           // unexpected header or body
+	CauseProtocol          // the response violates the protocol
+	CauseRole              // the server has the wrong role, such as replica instead of primary
+	CauseLag               // the replica is too far behind
+	CauseNotSent           // this node may not or cannot send the probe, so the target's health is unknown
+	CauseExec              // a command failed; the detail is its exit code
 	CauseOther
-	causes // how many there are
+	causes // the number of causes
 )
 
 var causeTexts = [causes]struct{ name, text string }{
@@ -49,8 +49,7 @@ var causeTexts = [causes]struct{ name, text string }{
 	CauseOther:       {"other", "failed"},
 }
 
-// Text is the cause in a few words for people, with its detail: "status 503". It
-// is short whatever the detail is.
+// Text describes the cause and its detail in a few words, such as "status 503". The result is always short.
 func (c Cause) Text(detail uint16) string {
 	switch {
 	case c == CauseStatus && detail != 0:
@@ -63,7 +62,7 @@ func (c Cause) Text(detail uint16) string {
 	return fmt.Sprintf("failed (cause %d, from a newer version)", uint8(c))
 }
 
-// String is the cause's name: "timeout".
+// String returns the cause's name, such as "timeout".
 func (c Cause) String() string {
 	if c < causes {
 		return causeTexts[c].name
@@ -71,10 +70,10 @@ func (c Cause) String() string {
 	return fmt.Sprintf("cause(%d)", uint8(c))
 }
 
-// MarshalText gives String.
+// MarshalText returns the same text as String.
 func (c Cause) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
-// UnmarshalText reads String.
+// UnmarshalText parses the output of String.
 func (c *Cause) UnmarshalText(text []byte) error {
 	for i := range causes {
 		if causeTexts[i].name == string(text) {

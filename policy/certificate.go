@@ -2,7 +2,7 @@ package policy
 
 // Certificate is a TLS certificate from an ACME server. All nodes that want the same names share it.
 type Certificate struct {
-	ID        string   `json:"id"`        // follows from Directory and Names
+	ID        string   `json:"id"`        // derived from Directory and Names
 	Directory string   `json:"directory"` // URL of the ACME server
 	Names     []string `json:"names"`
 	Account   []byte   `json:"account,omitempty"` // the ACME account's key as PKCS #8, sealed under SealName
@@ -13,7 +13,7 @@ type Certificate struct {
 	// One node orders at a time. The others wait until Until on the state's clock, as all do after a failure.
 	Holder   string `json:"holder,omitempty"`
 	Until    int64  `json:"until,omitempty"`
-	Failures int    `json:"failures,omitempty"` // in a row
+	Failures int    `json:"failures,omitempty"` // consecutive
 	// Proofs are the TXT records of the current order, so that any node can remove them.
 	Proofs []DomainProof `json:"proofs,omitempty"`
 }
@@ -24,5 +24,5 @@ type DomainProof struct {
 	Text string `json:"text"`
 }
 
-// SealName is the name that the keys are sealed under.
+// SealName returns the name under which the keys are sealed.
 func (c *Certificate) SealName() string { return "acme/" + c.Directory }

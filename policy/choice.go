@@ -9,33 +9,30 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// What a service's options are made of. Each has a short form in documents, one
-// word or number, and a long one, a mapping.
-
-// TTL is how long answers may be kept: always the same time, or between two
-// bounds, the shorter the nearer a monitor is to a change.
+// TTL is a service's TTL setting. It is either fixed, or a range within which the TTL shrinks as a monitor nears a
+// change of verdict. A document writes it as a number or as a mapping.
 type TTL struct {
 	Max Seconds `json:"max"`
 	Min Seconds `json:"min"`
 }
 
-// Fixed says whether it is always the same.
+// Fixed reports whether the TTL is a single value and not a range.
 func (t TTL) Fixed() bool { return t.Max == t.Min }
 
-// UnmarshalText reads the short form: "30" or "30s".
+// UnmarshalText parses the short form, such as "30" or "30s".
 func (t *TTL) UnmarshalText(text []byte) error {
 	err := t.Max.UnmarshalText(text)
 	t.Min = t.Max
 	return err
 }
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON parses the short form or the mapping.
 func (t *TTL) UnmarshalJSON(b []byte) error {
 	type long TTL
 	return either(b, t.UnmarshalText, (*long)(t))
 }
 
-// MarshalJSON writes the short form where it will do.
+// MarshalJSON writes the short form if possible.
 func (t TTL) MarshalJSON() ([]byte, error) {
 	type long TTL
 	if t.Fixed() {
@@ -46,19 +43,19 @@ func (t TTL) MarshalJSON() ([]byte, error) {
 
 // The modes of LastResort.
 const (
-	ResortAll      = "all"      // everything as if it were healthy
-	ResortLastGood = "lastGood" // what was available last, as if it still were
-	ResortNoData   = "nodata"   // nothing
+	ResortAll      = "all"      // serve every endpoint as if it were healthy
+	ResortLastGood = "lastGood" // serve the endpoints that were available most recently
+	ResortNoData   = "nodata"   // serve no records
 )
 
-// LastResort is what a branch serves when nothing in the whole tree is
-// available: one of the modes, or another branch.
+// LastResort selects what a branch serves when nothing in the whole tree is available. It is either a mode or another
+// branch.
 type LastResort struct {
 	Mode string `json:"-"` // "" when it is a branch
 	Steering
 }
 
-// UnmarshalText reads a mode.
+// UnmarshalText parses a mode.
 func (l *LastResort) UnmarshalText(text []byte) error {
 	switch m := string(text); m {
 	case ResortAll, ResortLastGood, ResortNoData:
@@ -68,10 +65,10 @@ func (l *LastResort) UnmarshalText(text []byte) error {
 	return message.Errorf("unknown lastResort %q; use %s, %s, %s or a branch such as {pool: NAME}", text, ResortAll, ResortLastGood, ResortNoData)
 }
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON parses a mode or a branch.
 func (l *LastResort) UnmarshalJSON(b []byte) error { return either(b, l.UnmarshalText, &l.Steering) }
 
-// MarshalJSON writes the form it has.
+// MarshalJSON writes the mode as a string, or the branch as an object.
 func (l LastResort) MarshalJSON() ([]byte, error) {
 	if l.Mode != "" {
 		return json.Marshal(l.Mode)
@@ -79,8 +76,8 @@ func (l LastResort) MarshalJSON() ([]byte, error) {
 	return json.Marshal(l.Steering)
 }
 
-// Sticky makes a client keep its answer while that is available: the choice
-// goes by the network it is in. The lengths are of the prefixes that count as one client.
+// Sticky keeps a client on the same endpoint while that is available, by choosing on the client's network. The fields
+// are the prefix lengths that count as one client.
 type Sticky struct {
 	IPv4 int `json:"ipv4,omitempty"` // 1 to 32, default 24
 	IPv6 int `json:"ipv6,omitempty"` // 1 to 128, default 56
@@ -89,7 +86,7 @@ type Sticky struct {
 // StickyClient is the short form of Sticky, with the default lengths.
 const StickyClient = "client"
 
-// WithDefaults fills in the lengths that were left out.
+// WithDefaults returns s with the default for each unset length.
 func (s Sticky) WithDefaults() Sticky {
 	if s.IPv4 == 0 {
 		s.IPv4 = 24
@@ -100,7 +97,7 @@ func (s Sticky) WithDefaults() Sticky {
 	return s
 }
 
-// UnmarshalText reads "client".
+// UnmarshalText parses the short form, "client".
 func (s *Sticky) UnmarshalText(text []byte) error {
 	if string(text) != StickyClient {
 		return message.Errorf("unknown sticky value %q; use %s, or the prefix lengths that count as one client, such as {ipv4: 24, ipv6: 56}", text, StickyClient)
@@ -109,13 +106,13 @@ func (s *Sticky) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON parses the short form or the mapping.
 func (s *Sticky) UnmarshalJSON(b []byte) error {
 	type long Sticky
 	return either(b, s.UnmarshalText, (*long)(s))
 }
 
-// MarshalJSON writes the short form where it will do.
+// MarshalJSON writes the short form if possible.
 func (s Sticky) MarshalJSON() ([]byte, error) {
 	type long Sticky
 	if s == (Sticky{}) {
@@ -124,15 +121,15 @@ func (s Sticky) MarshalJSON() ([]byte, error) {
 	return json.Marshal(long(s))
 }
 
-// Capacity is what a region or a pool can carry, in the unit that its load is
-// told in. Between the low and the high watermark it sheds clients gradually.
+// Capacity is the load that a region or pool can carry, in the unit in which its load is reported. Between the low and
+// high watermarks, it sheds clients gradually.
 type Capacity struct {
 	Limit float64 `json:"limit"`
-	Low   float64 `json:"low,omitempty"`  // share of Limit from which it sheds; default 0.8
-	High  float64 `json:"high,omitempty"` // share of Limit at which it sheds all it can; default 1
+	Low   float64 `json:"low,omitempty"`  // fraction of Limit at which shedding starts; default 0.8
+	High  float64 `json:"high,omitempty"` // fraction of Limit at which shedding is at its maximum; default 1
 }
 
-// WithDefaults fills in the watermarks that were left out.
+// WithDefaults returns c with the default for each unset watermark.
 func (c Capacity) WithDefaults() Capacity {
 	if c.Low == 0 {
 		c.Low = 0.8
@@ -143,7 +140,7 @@ func (c Capacity) WithDefaults() Capacity {
 	return c
 }
 
-// UnmarshalText reads a limit.
+// UnmarshalText parses the short form, which is the limit alone.
 func (c *Capacity) UnmarshalText(text []byte) error {
 	f, err := strconv.ParseFloat(string(text), 64)
 	if err != nil {
@@ -153,13 +150,13 @@ func (c *Capacity) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON parses the short form or the mapping.
 func (c *Capacity) UnmarshalJSON(b []byte) error {
 	type long Capacity
 	return either(b, c.UnmarshalText, (*long)(c))
 }
 
-// MarshalJSON writes the short form where it will do.
+// MarshalJSON writes the short form if possible.
 func (c Capacity) MarshalJSON() ([]byte, error) {
 	type long Capacity
 	if c.Low == 0 && c.High == 0 {
@@ -168,7 +165,7 @@ func (c Capacity) MarshalJSON() ([]byte, error) {
 	return json.Marshal(long(c))
 }
 
-// either reads an object into long, and anything else as text.
+// either decodes a JSON object into long, and passes the text of any other JSON value to short.
 func either(b []byte, short func([]byte) error, long any) error {
 	if b = bytes.TrimSpace(b); len(b) > 0 && b[0] == '{' {
 		return json.Unmarshal(b, long)

@@ -12,13 +12,13 @@ const (
 	maxProblemsText = 1 << 20 // bytes of all messages, before they are shortened
 )
 
-// collecting holds the lists that Collect is filling, each with a count of its text.
+// collecting holds the lists that Collect is filling, each with the total size of its messages.
 var collecting sync.Map // *Problems -> *int
 
-// stopped ends a list that is incomplete.
+// truncationNotice is the last problem of a list that Collect cut short.
 var stopped = Problem{Message: "there are more errors; fix these to see the rest"}
 
-// stopCollecting is the panic that unwinds a check.
+// stopCollecting is the panic value with which Append unwinds to Collect.
 type stopCollecting struct{}
 
 // Collect returns the problems that check adds. It stops check once there are too many to list, and then ends the list
@@ -55,7 +55,7 @@ func (p *Problems) Append(problem Problem) {
 // Incomplete reports whether Collect stopped before it had found every problem.
 func (p Problems) Incomplete() bool { return len(p) > 0 && p[len(p)-1].Message == stopped.Message }
 
-// shorten leaves out the middle of a long text.
+// shorten removes the middle of a text that is longer than maxProblemText.
 func shorten(text string) string {
 	if len(text) <= maxProblemText {
 		return text

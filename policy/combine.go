@@ -2,18 +2,18 @@ package policy
 
 import "slices"
 
-// Health is what the verdicts on an endpoint's checks come to.
+// Health is an endpoint's health, combined from the verdicts on all its checks.
 type Health struct {
 	Status Status
-	Ramp   int      // share of its weight in percent
-	Since  int64    // State clock at the last change of a verdict it rests on
-	Checks []string // ids; none when nothing checks it
-	Down   []string // those of them that are down
-	Own    bool     // down by what this node alone holds
+	Ramp   int      // percentage of its weight that it has regained
+	Since  int64    // state clock at the latest change of any of the verdicts
+	Checks []string // check IDs; empty if the endpoint has no monitor
+	Down   []string // the checks that are down
+	Own    bool     // down only by this node's local (island) verdicts
 }
 
-// Telling is the verdict that tells most of why an endpoint's health is what it
-// is: one that is down if any is, or else the first. Not ok: nothing checks it.
+// Telling returns the verdict that best explains an endpoint's health: one that is down if the endpoint is down, and
+// otherwise the first. ok is false if the endpoint has no monitor.
 func (s *State) Telling(pool *Pool, e *Endpoint, down map[string]bool) (v Verdict, ok bool) {
 	h := s.Health(pool, e, down)
 	if len(h.Checks) == 0 {
@@ -29,8 +29,8 @@ func (s *State) Telling(pool *Pool, e *Endpoint, down map[string]bool) (v Verdic
 	return v, true
 }
 
-// Health combines the verdicts on an endpoint. down names checks that a node
-// alone holds to be down.
+// Health combines the verdicts on an endpoint's checks. down holds the IDs of checks that only this node considers
+// down.
 func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 	names, need := pool.SetOf(e).Names()
 	h := Health{Ramp: 100}
@@ -64,7 +64,7 @@ func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
 	case up >= need:
 		h.Status = Up
 		slices.SortFunc(ramps, func(a, b int) int { return b - a })
-		h.Ramp = ramps[need-1] // as far back as the slowest of those it takes
+		h.Ramp = ramps[need-1] // the slowest ramp among the best checks that it needs
 	case up+unknown >= need:
 		h.Status = Unknown
 	default:

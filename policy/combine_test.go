@@ -2,14 +2,14 @@ package policy
 
 import "testing"
 
-// TestHealthOfSeveral: what verdicts on several monitors come to.
+// An endpoint's health combines the verdicts of all, any or some of its monitors.
 func TestHealthOfSeveral(t *testing.T) {
 	all := &MonitorSet{All: []string{"a", "b", "c"}}
 	some := &MonitorSet{Any: []string{"a", "b", "c"}}
 	two := &MonitorSet{AtLeast: 2, Of: []string{"a", "b", "c"}}
 	for _, c := range []struct {
 		set    *MonitorSet
-		votes  string // of a, b and c: u, d or ?; A to C are up and held to be down by this node alone
+		votes  string // for a, b and c: u, d or ?; A to C mean up, but down for this node alone
 		want   Status
 		ramp   int
 		own    bool

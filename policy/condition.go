@@ -9,18 +9,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// conditionForms are the ways to write a condition.
+// conditionForms lists the syntax of conditions, for error messages.
 const conditionForms = "down:TARGET, load:pool/NAME>90, load:region/NAME>90, latency:region/NAME>250ms or signal:NAME"
 
-// ConditionText says what is wrong by a condition, if anything is: what canaries, ramps and drills are paused or
-// ended by. A condition is one of
+// ConditionText evaluates a condition, and describes the problem if the condition holds. Conditions pause or abort
+// canaries, ramps and drills. They have these forms:
+//   - down:region/NAME, down:pool/NAME, down:endpoint/POOL/NAME and so on: more than half of the target's endpoints are
+//     down;
+//   - load:pool/NAME>90 or load:region/NAME>90: the load exceeds that percentage of the declared capacity;
+//   - latency:region/NAME>250ms: the median measured round trip to the region is longer;
+//   - signal:NAME: the signal is not up, or is stale.
 //
-//   - down:region/NAME, down:pool/NAME, down:endpoint/POOL/NAME and so on: more than half of its endpoints are down;
-//   - load:pool/NAME>90 or load:region/NAME>90: more than so many percent of its declared capacity;
-//   - latency:region/NAME>250ms: the median of the measured round trips to it is longer;
-//   - signal:NAME: it is not up, or stale.
-//
-// It goes by what the state holds and by nothing else. An error says that it cannot be told.
+// The result depends only on the state and now. An error means that the condition cannot be evaluated.
 func (s *State) ConditionText(text string, now int64) (problem message.Text, err error) {
 	kind, rest, _ := strings.Cut(text, ":")
 	switch kind {
@@ -56,6 +56,7 @@ func (s *State) Violation(text string, now int64) message.Text {
 	return problem
 }
 
+// signalCondition evaluates "signal:NAME".
 func (s *State) signalCondition(name string, now int64) (problem message.Text, err error) {
 	v, given := s.Signals.Get(name)
 	switch {
@@ -69,6 +70,7 @@ func (s *State) signalCondition(name string, now int64) (problem message.Text, e
 	return problem, nil
 }
 
+// downCondition evaluates "down:TARGET".
 func (s *State) downCondition(id string) (problem message.Text, err error) {
 	t, err := ParseTarget(id)
 	if err != nil {
@@ -94,6 +96,7 @@ func (s *State) downCondition(id string) (problem message.Text, err error) {
 	return problem, nil
 }
 
+// loadCondition evaluates "load:ID>BOUND". text is the whole condition, for messages.
 func (s *State) loadCondition(text, id, bound string) (problem message.Text, err error) {
 	most, err := strconv.ParseFloat(bound, 64)
 	if err != nil || !(most > 0 && most <= 1000) {
@@ -132,6 +135,7 @@ func (s *State) loadCondition(text, id, bound string) (problem message.Text, err
 	return problem, nil
 }
 
+// latencyCondition evaluates "latency:ID>BOUND". text is the whole condition, for messages.
 func (s *State) latencyCondition(text, id, bound string) (problem message.Text, err error) {
 	most, err := time.ParseDuration(bound)
 	if err != nil || most <= 0 || most > MaxMs*time.Millisecond {
@@ -154,7 +158,7 @@ func (s *State) latencyCondition(text, id, bound string) (problem message.Text, 
 	return problem, nil
 }
 
-// ConditionFeature is the feature level that a condition needs.
+// ConditionFeature returns the feature level that a condition needs.
 func ConditionFeature(text string) int {
 	kind, id, _ := strings.Cut(text, ":")
 	if kind == "load" || kind == "latency" {

@@ -1,6 +1,6 @@
 package policy
 
-// Config is the replicated configuration document. Zones are objects of their own.
+// Config is the replicated configuration document. Zones are stored separately.
 type Config struct {
 	Regions     []Region     `json:"regions,omitempty"`
 	Providers   []Provider   `json:"providers,omitempty"`
@@ -9,19 +9,19 @@ type Config struct {
 	Templates   []Template   `json:"templates,omitempty"`
 	Services    []Service    `json:"services,omitempty"`
 	SafetyRules []SafetyRule `json:"safetyRules,omitempty"`
-	// ReviewRules say what others have to approve before it changes.
+	// ReviewRules select the changes that need approval by others.
 	ReviewRules []ReviewRule `json:"reviewRules,omitempty"`
-	// Places say where networks are, whatever the geographic data says.
+	// Places override the geolocation data for some networks.
 	Places []PlaceOverride `json:"places,omitempty"`
 	// SecondaryZones are transferred from other nameservers.
 	SecondaryZones []SecondaryZone `json:"secondaryZones,omitempty"`
-	// SigningPolicies say which zones are signed with DNSSEC, and how.
+	// SigningPolicies select the zones that are signed with DNSSEC, and their settings.
 	SigningPolicies []SigningPolicy `json:"signingPolicies,omitempty"`
 	// DrillPlans are the drills that may be run.
 	DrillPlans []DrillPlan `json:"drillPlans,omitempty"`
-	// ZoneTransfers let other name servers fetch zones.
+	// ZoneTransfers let other nameservers transfer zones.
 	ZoneTransfers []ZoneTransfer `json:"zoneTransfers,omitempty"`
-	// Notifications are who is told of what happens.
+	// Notifications are the receivers of alerts and events.
 	Notifications []Receiver `json:"notifications,omitempty"`
 }
 
@@ -30,7 +30,7 @@ type Region struct {
 	Name      string    `json:"name"`
 	Place     *Place    `json:"place,omitempty"`
 	Provider  string    `json:"provider,omitempty"`
-	Continent string    `json:"continent,omitempty"` // for quorums that ask for several: AF, AN, AS, EU, NA, OC or SA
+	Continent string    `json:"continent,omitempty"` // for quorums that span continents: AF, AN, AS, EU, NA, OC or SA
 	AZs       []string  `json:"azs,omitempty"`
 	Capacity  *Capacity `json:"capacity,omitempty"`
 	DownWhen  *DownWhen `json:"downWhen,omitempty"`

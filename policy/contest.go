@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// alarming is like p.Alarming, but gives a promotion time to finish. A promoted server takes writes before its manager
-// names it, and Sentinels name neither server for a moment.
+// conflictAlarmDue is like [Primary.Alarming], but gives a promotion time to finish. A promoted server takes writes
+// before its manager names it, and Sentinels name neither server for a moment.
 func (s *State) alarming(pool *Pool, p *Primary, now int64) bool {
 	if !p.Alarming(now) {
 		return false
@@ -15,6 +15,7 @@ func (s *State) alarming(pool *Pool, p *Primary, now int64) bool {
 	return s.Feature < FeatureFailover || now-p.Contested >= int64(contestedFor) || len(p.Claims()) > 1 && !s.hasSentinels(pool)
 }
 
+// hasSentinels reports whether any monitor of the pool asks Redis Sentinels.
 func (s *State) hasSentinels(pool *Pool) bool {
 	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool {
 		names, _ := pool.SetOf(&e).Names()
@@ -25,7 +26,8 @@ func (s *State) hasSentinels(pool *Pool) bool {
 	})
 }
 
-// Advice says what to do about a contested primary. It names a server to stop only if that one is known to be wrong.
+// Advice tells an operator how to resolve a conflict between primaries. It names a server to stop only if that one is
+// known to be wrong.
 func (p *Primary) Advice() string {
 	rivals := strings.Join(p.Rivals, " and ")
 	switch {

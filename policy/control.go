@@ -2,72 +2,72 @@ package policy
 
 import "reflect"
 
-// Action is what a control does.
+// Action is the kind of override that a control applies.
 type Action string
 
-// The actions. All but Drain came with FeatureDrill.
+// The actions. All but Drain need FeatureDrill.
 const (
-	Drain     Action = "drain"      // takes what it targets out of answers while anything else is left
-	ForceUp   Action = "force-up"   // answers as if every verdict of it were up
-	ForceDown Action = "force-down" // answers as if they were down
-	Share     Action = "share"      // leaves it so much of the clients that it would have
+	Drain     Action = "drain"      // removes the target from answers, unless nothing else is left
+	ForceUp   Action = "force-up"   // treats the target as up, whatever its verdicts
+	ForceDown Action = "force-down" // treats the target as down
+	Share     Action = "share"      // reduces the target to a percentage of its usual clients
 )
 
-// Source is on whose behalf a control is in force. Where several cover an endpoint an
-// operator's counts before a drill's and that before automation's, and then the newest.
+// Source is the origin of a control. If several controls cover an endpoint, an operator's takes precedence over a
+// drill's, and a drill's over automation's. Within one source, the newest wins.
 type Source string
 
-// The sources, the one that counts first ahead.
+// The sources, in order of precedence.
 const (
 	ByOperator   Source = ""
 	ByDrill      Source = "drill"
 	ByAutomation Source = "automation"
 )
 
-// Phase is how far a control is that was planned ahead, or that goes in steps.
+// Phase is the progress of a control that is scheduled or has a ramp.
 type Phase string
 
-// The phases. A control that was not planned is in force from the start.
+// The phases. A control that is not scheduled is in force from the start.
 const (
 	InForce   Phase = ""
-	Planned   Phase = "planned"   // it does nothing yet
-	Near      Phase = "near"      // services with a range of TTLs hand out their least already
-	Refused   Phase = "refused"   // its time came, and it would have hurt; it does nothing
-	Ramping   Phase = "ramping"   // it is on its way, step by step
-	Paused    Phase = "paused"    // on its way, and held where it is by Problem
-	Returning Phase = "returning" // it is on its way back, and is lifted when it is there
+	Planned   Phase = "planned"   // scheduled; no effect yet
+	Near      Phase = "near"      // about to start; services with a TTL range already use their minimum
+	Refused   Phase = "refused"   // its start was rejected as unsafe; no effect
+	Ramping   Phase = "ramping"   // taking effect step by step
+	Paused    Phase = "paused"    // its ramp is held; Problem gives the reason
+	Returning Phase = "returning" // its ramp is going back, and the control is lifted at the end
 )
 
-// Control is a forced state on part of the world.
+// Control is an override of steering for a target: a drain, a share, a force-up or a force-down.
 type Control struct {
 	ID        string  `json:"id"`
-	Target    string  `json:"target"` // as ParseTarget reads it
+	Target    string  `json:"target"` // in the syntax of ParseTarget
 	Action    Action  `json:"action"`
 	Reason    string  `json:"reason"`
 	Actor     string  `json:"actor"`
-	CreatedAt int64   `json:"createdAt"`           // State clock, nanoseconds; near Unix time
-	StartsAt  int64   `json:"startsAt,omitempty"`  // State clock; 0 at once
-	ExpiresAt int64   `json:"expiresAt,omitempty"` // State clock; 0 never
+	CreatedAt int64   `json:"createdAt"`           // state clock, in nanoseconds; close to Unix time
+	StartsAt  int64   `json:"startsAt,omitempty"`  // state clock; 0 for immediately
+	ExpiresAt int64   `json:"expiresAt,omitempty"` // state clock; 0 for never
 	Phase     Phase   `json:"phase,omitempty"`
-	Problem   string  `json:"problem,omitempty"` // why it is refused, paused or on its way back
+	Problem   string  `json:"problem,omitempty"` // why it is refused, paused or returning
 	Why       *Reason `json:"why,omitempty"`     // from FeatureCodes
 	Source    Source  `json:"source,omitempty"`
-	Drill     string  `json:"drill,omitempty"` // id of the drill that made it
-	// Override are the safety rules that it was let break, by name.
+	Drill     string  `json:"drill,omitempty"` // ID of the drill that created it
+	// Override names the safety rules that the control was allowed to break.
 	Override []string `json:"override,omitempty"`
-	Share    int      `json:"share,omitempty"` // of the action share: percent of its usual clients that the target keeps
-	Ramp     *Ramp    `json:"ramp,omitempty"`  // nil: at once. Never changed, only replaced
-	// Moved is the index of the change that last took it on: a planned start, or a step of its ramp.
-	// 0: the one that made it.
+	Share    int      `json:"share,omitempty"` // for the action Share: percentage of its usual clients that the target keeps
+	Ramp     *Ramp    `json:"ramp,omitempty"`  // nil for immediate effect; never modified, only replaced
+	// Moved is the log index of the change that last advanced the control: a scheduled start, or a step of its ramp. It
+	// is 0 if the control has not advanced since it was created.
 	Moved uint64 `json:"moved,omitempty"`
 	// GiveWay lets a drain's working endpoints serve clients for whom nothing else works. It needs FeatureFailover.
 	GiveWay bool `json:"giveWay,omitempty"`
-	// LoweredAt is since when the target has been served with minimum TTLs ahead of the control, by the state's clock.
-	// It is 0 if the TTLs were not lowered, and below FeatureFailover.
+	// LoweredAt is the state clock since which the target has been served with minimum TTLs ahead of the control. It is
+	// 0 if the TTLs were not lowered, and below FeatureFailover.
 	LoweredAt int64 `json:"loweredAt,omitempty"`
 }
 
-// Acts says whether the control does anything now.
+// Acts reports whether the control currently has an effect.
 func (c *Control) Acts() bool {
 	switch c.Phase {
 	case InForce, Ramping, Paused, Returning:
@@ -76,18 +76,18 @@ func (c *Control) Acts() bool {
 	return false
 }
 
-// At says whether a control is where another is: on the same step, for the same reason.
+// At reports whether c and o are in the same phase and ramp step, for the same reason.
 func (c *Control) At(o Control) bool {
 	return c.Phase == o.Phase && c.Ramp == o.Ramp && reflect.DeepEqual(c.Why, o.Why) && c.Decision().Problem == o.Decision().Problem
 }
 
-// OnItsWay says whether the control has steps to go.
+// OnItsWay reports whether the control's ramp has steps left, in either direction.
 func (c *Control) OnItsWay() bool {
 	return c.Phase == Ramping || c.Phase == Paused || c.Phase == Returning
 }
 
-// Kept is the share of its usual clients that a control leaves its target when it acts, in percent.
-// What a control of another action than drain or share forces is not a matter of shares.
+// Kept returns the percentage of its usual clients that the target keeps while the control is active. It returns 100
+// for a force-up or force-down, which does not work through shares.
 func (c *Control) Kept() int {
 	switch {
 	case c.Action != Drain && c.Action != Share:
@@ -100,7 +100,7 @@ func (c *Control) Kept() int {
 	return 0
 }
 
-// Since is when a control came into force, by State's clock.
+// Since returns the state clock at which the control starts or started.
 func (c *Control) Since() int64 {
 	if c.StartsAt != 0 {
 		return c.StartsAt
@@ -108,8 +108,8 @@ func (c *Control) Since() int64 {
 	return c.CreatedAt
 }
 
-// Next is what becomes of a control at a time of State's clock: its phase, or
-// that it is over. ahead is how long before its start it is near.
+// Next returns the phase that the control should have at state clock now, and whether it has expired. ahead is how long
+// before its start a scheduled control enters the phase [Near].
 func (c Control) Next(now int64, ahead Duration) (next Phase, over bool) {
 	switch {
 	case c.ExpiresAt != 0 && c.ExpiresAt <= now:
@@ -124,8 +124,8 @@ func (c Control) Next(now int64, ahead Duration) (next Phase, over bool) {
 	return c.Phase, false
 }
 
-// Ahead is how long before a planned control answers must be short-lived, so
-// that when it begins no longer-lived one is left: the longest TTL of a service that has a range of them.
+// Ahead returns how long before a scheduled control TTLs must be lowered, so that no longer-lived answer is cached when
+// it starts. That is the largest TTL of any service with a TTL range.
 func (s *State) Ahead() Duration {
 	var most Seconds
 	for _, o := range s.Services.Refs {

@@ -2,36 +2,35 @@ package policy
 
 import "slices"
 
-// Cookies is the secrets of the DNS cookies that all nodes share, and where
-// their rollover stands (RFC 9018 section 5). There are one or two keys, the older first.
-// With two, while the older one signs, the newer one is being learned; once the newer
-// one signs, the older one is on its way to be forgotten.
+// Cookies holds the DNS cookie secrets that all nodes share, and the progress of their rollover (RFC 9018 section 5).
+// It has one or two keys, the older first. While the older of two keys signs, nodes are learning the newer. Once the
+// newer signs, the older is waiting to be removed.
 type Cookies struct {
 	Keys    []CookieKey `json:"keys"`
-	Signing string      `json:"signing"` // id of the key that new cookies are made with; all are good to verify them
-	Due     int64       `json:"due"`     // clock from which the next step is due, as the leader drew it
+	Signing string      `json:"signing"` // ID of the key for new cookies; all keys verify
+	Due     int64       `json:"due"`     // state clock of the next step, as chosen by the leader
 }
 
-// CookieKey is a secret of DNS cookies at rest, sealed like a Secret.
+// CookieKey is a stored DNS cookie secret, sealed like a Secret.
 type CookieKey struct {
 	ID     string `json:"id"`     // random
 	Sealed []byte `json:"sealed"` // under CookieSealName(ID)
 }
 
-// CookieSealName is what a cookie key is sealed as.
+// CookieSealName returns the name under which a cookie key is sealed.
 func CookieSealName(id string) string { return "dns-cookie/" + id }
 
-// CookieStep is a step of the rollover.
+// CookieStep is a step in the rollover of DNS cookie secrets.
 type CookieStep string
 
-// The steps, in the order they are taken. The first key of all signs from when it is learned.
+// The steps, in order. The very first key signs as soon as it is learned.
 const (
 	CookieLearn  CookieStep = "learn"
 	CookieSign   CookieStep = "sign"
 	CookieForget CookieStep = "forget"
 )
 
-// Next is the step that comes next. A nil Cookies has no key yet.
+// Next returns the next step of the rollover. A nil Cookies has no key yet.
 func (c *Cookies) Next() CookieStep {
 	switch {
 	case c == nil || len(c.Keys) < 2:
@@ -42,8 +41,8 @@ func (c *Cookies) Next() CookieStep {
 	return CookieForget
 }
 
-// Step gives the keys after the next step, which c itself does not change by:
-// key is the one to learn, due the clock from which the step after it is due.
+// Step returns the result of taking the next step, without modifying c. key is the new key, if the step is CookieLearn.
+// due is the state clock of the step after this one.
 func (c *Cookies) Step(key CookieKey, due int64) *Cookies {
 	next := &Cookies{Due: due, Signing: key.ID}
 	if c != nil {

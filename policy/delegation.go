@@ -1,25 +1,25 @@
 package policy
 
-// What a Delegation says.
+// The values of Delegation.State.
 const (
 	DelegationOK      = "ok"
 	DelegationWrong   = "warnings"
-	DelegationUnknown = "unknown" // nobody could be asked
+	DelegationUnknown = "unknown" // no server could be queried
 )
 
-// Delegation is how a zone's parent delegates it, held against the zone.
+// Delegation is the result of comparing a zone with its delegation in the parent zone.
 type Delegation struct {
 	Zone     string            `json:"zone"`
-	Parent   string            `json:"parent,omitempty"` // "" is the root, or not known
+	Parent   string            `json:"parent,omitempty"` // "" for the root, or if unknown
 	State    string            `json:"state"`
-	Problem  string            `json:"problem,omitempty"` // why it is unknown
-	Wanted   []string          `json:"wanted"`            // the zone's own NS
+	Problem  string            `json:"problem,omitempty"` // why the state is unknown
+	Wanted   []string          `json:"wanted"`            // the zone's own NS records
 	Parents  []ParentServer    `json:"parents"`
 	Servers  []DelegatedServer `json:"servers"`
-	Warnings []string          `json:"warnings"` // each with what to do
+	Warnings []string          `json:"warnings"` // each includes advice
 }
 
-// ParentServer is what one server of the parent says.
+// ParentServer is the delegation as returned by one nameserver of the parent zone.
 type ParentServer struct {
 	Name  string              `json:"name"`
 	NS    []string            `json:"ns"`
@@ -28,11 +28,11 @@ type ParentServer struct {
 	Error string              `json:"error,omitempty"`
 }
 
-// DelegatedServer is a server that the parent sends clients to.
+// DelegatedServer is a nameserver to which the parent delegates the zone.
 type DelegatedServer struct {
 	Name      string   `json:"name"`
 	Addresses []string `json:"addresses"`
-	Answers   bool     `json:"answers"` // for the zone, with authority
+	Answers   bool     `json:"answers"` // it answers authoritatively for the zone
 	Serial    uint32   `json:"serial,omitempty"`
 	Error     string   `json:"error,omitempty"`
 }

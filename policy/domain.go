@@ -1,20 +1,20 @@
 package policy
 
-// DownWhen says what share of a failure domain's endpoints must be down for all of
-// it to count as down. Absent: the domain never does.
+// DownWhen sets the percentage of a failure domain's endpoints that must be down for the whole domain to count as down.
+// If a field is unset, that domain never counts as down.
 type DownWhen struct {
 	AZ     Percent `json:"az,omitempty"`     // of each availability zone of the region
 	Region Percent `json:"region,omitempty"` // of the region
 }
 
-// Provider is what there is to say of a provider that regions name.
+// Provider holds the settings of a hosting provider that regions refer to.
 type Provider struct {
 	Name     string  `json:"name"`
-	DownWhen Percent `json:"downWhen,omitempty"` // share of the endpoints in all its regions
+	DownWhen Percent `json:"downWhen,omitempty"` // percentage of the endpoints in all its regions
 }
 
-// Domains are the failure domains that an endpoint is in, as targets, the
-// smallest first: "az/us-east/a", "region/us-east", "provider/aws".
+// Domains returns the failure domains of an endpoint as targets, the smallest first: "az/us-east/a", "region/us-east",
+// "provider/aws".
 func (s *State) Domains(pool *Pool, e *Endpoint) []string {
 	r := s.Region(e.RegionOr(pool))
 	if r == nil {

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Bounds of drafts.
+// Limits on drafts, canaries and reviews.
 const (
-	MaxDrafts      = 100      // open ones
-	MaxClosed      = 100      // that are kept, to look at
-	MaxDraftSize   = 8 << 20  // octets of one
-	MaxDraftsSize  = 64 << 20 // octets of all
-	MaxReviews     = 50       // of a draft
-	MaxComment     = 1000     // octets
+	MaxDrafts      = 100      // open drafts
+	MaxClosed      = 100      // closed drafts kept for reference
+	MaxDraftSize   = 8 << 20  // bytes of one draft
+	MaxDraftsSize  = 64 << 20 // bytes of all drafts
+	MaxReviews     = 50       // per draft
+	MaxComment     = 1000     // bytes
 	MaxCanary      = Duration(7 * 24 * time.Hour)
 	MinCanary      = Duration(10 * time.Second)
 	MaxAbortWhen   = 50
@@ -22,29 +22,29 @@ const (
 	MaxReviewRules = 100
 )
 
-// Draft is a change that waits: for somebody else to look at it, for a canary, or for its author.
+// Draft is a proposed change that waits for a review, for a canary, or for its author to publish it.
 type Draft struct {
 	ID        string   `json:"id"`
 	Title     string   `json:"title"`
-	Author    string   `json:"author,omitempty"`  // who wrote what is in it now
-	CreatedAt int64    `json:"createdAt"`         // State's clock; of what is in it now
-	Base      uint64   `json:"base"`              // revision of the state that it was made on
-	Version   uint64   `json:"version"`           // of what is in it now: the index of the change that put it in
-	Body      []byte   `json:"body,omitempty"`    // the change, encoded; gone when the draft is closed
-	Reviews   []Review `json:"reviews,omitempty"` // the last of each
-	Canary    *Canary  `json:"canary,omitempty"`  // the last one; never changed, only replaced
+	Author    string   `json:"author,omitempty"`  // of the current content
+	CreatedAt int64    `json:"createdAt"`         // state clock when the current content was written
+	Base      uint64   `json:"base"`              // the revision that it is based on
+	Version   uint64   `json:"version"`           // log index of the change that wrote the current content
+	Body      []byte   `json:"body,omitempty"`    // the encoded change; removed when the draft is closed
+	Reviews   []Review `json:"reviews,omitempty"` // the latest of each reviewer
+	Canary    *Canary  `json:"canary,omitempty"`  // the latest; never modified, only replaced
 	Closed    string   `json:"closed,omitempty"`  // "", DraftPublished or DraftWithdrawn
 	ClosedAt  int64    `json:"closedAt,omitempty"`
-	Revision  uint64   `json:"revision,omitempty"` // that publishing it made
+	Revision  uint64   `json:"revision,omitempty"` // the revision that publishing it created
 }
 
-// What became of a draft.
+// The values of Draft.Closed.
 const (
 	DraftPublished = "published"
 	DraftWithdrawn = "withdrawn"
 )
 
-// Review is what somebody says of a draft.
+// Review is one actor's approval or rejection of a draft.
 type Review struct {
 	Actor   string `json:"actor"`
 	At      int64  `json:"at"`
@@ -52,18 +52,19 @@ type Review struct {
 	Comment string `json:"comment,omitempty"`
 }
 
-// Canary is a draft in use at some nodes before all others.
+// Canary is a trial in which some nodes serve a draft before the others.
 type Canary struct {
 	Nodes     []string `json:"nodes"`
 	Actor     string   `json:"actor,omitempty"`
-	StartedAt int64    `json:"startedAt"` // State's clock
+	StartedAt int64    `json:"startedAt"` // state clock
 	EndsAt    int64    `json:"endsAt"`
-	Hold      bool     `json:"hold,omitempty"`      // when it has passed the draft waits, and is not published
-	AbortWhen []string `json:"abortWhen,omitempty"` // "down:pool/web-eu", "signal:slo"
+	Hold      bool     `json:"hold,omitempty"`      // do not publish the draft automatically when the canary passes
+	AbortWhen []string `json:"abortWhen,omitempty"` // conditions, such as "down:pool/web-eu" or "signal:slo"
 	State     string   `json:"state"`
 	Problem   string   `json:"problem,omitempty"` // why it was aborted
 	Why       *Reason  `json:"why,omitempty"`     // from FeatureCodes
-	// TTLs is the largest TTL of what the draft changes, by zone name, for DNSSEC to wait for. From FeatureGuards.
+	// TTLs holds the largest TTL of the records that the draft changes, by zone name, for DNSSEC to wait for. From
+	// FeatureGuards.
 	TTLs map[string]uint32 `json:"ttls,omitempty"`
 }
 
@@ -74,12 +75,13 @@ const (
 	CanaryAborted = "aborted"
 )
 
-// Running says whether a draft is in use at a node.
+// Running reports whether the node is serving the draft as a canary.
 func (d Draft) Running(node string) bool {
 	return d.Closed == "" && d.Canary != nil && d.Canary.State == CanaryRunning && slices.Contains(d.Canary.Nodes, node)
 }
 
-// Approvers are those who approve a draft and may do so still, its author aside, and those who reject it.
+// Approvers returns the actors who approve a draft and those who reject it. An approval counts only if the actor is not
+// the author and may still edit.
 func (s *State) Approvers(d Draft) (approve, reject []string) {
 	for _, r := range d.Reviews {
 		switch {
@@ -92,15 +94,16 @@ func (s *State) Approvers(d Draft) (approve, reject []string) {
 	return approve, reject
 }
 
-// MayEdit says whether an actor may change the configuration still: a token, a user, or somebody who logs in by OIDC.
+// MayEdit reports whether an actor (a token, a user or an OIDC identity) may still change the configuration.
 func (s *State) MayEdit(actor string) bool {
-	if strings.HasPrefix(actor, "oidc/") { // whose role the provider says at each log-in
+	if strings.HasPrefix(actor, "oidc/") { // the role is known only at login
 		return s.Cluster.OIDC != nil
 	}
 	return s.hasRole(actor, RoleEditor)
 }
 
-// hasRole says whether an actor has a role, or more, at the State's clock: a token, a user, or somebody who is logged in by OIDC.
+// hasRole reports whether an actor has at least the given role at the state clock. An OIDC identity needs a valid
+// session.
 func (s *State) hasRole(actor, role string) bool {
 	if name, ok := strings.CutPrefix(actor, "user/"); ok {
 		u, ok := s.Users.Get(name)
@@ -118,7 +121,8 @@ func (s *State) hasRole(actor, role string) bool {
 	return ok && !t.Expired(s.Clock) && Permits(t.Role, role)
 }
 
-// Editors is how many there are who may change the configuration; with log-in by OIDC nobody knows.
+// Editors counts the users and tokens that may change the configuration. known is false if OIDC is configured, because
+// those editors cannot be counted.
 func (s *State) Editors() (n int, known bool) {
 	for name := range s.Users.All {
 		if s.MayEdit("user/" + name) {
@@ -133,12 +137,12 @@ func (s *State) Editors() (n int, known bool) {
 	return n, s.Cluster.OIDC == nil
 }
 
-// ReviewRule asks for the approval of others before objects of some kinds change.
+// ReviewRule requires approval by others before objects of some kinds can change.
 type ReviewRule struct {
 	Name string `json:"name"`
-	// Kinds are the kinds of object: those of ReviewKinds and LaterReviewKinds. A rule also covers itself.
+	// Kinds are the kinds of object covered, from ReviewKinds and LaterReviewKinds. A rule also covers itself.
 	Kinds     []string `json:"kinds"`
-	Approvals int      `json:"approvals,omitempty"` // by others than the author; default 1
+	Approvals int      `json:"approvals,omitempty"` // not counting the author; default 1
 }
 
 // ReviewKinds are the kinds of object that may need approval at every feature level. Stored refusals list them, so the
@@ -165,7 +169,7 @@ var LaterReviewKinds = func() (list []string) {
 	return append(list, KeyRollover)
 }()
 
-// Needed is how many approvals the rule asks for.
+// Needed returns the number of approvals that the rule requires.
 func (r ReviewRule) Needed() int { return max(1, r.Approvals) }
 
 func (r ReviewRule) validate(level int, p *Problems, at string) {

@@ -5,86 +5,88 @@ import (
 	"time"
 )
 
-// Bounds of drills.
+// Limits and defaults of drills.
 const (
 	MaxDrillPlans    = 100
-	MaxDrillSteps    = 64 // of a plan, those in parallel counted
-	MaxDrillTargets  = 50 // of a step
+	MaxDrillSteps    = 64 // per plan, including parallel steps
+	MaxDrillTargets  = 50 // per step
 	MaxDrillRuns     = 200
-	MaxDrillNotes    = 300 // of a run's timeline
+	MaxDrillNotes    = 300 // entries in a run's timeline
 	MaxDrill         = Duration(24 * time.Hour)
-	MaxDrillText     = 2000 // octets of a problem, a reason or a note
+	MaxDrillText     = 2000 // bytes of a problem, a reason or a note
 	MaxDrillWebhook  = 16 << 10
 	DefaultDrillHold = Duration(15 * time.Minute)
 )
 
-// DrillGrace is how long after the hard end of a drill a node goes on with what that does, when it does not hear of its end.
+// DrillGrace is how long past a drill's deadline a node keeps applying the drill's effects if it has not learned that
+// the drill ended.
 const DrillGrace = Duration(5 * time.Second)
 
-// DrillPlan is how a drill goes: one of evacuate, simulate and steps.
+// DrillPlan configures a drill. Exactly one of Evacuate, Simulate and Steps is set.
 type DrillPlan struct {
 	Name      string           `json:"name"`
 	Title     string           `json:"title,omitempty"`
-	Evacuate  []string         `json:"evacuate,omitempty"` // targets that are drained
+	Evacuate  []string         `json:"evacuate,omitempty"` // targets to drain
 	Simulate  *DrillSimulation `json:"simulate,omitempty"`
 	Steps     []DrillStep      `json:"steps,omitempty"`
 	Hold      Duration         `json:"hold,omitempty"`       // default 15m; not with steps
 	LowerTTL  *bool            `json:"lowerTTL,omitempty"`   // default true with evacuate
-	Ramp      *RampPlan        `json:"ramp,omitempty"`       // of evacuate; nil: at once
-	BackOver  Duration         `json:"returnOver,omitempty"` // of evacuate: how long it takes to come back; 0: at once
-	Expires   Duration         `json:"expires,omitempty"`    // hard end of a run, from its first step on
+	Ramp      *RampPlan        `json:"ramp,omitempty"`       // with evacuate; nil drains at once
+	BackOver  Duration         `json:"returnOver,omitempty"` // with evacuate: how long traffic takes to return; 0 for at once
+	Expires   Duration         `json:"expires,omitempty"`    // deadline of a run, counted from its first step
 	AbortWhen []string         `json:"abortWhen,omitempty"`
-	Allowed   []TimeWindow     `json:"allowed,omitempty"` // it starts only in one of them
-	Blocked   []TimeWindow     `json:"blocked,omitempty"` // it starts in none of them
+	Allowed   []TimeWindow     `json:"allowed,omitempty"` // a run starts only within one of these
+	Blocked   []TimeWindow     `json:"blocked,omitempty"` // a run never starts within one of these
 	Approvals int              `json:"approvals,omitempty"`
-	RTO       Duration         `json:"rto,omitempty"` // expected, from the start of the evacuation to the last answer that names it
+	RTO       Duration         `json:"rto,omitempty"` // objective for the time from the start of the evacuation to the last answer with the target
 	Schedule  *DrillSchedule   `json:"schedule,omitempty"`
-	Practice  bool             `json:"practice,omitempty"` // each run is practice
+	Practice  bool             `json:"practice,omitempty"` // every run is a practice run
 }
 
-// DrillSimulation is a failure that is feigned: exactly one of its fields.
+// DrillSimulation is a simulated failure. Exactly one field is set.
 type DrillSimulation struct {
 	Down       []string `json:"down,omitempty"`       // targets that count as down
 	Vantage    string   `json:"vantage,omitempty"`    // label of a node whose reports are ignored
 	Nameserver string   `json:"nameserver,omitempty"` // label of a node that stops answering DNS
 }
 
-// DrillSchedule is when runs start by themselves.
+// DrillSchedule starts runs of a drill plan automatically.
 type DrillSchedule struct {
-	Cron   string   `json:"cron"`             // five fields, by UTC
-	Jitter Duration `json:"jitter,omitempty"` // each starts up to so much later
+	Cron   string   `json:"cron"`             // five fields, in UTC
+	Jitter Duration `json:"jitter,omitempty"` // maximum delay added to each start
 }
 
-// DrillStep is a step of a plan. Apart from its name, how it goes, timeout and onFailure it is exactly one thing.
+// DrillStep is one step of a drill plan. It sets exactly one action, besides Name and the options Ramp, Over, Timeout
+// and OnFailure.
 type DrillStep struct {
 	Name            string        `json:"name"`
-	LowerTTL        []string      `json:"lowerTTL,omitempty"` // targets whose services hand out their least TTL from now on
+	LowerTTL        []string      `json:"lowerTTL,omitempty"` // targets whose services switch to their minimum TTL
 	Drain           []string      `json:"drain,omitempty"`
 	ForceDown       []string      `json:"forceDown,omitempty"`
 	IgnoreVantage   string        `json:"ignoreVantage,omitempty"`
 	SilenceNode     string        `json:"silenceNode,omitempty"`
-	Window          bool          `json:"window,omitempty"`  // wait until no well-behaved client has an older answer
-	Restore         string        `json:"restore,omitempty"` // a step, or "all": takes back what it does
-	Ramp            *RampPlan     `json:"ramp,omitempty"`    // with drain: in steps; nil: at once
-	Over            Duration      `json:"over,omitempty"`    // with restore: in steps over so long; 0: at once
+	Window          bool          `json:"window,omitempty"`  // wait until the TTL window has closed
+	Restore         string        `json:"restore,omitempty"` // the name of a step to undo, or "all"
+	Ramp            *RampPlan     `json:"ramp,omitempty"`    // with drain: drain gradually; nil for at once
+	Over            Duration      `json:"over,omitempty"`    // with restore: restore gradually over this time; 0 for at once
 	Webhook         *DrillWebhook `json:"webhook,omitempty"`
-	ApprovalsNeeded int           `json:"approvals,omitempty"` // wait for so many
+	ApprovalsNeeded int           `json:"approvals,omitempty"` // wait for this many approvals
 	WaitFor         string        `json:"waitFor,omitempty"`   // "up:pool/web", "signal:NAME"
 	Wait            Duration      `json:"wait,omitempty"`
-	Parallel        []DrillStep   `json:"parallel,omitempty"` // all at once, none of which has any of its own
+	Parallel        []DrillStep   `json:"parallel,omitempty"` // steps that run together; cannot be nested
 	Timeout         Duration      `json:"timeout,omitempty"`
 	OnFailure       string        `json:"onFailure,omitempty"` // "abort" (default) or "continue"
 	preflight       bool
 }
 
-// DrillWebhook is a call that a step makes; the answer has to be of the 200s.
+// DrillWebhook is an HTTP call made by a drill step or a switchover. The response must have a 2xx status.
 type DrillWebhook struct {
 	URL    string     `json:"url"`
-	Secret *SecretRef `json:"secret,omitempty"` // signs it
-	Body   string     `json:"body,omitempty"`   // JSON; default what step of which drill calls
+	Secret *SecretRef `json:"secret,omitempty"` // signs the request
+	Body   string     `json:"body,omitempty"`   // JSON; by default it identifies the drill and the step
 }
 
-// The phases of a drill, in their order. From DrillDone on it is over.
+// The phases of a drill, in order. DrillDone and those after it are final.
 const (
 	DrillApproval   = "waiting-approval"
 	DrillPreflight  = "preflight"
@@ -92,7 +94,7 @@ const (
 	DrillDraining   = "draining"
 	DrillWindow     = "window"
 	DrillHolding    = "holding"
-	DrillRunning    = "running" // a step of another kind
+	DrillRunning    = "running" // in a step that has no phase of its own
 	DrillRestoring  = "restoring"
 	DrillRecovering = "recovering"
 	DrillDone       = "done"
@@ -102,64 +104,64 @@ const (
 	DrillExpired    = "expired"
 )
 
-// DrillEnds are the phases in which a drill is over.
+// DrillEnds lists the final phases of a drill.
 var DrillEnds = []string{DrillDone, DrillAborted, DrillFailed, DrillSkipped, DrillExpired}
 
-// Drill is a run of a plan.
+// Drill is one run of a drill plan.
 type Drill struct {
 	ID        string         `json:"id"`   // "d17"
-	Plan      DrillPlan      `json:"plan"` // as it was when the run was made
+	Plan      DrillPlan      `json:"plan"` // a copy from when the run was created
 	Actor     string         `json:"actor"`
 	Reason    string         `json:"reason,omitempty"`
-	Due       int64          `json:"due,omitempty"` // the instant that its schedule said; 0 on demand
+	Due       int64          `json:"due,omitempty"` // the scheduled start; 0 if started on demand
 	Practice  bool           `json:"practice,omitempty"`
 	Phase     string         `json:"phase"`
-	Seq       uint64         `json:"seq"` // grows with each step on: what compare-and-set is about
+	Seq       uint64         `json:"seq"` // increases with each advance, for compare-and-set
 	CreatedAt int64          `json:"createdAt"`
-	StartedAt int64          `json:"startedAt,omitempty"` // of its first step but waiting for approval
+	StartedAt int64          `json:"startedAt,omitempty"` // start of the first step after the approval
 	PhaseAt   int64          `json:"phaseAt"`
 	EndedAt   int64          `json:"endedAt,omitempty"`
 	ExpiresAt int64          `json:"expiresAt"`
 	Steps     []DrillStepRun `json:"steps"`
-	Checks    []DrillCheck   `json:"checks,omitempty"` // of its preflight
-	Code      string         `json:"code,omitempty"`   // why it did not end well
+	Checks    []DrillCheck   `json:"checks,omitempty"` // preflight results
+	Code      string         `json:"code,omitempty"`   // why it did not succeed
 	Problem   string         `json:"problem,omitempty"`
 	Why       *Reason        `json:"why,omitempty"` // from FeatureCodes
 	Timeline  []DrillNote    `json:"timeline,omitempty"`
-	Vantages  []string       `json:"vantages,omitempty"` // whose reports it has ignored now
-	Silent    []string       `json:"silent,omitempty"`   // nodes that it has not answer now
-	Reported  bool           `json:"reported,omitempty"` // there is a report
-	Led       string         `json:"led,omitempty"`      // label of the node that took it on last
+	Vantages  []string       `json:"vantages,omitempty"` // vantages whose reports are currently ignored
+	Silent    []string       `json:"silent,omitempty"`   // nodes that currently answer no queries
+	Reported  bool           `json:"reported,omitempty"` // its EvacuationReport exists
+	Led       string         `json:"led,omitempty"`      // label of the leader that last advanced it
 }
 
-// DrillStepRun is a step of a run, those in parallel in one group.
+// DrillStepRun is the progress of one step in a run. Parallel steps have the same Group.
 type DrillStepRun struct {
 	DrillStep
 	Group     int             `json:"group"`
-	Phase     string          `json:"phase"` // that the run is in while it goes on
+	Phase     string          `json:"phase"` // the run's phase during this step
 	State     string          `json:"state,omitempty"`
 	StartedAt int64           `json:"startedAt,omitempty"`
 	EndedAt   int64           `json:"endedAt,omitempty"`
-	Until     int64           `json:"until,omitempty"` // when it is over, where that is known
-	Index     uint64          `json:"index,omitempty"` // of the change that began it
+	Until     int64           `json:"until,omitempty"` // when the step ends, if known
+	Index     uint64          `json:"index,omitempty"` // log index of the change that started it
 	Controls  []string        `json:"controls,omitempty"`
 	Approvals []DrillApproved `json:"approvedBy,omitempty"`
 	Code      int             `json:"code,omitempty"` // HTTP status of a webhook's last answer
 	Problem   string          `json:"problem,omitempty"`
 	Why       *Reason         `json:"why,omitempty"`   // from FeatureCodes
-	Nodes     []string        `json:"nodes,omitempty"` // that cannot be asked
+	Nodes     []string        `json:"nodes,omitempty"` // nodes that cannot be reached
 	Restored  bool            `json:"restored,omitempty"`
-	Returning bool            `json:"returning,omitempty"` // it is being restored, in steps
+	Returning bool            `json:"returning,omitempty"` // it is being restored gradually
 	Kind      string          `json:"kind"`
 }
 
-// The states of a step; "" has not begun.
+// The states of a step. A step that has not started has the state "".
 const (
 	StepRunning = "running"
 	StepDone    = "done"
 	StepFailed  = "failed"
 	StepSkipped = "skipped"
-	StepWould   = "would" // it was practice: that is when it would go on
+	StepWould   = "would" // in a practice run: the step would have run at this point
 )
 
 // The kinds of a step.
@@ -178,51 +180,51 @@ const (
 	StepWait      = "wait"
 )
 
-// DrillApproved is who let a step go on.
+// DrillApproved records one approval of a drill step.
 type DrillApproved struct {
 	Actor string `json:"actor"`
 	At    int64  `json:"at"`
 }
 
-// DrillCheck is what preflight says of one thing.
+// DrillCheck is the result of one preflight check.
 type DrillCheck struct {
-	Name   string  `json:"name"`   // "capacity", and the reason code if it fails
+	Name   string  `json:"name"`   // such as "capacity"; also the reason code if it fails
 	Result string  `json:"result"` // CheckOK, CheckWarn or CheckFail
 	Text   string  `json:"text"`
 	Why    *Reason `json:"why,omitempty"` // from FeatureCodes
 }
 
-// The results of a check.
+// The values of DrillCheck.Result.
 const (
 	CheckOK   = "ok"
 	CheckWarn = "warn"
 	CheckFail = "fail"
 )
 
-// DrillNote is an entry of a timeline.
+// DrillNote is an entry in a drill's timeline.
 type DrillNote struct {
-	At    int64   `json:"at"` // State's clock
+	At    int64   `json:"at"` // state clock
 	Phase string  `json:"phase"`
 	Text  string  `json:"text"`
 	Why   *Reason `json:"why,omitempty"` // from FeatureCodes
 }
 
-// Over says whether a run has ended.
+// Over reports whether the run has ended.
 func (r *Drill) Over() bool { return slices.Contains(DrillEnds, r.Phase) }
 
-// Acts says whether the run does something to answers or to health now.
+// Acts reports whether the run currently affects answers or health.
 func (r *Drill) Acts() bool {
 	return len(r.Vantages) > 0 || len(r.Silent) > 0 || slices.ContainsFunc(r.Steps, func(st DrillStepRun) bool { return len(st.Controls) > 0 && !st.Restored })
 }
 
-// Acted says whether the run ever did more than look.
+// Acted reports whether the run has started any real step beyond approval and preflight.
 func (r *Drill) Acted() bool {
 	return slices.ContainsFunc(r.Steps, func(st DrillStepRun) bool {
 		return st.StartedAt != 0 && st.State != StepWould && st.Kind != StepApproval && st.Kind != StepPreflight
 	})
 }
 
-// Targets are what a plan takes out of service or feigns to be down, in the order of its steps.
+// Targets returns the targets that the plan drains or forces down, in the order of its steps.
 func (p *DrillPlan) Targets() (list []string) {
 	add := func(more []string) {
 		for _, t := range more {
@@ -244,6 +246,7 @@ func (p *DrillPlan) Targets() (list []string) {
 	return list
 }
 
+// flatten returns the step's parallel steps, or the step itself if it has none.
 func (st *DrillStep) flat() []DrillStep {
 	if len(st.Parallel) > 0 {
 		return st.Parallel
@@ -251,7 +254,7 @@ func (st *DrillStep) flat() []DrillStep {
 	return []DrillStep{*st}
 }
 
-// Lasts is how long a run may take at the most.
+// Lasts returns the longest time that a run of the plan may take.
 func (p *DrillPlan) Lasts() Duration {
 	if p.Expires > 0 {
 		return p.Expires
@@ -263,11 +266,11 @@ func (p *DrillPlan) Lasts() Duration {
 	return min(2*all+Duration(30*time.Minute), MaxDrill)
 }
 
-// Takes is how long a step takes at the least, as far as its plan says.
+// Takes returns the minimum duration of the step according to the plan.
 func (st *DrillStep) Takes() Duration {
 	all := st.Wait + st.Over
 	if st.Ramp != nil {
-		all += st.Ramp.Over // what even steps of it are, added up, falls some nanoseconds short
+		all += st.Ramp.Over // the sum of the even steps would be a few nanoseconds short
 		if n := len(st.Ramp.Steps); n > 0 {
 			all += st.Ramp.Every * Duration(n-1)
 		}
@@ -275,7 +278,7 @@ func (st *DrillStep) Takes() Duration {
 	return all
 }
 
-// Compile gives the steps of a run, so that each plan goes through one engine.
+// Compile expands the plan into the steps of a run, so that one engine runs every form of plan.
 func (p *DrillPlan) Compile() (list []DrillStepRun) {
 	group := 0
 	add := func(steps ...DrillStepRun) {
@@ -302,7 +305,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 			}
 			add(together...)
 		}
-		one(DrillStep{Name: "restore-all", Restore: RestoreAll}, "") // what the plan forgot
+		one(DrillStep{Name: "restore-all", Restore: RestoreAll}, "") // in case the plan leaves something unrestored
 		return list
 	}
 	if len(p.Evacuate) > 0 {
@@ -320,7 +323,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 			one(DrillStep{Name: "silence-node", SilenceNode: m.Nameserver}, "")
 		}
 	}
-	answers := p.Simulate == nil || len(p.Simulate.Down) > 0 // change
+	answers := p.Simulate == nil || len(p.Simulate.Down) > 0 // whether the drill changes answers
 	if answers {
 		one(DrillStep{Name: "window", Window: true}, "")
 	}
@@ -336,16 +339,17 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 	return list
 }
 
-// RestoreAll stands for all steps in a step that restores.
+// RestoreAll is the value of DrillStep.Restore that undoes all steps.
 const RestoreAll = "all"
 
+// phaseOfStep maps each kind of step to the phase that the run has during it.
 var phases = map[string]string{
 	StepApproval: DrillApproval, StepPreflight: DrillPreflight, StepLowerTTL: DrillLowering, StepDrain: DrillDraining, StepForceDown: DrillDraining,
 	StepVantage: DrillDraining, StepSilence: DrillDraining, StepWindow: DrillWindow, StepRestore: DrillRestoring,
 	StepWebhook: DrillRunning, StepWaitFor: DrillRunning, StepWait: DrillHolding,
 }
 
-// kind is what a step is; "" for none or several.
+// kind returns the kind of the step, or "" if it sets no action or several.
 func (st *DrillStep) kind() (kind string) {
 	for k, is := range map[string]bool{
 		StepApproval: st.ApprovalsNeeded != 0, StepPreflight: st.preflight, StepLowerTTL: len(st.LowerTTL) > 0, StepDrain: len(st.Drain) > 0,
@@ -362,7 +366,8 @@ func (st *DrillStep) kind() (kind string) {
 	return kind
 }
 
-// drilling lists the drills that do something to answers, by a clock: a node does not go on for long with one whose end it does not hear of.
+// activeDrills returns the drills that have not ended at state clock now. It leaves out those that are DrillGrace past
+// their deadline, so that a node that misses the end of a drill does not apply it forever.
 func (s *State) drilling(now int64) (list []Drill) {
 	for _, r := range s.Drills.All {
 		if !r.Over() && now < r.ExpiresAt+int64(DrillGrace) {
@@ -372,7 +377,7 @@ func (s *State) drilling(now int64) (list []Drill) {
 	return list
 }
 
-// IgnoredVantages are the nodes whose reports a drill has ignored at a time.
+// IgnoredVantages returns the nodes whose reports are ignored because of a drill at state clock now.
 func (s *State) IgnoredVantages(now int64) (labels []string) {
 	for _, r := range s.drilling(now) {
 		labels = append(labels, r.Vantages...)
@@ -380,12 +385,12 @@ func (s *State) IgnoredVantages(now int64) (labels []string) {
 	return labels
 }
 
-// Silenced says whether a drill has a node answer no query at a time.
+// Silenced reports whether a drill stops the node from answering queries at state clock now.
 func (s *State) Silenced(node string, now int64) bool {
 	return slices.ContainsFunc(s.drilling(now), func(r Drill) bool { return slices.Contains(r.Silent, node) })
 }
 
-// Nodes are the labels of the nodes that a plan does something to.
+// Nodes returns the labels of the nodes that the plan silences or ignores.
 func (p *DrillPlan) Nodes() (labels []string) {
 	for _, st := range p.Compile() {
 		for _, n := range []string{st.IgnoreVantage, st.SilenceNode} {

@@ -8,14 +8,14 @@ type Edition struct {
 
 	Transfers []string `json:"transfers,omitempty"` // the ZoneTransfers that cover the zone, in order
 	Follows   bool     `json:"follows,omitempty"`   // one of them has FollowHealth
-	Catalog   bool     `json:"catalog,omitempty"`   // it is the catalog of Transfers, and is not in State.Zones
+	Catalog   bool     `json:"catalog,omitempty"`   // it is the catalog zone of Transfers, and is not in State.Zones
 	SignedAt  int64    `json:"signedAt,omitempty"`  // Unix time at which transfers are signed; 0 for an unsigned zone
 }
 
 // Transferred reports whether secondaries may fetch the zone. e may be nil.
 func (e *Edition) Transferred() bool { return e != nil && len(e.Transfers) > 0 }
 
-// Flat is what secondaries get at a steered name. It changes only together with its zone's serial.
+// Flat holds the records that secondaries receive for a steered name. It changes only together with its zone's serial.
 type Flat struct {
 	Zone  Name    `json:"zone"`
 	Sets  []RRset `json:"sets"`            // one for each steered type; without data if the answer is NODATA
@@ -25,7 +25,7 @@ type Flat struct {
 // SerialAfter reports whether serial a is later than b (RFC 1982).
 func SerialAfter(a, b uint32) bool { return int32(a-b) > 0 }
 
-// ServedSerial is the serial that queries and transfers of a zone get.
+// ServedSerial returns the zone's serial as it appears in answers and transfers.
 func (s *State) ServedSerial(z *Zone) uint32 {
 	if e := s.Editions.Ref(z.Name.Key()); e != nil {
 		return e.Serial

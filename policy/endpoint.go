@@ -2,21 +2,22 @@ package policy
 
 import "net/netip"
 
-// Pool is endpoints that serve the same thing.
+// Pool is a group of interchangeable endpoints.
 type Pool struct {
 	Name         string      `json:"name"`
 	Region       string      `json:"region,omitempty"`
 	Monitor      string      `json:"monitor,omitempty"`
 	Monitors     *MonitorSet `json:"monitors,omitempty"`    // several, instead of Monitor
 	MinAvailable Amount      `json:"minAvailable,omitzero"` // endpoints, or a share of them; default 1
-	// PanicThreshold is the least share of its members that must be up for health to take any
-	// out of answers: 1 to 100 percent, default off. With fewer up the whole pool is served, as long as any is up.
+	// PanicThreshold is the percentage of endpoints that must be up for health to remove any from answers: 1 to 100,
+	// default off. Below it the whole pool is served, as long as one endpoint is up.
 	PanicThreshold Percent   `json:"panicThreshold,omitempty"`
 	Capacity       *Capacity `json:"capacity,omitempty"`
-	// OnDrain says what a drain of the pool's primary does: DrainWait (default), DrainSwitchover or DrainRefuse.
+	// OnDrain selects what a drain of the pool's primary does: DrainWait (default), DrainSwitchover or DrainRefuse.
 	OnDrain    string      `json:"onDrain,omitempty"`
-	Switchover *Switchover `json:"switchover,omitempty"` // how another one is made the primary
-	// Unconfirmed says what writers get from a node that has no leader and sees no manager name a primary.
+	Switchover *Switchover `json:"switchover,omitempty"` // how to promote another primary
+	// Unconfirmed selects the answer for writers on a node that has no leader and sees no cluster manager name a
+	// primary.
 	Unconfirmed string     `json:"unconfirmed,omitempty"`
 	Endpoints   []Endpoint `json:"endpoints"`
 }
@@ -27,7 +28,7 @@ const (
 	UnconfirmedRefuse = "refuse" // SERVFAIL, so that resolvers ask another node
 )
 
-// Monitored says whether any endpoint of the pool has a monitor.
+// Monitored reports whether any endpoint of the pool has a monitor.
 func (p *Pool) Monitored() bool {
 	for i := range p.Endpoints {
 		if p.SetOf(&p.Endpoints[i]) != nil {
@@ -37,10 +38,9 @@ func (p *Pool) Monitored() bool {
 	return false
 }
 
-// Endpoint is one machine: its IPv4 and IPv6 addresses, or a host name that is
-// answered as a CNAME, or by the addresses it has (resolve: flatten). Records are
-// what else is answered for it: by type (MX, TXT, SRV, SVCB, HTTPS), each
-// record's data as in a master file, with absolute names.
+// Endpoint is one server. It has IPv4 and IPv6 addresses, or a host name that is answered as a CNAME or, with resolve:
+// flatten, by its addresses. Records holds further answers by type (MX, TXT, SRV, SVCB, HTTPS), each in zone file
+// syntax with absolute names.
 type Endpoint struct {
 	Name      string              `json:"name"`
 	Address   netip.Addr          `json:"address,omitzero"`
@@ -50,20 +50,20 @@ type Endpoint struct {
 	Records   map[string][]string `json:"records,omitempty"`
 	Region    string              `json:"region,omitempty"` // default the pool's
 	AZ        string              `json:"az,omitempty"`
-	Weight    *int                `json:"weight,omitempty"` // 0 to 1,000,000, default 1; 0 is a reserve
+	Weight    *int                `json:"weight,omitempty"` // 0 to 1,000,000, default 1; 0 makes it a standby
 	Labels    map[string]string   `json:"labels,omitempty"`
 	Probe     *ProbeTarget        `json:"probe,omitempty"`
-	Monitor   string              `json:"monitor,omitempty"`  // instead of its pool's
-	Monitors  *MonitorSet         `json:"monitors,omitempty"` // likewise, several
+	Monitor   string              `json:"monitor,omitempty"`  // replaces the pool's
+	Monitors  *MonitorSet         `json:"monitors,omitempty"` // several, replacing the pool's
 }
 
-// ProbeTarget is where to probe an endpoint when not at its own address and the monitor's port.
+// ProbeTarget overrides the address or port at which an endpoint is probed.
 type ProbeTarget struct {
 	Address netip.Addr `json:"address,omitzero"`
 	Port    int        `json:"port,omitempty"`
 }
 
-// Addrs are the endpoint's addresses, as written.
+// Addrs returns the endpoint's addresses in configuration order.
 func (e *Endpoint) Addrs() []netip.Addr {
 	if e.Address.IsValid() {
 		return append([]netip.Addr{e.Address}, e.Addresses...)
@@ -71,7 +71,7 @@ func (e *Endpoint) Addrs() []netip.Addr {
 	return e.Addresses
 }
 
-// WeightOr1 is the weight, 1 by default.
+// WeightOr1 returns the weight, or 1 if it is unset.
 func (e *Endpoint) WeightOr1() int {
 	if e.Weight == nil {
 		return 1
@@ -79,7 +79,7 @@ func (e *Endpoint) WeightOr1() int {
 	return *e.Weight
 }
 
-// RegionOr is the endpoint's region, by default its pool's.
+// RegionOr returns the endpoint's region, or the pool's if it has none.
 func (e *Endpoint) RegionOr(pool *Pool) string {
 	if e.Region != "" {
 		return e.Region
@@ -87,14 +87,14 @@ func (e *Endpoint) RegionOr(pool *Pool) string {
 	return pool.Region
 }
 
-// Alias says whether the endpoint is answered as a CNAME.
+// Alias reports whether the endpoint is answered as a CNAME.
 func (e *Endpoint) Alias() bool { return e.Hostname != "" && e.Resolve == "" }
 
-// Flattens says whether the addresses of the endpoint's host name are answered in its place.
+// Flattens reports whether the endpoint is answered with the addresses of its host name.
 func (e *Endpoint) Flattens() bool { return e.Hostname != "" && e.Resolve == "flatten" }
 
-// Has says whether the endpoint itself has an answer of a kind. An alias
-// stands in for both families; what a flattened host name has, only State.Has knows.
+// Has reports whether the endpoint itself has an answer of kind k. A CNAME counts for both address families. For a
+// flattened host name, use [State.Has].
 func (e *Endpoint) Has(k AnswerKind) bool {
 	if !k.Family() {
 		return len(e.Records[k.String()]) > 0
@@ -110,8 +110,8 @@ func (e *Endpoint) Has(k AnswerKind) bool {
 	return false
 }
 
-// AddressSet is the endpoint's own addresses of a family as an RRset, in the
-// order written; it has no data when there are none, and no TTL of its own.
+// AddressSet returns the endpoint's addresses of one family as an RRset, in configuration order. The set may be empty,
+// and its TTL is MaxTTL.
 func (e *Endpoint) AddressSet(k AnswerKind) RRset {
 	set := RRset{Type: k.Type(), TTL: MaxTTL}
 	for _, a := range e.Addrs() {

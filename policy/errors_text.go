@@ -48,7 +48,7 @@ func (e *Error) Text() message.Text {
 	return message.Join(lines, "\n").WithReason(reason)
 }
 
-// addCoded is like Add, for a problem that programs act on.
+// AddCoded is like Add, but also sets the code by which programs recognize the problem.
 func (p *Problems) addCoded(code, pointer, format string, args ...any) {
 	p.Append(Problem{Pointer: pointer, Code: code}.WithText(message.Sprintf(format, args...)))
 }
@@ -62,7 +62,7 @@ func (p Problem) WithText(t message.Text) Problem {
 	return p
 }
 
-// reworded returns t if it has a legacy wording, and the zero Text if its string says it all.
+// keepIfReworded returns t without its reason if it has a distinct legacy wording, and otherwise the zero Text.
 func reworded(t message.Text) message.Text {
 	if t.Legacy() == t.String() {
 		return message.Text{}
@@ -70,7 +70,8 @@ func reworded(t message.Text) message.Text {
 	return t.WithReason(nil)
 }
 
-// textOf returns t, unless the exported field that it belongs to has been set to something else.
+// textOf returns t if it still matches the exported message field, which callers may have overwritten, and otherwise
+// the field's text.
 func textOf(field string, t message.Text) message.Text {
 	if t.String() != field {
 		return message.Raw(field)

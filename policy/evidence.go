@@ -8,8 +8,8 @@ import (
 
 const halfOpen = "half-open"
 
-// Circuit is a verdict as a circuit breaker: "closed" is up with all of its
-// weight, "half-open" up with a part of it, "open" down. It is "" while unknown.
+// Circuit describes the verdict in the terms of a circuit breaker: "closed" if up with full weight, "half-open" if up
+// with partial weight, "open" if down, and "" if unknown.
 func (v *Verdict) Circuit() string {
 	switch {
 	case v.Status == Down:
@@ -22,28 +22,28 @@ func (v *Verdict) Circuit() string {
 	return ""
 }
 
-// EndpointHealth is all there is to know of an endpoint's health on the node that is asked.
+// EndpointHealth is the API's detailed view of an endpoint's health, as seen by the responding node.
 type EndpointHealth struct {
 	Endpoint  string        `json:"endpoint"` // "endpoint/web/a"
 	Pool      string        `json:"pool"`
 	Region    string        `json:"region"`
-	Measured  Status        `json:"measured"`       // what the verdicts say
+	Measured  Status        `json:"measured"`       // from the verdicts alone
 	Effective string        `json:"effective"`      // "up", "down", "unknown" or "drained"
 	State     string        `json:"state"`          // Effective, or "degraded"; see Judge
-	Why       string        `json:"why,omitempty"`  // when Effective does not follow from the verdicts alone
+	Why       string        `json:"why,omitempty"`  // set if Effective does not follow from the verdicts alone
 	Since     time.Time     `json:"since,omitzero"` // of the measured status
 	Controls  []string      `json:"controls,omitempty"`
-	Checks    []CheckHealth `json:"checks"` // none when nothing checks it
+	Checks    []CheckHealth `json:"checks"` // empty if the endpoint has no monitor
 
-	Role     string    `json:"role,omitempty"`     // that most vantages see a database server in: RolePrimary or RoleReplica
-	Writers  bool      `json:"writers,omitempty"`  // it is the pool's primary: writers are sent there, whatever it is seen to be now
+	Role     string    `json:"role,omitempty"`     // a database server's role according to most vantages: RolePrimary or RoleReplica
+	Writers  bool      `json:"writers,omitempty"`  // it is the pool's primary and receives the writers, whatever Role is now
 	Lagging  bool      `json:"lagging,omitempty"`  // a replica that is further behind than its monitor allows
-	Lag      *Duration `json:"lag,omitempty"`      // how far a replica is behind, by the median of the vantages; nil: not known
-	Resolved *Resolved `json:"resolved,omitempty"` // where the vantages find out its addresses
+	Lag      *Duration `json:"lag,omitempty"`      // median replication lag over the vantages; nil if unknown
+	Resolved *Resolved `json:"resolved,omitempty"` // set if the vantages resolve its host name
 	Warning  string    `json:"warning,omitempty"`  // why this node's probes may say nothing about the endpoint
 }
 
-// Judge sets the state: what answers go by, or degraded where that is up with a part of the weight, or with a check that is down.
+// Judge sets State to Effective, or to "degraded" if the endpoint is up but has partial weight or a check that is down.
 func (h *EndpointHealth) Judge() {
 	h.State = h.Effective
 	if h.Effective == Up.String() && slices.ContainsFunc(h.Checks, func(c CheckHealth) bool { return c.Verdict.Status == Down || c.Circuit == halfOpen }) {
@@ -51,7 +51,7 @@ func (h *EndpointHealth) Judge() {
 	}
 }
 
-// SeenCertificate is the certificate that an endpoint showed to this node's own probes.
+// SeenCertificate describes the TLS certificate that an endpoint presented to this node's probes.
 type SeenCertificate struct {
 	Check    string    `json:"check"`
 	Endpoint string    `json:"endpoint"`
@@ -60,8 +60,8 @@ type SeenCertificate struct {
 	Seen     time.Time `json:"seen"`
 }
 
-// CheckHealth is what is known of one check of an endpoint. Samples and History
-// are there only when one endpoint is asked about.
+// CheckHealth is the API's view of one check of an endpoint. Samples and History are set only in a request for a single
+// endpoint.
 type CheckHealth struct {
 	Check   string            `json:"check"`
 	Monitor string            `json:"monitor"`
@@ -72,8 +72,8 @@ type CheckHealth struct {
 	History []VerdictEdge     `json:"history,omitempty"` // newest first
 }
 
-// HealthOf is what the state says of a check at a time of its clock; who probes and
-// reports what on it is for others to add.
+// HealthOf returns the part of a check's health that the state holds at state clock now. The caller adds the vantages'
+// reports.
 func (s *State) HealthOf(c *Check, now int64) CheckHealth {
 	v, ok := s.Verdicts.Get(c.ID)
 	if !ok {
@@ -87,13 +87,14 @@ func (s *State) HealthOf(c *Check, now int64) CheckHealth {
 	return h
 }
 
-// ShownVerdict is a verdict for programs.
+// ShownVerdict is a verdict as the API returns it.
 type ShownVerdict struct {
 	Verdict
 	Exact
 }
 
-// Exact has the large numbers of a verdict in forms that every program reads whole: those of JavaScript are exact up to 2^53.
+// Exact repeats a verdict's 64-bit numbers as timestamps and strings, because JavaScript numbers are exact only up to
+// 2^53.
 type Exact struct {
 	SinceAt      time.Time `json:"sinceAt,omitzero"`
 	RevisionText string    `json:"revisionText"`
@@ -111,7 +112,7 @@ func exact(v Verdict) Exact {
 	return e
 }
 
-// ExactEdges are changes of verdicts for programs.
+// ExactEdges returns a copy of list with the field Exact set, for the API.
 func ExactEdges(list []VerdictEdge) []VerdictEdge {
 	list = slices.Clone(list)
 	for i := range list {
@@ -121,49 +122,49 @@ func ExactEdges(list []VerdictEdge) []VerdictEdge {
 	return list
 }
 
-// HealthVoice is one vantage's present opinion.
+// HealthVoice is one vantage's current opinion of a check, as the API returns it.
 type HealthVoice struct {
 	Vantage    string   `json:"vantage"`
 	Status     Status   `json:"status"`
 	Fresh      bool     `json:"fresh"`
 	Abstaining bool     `json:"abstaining,omitempty"`
-	Against    uint8    `json:"against,omitempty"` // samples in a row that speak against the status
+	Against    uint8    `json:"against,omitempty"` // consecutive samples that contradict Status
 	Cause      Cause    `json:"cause,omitempty"`
 	Error      string   `json:"error,omitempty"`
 	Latency    Duration `json:"latency,omitempty"`
 	Age        Duration `json:"age"`
 
-	Role string    `json:"role,omitempty"` // of a database server, as it sees it
-	Lag  *Duration `json:"lag,omitempty"`  // of a replica; nil: not known
+	Role string    `json:"role,omitempty"` // a database server's role as seen by this vantage
+	Lag  *Duration `json:"lag,omitempty"`  // replication lag; nil if unknown
 	Term uint64    `json:"term,omitempty"`
 }
 
-// VantageEvidence is the last samples of one vantage.
+// VantageEvidence holds the latest samples of one vantage.
 type VantageEvidence struct {
 	Vantage string     `json:"vantage"`
-	Error   string     `json:"error,omitempty"` // why it could not be asked
+	Error   string     `json:"error,omitempty"` // why the vantage could not be reached
 	Samples []Evidence `json:"samples"`         // newest first
 }
 
-// Evidence is one sample as people see it.
+// Evidence is a Sample as the API returns it.
 type Evidence struct {
 	At         time.Time `json:"at"` // when the probe began, by the vantage's wall clock
 	OK         bool      `json:"ok"`
-	Refused    bool      `json:"refused,omitempty"` // not sent: this says nothing of the target
+	Refused    bool      `json:"refused,omitempty"` // the probe was not sent, so the target's health is unknown
 	Cause      Cause     `json:"cause,omitempty"`
 	Detail     uint16    `json:"detail,omitempty"`
 	Error      string    `json:"error,omitempty"`
 	Took       Duration  `json:"took"`
 	Phases     Phases    `json:"phases"`
-	Address    string    `json:"address,omitempty"` // that was connected to
+	Address    string    `json:"address,omitempty"` // the address connected to
 	TLSExpiry  time.Time `json:"tlsExpiry,omitzero"`
-	TLSVersion string    `json:"tlsVersion,omitempty"` // of a probe that was asked for
-	Status     string    `json:"status,omitempty"`     // what the protocol answered; of a probe that was asked for
+	TLSVersion string    `json:"tlsVersion,omitempty"` // only for a probe on demand
+	Status     string    `json:"status,omitempty"`     // the protocol's response status; only for a probe on demand
 	// FailingSince is when the first of the consecutive failures up to this one began. It is zero if that is unknown.
 	FailingSince time.Time `json:"failingSince,omitzero"`
 }
 
-// Evidence is the sample for people, with the time it was taken at.
+// Evidence converts the sample to its API form. at is the wall time at which it was taken.
 func (s *Sample) Evidence(at time.Time) Evidence {
 	e := Evidence{
 		At: at.Round(0), OK: s.OK, Refused: s.Refused, Cause: s.Cause, Detail: s.Detail, Error: s.Error, Took: s.Took, Phases: s.Phases, Address: s.Address,
@@ -177,7 +178,7 @@ func (s *Sample) Evidence(at time.Time) Evidence {
 	return e
 }
 
-// ProbeResult is one probe that somebody asked for.
+// ProbeResult is the result of a probe on demand.
 type ProbeResult struct {
 	Endpoint string   `json:"endpoint"`
 	Check    string   `json:"check"`
@@ -187,11 +188,11 @@ type ProbeResult struct {
 	Evidence Evidence `json:"evidence"`
 }
 
-// VerdictEdge is a change of a verdict, as it is told and remembered.
+// VerdictEdge is a change of verdict with its time and log index, as it appears in events and in the history.
 type VerdictEdge struct {
 	Edge
 	Circuit string    `json:"circuit,omitempty"`
-	Index   uint64    `json:"index"` // of the state that brought it
-	At      time.Time `json:"at"`    // of the change, by the cluster's clock
-	*Exact            // of what is given to programs; nowhere kept
+	Index   uint64    `json:"index"` // log index of the change
+	At      time.Time `json:"at"`    // state clock of the change
+	*Exact            // set only in API responses, never stored
 }

@@ -2,8 +2,8 @@ package policy
 
 import "slices"
 
-// Feature levels. A node says which it can apply; a change that needs a level waits
-// until every member has it, and the leader has raised the one in force (R-14).
+// The feature levels. Each node announces the highest level that it can apply. A change that needs a level is held back
+// until every member supports it and the leader has raised the level in force (R-14).
 const (
 	FeatureCookies  = 2  // State may hold cookie keys
 	FeatureSteering = 3  // State may hold measured latencies and loads, and every kind of branch
@@ -11,8 +11,8 @@ const (
 	FeatureAccess   = 5  // tokens with roles
 	FeatureReview   = 6  // audit and revisions, users and scopes, drafts, notifications
 	FeatureDrill    = 7  // every kind of control, ramps, every kind of safety rule, switches, drills and reports
-	FeatureRestore  = 8  // absent agents, and backups that are restored
-	FeatureRoles    = 9  // roles of databases, and host names that are resolved outside
+	FeatureRestore  = 8  // absent agents, and restoring backups
+	FeatureRoles    = 9  // database roles, and resolving external host names
 	FeatureZones    = 10 // DNSSEC, zone transfers, dynamic updates and shared certificates
 	FeatureGuards   = 11 // DNSSEC heeds canaries and delegations; rollovers can be drafted or interrupted
 
@@ -22,10 +22,11 @@ const (
 	FeatureFailover = 12 // new settings for monitors, pools and drains
 )
 
-// FeatureLevel is the highest that this version can apply. Level 1 is what a cluster starts with.
+// FeatureLevel is the highest level that this version can apply. A new cluster starts at level 1.
 const FeatureLevel = FeatureCodes
 
-// Able is the highest feature level that every member can apply, as far as this version knows levels, and who keeps it from being higher.
+// Able returns the highest feature level that this version and every member can apply, and the sorted labels of the
+// members that support less than this version.
 func (s *State) Able() (level int, behind []string) {
 	level = FeatureLevel
 	for _, m := range s.Members.All {
@@ -38,16 +39,16 @@ func (s *State) Able() (level int, behind []string) {
 	return level, behind
 }
 
-// FeatureStatus is which feature level is in force, and what becomes of it.
+// FeatureStatus is the API's view of the feature level in force and of its next raise.
 type FeatureStatus struct {
 	Level    int       `json:"level"`
-	Able     int       `json:"able"`               // that every member can apply
-	Behind   []string  `json:"behind,omitempty"`   // members that can apply less than the node that is asked
-	RaisedIn *Duration `json:"raisedIn,omitempty"` // when the leader puts Able in force by itself; nil when it will not, or does not say
+	Able     int       `json:"able"`               // the highest level that every member can apply
+	Behind   []string  `json:"behind,omitempty"`   // members that support less than the responding node
+	RaisedIn *Duration `json:"raisedIn,omitempty"` // time until the leader raises Level to Able; nil if it will not, or if unknown
 }
 
-// Feature is the level that a document needs, so that no node of a version before
-// leaves out what it does not know.
+// Feature returns the feature level that the document needs, so that no older node silently drops settings that it does
+// not know.
 func (c *Config) Feature() int {
 	level := 1
 	for _, k := range ObjectKinds {
@@ -83,7 +84,7 @@ func (c *Config) Feature() int {
 	return level
 }
 
-// checks says whether a document has anything in it that came with FeatureHealth.
+// usesHealthLevel reports whether a region or pool has a setting that needs FeatureHealth.
 func (c *Config) checks() bool {
 	for i := range c.Regions {
 		if c.Regions[i].DownWhen != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Fetched is the state of a zone that comes from other primaries. State.Zones holds its records exactly as they arrived,
-// from the first transfer on. A catalog's own records are not kept. Times are by State's clock.
+// Fetched is the transfer state of a secondary zone. From the first transfer on, State.Zones holds the zone's records
+// exactly as they arrived. A catalog's own records are not kept. Times are by the state clock.
 type Fetched struct {
 	Zone    Name `json:"zone"`
 	Expired bool `json:"expired,omitempty"` // queries get SERVFAIL
@@ -17,11 +17,11 @@ type Fetched struct {
 	Refreshed   int64           `json:"refreshed,omitempty"` // when a primary last confirmed the serial
 	Problem     string          `json:"problem,omitempty"`   // why the last refresh failed
 	Why         *Reason         `json:"why,omitempty"`       // from FeatureCodes
-	Failing     int64           `json:"failing,omitempty"`   // since when
+	Failing     int64           `json:"failing,omitempty"`   // when refreshes began to fail
 	Blocked     bool            `json:"blocked,omitempty"`   // it now arrives signed, but has services
 
-	Asked   uint64 `json:"asked,omitempty"`   // index of the last request or change of settings; earlier refreshes are void
-	Pending bool   `json:"pending,omitempty"` // no refresh has finished since then
+	Asked   uint64 `json:"asked,omitempty"`   // log index of the last request or change of settings; earlier refreshes are void
+	Pending bool   `json:"pending,omitempty"` // no refresh has finished since Asked
 	Full    bool   `json:"full,omitempty"`    // the next refresh takes the whole zone, whatever its serial
 
 	// These are for a member of a catalog.
@@ -62,7 +62,7 @@ type SOATimers struct {
 	Expire  uint32 `json:"expire"`
 }
 
-// ReadSOATimers reads well-formed SOA data. It bounds the timers, so a zone cannot expire before its first retry.
+// ReadSOATimers parses well-formed SOA RDATA. It bounds the timers, so a zone cannot expire before its first retry.
 func ReadSOATimers(rdata []byte) SOATimers {
 	const fourWeeks = 28 * 24 * 3600
 	field := func(i int) uint32 { return binary.BigEndian.Uint32(rdata[len(rdata)-serialFromEnd+4*i:]) }
@@ -70,7 +70,7 @@ func ReadSOATimers(rdata []byte) SOATimers {
 	return SOATimers{Serial: field(0), Refresh: refresh, Retry: retry, Expire: max(field(3), refresh+retry, 3)}
 }
 
-// Expires is when the SOA's expire timer runs out, or 0 before the first transfer.
+// Expires returns the state clock at which the SOA's expire timer runs out, or 0 before the first transfer.
 func (f *Fetched) Expires() int64 {
 	if f.Last == nil {
 		return 0
@@ -78,7 +78,8 @@ func (f *Fetched) Expires() int64 {
 	return f.Refreshed + int64(f.Last.Expire)*int64(time.Second)
 }
 
-// SourceOf returns the settings of a fetched zone, which are its own or its catalog's.
+// SourceOf returns the settings of a secondary zone, which are its own or its catalog's. It returns nil if there are
+// none.
 func (s *State) SourceOf(f *Fetched) *SecondaryZone {
 	if o := s.SecondaryZones.Ref(cmp.Or(f.Catalog, f.Zone).String()); o != nil {
 		return &o.Spec
@@ -92,7 +93,7 @@ func (s *State) IsCatalog(name Name) bool {
 	return o != nil && o.Spec.Catalog
 }
 
-// Lapsed reports whether a zone must no longer be served at a time.
+// Lapsed reports whether a secondary zone has expired at state clock now, and must no longer be served.
 func (s *State) Lapsed(f *Fetched, now int64) bool {
 	if f.Last == nil || f.Held || now < f.Expires() {
 		return false
@@ -101,7 +102,8 @@ func (s *State) Lapsed(f *Fetched, now int64) bool {
 	return source != nil && !source.ServeExpired && !s.IsCatalog(f.Zone)
 }
 
-// WithExpired returns the state with more zones expired, by key. It shares everything else.
+// WithExpired returns a shallow copy of the state in which the secondary zones with the given keys are marked as
+// expired.
 func (s *State) WithExpired(keys []string) *State {
 	if len(keys) == 0 {
 		return s

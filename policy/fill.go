@@ -5,30 +5,31 @@ import (
 	"slices"
 )
 
-// Filler puts RRsets into a zone that has none yet, in canonical order of names and then by type. That takes a fraction of
-// the time and memory of Zone.Set, which counts and hashes the names above each time. What does not come in order is put in by Set.
+// Filler bulk-loads RRsets into an empty zone, in canonical order of names and then by type. That takes a fraction of
+// the time and memory of Zone.Set, which recounts and rehashes a name's ancestors on every call. After an RRset arrives
+// out of order, the Filler falls back to Zone.Set.
 type Filler struct {
 	zone   *Zone
-	name   Name   // the last
-	key    string // of it
+	name   Name   // the last name added
+	key    string // its key
 	owner  *Owner
-	above  Name   // the parent of the last
-	parent *Owner // its owner
-	others bool   // something came out of order
+	above  Name   // its parent
+	parent *Owner // the owner of parentName
+	others bool   // the input was out of order, or the zone was not empty
 }
 
-// Fill begins to fill a zone. Finish ends it; the zone is not to be used before.
+// Fill returns a Filler for the zone. Do not use the zone until Filler.Finish has been called.
 func (z *Zone) Fill() *Filler { return &Filler{zone: z, others: z.Owners.Len() > 0} }
 
-// lone is an owner with room for what most have: one record.
+// singleRecordOwner is an Owner with inline storage for one record, so that the common case takes one allocation.
 type lone struct {
 	Owner
 	set  [1]RRset
 	data [1][]byte
-	self *Owner // what the tree points to
+	self *Owner // the tree stores a pointer to this field
 }
 
-// Set puts an RRset in, and keeps its data.
+// Set validates and adds an RRset. It retains set.Data.
 func (f *Filler) Set(name Name, set RRset) error {
 	if err := f.zone.check(name, set); err != nil {
 		return err
@@ -36,7 +37,7 @@ func (f *Filler) Set(name Name, set RRset) error {
 	return f.Put(name, set)
 }
 
-// Put is Set for who finds out himself what no zone may have.
+// Put is like Set, but the caller must have validated the RRset.
 func (f *Filler) Put(name Name, set RRset) error {
 	if f.others {
 		return f.zone.Set(name, set)
@@ -85,7 +86,7 @@ func (f *Filler) Put(name Name, set RRset) error {
 	return nil
 }
 
-// adopt counts a new name at its parent.
+// countChild increments the child count of a new name's parent.
 func (f *Filler) adopt(name Name) {
 	if name == f.zone.Name {
 		return
@@ -96,7 +97,8 @@ func (f *Filler) adopt(name Name) {
 	f.parent.Children++
 }
 
-// ownerOf is the owner of a name above the next one. Where there is none yet, it is an empty non-terminal: it comes after all that is there.
+// ensureOwner returns the owner of an ancestor of the next name. If there is none, it appends an empty non-terminal,
+// which sorts after all existing names.
 func (f *Filler) ownerOf(name Name) *Owner {
 	key := name.Key()
 	if o, ok := f.zone.Owners.Get(key); ok {
@@ -116,7 +118,7 @@ func (f *Filler) Finish() {
 	f.zone.Owners.Compact()
 }
 
-// hash counts the last name into the hash of the zone.
+// flushHash adds the last owner to the zone's hash.
 func (f *Filler) hash() {
 	if f.owner != nil {
 		f.zone.Owners.sum += hashOwner(f.key, f.owner)

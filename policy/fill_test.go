@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A zone that is filled is the one that Set makes, in order or not.
+// A Filler builds the same zone as Zone.Set, whether or not its input is in order.
 func TestFillIsSet(t *testing.T) {
 	apex := MustName("example.com")
 	labels := []string{"a", "b", "B", "*", "x-1"}

@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// Force is what controls make of an endpoint, as a service uses it.
+// Force is the combined effect of all controls on one endpoint, for one service.
 type Force struct {
-	Up, Down, Drained string // ids of the controls that count, or ""
-	DownSince         int64  // State clock since when it is forced down
-	Share             int    // percent of its usual clients that it keeps: 100 unless a control says otherwise
-	Shared            string // the control that says so
-	Near              bool   // a control is about to take more of it, or is on its way
-	GivesWay          bool   // it is drained, and every control that drains it gives way
+	Up, Down, Drained string // IDs of the controls in effect, or ""
+	DownSince         int64  // state clock at which the force-down started
+	Share             int    // percentage of its usual clients that it keeps; 100 by default
+	Shared            string // ID of the control that sets Share
+	Near              bool   // a control on it is about to start, or is ramping
+	GivesWay          bool   // it is drained, and all of its drains have GiveWay
 }
 
-// IDs are the controls that count.
+// IDs returns the IDs of the controls in effect, without duplicates.
 func (f *Force) IDs() (list []string) {
 	for _, id := range []string{f.Up, f.Drained, f.Down, f.Shared} {
 		if id != "" && !slices.Contains(list, id) {
@@ -25,18 +25,20 @@ func (f *Force) IDs() (list []string) {
 	return list
 }
 
-// Forces are the controls that act on endpoints as a service uses them, the one that counts first ahead.
+// Forces holds the active and imminent controls that apply to one service, in order of precedence.
 type Forces struct {
 	s    *State
 	list []force
 }
 
+// targetedControl is a control with its parsed target.
 type force struct {
 	*Control
 	target Target
 }
 
-// Forces are the controls that there are for a service's endpoints. With "" they are those of no service in particular.
+// Forces returns the active and imminent controls that apply to a service's endpoints. For the service "", it leaves
+// out all controls that target a service.
 func (s *State) Forces(service string) Forces {
 	f := Forces{s: s}
 	if s.Controls.Len() == 0 {
@@ -54,21 +56,21 @@ func (s *State) Forces(service string) Forces {
 	return f
 }
 
-// Rehearsed are they without the force-downs of the service itself.
+// Rehearsed returns a copy of f without the force-downs that target the service itself.
 func (f Forces) Rehearsed() Forces {
 	f.list = slices.DeleteFunc(slices.Clone(f.list), func(c force) bool { return c.Action == ForceDown && c.target.Kind == "service" })
 	return f
 }
 
-// Outranks compares two controls by which counts: above 0 where c does. An operator's counts before a
-// drill's and that before automation's, and then the newest.
+// Outranks compares the precedence of two controls, and returns a positive number if c wins. An operator's control
+// beats a drill's, and a drill's beats automation's. Within one source, the newest wins.
 func (c *Control) Outranks(other *Control) int {
 	rank := func(s Source) int { return slices.Index([]Source{ByAutomation, ByDrill, ByOperator}, s) }
 	return cmp.Or(cmp.Compare(rank(c.Source), rank(other.Source)), cmp.Compare(c.CreatedAt, other.CreatedAt),
 		cmp.Compare(len(c.ID), len(other.ID)), cmp.Compare(c.ID, other.ID))
 }
 
-// On is what they make of an endpoint of a pool.
+// On returns the combined effect of the controls on an endpoint.
 func (f Forces) On(pool *Pool, e *Endpoint) Force { return f.weigh(pool, e, nil) }
 
 // Removing returns the controls that keep an endpoint out of answers.
@@ -81,17 +83,19 @@ func (f Forces) Removing(pool *Pool, e *Endpoint) (list []*Control) {
 	return list
 }
 
-// weigh takes the controls that cover an endpoint in their order. A force-up ends it: what comes after it
-// does not count. A drain and a force-down are no rivals: what is drained stays so, though it is forced down by a newer one.
-// Shares are a matter of their own: the first counts, and what is on its way only ever takes from it.
-// told hears of each that covers the endpoint, and which one overrides it.
+// combine applies the controls that cover an endpoint in order of precedence. A force-up overrides the drains and
+// force-downs after it. A drain and a force-down do not compete: an endpoint stays drained under a newer force-down.
+// Among shares the first one wins, and a control that is still ramping can only lower the share.
+//
+// If visit is not nil, it is called for each active control that covers the endpoint, with the ID of the control that
+// overrides it, or "".
 func (f Forces) weigh(pool *Pool, e *Endpoint, told func(c *Control, by string)) Force {
 	r := Force{Share: 100}
 	if len(f.list) == 0 {
 		return r
 	}
 	region := f.s.Region(e.RegionOr(pool))
-	ended, share := "", "" // by a force-up; the settled share that counts
+	ended, share := "", "" // IDs of the first force-up, and of the first share that has finished ramping
 	for i := range f.list {
 		c := f.list[i].Control
 		if t := f.list[i].target; t.Kind != "service" && !t.Covers(region, pool, e) {
@@ -103,7 +107,7 @@ func (f Forces) weigh(pool *Pool, e *Endpoint, told func(c *Control, by string))
 		}
 		by := ""
 		switch kept := c.Kept(); {
-		case c.Action == ForceUp && ended != "": // says the same
+		case c.Action == ForceUp && ended != "": // redundant
 		case c.Action == ForceUp:
 			by, ended = cmp.Or(r.Drained, r.Down), c.ID
 			if by == "" {

@@ -12,34 +12,35 @@ import (
 
 // The phases of a Handover.
 const (
-	HandoverLowering  = "lowering"  // services hand out their least TTL; longer-lived answers are about still
-	HandoverSwitching = "switching" // the switchover was asked for
-	HandoverWaiting   = "waiting"   // somebody else has to promote another one
+	HandoverLowering  = "lowering"  // services use their minimum TTL, but longer-lived answers are still cached
+	HandoverSwitching = "switching" // the switchover has been requested
+	HandoverWaiting   = "waiting"   // an operator or the database must promote another server
 )
 
-// Handover is a pool whose primary is drained, until another one is the primary or the drain is lifted. Writers stay meanwhile.
+// Handover tracks a pool whose primary is drained, until another server is promoted or the drain is lifted. Writers
+// stay on the old primary meanwhile.
 type Handover struct {
-	From    string  `json:"from"`              // the primary
-	To      string  `json:"to,omitempty"`      // who was asked for
-	Control string  `json:"control"`           // that drains it
-	Phase   string  `json:"phase"`             // of the above
-	At      int64   `json:"at"`                // State's clock when the phase began
-	Until   int64   `json:"until,omitempty"`   // State's clock when it ends at the latest
-	Problem string  `json:"problem,omitempty"` // why no switchover came about
+	From    string  `json:"from"`              // the drained primary
+	To      string  `json:"to,omitempty"`      // the server asked to take over
+	Control string  `json:"control"`           // ID of the drain
+	Phase   string  `json:"phase"`             // HandoverLowering, HandoverSwitching or HandoverWaiting
+	At      int64   `json:"at"`                // state clock at the start of the phase
+	Until   int64   `json:"until,omitempty"`   // deadline of the phase, by the state clock
+	Problem string  `json:"problem,omitempty"` // why no switchover happened
 	Why     *Reason `json:"why,omitempty"`     // from FeatureCodes
-	Call    string  `json:"call,omitempty"`    // of the switchover: who makes it, once
-	Told    bool    `json:"told,omitempty"`    // that it has been waiting for long
+	Call    string  `json:"call,omitempty"`    // identifies the caller that makes the switchover request, exactly once
+	Told    bool    `json:"told,omitempty"`    // the alarm for a long wait has been raised
 }
 
 const (
-	// tellAfter is how long a drain waits for a primary until somebody is told.
+	// handoverAlarmDelay is how long a drain waits for a new primary before an alarm is raised.
 	tellAfter = 5 * time.Minute
-	// contestedFor is how long two may claim to be the primary, while it is known which one is, until somebody is told: a
-	// server that was cut off takes as long to notice.
+	// conflictAlarmDelay is how long two servers may claim to be the primary, while the right one is known, before an
+	// alarm is raised. A server that was cut off takes that long to notice.
 	contestedFor = 30 * time.Second
 )
 
-// DrainedBy is the control that drains an endpoint of a pool for everybody, or "".
+// DrainedBy returns the ID of the control that drains the named endpoint of a pool, or "".
 func (f Forces) DrainedBy(pool *Pool, endpoint string) string {
 	for i := range pool.Endpoints {
 		if e := &pool.Endpoints[i]; e.Name == endpoint {
@@ -50,8 +51,9 @@ func (f Forces) DrainedBy(pool *Pool, endpoint string) string {
 	return ""
 }
 
-// Successor is a member of a pool that can be made its primary: up, not drained, a replica that keeps up, and of the primary's
-// own term. "" when there is none; why says of the others what keeps them from it.
+// Successor returns an endpoint that can be promoted to primary: an up, undrained replica that is not lagging and has
+// the primary's term. If there is none, it returns "" and the reason for each candidate. out, if not nil, selects
+// further endpoints to treat as drained.
 func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, why []string) {
 	is, _ := s.Primaries.Get(pool.Name)
 	f := s.Forces("")
@@ -83,13 +85,14 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 	return "", why
 }
 
-// unfit says whether a monitor wants the primary and the endpoint is a replica, so that down says nothing of it.
+// requiresPrimary reports whether a monitor of the endpoint accepts only a primary. A healthy replica is then down as
+// well.
 func (s *State) unfit(pool *Pool, e *Endpoint) bool {
 	names, _ := pool.SetOf(e).Names()
 	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.WantsPrimary() })
 }
 
-// longestTTLs are, by pool, the largest TTL of the services that use it and whose TTL can be lowered.
+// longestTTLs returns, for each pool, the largest TTL of the services that use it and have a TTL range.
 func (s *State) longestTTLs() map[string]Seconds {
 	most := map[string]Seconds{}
 	for _, o := range s.Services.All {
@@ -102,10 +105,11 @@ func (s *State) longestTTLs() map[string]Seconds {
 	return most
 }
 
-// NextHandovers gives what becomes of a pool's drained primary by a time of State's clock; nil: there is nothing to hand over.
-// Not changed: all is as it was. call is who makes the switchovers that begin now.
+// NextHandovers returns a function that computes a pool's Handover at state clock now, and whether that differs from
+// the stored one. The Handover is nil if the pool's primary is not drained. call identifies the caller that makes the
+// switchovers that begin now.
 func (s *State) NextHandovers(now int64, call string) func(*Pool) (next *Handover, changed bool) {
-	f, ttls := s.Forces(""), sync.OnceValue(s.longestTTLs) // a region that is drained may have the primaries of many pools
+	f, ttls := s.Forces(""), sync.OnceValue(s.longestTTLs) // shared, because a drained region may hold the primaries of many pools
 	return func(pool *Pool) (*Handover, bool) { return s.nextHandover(f, ttls, pool, now, call) }
 }
 
@@ -155,7 +159,8 @@ func (s *State) nextHandover(f Forces, ttls func() map[string]Seconds, pool *Poo
 	return &h, !there || h != was
 }
 
-// WritersStay says of each pool whose primary a control drains where its writers stay, and until when.
+// WritersStay returns a warning for each pool whose primary the control drains. It says where writes keep going, and
+// until when.
 func (s *State) WritersStay(control string) (list []string) {
 	f := s.Forces("")
 	for name, is := range s.Primaries.All {
@@ -172,7 +177,7 @@ func (s *State) WritersStay(control string) (list []string) {
 	return list
 }
 
-// Restless lists the pools whose primary or handover time has taken on: those that a step would change at a time of State's clock.
+// Restless returns the pools whose handover or conflict alarm is due to advance at state clock now.
 func (s *State) Restless(now int64) (pools []string) {
 	handover := s.NextHandovers(now, "?")
 	for name, is := range s.Primaries.All {
@@ -187,7 +192,7 @@ func (s *State) Restless(now int64) (pools []string) {
 	return pools
 }
 
-// Alarming says whether somebody has to be told by now that several claim to be the primary, and has not been.
+// Alarming reports whether the alarm for conflicting primaries is due and has not been raised yet.
 func (p *Primary) Alarming(now int64) bool {
 	return p.Contested != 0 && !p.Alarmed && (p.Settled == "" || p.Settled == ByHolding || now-p.Contested >= int64(contestedFor))
 }

@@ -2,7 +2,7 @@ package policy
 
 import "fmt"
 
-// Status is an opinion of an endpoint: unknown is a value.
+// Status is the health of a check or endpoint: up, down or unknown.
 type Status uint8
 
 // The statuses.
@@ -14,7 +14,7 @@ const (
 
 var statusNames = [...]string{"unknown", "up", "down"}
 
-// String is "unknown", "up" or "down".
+// String returns "unknown", "up" or "down".
 func (s Status) String() string {
 	if int(s) < len(statusNames) {
 		return statusNames[s]
@@ -22,10 +22,10 @@ func (s Status) String() string {
 	return fmt.Sprintf("status(%d)", uint8(s))
 }
 
-// MarshalText gives String.
+// MarshalText returns the same text as String.
 func (s Status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads String.
+// UnmarshalText parses the output of String.
 func (s *Status) UnmarshalText(text []byte) error {
 	for i, n := range statusNames {
 		if n == string(text) {
@@ -39,80 +39,80 @@ func (s *Status) UnmarshalText(text []byte) error {
 // Sample is the result of one probe.
 type Sample struct {
 	OK      bool
-	Refused bool     // not sent: this node may not or cannot probe the target, which says nothing about the target
-	Blind   bool     // the vantage abstained while it was taken: a failure may be its own, and says nothing about the target either
-	Cause   Cause    // why not, in one word
-	Detail  uint16   // of the cause: an HTTP status, an exit code
-	Error   string   // why not; short, without secrets
+	Refused bool     // the node may not or cannot send the probe, so the target's health is unknown
+	Blind   bool     // taken while the vantage abstained, so a failure may be the vantage's own
+	Cause   Cause    // why it failed
+	Detail  uint16   // for Cause: an HTTP status or an exit code
+	Error   string   // why it failed; short, without secrets
 	Started int64    // nanoseconds on the node's monotonic clock
-	Took    Duration // from start to verdict
-	Phases  Phases   // where the time went
-	// FailingSince is when the run of failures began that this sample belongs to, on the clock of Started.
-	// It is 0 unless a success was seen just before that run.
+	Took    Duration // total duration
+	Phases  Phases   // duration of each part
+	// FailingSince is when the run of failures that includes this sample began, on the clock of Started. It is 0 unless
+	// a success was seen just before that run.
 	FailingSince int64
 
-	TLSExpiry int64  // Unix seconds when the certificate it showed expires; 0: it showed none
-	Address   string // that was connected to, with the port
+	TLSExpiry int64  // expiry of the server's certificate in Unix seconds; 0 if there was none
+	Address   string // the address and port connected to
 
-	Standing Standing // of a database server whose role was looked at
-	Lag      Duration // of a replica: how far it is behind; LagUnknown when nobody can tell
+	Standing Standing // set if the monitor observes database roles
+	Lag      Duration // replication lag of a replica, or LagUnknown
 }
 
-// Phases are the parts of a probe's time. A part that the probe does not have, or did not come to, is 0.
+// Phases breaks down the duration of a probe. A part that the probe does not have, or did not reach, is 0.
 type Phases struct {
 	DNS       Duration `json:"dns,omitempty"`
 	Connect   Duration `json:"connect,omitempty"`
 	TLS       Duration `json:"tls,omitempty"`
-	FirstByte Duration `json:"firstByte,omitempty"` // from the request sent to the first octet of the answer
+	FirstByte Duration `json:"firstByte,omitempty"` // from sending the request to the first byte of the response
 }
 
-// Ballot is a vantage's part in a verdict.
+// Ballot is one vantage's vote in a verdict.
 type Ballot struct {
 	Vantage string `json:"vantage"` // label of the node
 	Status  Status `json:"status"`
-	// Absent says why the vantage did not vote: "silent", "abstains", "pending" (it has
-	// no settled opinion of the check as it is now), or "" when it did.
+	// Absent is why the vantage did not vote: "silent", "abstains", or "pending" if it has no opinion yet of the
+	// check's current revision. It is "" if the vantage voted.
 	Absent string `json:"absent,omitempty"`
 	Error  string `json:"error,omitempty"`
-	// Standing is what the vantage holds of a database server's role, while the ballots are counted.
+	// Standing is the vantage's view of a database server's role. It is set only while ballots are counted.
 	Standing Standing `json:"-"`
-	// Where the vantage is, likewise.
+	// The vantage's location, also set only while ballots are counted.
 	Region    string `json:"-"`
 	Provider  string `json:"-"`
 	Continent string `json:"-"`
 }
 
-// What a verdict that is down waits for, though the vantages agree that the target is up (Verdict.Waits).
+// The values of Verdict.Waits: why a verdict stays down although the vantages agree that the target is up.
 const (
 	WaitsForOperator = "operator" // the monitor's resume is manual
-	WaitsForRival    = "rival"    // another endpoint of the pool is up by an exclusive monitor
+	WaitsForRival    = "rival"    // another endpoint of the pool is up under an exclusive monitor
 	WaitsForPenalty  = "penalty"  // only the flap penalty is left
 )
 
-// Verdict is the cluster's opinion of one check.
+// Verdict is the cluster's decision on one check.
 type Verdict struct {
 	Check    string   `json:"check"`
 	Status   Status   `json:"status"`
-	Since    int64    `json:"since"`    // State clock at the last change of status
-	Revision uint64   `json:"revision"` // of the check that was judged
+	Since    int64    `json:"since"`    // state clock at the last change of status
+	Revision uint64   `json:"revision"` // the revision of the check that it applies to
 	Ballots  []Ballot `json:"ballots,omitempty"`
 	// Penalty is how long a recovery must wait; it doubles with each flap and halves with time.
 	Penalty   Duration `json:"penalty,omitempty"`
-	PenaltyAt int64    `json:"penaltyAt,omitempty"` // State clock when Penalty was last set
-	// Ramp is the share of its weight the endpoint has back, in percent: 100 when healthy for long.
+	PenaltyAt int64    `json:"penaltyAt,omitempty"` // state clock when Penalty was last set
+	// Ramp is the percentage of its weight that the endpoint has regained. It is 100 once recovery is complete.
 	Ramp int `json:"ramp"`
-	// Waits says what it waits for, when it is down and the vantages agree that the target is up.
+	// Waits is why the verdict stays down although the vantages agree that the target is up.
 	Waits string `json:"waits,omitempty"`
-	// Resumed says that an operator lets it come up again.
+	// Resumed is true if an operator has allowed it to come up again.
 	Resumed bool `json:"resumed,omitempty"`
-	// Rivals are the other endpoints of the pool that claim what an exclusive monitor grants to one.
+	// Rivals are the other endpoints of the pool that also pass an exclusive monitor.
 	Rivals []string `json:"rivals,omitempty"`
-	// Standing is what a majority holds of a database server's role; nil where no monitor looks at that, and below FeatureRoles.
-	// It is never changed, only replaced.
+	// Standing is the majority's view of a database server's role. It is nil if the monitor does not observe roles, and
+	// below FeatureRoles. It is never modified, only replaced.
 	Standing *Standing `json:"standing,omitempty"`
 }
 
-// Edge is a verdict that differs from the one in State.
+// Edge is a verdict that differs from the stored one, with the previous status.
 type Edge struct {
 	Verdict
 	Was Status `json:"was"`

@@ -2,15 +2,15 @@ package policy
 
 import "slices"
 
-// HiddenSet is a record set of a fetched zone that is not served, because a service answers in its place.
+// HiddenSet identifies an RRset of a secondary zone that is not served, because a service answers in its place.
 type HiddenSet struct {
 	Zone, Name Name
 	Type       uint16
 	Service    string
 }
 
-// Unhidden returns the sets at a steered name that are served beside the service. It does not change sets.
-// Only fetched zones hide anything: in other zones, a clash is refused. As in those, a delegation beats the service.
+// Unhidden returns the RRsets at a steered name that are served beside the service. It does not modify sets. Services
+// hide records only in secondary zones; in other zones, a clash is refused. In both, a delegation beats the service.
 func (s *State) Unhidden(svc *Service, z *Zone, name Name, sets []RRset) []RRset {
 	below := name != z.Name
 	if len(sets) == 0 || !s.Fetched.Has(z.Name.Key()) || below && (&Owner{RRsets: sets}).Find(TypeNS) != nil {
@@ -38,7 +38,7 @@ func (s *State) AnyEndpoint(svc *Service, matches func(*Endpoint) bool) bool {
 	return false
 }
 
-// Hidden lists the hidden record sets of all zones, by service.
+// Hidden returns the RRsets that services hide in all secondary zones, ordered by service.
 func (s *State) Hidden() (list []HiddenSet) {
 	if s.Fetched.Len() == 0 {
 		return nil
@@ -49,7 +49,7 @@ func (s *State) Hidden() (list []HiddenSet) {
 	return list
 }
 
-// HiddenBy lists the record sets that one service hides.
+// HiddenBy returns the RRsets that one service hides.
 func (s *State) HiddenBy(svc *Service) (list []HiddenSet) {
 	for _, name := range svc.Owners() {
 		z := s.ZoneFor(name)

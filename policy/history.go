@@ -2,61 +2,61 @@ package policy
 
 import "time"
 
-// HistoryQuery asks for an endpoint's health over a time.
+// HistoryQuery requests an endpoint's health history for a period.
 type HistoryQuery struct {
 	Endpoint string
 	From, To time.Time
-	Step     Duration // at least; 0: as fine as it goes with 1000 points
+	Step     Duration // minimum resolution; 0 for the finest that fits in 1000 points
 }
 
-// How far history goes back, and how finely it is kept.
+// The retention, resolution and size limit of health history.
 const (
 	HistorySpan   = Duration(90 * 24 * time.Hour)
 	HistoryFinest = Duration(10 * time.Second)
-	MaxChanges    = 1000 // of a verdict that a CheckHistory has
+	MaxChanges    = 1000 // verdict changes in one CheckHistory
 )
 
-// EndpointHistory is what the nodes kept of an endpoint's health.
+// EndpointHistory is an endpoint's health history, merged from all nodes.
 type EndpointHistory struct {
 	Endpoint string         `json:"endpoint"`
 	From     time.Time      `json:"from"`
 	To       time.Time      `json:"to"`
 	Step     Duration       `json:"step"`
 	Checks   []CheckHistory `json:"checks"`
-	Missing  []string       `json:"missing"` // labels of nodes that could not be asked
+	Missing  []string       `json:"missing"` // labels of nodes that could not be reached
 }
 
-// CheckHistory is what they kept of one check. Steps of which nothing is known are left out.
+// CheckHistory is the history of one check. Steps without data are left out.
 type CheckHistory struct {
 	Check    string           `json:"check"`
 	Monitor  string           `json:"monitor"`
 	Timeline []TimelinePoint  `json:"timeline"` // of the verdict, oldest first
-	Vantages []VantageHistory `json:"vantages"` // those that have probed it, in order of labels
+	Vantages []VantageHistory `json:"vantages"` // the vantages that probed it, sorted by label
 	Changes  []VerdictEdge    `json:"changes"`  // newest first
 }
 
-// TimelinePoint is a verdict over one step.
+// TimelinePoint summarizes a verdict over one step of a history.
 type TimelinePoint struct {
 	At     time.Time `json:"at"`     // when the step began
-	Status Status    `json:"status"` // at its worst
-	Down   float64   `json:"down"`   // for how much of the step it was down, 0 to 1
+	Status Status    `json:"status"` // the worst during the step
+	Down   float64   `json:"down"`   // fraction of the step during which it was down
 }
 
-// VantageHistory is what one vantage measured.
+// VantageHistory holds one vantage's measurements of a check over time.
 type VantageHistory struct {
 	Vantage string         `json:"vantage"`
 	Points  []VantagePoint `json:"points"` // oldest first
 }
 
-// VantagePoint is its samples of one step.
+// VantagePoint summarizes one vantage's samples over one step of a history.
 type VantagePoint struct {
 	At      time.Time `json:"at"`
-	Latency Duration  `json:"latency,omitempty"` // mean of those that succeeded; 0: none did
+	Latency Duration  `json:"latency,omitempty"` // mean of the successful probes; 0 if there were none
 	Max     Duration  `json:"max,omitempty"`
-	Loss    float64   `json:"loss"` // share that failed, 0 to 1
+	Loss    float64   `json:"loss"` // fraction of probes that failed
 }
 
-// HistoryPoint is both, as one node has it.
+// HistoryPoint is one node's record of a step. It combines a TimelinePoint (if Judged) and a VantagePoint (if Probed).
 type HistoryPoint struct {
 	At      time.Time `json:"at"`
 	Judged  bool      `json:"judged,omitempty"`

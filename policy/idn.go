@@ -10,14 +10,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// aLabels is for names that people type: what browsers ask for them (UTS 46, without the deviations of IDNA 2003).
+// idnaProfile converts typed names as browsers do (UTS 46, without the deviations of IDNA 2003).
 var aLabels = idna.New(idna.MapForLookup(), idna.Transitional(false), idna.BidiRule(), idna.CheckJoiners(true), idna.StrictDomainName(true))
 
-// dots are the other characters that end a label where names are typed (UTS 46 section 2.3).
+// dotReplacer converts the Unicode label separators to ASCII dots (UTS 46 section 2.3).
 var dots = strings.NewReplacer("\u3002", ".", "\uff0e", ".", "\uff61", ".")
 
-// ASCIIName writes the labels of a name that have other characters as A-labels (RFC 5890), which is how they are asked
-// for: "münchen.example" is "xn--mnchen-3ya.example". Octets that are meant are escaped (\195), and stay.
+// ASCIIName converts the non-ASCII labels of a name to A-labels (RFC 5890), the form used in queries:
+// "münchen.example" becomes "xn--mnchen-3ya.example". Escaped bytes such as \195 are left unchanged.
 func ASCIIName(text string) (string, error) {
 	ascii := true
 	for i := range len(text) {
@@ -43,7 +43,7 @@ func ASCIIName(text string) (string, error) {
 	return strings.Join(labels, "."), nil
 }
 
-// Unicode is the name as people read it when it has A-labels, and "" when it has none.
+// Unicode returns the name with its A-labels decoded, or "" if it has none.
 func (n Name) Unicode() string {
 	text := n.String()
 	if !strings.Contains(text, "xn--") {
@@ -61,7 +61,7 @@ func (n Name) Unicode() string {
 	return ""
 }
 
-// Both is the name, and behind it, where it has A-labels, what people read: "xn--mnchen-3ya.example (münchen.example)".
+// Both returns the name, followed by its Unicode form if it has A-labels: "xn--mnchen-3ya.example (münchen.example)".
 func (n Name) Both() string {
 	if u := n.Unicode(); u != "" {
 		return n.String() + " (" + u + ")"

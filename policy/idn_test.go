@@ -9,8 +9,8 @@ func TestInternationalNames(t *testing.T) {
 	for in, want := range map[string]string{
 		"münchen.example.net":   "xn--mnchen-3ya.example.net",
 		"MÜNCHEN.Example.net.":  "xn--mnchen-3ya.example.net",
-		"mu\u0308nchen.example": "xn--mnchen-3ya.example", // the dots by themselves, as macOS writes them
-		"straße.example":        "xn--strae-oqa.example",  // IDNA 2008, where it is not strasse
+		"mu\u0308nchen.example": "xn--mnchen-3ya.example", // a combining diaeresis, as macOS writes it
+		"straße.example":        "xn--strae-oqa.example",  // IDNA 2008 does not map it to strasse
 		"*.bücher.example":      "*.xn--bcher-kva.example",
 		"_sip._tcp.bücher.de":   "_sip._tcp.xn--bcher-kva.de",
 		"例え。テスト":                "xn--r8jz45g.xn--zckzah",

@@ -8,18 +8,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// PathStep is one step of a JSON path: into the member of an object that has a
-// name, or the element of a list at an index when Name is nil.
+// PathStep is one step of a JSON path. It selects the object member Name, or the array element Index if Name is nil.
 type PathStep struct {
 	Name  *string
 	Index int
 }
 
-// MaxPathSteps bounds JSON paths.
+// MaxPathSteps is the maximum number of steps in a JSON path.
 const MaxPathSteps = 32
 
-// ParseJSONPath reads the part of RFC 9535 that leads to one value: $, .name,
-// ["name"], ['name'] and [n] with n from 0.
+// ParseJSONPath parses the subset of RFC 9535 that selects a single value: $, .name, ["name"], ['name'] and [n] with n
+// from 0.
 func ParseJSONPath(text string) ([]PathStep, error) {
 	rest, ok := strings.CutPrefix(text, "$")
 	if !ok {
@@ -39,6 +38,7 @@ func ParseJSONPath(text string) ([]PathStep, error) {
 	return steps, nil
 }
 
+// parsePathStep parses the first step of s, and returns the remaining text.
 func pathStep(s string) (step PathStep, rest string, err error) {
 	if name, ok := strings.CutPrefix(s, "."); ok {
 		end := strings.IndexAny(name, ".[")

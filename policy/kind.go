@@ -1,10 +1,10 @@
 package policy
 
-// AnswerKind is a kind of answer that endpoints give: addresses of one family, or
-// records of a type that endpoints may carry.
+// AnswerKind is a kind of answer that an endpoint can provide: addresses of one family, or records of another steerable
+// type.
 type AnswerKind uint8
 
-// The kinds. Only the first two are there for a host name that is answered as a CNAME.
+// The answer kinds. An endpoint that is answered as a CNAME has only the first two.
 const (
 	IPv4 AnswerKind = iota
 	IPv6
@@ -13,7 +13,7 @@ const (
 	SRV
 	SVCB
 	HTTPS
-	AnswerKinds // how many there are
+	AnswerKinds // the number of kinds
 )
 
 var answerKinds = [AnswerKinds]struct {
@@ -21,7 +21,7 @@ var answerKinds = [AnswerKinds]struct {
 	typ  uint16
 }{{"IPv4", TypeA}, {"IPv6", TypeAAAA}, {"MX", TypeMX}, {"TXT", TypeTXT}, {"SRV", TypeSRV}, {"SVCB", TypeSVCB}, {"HTTPS", TypeHTTPS}}
 
-// String is "IPv4", "IPv6", or the type's name.
+// String returns "IPv4", "IPv6" or the name of the record type.
 func (k AnswerKind) String() string {
 	if k < AnswerKinds {
 		return answerKinds[k].name
@@ -29,7 +29,7 @@ func (k AnswerKind) String() string {
 	return "nothing"
 }
 
-// TypeName is the name of the RR type of the kind's answers: "A", "AAAA" or the type's own.
+// TypeName returns the name of the kind's record type, such as "A", "AAAA" or "MX".
 func (k AnswerKind) TypeName() string {
 	switch k {
 	case IPv4:
@@ -40,13 +40,13 @@ func (k AnswerKind) TypeName() string {
 	return k.String()
 }
 
-// Type is the RR type of the kind's answers.
+// Type returns the kind's record type.
 func (k AnswerKind) Type() uint16 { return answerKinds[k].typ }
 
-// Family says whether the kind is an address family.
+// Family reports whether the kind is an address family.
 func (k AnswerKind) Family() bool { return k <= IPv6 }
 
-// AnswerKindOf is the kind that a type's answers are of.
+// AnswerKindOf returns the kind for a record type, and whether the type can be steered.
 func AnswerKindOf(typ uint16) (AnswerKind, bool) {
 	for k := range AnswerKinds {
 		if answerKinds[k].typ == typ {
@@ -56,7 +56,7 @@ func AnswerKindOf(typ uint16) (AnswerKind, bool) {
 	return 0, false
 }
 
-// recordKind is the kind that a key of an endpoint's records names.
+// recordKind returns the kind for a key of Endpoint.Records.
 func recordKind(key string) (AnswerKind, bool) {
 	for k := IPv6 + 1; k < AnswerKinds; k++ {
 		if answerKinds[k].name == key {

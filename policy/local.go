@@ -5,23 +5,24 @@ import (
 	"time"
 )
 
-// What one node does alone, in an emergency.
+// Settings of break-glass access, by which an operator drains on a single node in an emergency.
 const (
-	LocalDrainLife    = Duration(time.Hour) // of a drain that says nothing of its own
+	LocalDrainLife    = Duration(time.Hour) // default lifetime of a local drain
 	MaxLocalDrainLife = Duration(24 * time.Hour)
 	localPrefix       = "local-"
 
-	// SocketName is that of the API's Unix socket in the data directory. Who can open it is on the machine.
+	// SocketName is the file name of the API's Unix socket in the data directory. Only callers on the machine can open
+	// it.
 	SocketName = "api.sock"
 )
 
-// LocalID makes the id of a control that is in force on one node alone.
+// LocalID returns the ID for a break-glass control, given a random string.
 func LocalID(random string) string { return localPrefix + strings.ToLower(random) }
 
-// Local says whether the control is in force on one node alone, and is in no State.
+// Local reports whether c is a break-glass control, which applies on one node and is not replicated.
 func (c Control) Local() bool { return strings.HasPrefix(c.ID, localPrefix) }
 
-// WithControls is the state with more controls in force. It shares everything else.
+// WithControls returns a shallow copy of the state with additional controls.
 func (s *State) WithControls(more []Control) *State {
 	if len(more) == 0 {
 		return s
@@ -34,18 +35,18 @@ func (s *State) WithControls(more []Control) *State {
 	return &c
 }
 
-// Act is something that a node alone has on record: a refused call, or what was done by break-glass.
+// Act is an entry in a node's local, unreplicated audit log: a refused call, a break-glass action or a backup.
 type Act struct {
 	At     time.Time `json:"at"`
 	Kind   string    `json:"kind"`            // ActRefused, ActBreakGlass or ActBackup
-	Actor  string    `json:"actor,omitempty"` // "" for whoever was not known
+	Actor  string    `json:"actor,omitempty"` // "" if the caller was not identified
 	Call   string    `json:"call"`            // method and path
-	Peer   string    `json:"peer,omitempty"`  // address that the call came from
+	Peer   string    `json:"peer,omitempty"`  // the caller's address
 	Text   string    `json:"text,omitempty"`
-	Missed int       `json:"missed,omitempty"` // refusals before this one that there were too many of to record
+	Missed int       `json:"missed,omitempty"` // number of preceding refusals that were over the limit and not recorded
 }
 
-// The kinds of acts.
+// The kinds of local audit entry.
 const (
 	ActRefused    = "refused"
 	ActBreakGlass = "break-glass"

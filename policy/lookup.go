@@ -6,11 +6,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Lookup finds the owner that answers for a name in a zone's tree of owners:
-// the name's own, or the wildcard of its closest encloser (RFC 4592 section
-// 3.3.1), and gives the owner's name. Where a delegation at or above the name, or a
-// DNAME above it, hides what the zone holds, the owner is that, and hidden is set.
-// It is the plain form of what answers walk through, for everything that is not in a hurry.
+// Lookup returns the owner that answers for n in a zone's tree, and that owner's name. It is n's own owner, or the
+// wildcard of its closest encloser (RFC 4592 section 3.3.1), or nil. If a delegation at or above n, or a DNAME above
+// it, occludes the name, Lookup returns that owner and sets hidden.
+//
+// This is the simple version of the lookup that the answer path does, for callers that do not need its speed.
 func Lookup(owners *Tree[*Owner], apex, n Name) (o *Owner, at Name, hidden bool) {
 	if !n.Under(apex) {
 		return nil, "", false
@@ -38,20 +38,20 @@ func Lookup(owners *Tree[*Owner], apex, n Name) (o *Owner, at Name, hidden bool)
 	return o, at, false
 }
 
-// maxAliases is how many CNAMEs lead to a flattened address at most.
+// maxAliases is the longest CNAME chain that flattening follows.
 const maxAliases = 16
 
-// trail is where the CNAMEs in the zones here lead to from a host name.
+// cnameChain is the result of following a host name's CNAMEs through the hosted zones.
 type trail struct {
 	name  Name
-	ttl   uint32 // the smallest on the way
-	owner *Owner // what the zones here hold for it
-	away  error  // in place of owner: why they hold nothing, so that others have to say
+	ttl   uint32 // the smallest along the chain
+	owner *Owner // the records at the end of the chain
+	away  error  // set instead of owner if the chain leaves the hosted zones; it says where
 
-	fetched bool // with an error: a secondary zone was on the way
+	fetched bool // only with an error: the chain passed through a secondary zone
 }
 
-// follow goes from a host name along the CNAMEs in the zones here.
+// followCNAMEs follows a host name's CNAMEs through the hosted zones.
 func (s *State) follow(n Name) (trail, error) {
 	ttl, failed := uint32(MaxTTL), trail{}
 	for range maxAliases {
@@ -82,15 +82,16 @@ func (s *State) follow(n Name) (trail, error) {
 	return failed, message.Errorf("its CNAME chain has more than %d links", maxAliases)
 }
 
-// AwaitsPrimary reports whether a host name has no addresses, and the primary of a secondary zone has a say in that.
-// The configuration must stay valid then, because transfers are not refused for it.
+// AwaitsPrimary reports whether a host name cannot be flattened and its CNAME chain passes through a secondary zone.
+// The configuration must stay valid in that case, because transfers are not refused for it.
 func (s *State) AwaitsPrimary(host Name) bool {
 	t, _ := s.follow(host)
 	return t.fetched
 }
 
-// Flatten gives the A and AAAA records, by AnswerKind, of a host name: those that the zones here hold, following
-// CNAMEs, or else those that the vantages have found. The TTL is the smallest on the way. The error says why there are none.
+// Flatten returns the A and AAAA records of a host name, indexed by AnswerKind. It follows CNAMEs through the hosted
+// zones, and uses the vantages' resolution if they lead outside. The TTL is the smallest along the chain. The error
+// explains why there are no addresses.
 func (s *State) Flatten(n Name) (sets [2]RRset, err error) {
 	t, err := s.follow(n)
 	if err != nil {
@@ -117,8 +118,7 @@ func (s *State) Flatten(n Name) (sets [2]RRset, err error) {
 	return [2]RRset{r.set(IPv4, t.ttl), r.set(IPv6, t.ttl)}, nil
 }
 
-// Has says whether an endpoint has an answer of a kind, a flattened host name
-// by what is known of it now.
+// Has is like [Endpoint.Has], but also considers the current addresses of a flattened host name.
 func (s *State) Has(e *Endpoint, k AnswerKind) bool {
 	if e.Flattens() && k.Family() {
 		sets, _ := s.Flatten(e.Hostname)

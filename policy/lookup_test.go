@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// zoneOf has records of "NAME TTL TYPE DATA", names relative to the zone.
+// zoneOf builds a zone from records of the form "NAME TTL TYPE DATA", with names relative to the apex.
 func zoneOf(t *testing.T, apex string, records ...string) *Zone {
 	t.Helper()
 	z := NewZone(MustName(apex))
@@ -125,7 +125,7 @@ func TestReadSVCB(t *testing.T) {
 		"\x00\x01\x00":      "1 target 1 hint ",
 		"\x00\x00\x01a\x00": "0 target 3 hint ",
 		"\x00\x01\x00\x00\x01\x00\x00\x00\x04\x00\x04\x01\x02\x03\x04": "1 target 1 hint \x01\x02\x03\x04",
-		"\x00\x01\x00\x00\x04\x00\x09\x01":                             "1 target 1 hint ", // ends too soon
+		"\x00\x01\x00\x00\x04\x00\x09\x01":                             "1 target 1 hint ", // truncated
 		"\x00\x01\x05ab":                                               "0 target 0 hint ",
 		"":                                                             "0 target 0 hint ",
 	} {

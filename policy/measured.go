@@ -13,13 +13,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Bounds on what is measured.
+// Limits and defaults of latency and load measurements.
 const (
 	MaxLatencies      = 100_000 // subjects in State
-	MaxLatencyRegions = 64      // of one subject
+	MaxLatencyRegions = 64      // per subject
 	MaxLoads          = 10_000  // targets in State
-	MaxMs             = 60_000  // of a round trip
-	MaxLoad           = 1e15    // beyond it a float64 no longer counts by ones
+	MaxMs             = 60_000  // milliseconds of a round trip
+	MaxLoad           = 1e15    // keeps a float64 exact for whole numbers
 
 	DefaultLatencyAge = Duration(24 * time.Hour)
 	DefaultLoadAge    = Duration(time.Minute)
@@ -28,22 +28,22 @@ const (
 	MaxLoadAge        = Duration(24 * time.Hour)
 )
 
-// Latency is the round trips measured between some clients and regions.
+// Latency holds the measured round-trip times between one group of clients and the regions.
 type Latency struct {
-	Subject string `json:"subject"` // whose: a Subject as text
-	Regions []RTT  `json:"regions"` // in order of names, each once
+	Subject string `json:"subject"` // the clients, as formatted by Subject.String
+	Regions []RTT  `json:"regions"` // sorted by region, without duplicates
 }
 
-// RTT is the round trip between a subject and a region.
+// RTT is the round-trip time between a group of clients and one region.
 type RTT struct {
 	Region  string   `json:"region"`
 	Ms      float64  `json:"ms"`      // milliseconds, above 0 and at most MaxMs
-	At      int64    `json:"at"`      // State's clock when it came in
-	Samples int      `json:"samples"` // measurements behind it; 1 for what an operator puts
+	At      int64    `json:"at"`      // state clock when it was recorded
+	Samples int      `json:"samples"` // number of measurements; 1 if an operator set it
 	MaxAge  Duration `json:"maxAge,omitempty"`
 }
 
-// Due is the clock from which the round trip is too old.
+// Due returns the state clock at which the measurement expires.
 func (r RTT) Due() int64 {
 	if r.MaxAge == 0 {
 		return r.At + int64(DefaultLatencyAge)
@@ -51,7 +51,7 @@ func (r RTT) Due() int64 {
 	return r.At + int64(r.MaxAge)
 }
 
-// Region finds a region's round trip.
+// Region returns the round-trip time to the named region, if there is one.
 func (l Latency) Region(name string) (RTT, bool) {
 	i, ok := slices.BinarySearchFunc(l.Regions, name, func(r RTT, name string) int { return strings.Compare(r.Region, name) })
 	if !ok {
@@ -60,7 +60,7 @@ func (l Latency) Region(name string) (RTT, bool) {
 	return l.Regions[i], true
 }
 
-// With is the latency with another round trip, in its place; l itself is left alone.
+// With returns a copy of l in which r is added, or replaces the entry for its region.
 func (l Latency) With(r RTT) Latency {
 	i, ok := slices.BinarySearchFunc(l.Regions, r.Region, func(r RTT, name string) int { return strings.Compare(r.Region, name) })
 	l.Regions = slices.Clone(l.Regions)
@@ -72,7 +72,8 @@ func (l Latency) With(r RTT) Latency {
 	return l
 }
 
-// hashLatency hashes bits and no JSON: a change may touch every subject at once, each with many regions.
+// hashLatency hashes a binary form, because JSON is too slow: one change may touch every subject, each with many
+// regions.
 func hashLatency(key string, l Latency) uint64 {
 	b := append(make([]byte, 0, 64+48*len(l.Regions)), l.Subject...)
 	for _, r := range l.Regions {
@@ -86,18 +87,18 @@ func hashLatency(key string, l Latency) uint64 {
 	return hashBytes(key, b)
 }
 
-// Load is how busy something is now.
+// Load is the reported load of an endpoint, pool, region or service.
 type Load struct {
 	Target string   `json:"target"` // "endpoint/web/a", "pool/web", "region/us-east" or "service/www.example.com"
-	Value  float64  `json:"value"`  // 0 to MaxLoad, in the unit that its capacity is declared in
-	At     int64    `json:"at"`     // State's clock when it came in
+	Value  float64  `json:"value"`  // 0 to MaxLoad, in the unit of the target's capacity
+	At     int64    `json:"at"`     // state clock when it was recorded
 	MaxAge Duration `json:"maxAge"`
 }
 
-// Due is the clock from which the load is too old.
+// Due returns the state clock at which the load expires.
 func (l Load) Due() int64 { return l.At + int64(l.MaxAge) }
 
-// PoolLoad is a pool's load: what was told of it, or else the sum of its endpoints'.
+// PoolLoad returns the pool's reported load, or else the sum of its endpoints' loads.
 func (s *State) PoolLoad(spec *Pool) (load float64, known bool) {
 	if l, ok := s.Loads.Get("pool/" + spec.Name); ok {
 		return l.Value, true
@@ -110,7 +111,7 @@ func (s *State) PoolLoad(spec *Pool) (load float64, known bool) {
 	return load, known
 }
 
-// RegionLoad is a region's load: what was told of it, or else the sum of its pools'.
+// RegionLoad returns the region's reported load, or else the sum of its pools' loads.
 func (s *State) RegionLoad(region string) (load float64, known bool) {
 	if l, ok := s.Loads.Get("region/" + region); ok {
 		return l.Value, true
@@ -125,7 +126,7 @@ func (s *State) RegionLoad(region string) (load float64, known bool) {
 	return load, known
 }
 
-// Median is the middle of the round trips between clients and a region, in milliseconds, each subject once.
+// Median returns the median round-trip time to a region in milliseconds. Each group of clients counts once.
 func (s *State) Median(region string) (ms float64, known bool) {
 	var list []float64
 	for _, l := range s.Latencies.All {
@@ -141,7 +142,7 @@ func (s *State) Median(region string) (ms float64, known bool) {
 	return (list[(n-1)/2] + list[n/2]) / 2, true
 }
 
-// Loadable says whether a load may be about an object of this id, if there is one.
+// Loadable returns an error unless id has the form of an object that can have a load. The object need not exist.
 func Loadable(id string) error {
 	kind, rest, _ := strings.Cut(id, "/")
 	switch kind {
@@ -153,7 +154,7 @@ func Loadable(id string) error {
 	return message.Errorf("%q cannot have a load; use endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
 }
 
-// Measurable checks a round trip in milliseconds.
+// Measurable returns an error unless ms is a valid round-trip time in milliseconds.
 func Measurable(ms float64) error {
 	if !(ms > 0 && ms <= MaxMs) {
 		return message.Errorf("a round-trip time must be above 0 and at most %d ms, not %v ms", MaxMs, ms)
@@ -161,7 +162,7 @@ func Measurable(ms float64) error {
 	return nil
 }
 
-// Bearable checks the value of a load.
+// Bearable returns an error unless v is a valid load.
 func Bearable(v float64) error {
 	if !(v >= 0 && v <= MaxLoad) || math.IsInf(v, 0) {
 		return message.Errorf("a load must be between 0 and %g, not %v", float64(MaxLoad), v)
@@ -169,15 +170,15 @@ func Bearable(v float64) error {
 	return nil
 }
 
-// Subject is whose round trips a Latency holds: those of the clients in a network, a country, or an
-// autonomous system. Exactly one of the three is set.
+// Subject is the group of clients that a Latency describes: a network, a country or an autonomous system. Exactly one
+// field is set.
 type Subject struct {
 	Prefix  netip.Prefix
 	Country string // ISO 3166-1 alpha-2, in capitals
 	ASN     uint32
 }
 
-// String is the subject as State keys it: "192.0.2.0/24", "country/DE" or "asn/64500".
+// String returns the subject's key in State.Latencies: "192.0.2.0/24", "country/DE" or "asn/64500".
 func (s Subject) String() string {
 	switch {
 	case s.Prefix.IsValid():
@@ -188,10 +189,11 @@ func (s Subject) String() string {
 	return "asn/" + strconv.FormatUint(uint64(s.ASN), 10)
 }
 
+// subjectForms lists the syntax of subjects, for error messages.
 const subjects = "write a network (192.0.2.0/24, 2001:db8::/48), country/DE or asn/64500"
 
-// ParseSubject reads what String gives. A network comes out with its host bits
-// cleared, and IPv4 inside IPv6 (::ffff:192.0.2.0/120) as the IPv4 network it stands for.
+// ParseSubject parses the output of [Subject.String]. It clears a network's host bits, and converts an IPv4-mapped
+// network (::ffff:192.0.2.0/120) to IPv4.
 func ParseSubject(text string) (Subject, error) {
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
 	case "":

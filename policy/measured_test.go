@@ -37,7 +37,7 @@ func TestParseSubject(t *testing.T) {
 	}
 }
 
-// What can be read is read the same from what it is written as.
+// A parsed subject survives formatting and parsing again.
 func TestSubjectCanonical(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringMatching(`(country/[A-Za-z]{2}|asn/[0-9]{1,9}|[0-9]{1,3}\.[0-9]{1,3}\.0\.7/[0-9]{1,2}|(::ffff:1\.2|2001:db8:[0-9a-f]{1,4}:)[:.][0-9]\.?[0-9]?/[0-9]{1,3})`).Draw(t, "text")
@@ -97,8 +97,8 @@ func TestMeasuredBounds(t *testing.T) {
 	}
 }
 
-// A state in which nothing was ever measured has the hash it had before there
-// was such a thing; and everything that is measured is in the hash, in its own table.
+// Empty measurement tables leave the state hash as it was before they existed, and every field of a measurement changes
+// the hash.
 func TestMeasuredHash(t *testing.T) {
 	empty := NewState()
 	if empty.Hash() != 0x75b39463bdb76e0f { // as it was at feature level 2

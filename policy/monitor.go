@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Monitor says how to check an endpoint. Exactly one of its kinds is set.
+// Monitor configures how an endpoint is probed and how the results are judged. Exactly one of the fields from HTTP to
+// Signal is set.
 type Monitor struct {
 	Name      string          `json:"name"`
 	HTTP      *HTTPCheck      `json:"http,omitempty"`
@@ -28,54 +29,56 @@ type Monitor struct {
 
 	Interval Duration `json:"interval,omitempty"` // between starts of probes; 200ms to 1h, default 10s
 	Timeout  Duration `json:"timeout,omitempty"`  // of one probe; default half the interval, at most 5s
-	Fall     int      `json:"fall,omitempty"`     // failures in a row until a vantage says down; 1 to 100, default 3
+	Fall     int      `json:"fall,omitempty"`     // consecutive failures before a vantage votes down; 1 to 100, default 3
 	Confirm  Duration `json:"confirm,omitempty"`  // spacing of the probes that follow a first failure; 10ms to the interval, default off
-	Rise     int      `json:"rise,omitempty"`     // successes in a row until a vantage says up again; 1 to 100, default 2
-	Quorum   Quorum   `json:"quorum,omitzero"`    // what it takes to say down; "majority" by default
-	HoldDown Duration `json:"holdDown,omitempty"` // least time down before up; 0 to 24h, default 0
-	Ramp     Duration `json:"ramp,omitempty"`     // time over which weight comes back after recovery; 0 to 24h, default 0
+	Rise     int      `json:"rise,omitempty"`     // consecutive successes before a vantage votes up again; 1 to 100, default 2
+	Quorum   Quorum   `json:"quorum,omitzero"`    // the votes needed for a down verdict; default "majority"
+	HoldDown Duration `json:"holdDown,omitempty"` // minimum time that a verdict stays down; 0 to 24h, default 0
+	Ramp     Duration `json:"ramp,omitempty"`     // time over which the weight returns after recovery; 0 to 24h, default 0
 
 	Vantages  VantageRule  `json:"vantages,omitzero"`   // which vantages probe; all by default
 	Target    *ProbeTarget `json:"target,omitempty"`    // probed instead of the endpoint
-	Invert    bool         `json:"invert,omitempty"`    // a probe that fails is a success
-	Exclusive bool         `json:"exclusive,omitempty"` // at most one endpoint of a pool may be up by it (fencing)
-	Resume    string       `json:"resume,omitempty"`    // "manual": what was down stays down until an operator resumes it
+	Invert    bool         `json:"invert,omitempty"`    // a failed probe counts as a success
+	Exclusive bool         `json:"exclusive,omitempty"` // at most one endpoint of a pool may be up (fencing)
+	Resume    string       `json:"resume,omitempty"`    // "manual": stay down until an operator resumes the endpoint
 }
 
 // Manual is the value of Monitor.Resume that waits for an operator.
 const Manual = "manual"
 
-// SecretRef names a secret that the cluster keeps encrypted. A document never holds the value.
+// SecretRef refers by name to a secret that the cluster stores encrypted. A document never holds the value.
 type SecretRef struct {
 	Secret string `json:"secret"`
 }
 
-// checkSpec is what a monitor says under the key of its kind.
+// checkSpec is implemented by the settings of each kind of monitor, such as HTTPCheck.
 type checkSpec interface {
 	validate(at, key string, p *Problems)
-	// text says on one line what is asked of whom, after the kind's key.
+	// summary describes the probe on one line, without the name of its kind.
 	text() string
 }
 
-// A spec that may name credentials has secrets(), and one with keys that are newer than its kind feature(), the level they need.
+// Optional methods of a checkSpec. One that can refer to secrets has secretFields. One with settings that are newer
+// than its kind has feature, which returns the level that they need.
 type (
 	secretive interface{ secrets() []keyedSecret }
 	renewed   interface{ feature() int }
 )
 
-// keyedSecret is a credential, or nil, and its key.
+// secretField is a reference to a secret, possibly nil, with its key in the document.
 type keyedSecret struct {
 	key string
 	ref *SecretRef
 }
 
+// monitorKind is one kind of monitor with its settings and its key in the document.
 type monitorKind struct {
 	key     string
 	spec    checkSpec
-	feature int // that it came with
+	feature int // the level that introduced the kind
 }
 
-// kinds are the kinds that are set: one in a valid monitor.
+// kinds returns the kinds that are set. A valid monitor has exactly one.
 func (m *Monitor) kinds() []monitorKind {
 	var list []monitorKind
 	add := func(is bool, key string, spec checkSpec, feature int) {
@@ -101,7 +104,7 @@ func (m *Monitor) kinds() []monitorKind {
 	return list
 }
 
-// Kind is the key of the monitor's kind, or "none".
+// Kind returns the name of the monitor's kind, such as "http", or "none".
 func (m *Monitor) Kind() string {
 	if set := m.kinds(); len(set) > 0 {
 		return set[0].key
@@ -109,7 +112,7 @@ func (m *Monitor) Kind() string {
 	return "none"
 }
 
-// Text is the monitor's kind and what it asks for on one line: "http :80/healthz".
+// Text summarizes the monitor on one line, such as "http :80/healthz".
 func (m *Monitor) Text() string {
 	if set := m.kinds(); len(set) > 0 {
 		return strings.TrimSpace(set[0].key + " " + set[0].spec.text())
@@ -117,8 +120,7 @@ func (m *Monitor) Text() string {
 	return "-"
 }
 
-// Secrets are the credentials that the monitor names, each with the JSON pointer
-// of its name within the monitor.
+// Secrets iterates over the secrets that the monitor refers to, each with its JSON pointer within the monitor.
 func (m *Monitor) Secrets() iter.Seq2[string, *SecretRef] {
 	return func(yield func(string, *SecretRef) bool) {
 		for _, k := range m.kinds() {
@@ -135,10 +137,10 @@ func (m *Monitor) Secrets() iter.Seq2[string, *SecretRef] {
 	}
 }
 
-// observes says whether the monitor tells roles, and finds a server of any role up.
+// acceptsAnyRole reports whether the monitor observes database roles without requiring one.
 func (m *Monitor) observes() bool { return m.wanted() == RoleObserve }
 
-// feature is the level that the monitor's kind and keys need.
+// Feature returns the feature level that the monitor's kind and settings need.
 func (m *Monitor) feature() int {
 	level := 1
 	if m.Quorum.String() != AgreeMajority || !m.Vantages.IsZero() || m.Target != nil || m.Invert || m.Exclusive || m.Resume == Manual {
@@ -156,7 +158,7 @@ func (m *Monitor) feature() int {
 	return max(level, m.tlsFeature())
 }
 
-// WithDefaults fills in what the document left out. A signal has no use for what says how to probe.
+// WithDefaults returns m with the default for each unset setting. A signal monitor gets no probe settings.
 func (m Monitor) WithDefaults() Monitor {
 	if m.Signal != nil {
 		m.Signal = m.Signal.withDefaults()
@@ -181,5 +183,5 @@ func (m Monitor) WithDefaults() Monitor {
 	return m
 }
 
-// portText is ":PORT".
+// portText formats a port as ":PORT".
 func portText(n int) string { return fmt.Sprintf(":%d", n) }

@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// The roles that a database server may be wanted in.
+// The database roles that a monitor can require.
 const (
 	RolePrimary = "primary" // takes writes
 	RoleReplica = "replica"
-	// RoleObserve, at a monitor, wants neither: the server is up in any role, and its role is told beside that.
+	// RoleObserve requires neither role: the server is up in any role, and the monitor reports which one it has.
 	RoleObserve = "observe"
 )
 
-// roleFeature is the level that a monitor's role needs.
+// roleFeature returns the feature level that a monitor's role needs.
 func roleFeature(role string) int {
 	if role == RoleObserve {
 		return FeatureRoles
@@ -24,8 +24,8 @@ func roleFeature(role string) int {
 	return 1
 }
 
-// DatabaseCheck is a PostgreSQL or MySQL server that must let the user in, answer
-// a query, and be in the role that is wanted, if one is.
+// DatabaseCheck probes a PostgreSQL or MySQL server. The server must accept the login, answer a query, and have the
+// required role, if any.
 type DatabaseCheck struct {
 	Port     int        `json:"port,omitempty"`     // default 5432, 3306
 	Database string     `json:"database,omitempty"` // default "postgres" for postgres, none for mysql
@@ -33,8 +33,8 @@ type DatabaseCheck struct {
 	Password *SecretRef `json:"password,omitempty"`
 	TLS      string     `json:"tls,omitempty"`    // TLSVerify (default), TLSRequire or TLSDisable
 	SNI      string     `json:"sni,omitempty"`    // as for TLSCheck
-	Role     string     `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve; by default nobody asks
-	MaxLag   Duration   `json:"maxLag,omitempty"` // of a replica; default any
+	Role     string     `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve; by default the role is not queried
+	MaxLag   Duration   `json:"maxLag,omitempty"` // maximum replication lag; default unlimited
 	// Pin holds certificates or public keys in PEM. A server with one of their keys is verified, whatever its name or issuer.
 	Pin *SecretRef `json:"pin,omitempty"`
 	TLSTrust
@@ -64,23 +64,23 @@ func (c *DatabaseCheck) secrets() []keyedSecret {
 	return append(c.TLSTrust.secrets(), keyedSecret{"password", c.Password}, keyedSecret{"pin", c.Pin})
 }
 
-// RedisCheck is a Redis server that must answer a PING, and be in the role that is wanted, if any is.
+// RedisCheck probes a Redis server. The server must answer a PING and have the required role, if any.
 type RedisCheck struct {
 	Port     int        `json:"port,omitempty"` // default 6379
 	User     string     `json:"user,omitempty"` // default Redis's own, "default"
 	Password *SecretRef `json:"password,omitempty"`
 	TLS      string     `json:"tls,omitempty"`    // TLSVerify (default), TLSRequire or TLSDisable
 	SNI      string     `json:"sni,omitempty"`    // as for TLSCheck
-	Role     string     `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve; by default nobody asks
-	MaxLag   Duration   `json:"maxLag,omitempty"` // since a replica last heard of its primary, which sends something every 10 s; default any
+	Role     string     `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve; by default the role is not queried
+	MaxLag   Duration   `json:"maxLag,omitempty"` // maximum time since a replica heard from its primary, which pings every 10 s; default unlimited
 	TLSTrust
 	TLSCompat
-	Sentinels *Sentinels `json:"sentinels,omitempty"` // who decide which server is the primary; with a role
+	Sentinels *Sentinels `json:"sentinels,omitempty"` // they decide which server is the primary; needs Role
 }
 
-// Sentinels are Redis Sentinels that watch over the server. What a majority of them says counts.
+// Sentinels lists the Redis Sentinels that watch a server. Their majority decides which server is the primary.
 type Sentinels struct {
-	Master    string     `json:"master"`         // the name that they have for what they watch
+	Master    string     `json:"master"`         // the master name in the Sentinels' configuration
 	Addresses []string   `json:"addresses"`      // HOST or HOST:PORT, port 26379 by default
 	User      string     `json:"user,omitempty"` // default Redis's own, "default"
 	Password  *SecretRef `json:"password,omitempty"`
@@ -88,10 +88,10 @@ type Sentinels struct {
 	TLSTrust             // default that of the server
 }
 
-// MaxSentinels is how many a monitor may name.
+// MaxSentinels is the maximum number of Sentinels in one monitor.
 const MaxSentinels = 9
 
-// Places are the hosts and ports of the addresses, as far as they are valid.
+// Places iterates over the host and port of each valid address.
 func (s *Sentinels) Places() iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for _, a := range s.Addresses {
@@ -102,6 +102,7 @@ func (s *Sentinels) Places() iter.Seq2[string, int] {
 	}
 }
 
+// parseSentinelAddress parses HOST or HOST:PORT. The default port is 26379.
 func sentinelPlace(address string) (host string, port int, err error) {
 	host, port = strings.Trim(address, "[]"), 26379
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(address, ":") {

@@ -8,56 +8,55 @@ import (
 	"strings"
 )
 
-// HTTPCheck is a request that must be answered with one of the statuses, and as
-// the other keys say. The defaults of keys that came with FeatureHealth are their
-// zero values, so that checks of before keep their revision.
+// HTTPCheck probes with an HTTP request. The response must have one of the statuses and satisfy the other settings.
+// Settings that were added with FeatureHealth default to their zero values, so that older checks keep their revision.
 type HTTPCheck struct {
 	Port          int           `json:"port,omitempty"`   // default 80, or 443 for https
 	Path          string        `json:"path,omitempty"`   // default /
 	Host          string        `json:"host,omitempty"`   // Host header; "{service}" is the service's name; default the address
-	SNI           string        `json:"sni,omitempty"`    // https: server name asked for and verified; "{service}" as above; default host
+	SNI           string        `json:"sni,omitempty"`    // https: server name to request and verify; "{service}" as above; default Host
 	Status        []StatusRange `json:"status,omitempty"` // default [200]
 	Insecure      bool          `json:"insecure,omitempty"`
 	Authorization *SecretRef    `json:"authorization,omitempty"` // value of the Authorization header
 
 	Version         string            `json:"version,omitempty"`        // "1.1" (default) or "2": by ALPN for https, with prior knowledge for http
 	Method          string            `json:"method,omitempty"`         // GET (default), HEAD, POST or OPTIONS
-	RequestBody     string            `json:"requestBody,omitempty"`    // with POST; at most MaxRequestBody octets
+	RequestBody     string            `json:"requestBody,omitempty"`    // with POST; at most MaxRequestBody bytes
 	RequestHeaders  map[string]string `json:"requestHeaders,omitempty"` // sent to the origin of the first request only
-	Headers         map[string]string `json:"headers,omitempty"`        // regular expressions that headers of the answer must match
+	Headers         map[string]string `json:"headers,omitempty"`        // regular expressions that response headers must match
 	Body            *BodyCheck        `json:"body,omitempty"`
-	MaxLatency      Duration          `json:"maxLatency,omitempty"`      // to the end of the answer, or of what is read of it; default the timeout
-	FollowRedirects int               `json:"followRedirects,omitempty"` // how many, 0 (default) to MaxRedirects
-	Roles           *HTTPRoles        `json:"roles,omitempty"`           // paths that tell a database server's role, in the place of Path
+	MaxLatency      Duration          `json:"maxLatency,omitempty"`      // until the last byte that is read of the response; default the timeout
+	FollowRedirects int               `json:"followRedirects,omitempty"` // maximum number, 0 (default) to MaxRedirects
+	Roles           *HTTPRoles        `json:"roles,omitempty"`           // paths that reveal a database server's role; replaces Path
 	TLSTrust
 	TLSCompat
 }
 
-// HTTPRoles are the paths at which a database's agent, such as Patroni, says what the server beside it is: each
-// answers with one of the statuses wanted when the server is that.
+// HTTPRoles holds the paths at which a database's agent, such as Patroni, reports the server's role. Each path returns
+// one of the accepted statuses if the server has that role.
 type HTTPRoles struct {
 	Primary string `json:"primary"`
-	Replica string `json:"replica"` // not, when it lags too far behind
+	Replica string `json:"replica"` // fails if the replica lags too far behind
 }
 
-// Bounds on HTTPCheck.
+// Limits on an HTTPCheck.
 const (
 	MaxRequestBody    = 4 << 10
 	MaxRequestHeaders = 32
 	MaxRedirects      = 5
 )
 
-// BodyCheck is what the first 64 KiB of an answer's body must be. All that is given must hold.
+// BodyCheck sets conditions on the first 64 KiB of a response body. All conditions that are set must hold.
 type BodyCheck struct {
 	Contains string     `json:"contains,omitempty"`
 	Matches  string     `json:"matches,omitempty"` // regular expression (RE2)
 	JSON     *JSONCheck `json:"json,omitempty"`
 }
 
-// JSONCheck is a value that a JSON body must have at a path.
+// JSONCheck requires a value at a path in a JSON response body.
 type JSONCheck struct {
-	Path   string `json:"path"`   // as ParseJSONPath reads it
-	Equals string `json:"equals"` // the text of a string; a number, true, false or null as it is written
+	Path   string `json:"path"`   // in the syntax of ParseJSONPath
+	Equals string `json:"equals"` // the content of a string, or the literal text of a number, true, false or null
 }
 
 func (c *HTTPCheck) feature() int {
@@ -103,11 +102,10 @@ func (c *HTTPCheck) secrets() []keyedSecret {
 	return append(c.TLSTrust.secrets(), keyedSecret{"authorization", c.Authorization})
 }
 
-// StatusRange is the HTTP statuses from one to another. A document writes it as
-// 200 or "200-299".
+// StatusRange is an inclusive range of HTTP statuses. A document writes it as 200 or "200-299".
 type StatusRange struct{ low, high int }
 
-// Statuses are single statuses.
+// Statuses returns a single-status range for each status in list.
 func Statuses(list ...int) []StatusRange {
 	r := make([]StatusRange, len(list))
 	for i, n := range list {
@@ -116,10 +114,10 @@ func Statuses(list ...int) []StatusRange {
 	return r
 }
 
-// Has says whether a status is in the range.
+// Has reports whether the status is in the range.
 func (r StatusRange) Has(status int) bool { return r.low <= status && status <= r.high }
 
-// String is "200" or "200-299".
+// String formats the range as "200" or "200-299".
 func (r StatusRange) String() string {
 	if r.low == r.high {
 		return strconv.Itoa(r.low)
@@ -127,7 +125,7 @@ func (r StatusRange) String() string {
 	return fmt.Sprintf("%d-%d", r.low, r.high)
 }
 
-// MarshalJSON gives a number for a single status.
+// MarshalJSON encodes a single status as a number, and a range as a string.
 func (r StatusRange) MarshalJSON() ([]byte, error) {
 	if r.low == r.high {
 		return strconv.AppendInt(nil, int64(r.low), 10), nil
@@ -135,7 +133,7 @@ func (r StatusRange) MarshalJSON() ([]byte, error) {
 	return json.Marshal(r.String())
 }
 
-// UnmarshalText reads either form.
+// UnmarshalText parses a single status or a range.
 func (r *StatusRange) UnmarshalText(text []byte) error {
 	low, high, ranged := strings.Cut(string(text), "-")
 	if !ranged {
@@ -150,5 +148,5 @@ func (r *StatusRange) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads a string or a number.
+// UnmarshalJSON parses a JSON string or number.
 func (r *StatusRange) UnmarshalJSON(b []byte) error { return textOrNumber(b, r.UnmarshalText) }

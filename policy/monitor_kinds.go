@@ -2,18 +2,17 @@ package policy
 
 import "strings"
 
-// TCPCheck is a connection that must be accepted.
+// TCPCheck probes by opening a TCP connection.
 type TCPCheck struct {
 	Port int `json:"port"`
 }
 
 func (c *TCPCheck) text() string { return portText(c.Port) }
 
-// TLSCheck is a handshake that must succeed, with a certificate that is valid for
-// the name and for long enough.
+// TLSCheck probes with a TLS handshake. The certificate must be valid for the server name and for long enough.
 type TLSCheck struct {
 	Port        int      `json:"port,omitempty"`        // default 443
-	SNI         string   `json:"sni,omitempty"`         // name asked for and verified; "{service}" is the service's name; default the endpoint's own
+	SNI         string   `json:"sni,omitempty"`         // name to request and verify; "{service}" is the service's name; default the endpoint's own
 	Insecure    bool     `json:"insecure,omitempty"`    // do not verify the certificate's name and chain
 	MinDaysLeft int      `json:"minDaysLeft,omitempty"` // fail when the certificate expires sooner; 0 to 3650, default 0
 	ALPN        []string `json:"alpn,omitempty"`        // protocols offered, of which the server must choose one
@@ -33,24 +32,24 @@ func (c *TLSCheck) withDefaults() *TLSCheck {
 func (c *TLSCheck) feature() int { return c.level(1) }
 func (c *TLSCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.SNI) }
 
-// ICMPCheck is an echo request that must be answered.
+// ICMPCheck probes with an ICMP echo request.
 type ICMPCheck struct{}
 
 func (c *ICMPCheck) text() string { return "" }
 
-// DNSCheck is a query that must be answered with one of the response codes, and
-// with one of the answers when any are given.
+// DNSCheck probes with a DNS query. The response must have one of the response codes and, if Answers is set, one of
+// those records.
 type DNSCheck struct {
 	Port      int      `json:"port,omitempty"`      // default 53
 	Protocol  string   `json:"protocol,omitempty"`  // "udp" (default) or "tcp"
 	Name      string   `json:"name"`                // "{service}" is the service's name
 	Type      string   `json:"type,omitempty"`      // one of DNSTypes, default A
 	RCode     []string `json:"rcode,omitempty"`     // of DNSRCodes, default [NOERROR]
-	Answers   []string `json:"answers,omitempty"`   // data of records of the type as in a master file, with absolute names
-	Recursion bool     `json:"recursion,omitempty"` // ask for it
+	Answers   []string `json:"answers,omitempty"`   // record data in zone file syntax, with absolute names
+	Recursion bool     `json:"recursion,omitempty"` // set the RD flag
 }
 
-// DNSTypes and DNSRCodes are what a DNSCheck may ask for and want.
+// DNSTypes and DNSRCodes list the query types and response codes that a DNSCheck accepts.
 var (
 	DNSTypes  = []string{"A", "AAAA", "CAA", "CNAME", "DNSKEY", "DS", "HTTPS", "MX", "NAPTR", "NS", "PTR", "SOA", "SRV", "SVCB", "TLSA", "TXT"}
 	DNSRCodes = []string{"NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"}
@@ -80,7 +79,7 @@ func (c *DNSCheck) text() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Name + " " + c.Type)
 }
 
-// GRPCCheck is a call of grpc.health.v1.Health/Check that must be answered with SERVING.
+// GRPCCheck probes by calling grpc.health.v1.Health/Check, which must return SERVING.
 type GRPCCheck struct {
 	Port     int    `json:"port"`
 	Service  string `json:"service,omitempty"` // default "", the server as a whole
@@ -95,30 +94,29 @@ type GRPCCheck struct {
 func (c *GRPCCheck) feature() int { return c.level(1) }
 func (c *GRPCCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.Service) }
 
-// UDPCheck is a datagram whose answer must have something in it. One of Send and
-// SendHex is set, and one of Expect, ExpectHex and Matches.
+// UDPCheck probes by sending a datagram and matching the reply. Exactly one of Send and SendHex is set, and exactly one
+// of Expect, ExpectHex and Matches.
 type UDPCheck struct {
 	Port      int    `json:"port"`
 	Send      string `json:"send,omitempty"`
 	SendHex   string `json:"sendHex,omitempty"`
-	Expect    string `json:"expect,omitempty"`    // text that the answer contains
-	ExpectHex string `json:"expectHex,omitempty"` // octets that the answer contains
+	Expect    string `json:"expect,omitempty"`    // text that the reply must contain
+	ExpectHex string `json:"expectHex,omitempty"` // bytes that the reply must contain
 	Matches   string `json:"matches,omitempty"`   // regular expression (RE2)
 }
 
 func (c *UDPCheck) text() string { return portText(c.Port) }
 
-// How TLS is used with a server that speaks clear text too.
+// The TLS modes for database servers, which can also speak clear text.
 const (
 	TLSDisable = "disable"
-	TLSRequire = "require" // encrypted, but the certificate is not looked at
+	TLSRequire = "require" // encrypted, but the certificate is not verified
 	TLSVerify  = "verify"  // encrypted, and the certificate must be valid for the name; the default
 )
 
-// ExecCheck is a program of the node's that must end with status 0.
+// ExecCheck probes by running a program on the node, which must exit with status 0.
 type ExecCheck struct {
-	// Command is a name that probing.exec in the node's configuration gives a
-	// program to, and the program's arguments.
+	// Command is the name of a program in probing.exec of the node's configuration, followed by its arguments.
 	Command []string `json:"command"`
 }
 

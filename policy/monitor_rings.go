@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// CassandraCheck is a node of Apache Cassandra or ScyllaDB that must answer a query.
+// CassandraCheck probes an Apache Cassandra or ScyllaDB node, which must answer a query.
 type CassandraCheck struct {
 	Port     int        `json:"port,omitempty"` // default 9042
 	User     string     `json:"user,omitempty"`
@@ -13,14 +13,14 @@ type CassandraCheck struct {
 	SNI      string     `json:"sni,omitempty"` // as for TLSCheck
 	TLSTrust
 	TLSCompat
-	Query       string `json:"query,omitempty"`       // a SELECT; default one of what the node knows of itself
-	Consistency string `json:"consistency,omitempty"` // of Query: how many replicas must answer, of Consistencies; default LOCAL_QUORUM
+	Query       string `json:"query,omitempty"`       // a SELECT; default CassandraSelf
+	Consistency string `json:"consistency,omitempty"` // consistency level of Query, from Consistencies; default LOCAL_QUORUM
 }
 
-// CassandraSelf asks a node of itself alone.
+// CassandraSelf is the default query. The node can answer it without other nodes.
 const CassandraSelf = "SELECT key FROM system.local"
 
-// Consistencies are the levels at which Cassandra reads, by their numbers in its protocol.
+// Consistencies maps Cassandra's read consistency levels to their numbers in its protocol.
 var Consistencies = map[string]uint16{
 	"ONE": 1, "TWO": 2, "THREE": 3, "QUORUM": 4, "ALL": 5, "LOCAL_QUORUM": 6, "EACH_QUORUM": 7, "LOCAL_ONE": 10,
 }
@@ -50,13 +50,13 @@ func (c *CassandraCheck) secrets() []keyedSecret {
 	return append(c.TLSTrust.secrets(), keyedSecret{"password", c.Password})
 }
 
-// MongoDBCheck is a MongoDB server that must be the primary, a secondary or a router, and in the role that is wanted.
+// MongoDBCheck probes a MongoDB server, which must be a primary, a secondary or a router, and have the required role.
 type MongoDBCheck struct {
 	Port   int      `json:"port,omitempty"`   // default 27017
 	TLS    string   `json:"tls,omitempty"`    // TLSVerify (default), TLSRequire or TLSDisable
 	SNI    string   `json:"sni,omitempty"`    // as for TLSCheck
 	Role   string   `json:"role,omitempty"`   // RolePrimary, RoleReplica or RoleObserve (default)
-	MaxLag Duration `json:"maxLag,omitempty"` // of a replica; default any
+	MaxLag Duration `json:"maxLag,omitempty"` // maximum replication lag; default unlimited
 	TLSTrust
 	TLSCompat
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestMonitorKinds(t *testing.T) {
-	for text, want := range map[string]string{ // what is wrong, by its pointer; none for a good one
+	for text, want := range map[string]string{ // the pointer of the expected problem; "" for a valid monitor
 		`{"http":{"status":[200,"300-399"],"version":"2","method":"POST","requestBody":"x","followRedirects":5,"maxLatency":"300ms"}}`: "",
 		`{"http":{"status":["399-300"]}}`:                              "/http/status/0",
 		`{"http":{"requestBody":"x"}}`:                                 "/http/requestBody",
@@ -125,8 +125,8 @@ func TestMonitorKinds(t *testing.T) {
 	}
 }
 
-// A document of the versions before needs no level and hashes as it did; each of
-// the new kinds and keys needs the new level and has a revision of its own.
+// The original kinds of monitor need no feature level. Each later kind or setting needs FeatureHealth, and all have
+// different revisions.
 func TestMonitorFeatureAndRevision(t *testing.T) {
 	seen := map[uint64]string{}
 	for _, text := range []string{
@@ -152,14 +152,14 @@ func TestMonitorFeatureAndRevision(t *testing.T) {
 		}
 		seen[r] = text
 	}
-	// Checks of the same revision share their probes, and a program is told the endpoint.
+	// Checks with the same revision share their probes, but a program gets the endpoint as input.
 	m := Monitor{Exec: &ExecCheck{Command: []string{"a"}}}
 	if (Check{Endpoint: "endpoint/p/a", Monitor: m}).revision() == (Check{Endpoint: "endpoint/p/b", Monitor: m}).revision() {
 		t.Error("two endpoints share one program")
 	}
 }
 
-// What old nodes would leave out waits for all to know it.
+// Settings that older nodes would ignore need a feature level.
 func TestMonitorRolesFeature(t *testing.T) {
 	for text, want := range map[string]int{
 		`{"http":{"roles":{"primary":"/a","replica":"/b"}}}`:                        FeatureRoles,

@@ -49,7 +49,7 @@ type Sharing struct {
 	Fall                       int // only with Confirm, whose probes depend on it
 }
 
-// Sharing returns the monitor's Sharing. m must have its defaults.
+// Sharing returns the settings that decide whether checks can share probes. m must have its defaults.
 func (m *Monitor) Sharing() Sharing {
 	s := Sharing{Interval: m.Interval, Timeout: m.Timeout, Confirm: m.Confirm}
 	if m.Confirm > 0 {

@@ -44,7 +44,7 @@ func (m *Monitor) cleartext() bool {
 		m.MongoDB != nil && m.MongoDB.TLS == TLSDisable
 }
 
-// validateTLS checks legacyTLS, pin and a gRPC host. at points to the monitor.
+// validateTLS checks legacyTLS, pin and a gRPC host. at is the monitor's JSON pointer.
 func (m *Monitor) validateTLS(at string, p *Problems) {
 	at += "/" + m.Kind()
 	if m.LegacyTLS() && m.cleartext() {

@@ -1,12 +1,12 @@
 package policy
 
-// TLSTrust is by whom certificates are signed that a monitor takes for valid, and the certificate that its probes show.
+// TLSTrust holds the certificate authorities that a monitor trusts, and the client certificate that its probes present.
 type TLSTrust struct {
 	CA                *SecretRef `json:"ca,omitempty"`                // authorities' certificates in PEM; default the system's
-	ClientCertificate *SecretRef `json:"clientCertificate,omitempty"` // a certificate, those between it and its authority, and its key, in PEM
+	ClientCertificate *SecretRef `json:"clientCertificate,omitempty"` // a certificate, its intermediates and its key, in PEM
 }
 
-// IsZero says whether it adds nothing.
+// IsZero reports whether neither field is set.
 func (t TLSTrust) IsZero() bool { return t == TLSTrust{} }
 
 func (t TLSTrust) trust() TLSTrust { return t }
@@ -15,7 +15,7 @@ func (t TLSTrust) secrets() []keyedSecret {
 	return []keyedSecret{{"ca", t.CA}, {"clientCertificate", t.ClientCertificate}}
 }
 
-// level is the higher of the level that it needs and another.
+// featureAtLeast returns the higher of other and the feature level that t needs.
 func (t TLSTrust) level(other int) int {
 	if t.IsZero() {
 		return other
@@ -23,7 +23,7 @@ func (t TLSTrust) level(other int) int {
 	return max(other, FeatureRoles)
 }
 
-// Trust is what the monitor says of certificates.
+// Trust returns the monitor's certificate settings.
 func (m *Monitor) Trust() TLSTrust {
 	for _, k := range m.kinds() {
 		if spec, ok := k.spec.(interface{ trust() TLSTrust }); ok {
@@ -33,7 +33,8 @@ func (m *Monitor) Trust() TLSTrust {
 	return TLSTrust{}
 }
 
-// withoutTLS refuses what is said of certificates where there are none.
+// rejectWithoutTLS adds a problem for each certificate setting, for a monitor that does not use TLS. advice ends the
+// message.
 func (t TLSTrust) withoutTLS(at, instead string, p *Problems) {
 	for _, s := range t.secrets() {
 		if s.ref != nil {

@@ -7,21 +7,19 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Name is an absolute DNS name in lower-case, uncompressed wire form
-// (RFC 1035 section 3.1): length-prefixed labels, ending with the root's zero
-// octet. The zero value "" is no name at all. Wire form makes a look-up from a
-// packet free of parsing; String gives the text.
+// Name is an absolute DNS name in lower-case, uncompressed wire form (RFC 1035 section 3.1): length-prefixed labels,
+// ending with the root's zero byte. The zero value "" means no name. With wire form, a name from a packet can be looked
+// up without parsing. String returns the text form.
 type Name string
 
 // Root is the name of the DNS root.
 const Root Name = "\x00"
 
-// MaxName is the longest a name may be in wire form, in octets (RFC 1035 section 2.3.4).
+// MaxName is the maximum length of a name in wire form, in bytes (RFC 1035 section 2.3.4).
 const MaxName = 255
 
-// ParseName reads a name in presentation form. A missing final dot is
-// supplied: names here are always absolute. Escapes are those of RFC 1035
-// section 5.1 (\. and \DDD); other characters than ASCII become A-labels.
+// ParseName parses a name in presentation form. The final dot is optional, because names are always absolute. It
+// accepts the escapes of RFC 1035 section 5.1 (\. and \DDD), and converts non-ASCII labels to A-labels.
 func ParseName(text string) (Name, error) {
 	text, err := ASCIIName(text)
 	if err != nil {
@@ -85,7 +83,7 @@ func ParseName(text string) (Name, error) {
 	return Name(wire), nil
 }
 
-// MustName is ParseName for names known to be right; it panics otherwise.
+// MustName is like ParseName, but panics if the name is invalid.
 func MustName(text string) Name {
 	n, err := ParseName(text)
 	if err != nil {
@@ -110,7 +108,7 @@ func lower(c byte) byte {
 	return c
 }
 
-// Valid says whether the bytes are a whole, lower-case wire name.
+// Valid reports whether n is a complete, lower-case name in wire form.
 func (n Name) Valid() bool {
 	if len(n) == 0 || len(n) > MaxName {
 		return false
@@ -132,7 +130,7 @@ func (n Name) Valid() bool {
 	}
 }
 
-// String is the name in presentation form without the final dot ("." for the root).
+// String returns the name in presentation form without the final dot, or "." for the root.
 func (n Name) String() string {
 	if n == "" {
 		return ""
@@ -163,7 +161,7 @@ func (n Name) String() string {
 	return b.String()
 }
 
-// FQDN is the name in presentation form with the final dot.
+// FQDN returns the name in presentation form with the final dot.
 func (n Name) FQDN() string {
 	if n == Root {
 		return "."
@@ -171,10 +169,10 @@ func (n Name) FQDN() string {
 	return n.String() + "."
 }
 
-// MarshalText gives String.
+// MarshalText returns the same text as String.
 func (n Name) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
 
-// UnmarshalText is ParseName.
+// UnmarshalText parses a name as ParseName does.
 func (n *Name) UnmarshalText(text []byte) error {
 	v, err := ParseName(string(text))
 	if err == nil {
@@ -183,7 +181,7 @@ func (n *Name) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Labels counts the labels; the root has none.
+// Labels returns the number of labels. The root has none.
 func (n Name) Labels() int {
 	k := 0
 	for i := 0; i < len(n) && n[i] != 0; i += 1 + int(n[i]) {
@@ -192,7 +190,7 @@ func (n Name) Labels() int {
 	return k
 }
 
-// Parent is the name without its first label; the root's parent is "".
+// Parent returns the name without its first label. The root's parent is "".
 func (n Name) Parent() Name {
 	if n == Root || n == "" {
 		return ""
@@ -200,7 +198,7 @@ func (n Name) Parent() Name {
 	return n[1+int(n[0]):]
 }
 
-// Under says whether n is zone or a name below it.
+// Under reports whether n equals zone or is below it.
 func (n Name) Under(zone Name) bool {
 	for m := n; len(m) >= len(zone) && m != ""; m = m.Parent() {
 		if m == zone {
@@ -210,15 +208,14 @@ func (n Name) Under(zone Name) bool {
 	return false
 }
 
-// Wildcard says whether the first label is a lone asterisk (RFC 4592 section 2.1.1).
+// Wildcard reports whether the first label is a single asterisk (RFC 4592 section 2.1.1).
 func (n Name) Wildcard() bool { return len(n) > 2 && n[0] == 1 && n[1] == '*' }
 
-// Key is the name as a sort key: labels from the root down, each ended by a
-// zero octet, so that plain byte order is the canonical order of RFC 4034
-// section 6.1 and every name's key is a prefix of the keys below it.
+// Key returns the name's sort key: its labels from the root down, each followed by a zero byte. The byte order of keys
+// is the canonical order of RFC 4034 section 6.1, and a name's key is a prefix of the keys of all names below it.
 func (n Name) Key() string { return string(AppendKey(make([]byte, 0, MaxName), []byte(n))) }
 
-// AppendKey appends the sort key of a wire name (any case) to dst.
+// AppendKey appends the sort key of a name in wire form, in any letter case, to dst.
 func AppendKey(dst, wire []byte) []byte {
 	var starts [128]uint8
 	k := 0

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// anyName draws a valid name of arbitrary octets.
+// anyName draws a valid name of arbitrary bytes.
 func anyName(t *rapid.T) Name {
 	var wire []byte
 	for range rapid.IntRange(0, 8).Draw(t, "labels") {
@@ -69,7 +69,7 @@ func TestParseNameForms(t *testing.T) {
 		{`a\.b.example`, "\x03a.b\x07example\x00"},
 		{`a\\b`, "\x03a\\b\x00"},
 		{`\000\255\032`, "\x03\x00\xff \x00"},
-		{`\065`, "\x01a\x00"}, // an escaped letter has no case either
+		{`\065`, "\x01a\x00"}, // escaped letters are lower-cased too
 		{`a\.`, "\x02a.\x00"},
 		{`\@`, "\x01@\x00"},
 	} {
@@ -79,7 +79,7 @@ func TestParseNameForms(t *testing.T) {
 		}
 	}
 	label := strings.Repeat("a", 63)
-	long := strings.Repeat(label+".", 3) // 192 octets of wire form
+	long := strings.Repeat(label+".", 3) // 192 bytes in wire form
 	for in, want := range map[string]string{
 		"":                               "empty name",
 		"..":                             "empty label",
@@ -115,7 +115,7 @@ func TestNameValid(t *testing.T) {
 			t.Errorf("Valid(% x) = %v", wire, got)
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) { // never panics, and what it lets through is whole
+	rapid.Check(t, func(t *rapid.T) { // Valid never panics, and accepts only complete names
 		n := Name(rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "wire"))
 		if n.Valid() && NameOfKey(n.Key()) != n {
 			t.Fatalf("% x is called valid", string(n))
@@ -123,8 +123,8 @@ func TestNameValid(t *testing.T) {
 	})
 }
 
-// canonical compares as RFC 4034 section 6.1 says: labels from the right, each
-// as a lower-case octet string, a missing label first.
+// compareCanonical compares names as in RFC 4034 section 6.1: label by label from the right, as lower-case byte
+// strings, with a missing label first.
 func canonical(a, b Name) int {
 	x, y := labelsOf(a), labelsOf(b)
 	slices.Reverse(x)
@@ -148,7 +148,7 @@ func TestKeyIsCanonicalOrder(t *testing.T) {
 			t.Errorf("%s does not come before %s", a, b)
 		}
 	}
-	short := rapid.Custom(func(t *rapid.T) Name { // few octets, so that names share labels and differ at the edges
+	short := rapid.Custom(func(t *rapid.T) Name { // few distinct bytes, so that names share labels and hit edge cases
 		var wire []byte
 		for range rapid.IntRange(0, 4).Draw(t, "labels") {
 			label := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 1, 2, 'a', '*', 0xff}), 1, 3).Draw(t, "label")

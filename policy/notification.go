@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Receiver is somebody who is notified of what happens: exactly one of webhook, slack, pagerduty and alertmanager.
+// Receiver is a destination for notifications. Exactly one of Webhook, Slack, PagerDuty and Alertmanager is set.
 type Receiver struct {
 	Name         string                `json:"name"`
 	Webhook      *WebhookReceiver      `json:"webhook,omitempty"`
@@ -21,24 +21,24 @@ type Receiver struct {
 	Route        *Route                `json:"route,omitempty"` // default everything
 }
 
-// WebhookReceiver is sent JSON, signed when there is a secret.
+// WebhookReceiver receives notifications as JSON, signed if Secret is set.
 type WebhookReceiver struct {
 	URL    string     `json:"url"`
 	Secret *SecretRef `json:"secret,omitempty"`
 }
 
-// SlackReceiver is an incoming webhook, whose URL is a credential.
+// SlackReceiver is a Slack incoming webhook. Its URL is a credential.
 type SlackReceiver struct {
 	URL SecretRef `json:"url"`
 }
 
-// PagerDutyReceiver is sent events of version 2.
+// PagerDutyReceiver receives notifications through version 2 of PagerDuty's Events API.
 type PagerDutyReceiver struct {
 	RoutingKey SecretRef `json:"routingKey"`
 	URL        string    `json:"url,omitempty"` // default PagerDutyURL
 }
 
-// PagerDutyURL is where events for PagerDuty go unless a receiver says otherwise.
+// PagerDutyURL is the default URL of a PagerDutyReceiver.
 const PagerDutyURL = "https://events.pagerduty.com/v2/enqueue"
 
 // AlertmanagerReceiver is a Prometheus Alertmanager.
@@ -47,7 +47,8 @@ type AlertmanagerReceiver struct {
 	Authorization *SecretRef `json:"authorization,omitempty"`
 }
 
-// Route says what a receiver is told. What is left out asks for nothing; each list holds what will do.
+// Route filters the notices that a receiver gets. A notice must match some entry of each list; an empty list matches
+// everything.
 type Route struct {
 	Regions    []string `json:"regions,omitempty"`
 	Services   []Name   `json:"services,omitempty"`
@@ -62,7 +63,7 @@ const (
 	Critical = "critical"
 )
 
-// Severities and NoticeEvents are what a route may name.
+// Severities and NoticeEvents list the values that a Route accepts.
 var (
 	Severities   = []string{Info, Warning, Critical}
 	NoticeEvents = []string{"endpoint", "pool", "region", "service", "control", "safety", "member", "leader", "config", "drill", EventDNSSEC}
@@ -75,66 +76,66 @@ func (r Receiver) routesDNSSEC() bool {
 	return r.Route != nil && slices.Contains(r.Route.Events, EventDNSSEC)
 }
 
-// MaxReceivers is how many a configuration may have.
+// MaxReceivers is the maximum number of receivers in a configuration.
 const MaxReceivers = 32
 
-// MaxIncidents is how many of a receiver's may be open that are about one thing each.
+// MaxIncidents is the maximum number of open incidents for individual objects at one receiver.
 const MaxIncidents = 200
 
-// Notice is something that receivers are told of.
+// Notice is one alert or event to be sent to receivers.
 type Notice struct {
-	ID       string    `json:"id"`    // the same whoever tells it, and how often
+	ID       string    `json:"id"`    // the same on every node and in every retry
 	Event    string    `json:"event"` // one of NoticeEvents
 	What     string    `json:"what"`  // "down", "up", "put", "lifted", "expired", "refused", "paused", "returning", "lost", "back", "joined", "removed", "changed", "missed-rto", or how a drill ended
 	Firing   bool      `json:"firing"`
-	Resolves bool      `json:"resolves"` // it ends what an earlier one with its Key has begun
-	Severity string    `json:"severity"` // of the trouble, when it ends too
-	Key      string    `json:"key"`      // of the trouble: "endpoint/web-eu/a"
+	Resolves bool      `json:"resolves"` // it resolves an earlier notice with the same Key
+	Severity string    `json:"severity"` // the incident's severity, also when it is resolved
+	Key      string    `json:"key"`      // identifies the incident, such as "endpoint/web-eu/a"
 	Regions  []string  `json:"regions,omitempty"`
 	Services []string  `json:"services,omitempty"`
 	Text     string    `json:"text"` // one line for a person
 	At       time.Time `json:"at"`
-	Index    uint64    `json:"index"` // of the state that brought it
+	Index    uint64    `json:"index"` // log index of the change that caused it
 }
 
-// What became of a Delivery.
+// The values of Delivery.Status.
 const (
 	Delivered = "delivered"
 	Retrying  = "retrying"
-	Failed    = "failed" // given up
+	Failed    = "failed" // no more retries
 )
 
 // Delivery is one message to a receiver.
 type Delivery struct {
-	ID       string    `json:"id"` // the same for each attempt, and at another leader
+	ID       string    `json:"id"` // the same in each attempt, and under a new leader
 	Receiver string    `json:"receiver"`
 	At       time.Time `json:"at"` // of the last attempt
 	Status   string    `json:"status"`
 	Attempts int       `json:"attempts"`
-	Notices  int       `json:"notices"` // that it tells of
-	Text     string    `json:"text"`    // the first of them
+	Notices  int       `json:"notices"` // number of notices in the message
+	Text     string    `json:"text"`    // text of the first notice
 	Code     int       `json:"code,omitempty"`
-	Error    string    `json:"error,omitempty"` // never has a URL or a credential in it
+	Error    string    `json:"error,omitempty"` // never contains a URL or a credential
 	Test     bool      `json:"test,omitempty"`
 }
 
-// ReceiverStatus is how a receiver fares.
+// ReceiverStatus summarizes the recent deliveries to one receiver.
 type ReceiverStatus struct {
 	Name        string    `json:"name"`
 	Kind        string    `json:"kind"`
 	LastSuccess time.Time `json:"lastSuccess,omitzero"`
 	LastFailure time.Time `json:"lastFailure,omitzero"`
-	Failing     string    `json:"failing,omitempty"` // why the last delivery did not go through
+	Failing     string    `json:"failing,omitempty"` // why the last delivery failed
 }
 
-// Notifications is what the node that delivers knows of it.
+// Notifications is the delivery status of all receivers, as known to the leader.
 type Notifications struct {
-	Node       string           `json:"node"` // that leads, and so delivers
+	Node       string           `json:"node"` // the leader, which does the deliveries
 	Receivers  []ReceiverStatus `json:"receivers"`
-	Deliveries []Delivery       `json:"deliveries"` // newest first, since it began to lead
+	Deliveries []Delivery       `json:"deliveries"` // newest first, since that node became leader
 }
 
-// Wants says whether a notice is for the receiver.
+// Wants reports whether the notice matches the receiver's route.
 func (r *Receiver) Wants(n *Notice) bool {
 	o := r.Route
 	if o == nil {
@@ -150,7 +151,7 @@ func (r *Receiver) Wants(n *Notice) bool {
 	return some(o.Events, n.Event) && some(o.Severities, n.Severity) && some(o.Regions, n.Regions...) && some(services, n.Services...)
 }
 
-// Secrets are the credentials that the receiver uses, by pointer.
+// Secrets iterates over the secrets that the receiver refers to, each with its JSON pointer.
 func (r *Receiver) Secrets() iter.Seq2[string, *SecretRef] {
 	return func(yield func(string, *SecretRef) bool) {
 		if r.Webhook != nil && r.Webhook.Secret != nil && !yield("/webhook/secret/secret", r.Webhook.Secret) ||
@@ -164,7 +165,7 @@ func (r *Receiver) Secrets() iter.Seq2[string, *SecretRef] {
 	}
 }
 
-// Kind is what the receiver is: "webhook", "slack", "pagerduty" or "alertmanager".
+// Kind returns "webhook", "slack", "pagerduty" or "alertmanager".
 func (r *Receiver) Kind() string {
 	switch {
 	case r.Webhook != nil:
@@ -177,7 +178,7 @@ func (r *Receiver) Kind() string {
 	return "alertmanager"
 }
 
-// URL is where the receiver is, unless that is a secret.
+// URL returns the receiver's URL and its JSON pointer. Both are empty if the URL is a secret.
 func (r *Receiver) URL() (at, url string) {
 	switch {
 	case r.Webhook != nil:
@@ -202,7 +203,7 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[Name]s
 	if n != 1 {
 		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty or alertmanager; found %d", n)
 	}
-	if r.Name == "deliveries" { // it has its own path
+	if r.Name == "deliveries" { // the API uses that path
 		p.Add(at+"/name", "a receiver cannot be called deliveries")
 	}
 	if where, text := r.URL(); where != "" {
@@ -236,13 +237,15 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[Name]s
 	eachOf(p, at+"/route/events", "event", r.Route.Events, known)
 }
 
+// validateEachOneOf adds a problem for each element of list that is not in known.
 func eachOf(p *Problems, at, what string, list, known []string) {
 	for i, v := range list {
 		oneOf(p, fmt.Sprintf("%s/%d", at, i), what, v, known...)
 	}
 }
 
-// CheckReceiverURL says what is wrong with a URL that is to be posted to. It never repeats it: it may be a credential.
+// CheckReceiverURL returns an error unless text is a valid URL for a receiver or webhook. The error never quotes the
+// URL, which may be a credential.
 func CheckReceiverURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
@@ -258,10 +261,11 @@ func CheckReceiverURL(text string) error {
 	return nil
 }
 
-// credentials are what a parameter of a URL is called that hardly is anything else.
+// credentialParams lists the words that suggest that a URL parameter holds a credential.
 var credentials = []string{"token", "key", "apikey", "secret", "sig", "signature", "password", "auth", "code", "credential"}
 
-// Warnings tells of a URL that seems to hold a credential. It is not refused: there are receivers that take it nowhere else.
+// Warnings returns a warning for each parameter of the receiver's URL that looks like a credential. Such a URL is
+// allowed, because some receivers accept credentials nowhere else.
 func (r *Receiver) Warnings() (list []string) {
 	_, text := r.URL()
 	u, err := url.Parse(text)
@@ -287,7 +291,7 @@ func (r *Receiver) Warnings() (list []string) {
 	return list
 }
 
-// WebhookCall is one call to a webhook, that whoever is called can tell from another by its key.
+// WebhookCall is one request to a webhook. Its key lets the recipient detect duplicates.
 type WebhookCall struct {
 	URL    string
 	Secret *SecretRef

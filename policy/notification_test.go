@@ -54,7 +54,7 @@ func TestWants(t *testing.T) {
 	}
 }
 
-// What looks like a credential in a URL is warned of, without its value; what does not is not.
+// A URL parameter that looks like a credential causes a warning that does not quote its value.
 func TestReceiverWarnings(t *testing.T) {
 	for url, want := range map[string]string{
 		"https://example.net/hook?token=abcdef":         `"token"`,

@@ -176,7 +176,7 @@ func TestEndpoint(t *testing.T) {
 	}
 }
 
-// checkState has one pool of two endpoints that two services use.
+// stateOf returns a state with the monitors, regions, pools and services of a configuration.
 func checkState(config *Config) *State {
 	s := NewState()
 	for _, m := range config.Monitors {
@@ -210,7 +210,7 @@ func TestChecks(t *testing.T) {
 	if !slices.Equal(ids, want) {
 		t.Fatalf("checks are %q, want %q", ids, want)
 	}
-	// The revision changes with what is probed and with nothing else.
+	// The revision changes with the probe's target and settings, and with nothing else.
 	revision := func(change func(*Config)) uint64 {
 		c := goodConfig()
 		change(c)
@@ -290,8 +290,7 @@ func TestZoneFor(t *testing.T) {
 	}
 }
 
-// TestStateHash: every part of a state counts in its hash, and a clone's
-// changes do not reach the original.
+// Every part of a state affects its hash, and changes to a clone do not affect the original.
 func TestStateHash(t *testing.T) {
 	base := checkState(goodConfig())
 	sum := base.Hash()
@@ -334,7 +333,7 @@ func TestStateHash(t *testing.T) {
 	}
 }
 
-// TestStagedAppend: two continuations of one staged write do not write over each other.
+// Two appends to the same staged write do not overwrite each other.
 func TestStagedAppend(t *testing.T) {
 	one := Staged{}.Append([]byte("1"), 0).Append([]byte("2"), 0).Append([]byte("3"), 0)
 	a, b := one.Append([]byte("a"), 0), one.Append([]byte("b"), 0)

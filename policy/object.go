@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// ObjectKind is a kind of object of the configuration document. It has all that the document, changes, the API and the
-// client need to handle its objects without knowing their type: they hand them about as pointers, *Region or *Pool.
+// ObjectKind describes one kind of object in the configuration document. Its methods let documents, changes, the API
+// and the client handle objects without knowing their type. They pass objects as pointers, such as *Region or *Pool.
 type ObjectKind struct {
-	Name    string // "safetyRule": in changes, and in what refusals say
-	List    string // "safetyRules": its list in the document
-	ID      string // "safety-rule": before the slash of an object's id
-	Path    string // "safety-rules": its route, and for the client
+	Name    string // "safetyRule": used in changes and refusals
+	List    string // "safetyRules": the key of its list in the document
+	ID      string // "safety-rule": the part of an object ID before the slash
+	Path    string // "safety-rules": used in API routes and by the client
 	Text    string // "safety rule": for people
-	Feature int    // the level that it came with
+	Feature int    // the feature level that introduced it
 	objects
 }
 
-// ObjectKinds is every kind of object, in the order in which a document is let in and the audit tells of them. A new
-// kind needs a row here and its fields in Config and State; Config.Validate checks it, and web/openapi.yaml describes it.
-// What the tag and the number are, table says.
+// ObjectKinds lists every kind of object, in the order in which a document is applied and audited. A new kind needs a
+// row here, fields in Config and State, a check in Config.Validate, and a schema in web/openapi.yaml. The type table
+// explains the tag and the number.
 var ObjectKinds = []ObjectKind{
 	objectsOf[Region]{
 		rows: table[Object[Region]]{'r', 3, func(s *State) **Tree[Object[Region]] { return &s.Regions }},
@@ -98,7 +98,7 @@ var ObjectKinds = []ObjectKind{
 	}.called("notification", "notifications", FeatureReview),
 }
 
-// KindOfObject finds a kind by the Name or the ID that it goes by.
+// KindOfObject returns the kind with the given Name or ID.
 func KindOfObject(name string) (ObjectKind, bool) {
 	i := slices.IndexFunc(ObjectKinds, func(k ObjectKind) bool { return name == k.Name || name == k.ID })
 	if i < 0 {
@@ -107,7 +107,7 @@ func KindOfObject(name string) (ObjectKind, bool) {
 	return ObjectKinds[i], true
 }
 
-// plainName is a DNS name whose case and final dot do not matter.
+// canonicalDNSName returns a DNS name in lower case and without the final dot. It returns an invalid name unchanged.
 func plainName(name string) string {
 	if n, err := ParseName(name); err == nil {
 		return n.String()
@@ -115,7 +115,7 @@ func plainName(name string) string {
 	return name
 }
 
-// plainPlace is the network or AS number that a place goes by.
+// canonicalPlaceID returns the canonical spelling of a network or an AS number.
 func plainPlace(name string) string {
 	if p, err := netip.ParsePrefix(name); err == nil {
 		return p.String()

@@ -8,53 +8,54 @@ import (
 	"strings"
 )
 
-// objects is what one can do with the objects of a kind. Those that come from a State are copies; those of a Config are
-// its own.
+// objectOps is the set of operations on the objects of one kind. Objects from a State are copies; objects from a Config
+// point into it.
 type objects interface {
-	// New is an empty object, to be read into.
+	// New returns an empty object to decode into.
 	New() any
-	// NameOf is what an object goes by.
+	// NameOf returns the object's name.
 	NameOf(object any) string
-	// Plain turns a name as somebody typed it into the one that State has.
+	// Plain converts a name as typed by a user to its canonical form in State.
 	Plain(name string) string
 
-	// In goes through the objects of a configuration, with their names.
+	// In iterates over the names and objects in a configuration.
 	In(c *Config) iter.Seq2[string, any]
 	Names(c *Config) []string
 	Add(c *Config, object any)
-	// Remove takes the objects of a name out, and says whether there were any.
+	// Remove removes all objects with the name, and reports whether there were any.
 	Remove(c *Config, name string) bool
-	// Sort puts the objects in order of their names.
+	// Sort sorts the objects by name.
 	Sort(c *Config)
 
 	Get(s *State, name string) (object any, revision uint64, ok bool)
 	Set(s *State, name string, object any, revision uint64)
-	// Create is Set for a new object. It does nothing, and returns false, if the name is taken or the object has no JSON.
+	// Create is like Set, for a new object. It does nothing and returns false if the name is taken or the object cannot
+	// be encoded.
 	Create(s *State, name string, object any, revision uint64) bool
-	// JSON is an object's encoding, or nil if there is no such object.
+	// JSON returns an object's encoding, or nil if there is no such object.
 	JSON(s *State, name string) json.RawMessage
 	Delete(s *State, name string)
-	// Keys are the names of the objects in a state, in order.
+	// Keys iterates over the names of the objects in a state, in order.
 	Keys(s *State) iter.Seq[string]
 	Len(s *State) int
-	// Touched are the names of the objects that may differ between two states, in order.
+	// Touched returns the sorted names of the objects that may differ between two states.
 	Touched(before, after *State) []string
-	// Take gives a state the objects of another.
+	// Take replaces the objects in to with those in from.
 	Take(to, from *State)
 
 	table() Table
 	show(s *State, c *Config)
 }
 
-// objectsOf is how the objects of a type are kept.
+// typedOps implements objectOps for objects of type T.
 type objectsOf[T any] struct {
 	rows  table[Object[T]]
 	list  func(*Config) *[]T
 	name  func(*T) string
-	plain func(string) string // nil: names are as they are typed
+	plain func(string) string // nil if names need no normalization
 }
 
-// called makes the kind, from its name in words. Feature is the level that it came with.
+// kind returns the ObjectKind, given its singular and plural names in words and the feature level that introduced it.
 func (o objectsOf[T]) called(one, many string, feature int) ObjectKind {
 	return ObjectKind{
 		Name: joined(one), List: joined(many), ID: strings.ReplaceAll(one, " ", "-"), Path: strings.ReplaceAll(many, " ", "-"), Text: one,
@@ -62,7 +63,7 @@ func (o objectsOf[T]) called(one, many string, feature int) ObjectKind {
 	}
 }
 
-// joined is "safetyRule" for "safety rule".
+// camelCase converts "safety rule" to "safetyRule".
 func joined(words string) string {
 	list := strings.Fields(words)
 	for i := range list[1:] {
@@ -145,7 +146,7 @@ func (o objectsOf[T]) JSON(s *State, name string) json.RawMessage {
 	if v == nil {
 		return nil
 	}
-	text, _ := json.Marshal(&v.Spec) // it was encoded for its hash
+	text, _ := json.Marshal(&v.Spec) // cannot fail: it was already encoded for its hash
 	return text
 }
 
@@ -167,7 +168,7 @@ func (o objectsOf[T]) Take(to, from *State) { *o.rows.tree(to) = o.tree(from) }
 
 func (o objectsOf[T]) table() Table { return o.rows }
 
-// show puts the objects of a state into a configuration, in order of their names.
+// copyToConfig sets the configuration's list to the state's objects, sorted by name.
 func (o objectsOf[T]) show(s *State, c *Config) {
 	if o.tree(s).Len() == 0 {
 		return

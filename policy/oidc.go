@@ -8,30 +8,31 @@ import (
 	"strings"
 )
 
-// OIDC is how people log in with an OpenID Connect provider. It is no part of the configuration
-// document: who may edit that may not say who is an admin.
+// OIDC configures login through an OpenID Connect provider. It is not part of the configuration document, because an
+// editor of that must not be able to choose the admins.
 type OIDC struct {
 	Issuer       string     `json:"issuer"` // https; plain http on loopback only
 	ClientID     string     `json:"clientID"`
 	ClientSecret *SecretRef `json:"clientSecret,omitempty"`
-	RedirectURL  string     `json:"redirectURL"`      // of this API's /auth/oidc/callback, as browsers reach it
-	Scopes       []string   `json:"scopes,omitempty"` // that are asked for; default openid, email and profile
+	RedirectURL  string     `json:"redirectURL"`      // this API's /auth/oidc/callback, as browsers reach it
+	Scopes       []string   `json:"scopes,omitempty"` // requested from the provider; default openid, email and profile
 	GroupsClaim  string     `json:"groupsClaim,omitempty"`
-	Domains      []string   `json:"domains,omitempty"` // of e-mail addresses that may log in; default any
-	// TrustEmail takes an address for verified of which the provider does not say whether it is. One that it calls unverified never counts.
+	Domains      []string   `json:"domains,omitempty"` // e-mail domains that may log in; default any
+	// TrustEmail treats an address as verified if the provider does not say whether it is. An address that the provider
+	// calls unverified never counts.
 	TrustEmail bool       `json:"trustEmail,omitempty"`
-	Roles      []OIDCRole `json:"roles"` // the first that matches; without one nobody gets in
+	Roles      []OIDCRole `json:"roles"` // the first match applies; without a match, login is refused
 }
 
-// OIDCRole gives a group of the provider's, or one e-mail address, a role.
+// OIDCRole assigns a role to one of the provider's groups, or to one e-mail address.
 type OIDCRole struct {
 	Group  string `json:"group,omitempty"`
 	Email  string `json:"email,omitempty"`
 	Role   string `json:"role"`
-	Limits Scopes `json:"limits,omitempty"` // what may be changed, as scopes of tokens
+	Limits Scopes `json:"limits,omitempty"` // the objects that may be changed, like a token's scopes
 }
 
-// Match is the first role for somebody.
+// Match returns the first role mapping that matches the e-mail address or one of the groups.
 func (o *OIDC) Match(email string, groups []string) (OIDCRole, bool) {
 	for _, r := range o.Roles {
 		if r.Group != "" && slices.Contains(groups, r.Group) || r.Email != "" && email != "" && strings.EqualFold(r.Email, email) {
@@ -41,7 +42,7 @@ func (o *OIDC) Match(email string, groups []string) (OIDCRole, bool) {
 	return OIDCRole{}, false
 }
 
-// Check finds every mistake.
+// Check validates the settings, and returns an error that lists every mistake.
 func (o *OIDC) Check() error { return o.CheckAt(FeatureLevel) }
 
 // CheckAt is like Check, but accepts only the scopes of a feature level.

@@ -23,13 +23,13 @@ func (o *Outcome) WarnOf(other *Outcome) {
 	o.Codes = append(o.Codes, other.Codes...)
 }
 
-// WarningCode is the code of a warning.
+// WarningCode pairs a warning with the code by which programs recognize it.
 type WarningCode struct {
 	Code    string `json:"code"`
 	Message string `json:"message"`
 }
 
-// Stored returns the outcome as a state at the given feature level keeps it.
+// Stored returns the outcome in the form that a state at the given feature level stores.
 func (o Outcome) Stored(level int) Outcome {
 	formatted := o.formatted
 	o.formatted = nil

@@ -6,8 +6,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Place is a point on the globe: a latitude and longitude in degrees, the
-// code of an airport (IATA), or a cloud provider's region ("aws/us-east-1").
+// Place is a location, given as latitude and longitude in degrees, as an IATA airport code, or as a cloud region such
+// as "aws/us-east-1".
 type Place struct {
 	IATA  string   `json:"iata,omitempty"`
 	Cloud string   `json:"cloud,omitempty"`
@@ -15,7 +15,7 @@ type Place struct {
 	Lon   *float64 `json:"lon,omitempty"` // degrees east, -180 to 180
 }
 
-// Coordinates are the place's latitude and longitude; ok is false when it names none, or a code that is not known.
+// Coordinates returns the place's latitude and longitude. ok is false if p is nil or empty, or if its code is unknown.
 func (p *Place) Coordinates() (lat, lon float64, ok bool) {
 	switch {
 	case p == nil:

@@ -7,26 +7,27 @@ import (
 	"strings"
 )
 
-// Primary is who gets the writers of a pool whose monitor looks at roles. Nothing but another primary replaces it:
-// writes that go anywhere else are refused, or lost.
+// Primary records which endpoint of a database pool receives the writers. Only another primary replaces it, because
+// writes sent anywhere else are rejected or lost.
 type Primary struct {
-	Endpoint string `json:"endpoint,omitempty"` // its name in the pool; "": none has been seen yet
-	Since    int64  `json:"since,omitempty"`    // State's clock when it became it
-	Before   string `json:"before,omitempty"`   // who was it until then
-	Lost     int64  `json:"lost,omitempty"`     // State's clock since when it is not seen to be it, and nobody has taken its place; 0: it is
-	// Rivals are the others that claim to be it, in order, and Contested since when there are any.
+	Endpoint string `json:"endpoint,omitempty"` // name in the pool; "" if no primary has been seen yet
+	Since    int64  `json:"since,omitempty"`    // state clock at which it became the primary
+	Before   string `json:"before,omitempty"`   // the previous primary
+	Lost     int64  `json:"lost,omitempty"`     // state clock since which it has not been seen as primary, without a successor; otherwise 0
+	// Rivals are the other endpoints that claim to be the primary, sorted. Contested is the state clock since which
+	// there have been any.
 	Rivals    []string `json:"rivals,omitempty"`
 	Contested int64    `json:"contested,omitempty"`
-	Alarmed   bool     `json:"alarmed,omitempty"` // it is told that there are several
-	Settled   string   `json:"settled,omitempty"` // how it was chosen among them: ByManager, ByTerm or ByHolding; "": nothing tells
-	Gap       Duration `json:"gap,omitempty"`     // how long there was none before it
-	// What it was last seen as.
+	Alarmed   bool     `json:"alarmed,omitempty"` // the alarm for conflicting primaries has been raised
+	Settled   string   `json:"settled,omitempty"` // how the conflict was decided: ByManager, ByTerm or ByHolding; "" if undecided
+	Gap       Duration `json:"gap,omitempty"`     // how long the pool had no primary before this one
+	// Its replication status when it was last seen as the primary.
 	Decided bool   `json:"decided,omitempty"`
 	Term    uint64 `json:"term,omitempty"`
 	Cluster uint64 `json:"cluster,omitempty"`
 }
 
-// Claims are all that claim to be it.
+// Claims returns all endpoints that currently claim to be the primary.
 func (p *Primary) Claims() []string {
 	if p.Endpoint == "" || p.Lost != 0 {
 		return p.Rivals
@@ -34,7 +35,7 @@ func (p *Primary) Claims() []string {
 	return append([]string{p.Endpoint}, p.Rivals...)
 }
 
-// Contest says who claims to be it though nobody should, and where writers go meanwhile.
+// Contest describes a conflict between primaries, and where writes go meanwhile.
 func (p *Primary) Contest() string {
 	claims := p.Claims()
 	text := strings.Join(claims, " and ") + " claim to be the primary; "
@@ -47,7 +48,7 @@ func (p *Primary) Contest() string {
 	return text + "writes go to " + p.Endpoint
 }
 
-// Vacancy says where writers go while nobody is it.
+// Vacancy describes where writes go while the pool has no primary.
 func (p *Primary) Vacancy() string {
 	if p.Endpoint == "" {
 		return "there is no primary; the last one is no longer in the pool"
@@ -55,7 +56,6 @@ func (p *Primary) Vacancy() string {
 	return "there is no primary; writes still go to " + p.Endpoint
 }
 
-// same says whether two of them differ in nothing.
 func (p Primary) same(o Primary) bool {
 	if !slices.Equal(p.Rivals, o.Rivals) {
 		return false
@@ -64,7 +64,8 @@ func (p Primary) same(o Primary) bool {
 	return reflect.DeepEqual(p, o)
 }
 
-// Standing is what a majority of vantages holds of an endpoint's role; nil: nothing looks at it, or there has been no verdict yet.
+// Standing returns the replication status of an endpoint according to the majority of vantages. It returns nil if no
+// monitor observes the role, or if there is no verdict yet.
 func (s *State) Standing(pool *Pool, e *Endpoint) *Standing {
 	names, _ := pool.SetOf(e).Names()
 	for _, m := range names {
@@ -75,11 +76,12 @@ func (s *State) Standing(pool *Pool, e *Endpoint) *Standing {
 	return nil
 }
 
-// SeesRoles says whether a monitor looks at the role of any endpoint of a pool.
+// SeesRoles reports whether a monitor observes the role of any endpoint in the pool.
 func (s *State) SeesRoles(pool *Pool) bool {
 	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool { return s.seesRole(pool, &e) })
 }
 
+// observesRoleOf reports whether a monitor observes the role of the endpoint.
 func (s *State) seesRole(pool *Pool, e *Endpoint) bool {
 	names, _ := pool.SetOf(e).Names()
 	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.SeesRoles() })
@@ -91,20 +93,20 @@ type claimant struct {
 	Standing
 }
 
-// SettlePrimary works out who the primary of a pool is at a time of State's clock, from the verdicts on its endpoints and
-// who was it. Not ok: nothing looks at the roles of the pool, or all is as it was.
+// SettlePrimary computes a pool's primary at state clock now, from the verdicts on its endpoints and the previous
+// primary. ok is false if nothing has changed, or if no role has been observed in the pool.
 func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	was, known := s.Primaries.Get(pool.Name)
 	next = was
 	var claims []claimant
 	seen, there := false, false
-	var gone, follows bool // who was it: gone: it is down, or follows somebody
+	var gone, follows bool // the previous primary: gone if it is down or a replica, follows if it is a replica
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
 		st := s.Standing(pool, e)
 		if e.Name == was.Endpoint {
 			there = true
-			if st == nil && s.seesRole(pool, e) { // by another monitor than before, which has yet to look: until then all is as it was
+			if st == nil && s.seesRole(pool, e) { // a new monitor has no verdict yet; keep the primary until it has
 				next.Alarmed = next.Alarmed || s.alarming(pool, &next, now)
 				return next, !next.same(was)
 			}
@@ -118,7 +120,7 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	if !seen && !known {
 		return next, false
 	}
-	if !there && was.Endpoint != "" { // it is out of the pool
+	if !there && was.Endpoint != "" { // it was removed from the pool
 		next = Primary{Before: was.Endpoint, Lost: now}
 	}
 	at := next.foremost(claims, gone, follows)
@@ -151,7 +153,8 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	return next, !known || !next.same(was)
 }
 
-// foremost is the place among those who claim it of the one who is the primary now, or -1.
+// choose returns the index of the claim that becomes or stays the primary, or -1. gone and follows describe the current
+// primary, as in [Primary.outranks].
 func (p *Primary) foremost(claims []claimant, gone, follows bool) int {
 	var able []int
 	var standings []Standing
@@ -171,7 +174,8 @@ func (p *Primary) foremost(claims []claimant, gone, follows bool) int {
 	return able[at]
 }
 
-// settled is what speaks for the primary against all others that claim to be it. "": nothing does.
+// decidedBy returns the ground on which claims[at] beats all other claims: ByManager, ByTerm or ByHolding. It returns
+// "" if at is negative.
 func settled(claims []claimant, at int) string {
 	if at < 0 {
 		return ""
@@ -189,9 +193,11 @@ func settled(claims []claimant, at int) string {
 	return by
 }
 
-// outranks says whether another one that claims to be the primary cannot take its place, though it is not seen itself for a
-// moment: it was promoted earlier, no manager names it where one named this one, or it claimed the same before in vain. A
-// promotion may come to nothing, though: then this one follows the other, or the manager names that again.
+// outranks reports whether p stays the primary against claimant c, even while p itself is briefly not seen. That is so
+// if c was promoted earlier, if a manager named p but does not name c, or if c has already lost against p.
+//
+// A promotion can fail, though. Then p becomes a replica (follows), or is down or a replica (gone) while the manager
+// names c again.
 func (p *Primary) outranks(c claimant, gone, follows bool) bool {
 	if p.Endpoint == "" {
 		return false

@@ -10,13 +10,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Duration is a span of time that a document writes as "500ms", "30s", "2h", "90d" or as an integer of seconds.
+// Duration is a time.Duration that a document writes as "500ms", "30s", "2h", "90d" or as a whole number of seconds.
 type Duration time.Duration
 
-// String is the duration in Go's notation ("1.5s").
+// String formats the duration in Go's notation, such as "1.5s".
 func (d Duration) String() string { return time.Duration(d).String() }
 
-// Brief is String with about three digits, which are enough for a person.
+// Brief is like String, but rounds to about three significant digits.
 func (d Duration) Brief() string {
 	v := time.Duration(d)
 	for unit := time.Nanosecond; unit <= time.Hour; unit *= 10 {
@@ -27,10 +27,10 @@ func (d Duration) Brief() string {
 	return v.Round(time.Minute).String()
 }
 
-// MarshalText gives String.
+// MarshalText returns the same text as String.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText reads either form.
+// UnmarshalText parses a number of seconds, or a number with a unit.
 func (d *Duration) UnmarshalText(text []byte) error {
 	s := string(text)
 	if n, err := strconv.ParseInt(s, 10, 64); err == nil {
@@ -57,13 +57,13 @@ func daysAsHours(text string) string {
 	return text
 }
 
-// UnmarshalJSON reads a string or a number of seconds.
+// UnmarshalJSON parses a JSON string, or a JSON number of seconds.
 func (d *Duration) UnmarshalJSON(b []byte) error { return textOrNumber(b, d.UnmarshalText) }
 
-// Seconds is a TTL: whole seconds, written as an integer or as "30s".
+// Seconds is a TTL in whole seconds. A document writes it as 30 or "30s".
 type Seconds uint32
 
-// UnmarshalText reads either form.
+// UnmarshalText parses a duration that is a valid TTL.
 func (s *Seconds) UnmarshalText(text []byte) error {
 	var d Duration
 	if err := d.UnmarshalText(text); err != nil {
@@ -77,9 +77,10 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads a string or a number.
+// UnmarshalJSON parses a JSON string or number.
 func (s *Seconds) UnmarshalJSON(b []byte) error { return textOrNumber(b, s.UnmarshalText) }
 
+// textOrNumber calls read with the content of a JSON string, or with the raw text of any other JSON value.
 func textOrNumber(b []byte, read func([]byte) error) error {
 	if len(b) > 0 && b[0] == '"' {
 		var s string

@@ -5,61 +5,61 @@ import (
 	"time"
 )
 
-// Bounds on samples of queries.
+// Limits on query sampling.
 const (
-	MaxSampling = Duration(time.Hour) // that one call may ask for
-	MaxSampled  = 1000                // queries that a node keeps, and that one answer has
-	MaxTop      = 20                  // of each table of an answer
+	MaxSampling = Duration(time.Hour) // longest period that one request may ask for
+	MaxSampled  = 1000                // queries that a node keeps, and that a response lists
+	MaxTop      = 20                  // rows in each table of a response
 )
 
-// SampleRequest turns sampling on, or off with Every 0.
+// SampleRequest turns query sampling on for a period, or off if Every is 0.
 type SampleRequest struct {
-	Every int      `json:"every"` // one of so many queries
+	Every int      `json:"every"` // sample one in this many queries
 	For   Duration `json:"for"`
 }
 
-// SampledQuery is one query that was answered.
+// SampledQuery is one sampled DNS query with its answer.
 type SampledQuery struct {
 	At      time.Time    `json:"at"`
 	Node    string       `json:"node"`
 	Name    string       `json:"name"`
 	Type    string       `json:"type"`
-	Client  netip.Prefix `json:"client"` // a /24 of IPv4 or a /48 of IPv6: the client's network by EDNS Client Subnet, else the resolver's
+	Client  netip.Prefix `json:"client"` // IPv4 /24 or IPv6 /48, from EDNS Client Subnet or else the resolver's address
 	Country string       `json:"country,omitempty"`
 	Answers []string     `json:"answers"` // data of the first 8 records
 	Rcode   string       `json:"rcode"`
-	Scope   int          `json:"scope"` // of RFC 7871; 0 without EDNS Client Subnet
+	Scope   int          `json:"scope"` // scope prefix length (RFC 7871); 0 without EDNS Client Subnet
 }
 
-// Tally is how often something was among the samples: at the most, and at the least Count - Over.
+// Tally is an approximate count of a key among the samples. The true count is between Count-Over and Count.
 type Tally struct {
 	Key   string `json:"key"`
 	Count uint64 `json:"count"`
 	Over  uint64 `json:"over,omitempty"`
 }
 
-// QuerySample is what was sampled, of one node or of all.
+// QuerySample holds the sampled queries of one node or of the whole cluster.
 type QuerySample struct {
-	Every     int            `json:"every"`          // one of so many queries; 0: sampling is off
-	Until     time.Time      `json:"until,omitzero"` // when it ends
-	Sampled   uint64         `json:"sampled"`        // since it began
-	Dropped   uint64         `json:"dropped"`        // for want of room
+	Every     int            `json:"every"`          // one in this many queries is sampled; 0 if sampling is off
+	Until     time.Time      `json:"until,omitzero"` // when sampling ends
+	Sampled   uint64         `json:"sampled"`        // since sampling began
+	Dropped   uint64         `json:"dropped"`        // because the buffer was full
 	Items     []SampledQuery `json:"items"`          // newest first
-	Names     []Tally        `json:"names"`          // most first, likewise the others
-	Countries []Tally        `json:"countries"`      //
-	Answers   []Tally        `json:"answers"`        //
-	Missing   []string       `json:"missing"`        // labels of nodes that could not be asked
-	Ago       Duration       `json:"ago,omitempty"`  // between nodes: the newest item's age
-	ToGo      Duration       `json:"toGo,omitempty"` // between nodes: until it ends
+	Names     []Tally        `json:"names"`          // most frequent first, as are the next two
+	Countries []Tally        `json:"countries"`
+	Answers   []Tally        `json:"answers"`
+	Missing   []string       `json:"missing"`        // labels of nodes that could not be reached
+	Ago       Duration       `json:"ago,omitempty"`  // only between nodes: age of the newest item
+	ToGo      Duration       `json:"toGo,omitempty"` // only between nodes: time until sampling ends
 }
 
-// SampledClient is as much of a client's address as samples keep.
+// SampledClient truncates a client's address to the prefix that samples keep: /24 for IPv4, /48 for IPv6.
 func SampledClient(a netip.Addr) netip.Prefix {
 	a = a.Unmap().WithZone("")
 	bits := 48
 	if a.Is4() {
 		bits = 24
 	}
-	p, _ := a.Prefix(bits) // no address is no prefix
+	p, _ := a.Prefix(bits) // an invalid address gives the zero prefix
 	return p
 }

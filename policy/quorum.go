@@ -8,30 +8,30 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// The ways vantages may agree.
+// The named values of Quorum.Agree.
 const (
-	AgreeMajority = "majority" // more than half of those who vote
-	AgreeAll      = "all"      // everybody who votes
-	AgreeAny      = "any"      // one
+	AgreeMajority = "majority" // more than half of the voting vantages
+	AgreeAll      = "all"      // every voting vantage
+	AgreeAny      = "any"      // one vantage
 )
 
-// Quorum is what it takes for vantages to call a check down. In every case most
-// of the assigned vantages have to vote at all; a vantage alone never decides for three.
+// Quorum sets how many vantages must vote down for a down verdict. In every case, a majority of the assigned vantages
+// must vote at all: one vantage never decides for three.
 type Quorum struct {
-	Agree string `json:"agree,omitempty"` // majority (default), all, any, or how many: "2"
-	// The vantages that say down must come from so many different ones; 0 and 1 ask for nothing.
+	Agree string `json:"agree,omitempty"` // majority (default), all, any, or a number such as "2"
+	// The down votes must come from this many different regions, providers and continents. 0 and 1 set no requirement.
 	Regions    int `json:"regions,omitempty"`
 	Providers  int `json:"providers,omitempty"`
 	Continents int `json:"continents,omitempty"`
 }
 
-// IsZero says whether nothing is asked for but the default.
+// IsZero reports whether no field is set.
 func (q Quorum) IsZero() bool { return q == Quorum{} }
 
-// Majority says whether more than half decides.
+// Majority reports whether q requires a majority.
 func (q Quorum) Majority() bool { return q.Agree == "" || q.Agree == AgreeMajority }
 
-// Need is how many of those who vote must say down.
+// Need returns how many down votes are needed, given the number of voting vantages.
 func (q Quorum) Need(voting int) int {
 	switch q.Agree {
 	case "", AgreeMajority:
@@ -45,7 +45,7 @@ func (q Quorum) Need(voting int) int {
 	return n
 }
 
-// String is the short form, or the long one.
+// String returns the short form if only Agree is set, and otherwise JSON.
 func (q Quorum) String() string {
 	if q.Agree == "" {
 		q.Agree = AgreeMajority
@@ -61,19 +61,19 @@ func (q Quorum) String() string {
 	}(q))
 }
 
-// UnmarshalText reads the short form.
+// UnmarshalText parses the short form, which is the value of Agree.
 func (q *Quorum) UnmarshalText(text []byte) error {
 	*q = Quorum{Agree: string(text)}
 	return nil
 }
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON parses the short form or the mapping.
 func (q *Quorum) UnmarshalJSON(b []byte) error {
 	type long Quorum
 	return either(b, q.UnmarshalText, (*long)(q))
 }
 
-// MarshalJSON writes the short form where it will do.
+// MarshalJSON writes the short form if possible.
 func (q Quorum) MarshalJSON() ([]byte, error) {
 	type long Quorum
 	if q == (Quorum{Agree: q.Agree}) {
@@ -100,17 +100,17 @@ func (q Quorum) validate(at string, p *Problems) {
 	}
 }
 
-// VantageRule says which vantages probe what a monitor checks. The zero rule is all of them.
+// VantageRule selects the vantages that probe a monitor's checks. The zero rule selects all.
 type VantageRule struct {
 	SameRegion bool `json:"sameRegion,omitempty"` // those in the endpoint's region
-	Nearest    int  `json:"nearest,omitempty"`    // so many nearest to the endpoint's region, wherever they are
-	Others     int  `json:"others,omitempty"`     // so many nearest of other regions
+	Nearest    int  `json:"nearest,omitempty"`    // this many nearest to the endpoint's region, in any region
+	Others     int  `json:"others,omitempty"`     // this many nearest in other regions
 }
 
-// IsZero says whether it is all of them.
+// IsZero reports whether the rule selects all vantages.
 func (v VantageRule) IsZero() bool { return v == VantageRule{} }
 
-// UnmarshalText reads the short forms.
+// UnmarshalText parses the short forms "all" and "sameRegion".
 func (v *VantageRule) UnmarshalText(text []byte) error {
 	switch string(text) {
 	case "all":
@@ -123,13 +123,13 @@ func (v *VantageRule) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads either form.
+// UnmarshalJSON parses a short form or the mapping.
 func (v *VantageRule) UnmarshalJSON(b []byte) error {
 	type long VantageRule
 	return either(b, v.UnmarshalText, (*long)(v))
 }
 
-// MarshalJSON writes the short form where it will do.
+// MarshalJSON writes a short form if possible.
 func (v VantageRule) MarshalJSON() ([]byte, error) {
 	type long VantageRule
 	switch v {
@@ -150,15 +150,15 @@ func (v VantageRule) validate(at string, p *Problems) {
 	}
 }
 
-// MonitorSet is several monitors of one endpoint, and how many of them must be up for it to be up.
+// MonitorSet lists several monitors of one endpoint, and how many of them must be up for the endpoint to be up.
 type MonitorSet struct {
-	All     []string `json:"all,omitempty"`     // every one
-	Any     []string `json:"any,omitempty"`     // one
-	AtLeast int      `json:"atLeast,omitempty"` // so many of Of
+	All     []string `json:"all,omitempty"`     // all must be up
+	Any     []string `json:"any,omitempty"`     // one must be up
+	AtLeast int      `json:"atLeast,omitempty"` // this many of Of must be up
 	Of      []string `json:"of,omitempty"`
 }
 
-// Names are the monitors, and Need how many of them must be up.
+// Names returns the names of the monitors, and how many of them must be up. m may be nil.
 func (m *MonitorSet) Names() (names []string, need int) {
 	switch {
 	case m == nil:
@@ -171,9 +171,11 @@ func (m *MonitorSet) Names() (names []string, need int) {
 	return m.Of, m.AtLeast
 }
 
-// MaxMonitors is how many monitors an endpoint may have.
+// MaxMonitors is the maximum number of monitors of one endpoint.
 const MaxMonitors = 16
 
+// Validate adds the set's problems to p, under the JSON pointer at. The keys of monitors are the names that exist. m
+// may be nil.
 func (m *MonitorSet) validate(at string, monitors map[string]int, p *Problems) {
 	if m == nil {
 		return
@@ -211,7 +213,7 @@ func (m *MonitorSet) validate(at string, monitors map[string]int, p *Problems) {
 	}
 }
 
-// SetOf is the monitors of an endpoint: its own, or else its pool's.
+// SetOf returns the monitors of an endpoint, which are its own or else the pool's. It returns nil if there are none.
 func (o *Pool) SetOf(e *Endpoint) *MonitorSet {
 	for _, own := range []struct {
 		one  string

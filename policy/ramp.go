@@ -7,36 +7,36 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Bounds on ramps.
+// Limits on ramps.
 const (
-	EvenSteps     = 10 // of a ramp that says only how long it takes
+	EvenSteps     = 10 // steps of a ramp that is given only a duration
 	MinRampEvery  = Duration(time.Second)
 	MaxRampEvery  = Duration(24 * time.Hour)
 	MaxRampOver   = Duration(7 * 24 * time.Hour)
-	MaxConditions = 20 // of one list
+	MaxConditions = 20 // in one list
 )
 
-// RampPlan is how a control is to come into force by and by: over a time in even steps, or in steps of its own.
+// RampPlan configures how a control takes effect gradually: in even steps over a duration, or in explicit steps.
 type RampPlan struct {
-	Over      Duration `json:"over,omitempty"`      // until it is there; the first step is at once
-	Steps     []int    `json:"steps,omitempty"`     // what is kept after each, in percent, going down; the first is at once
-	Every     Duration `json:"every,omitempty"`     // between two of Steps
-	PauseWhen []string `json:"pauseWhen,omitempty"` // conditions that hold it where it is
-	BackWhen  []string `json:"backWhen,omitempty"`  // conditions that take it back
+	Over      Duration `json:"over,omitempty"`      // total duration; the first step is immediate
+	Steps     []int    `json:"steps,omitempty"`     // percentage kept after each step, descending; the first step is immediate
+	Every     Duration `json:"every,omitempty"`     // time between Steps
+	PauseWhen []string `json:"pauseWhen,omitempty"` // conditions that pause the ramp
+	BackWhen  []string `json:"backWhen,omitempty"`  // conditions that reverse it
 }
 
-// Ramp is how far a control has come that goes in steps.
+// Ramp holds the steps and the progress of a gradual control.
 type Ramp struct {
-	Steps     []int    `json:"steps"` // what is kept after each, in percent, going down
+	Steps     []int    `json:"steps"` // percentage kept after each step, descending
 	Every     Duration `json:"every"`
 	PauseWhen []string `json:"pauseWhen,omitempty"`
 	BackWhen  []string `json:"backWhen,omitempty"`
-	Done      int      `json:"done,omitempty"`   // steps that are made; 0: everything is kept
-	At        int64    `json:"at,omitempty"`     // State clock from which Every counts: of the last step, of a step that was refused, or of the end of a pause
-	Unsafe    bool     `json:"unsafe,omitempty"` // it is paused for its next step was refused
+	Done      int      `json:"done,omitempty"`   // number of steps taken; at 0 all traffic is kept
+	At        int64    `json:"at,omitempty"`     // state clock from which Every counts: the last step, a refused step, or the end of a pause
+	Unsafe    bool     `json:"unsafe,omitempty"` // paused because the next step was refused
 }
 
-// Kept is what is kept now, in percent.
+// Kept returns the percentage of traffic that the target keeps at the current step.
 func (r *Ramp) Kept() int {
 	if r.Done == 0 {
 		return 100
@@ -44,7 +44,7 @@ func (r *Ramp) Kept() int {
 	return r.Steps[r.Done-1]
 }
 
-// Even is a ramp from everything to what is kept in the end, or back, over a time.
+// Even returns a ramp of even steps between 100 and kept percent, spread over a duration.
 func Even(kept int, over Duration) Ramp {
 	n := max(1, min(EvenSteps, 100-kept))
 	r := Ramp{Every: over / Duration(max(1, n-1))}
@@ -54,7 +54,7 @@ func Even(kept int, over Duration) Ramp {
 	return r
 }
 
-// Ramp makes the plan a ramp that goes to what is kept in the end, in percent.
+// Ramp validates the plan and returns a ramp that ends at kept percent.
 func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	var r Ramp
 	switch {
@@ -94,8 +94,8 @@ func (p *RampPlan) Ramp(kept int) (*Ramp, error) {
 	return &r, nil
 }
 
-// Step is what becomes of a control on its way at a time of State's clock, safety aside: a step on or back, a
-// pause, or that it goes on. gone says that it is back where it came from. Nothing becomes of it when next is c.
+// Step advances a control's ramp at state clock now, without checking safety rules. It takes a step forward or back,
+// pauses, or resumes, and returns c unchanged if nothing is due. gone is true if the ramp has returned to its start.
 func (s *State) Step(c Control, now int64) (next Control, gone bool) {
 	if !c.OnItsWay() {
 		return c, false
@@ -130,7 +130,7 @@ func (s *State) Step(c Control, now int64) (next Control, gone bool) {
 		next.Phase = Paused
 		next.Problem, next.Why = s.Explain(why)
 		return next, false
-	case c.Phase == Paused && !r.Unsafe: // it goes on a step's time later: what cleared may come back
+	case c.Phase == Paused && !r.Unsafe: // resume only after a full interval, because the condition may come back
 		r.At = now
 		next.Phase, next.Problem, next.Why = Ramping, "", nil
 		return next, false
@@ -145,15 +145,17 @@ func (s *State) Step(c Control, now int64) (next Control, gone bool) {
 	return next, false
 }
 
+// conditionResult is the result of evaluating a list of conditions. Higher values are worse.
 type trouble int
 
 const (
 	fine    trouble = iota
-	unclear         // it cannot be told whether a condition holds
+	unclear         // a condition cannot be evaluated
 	bad
 )
 
-// troubles says whether any condition of a list holds, and which. What cannot be told is no reason to go back.
+// evalConditions returns the worst result of the conditions, and describes the condition that caused it. name is the
+// list's key, for the message. A condition that cannot be evaluated is no reason to reverse a ramp.
 func (s *State) troubles(list []string, name string, now int64) (worst trouble, text message.Text) {
 	for _, condition := range list {
 		problem, err := s.ConditionText(condition, now)

@@ -12,7 +12,7 @@ import (
 // Reason is from an earlier level or from the log entry itself, and is hashed. No decision may depend on an explanation,
 // except on whether there is one.
 
-// Reason is why an object is in its state: a code with arguments.
+// Reason records why an object is in its state, as a code with arguments.
 type Reason = message.Reason
 
 // Explain returns the explanation and the reason that an object stores for a message.
@@ -23,7 +23,7 @@ func (s *State) Explain(t message.Text) (string, *Reason) {
 	return t.String(), cmp.Or(t.Reason(), &Reason{Code: "other"})
 }
 
-// hashed returns the part of an explanation that the hash covers.
+// hashedText returns the part of an explanation that the state hash covers: none of it if there is a reason.
 func hashed(text string, why *Reason) string {
 	if why != nil {
 		return ""
@@ -31,7 +31,7 @@ func hashed(text string, why *Reason) string {
 	return text
 }
 
-// decisionTree is jsonTree for values that hold explanations.
+// newDecisionTree is like newJSONTree, but hashes values without their explanations.
 func decisionTree[V interface{ Decision() V }]() *Tree[V] {
 	return NewTree(func(key string, v V) uint64 { return hashJSON(key, v.Decision()) })
 }

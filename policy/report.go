@@ -6,56 +6,58 @@ import (
 	"slices"
 )
 
-// Opinion is what a vantage holds of one check, after rise and fall. It has the
-// same size whatever it says: no text is in it. The zero Opinion is none.
+// Opinion is one vantage's conclusion about a check, after applying the rise and fall counts. It holds no text, so its
+// size is constant. The zero Opinion means no opinion.
 type Opinion struct {
-	Key     uint64 // Check.Key: of the check and the revision that were probed
+	Key     uint64 // Check.Key, which identifies the check and its revision
 	Status  Status
-	Against uint8  // samples in a row that speak against Status, 255 at most
-	Cause   Cause  // of the last failure, until it is healthy again
+	Against uint8  // consecutive samples that contradict Status, at most 255
+	Cause   Cause  // of the last failure, until the check is healthy again
 	Detail  uint16 // of the cause
-	Latency uint32 // of the last success, in microseconds; math.MaxUint32 is "that or more"
+	Latency uint32 // of the last success, in microseconds; capped at math.MaxUint32
 
-	Roles    bool     // the monitor looks at the role that a database server is in
-	Standing Standing // then: what the last sample said of it
-	Lag      Duration // of a replica; LagUnknown when nobody can tell
+	Roles    bool     // the monitor observes database roles
+	Standing Standing // with Roles: from the last sample
+	Lag      Duration // replication lag of a replica, or LagUnknown
 }
 
-// Took is the latency as a duration.
+// Took returns Latency as a duration.
 func (o *Opinion) Took() Duration { return Duration(o.Latency) * 1000 }
 
-// Micros is a duration as an Opinion's Latency.
+// Micros converts a duration to microseconds for Opinion.Latency, clamped to the range of a uint32.
 func Micros(d Duration) uint32 { return uint32(min(max(0, d/1000), math.MaxUint32)) }
 
-// Report is a vantage's whole table of opinions. It has one entry for every
-// check, whatever their state, so that its size does not follow the failures.
+// Report holds all opinions of one vantage. It has an entry for every check, healthy or not, so that its size does not
+// grow with the number of failures.
 type Report struct {
-	Vantage    string // member id
-	Boot       uint64 // random, of the process that sends it
-	Seq        uint64 // grows with each report of a boot
+	Vantage    string // member ID
+	Boot       uint64 // random ID of the sending process
+	Seq        uint64 // increases with each report of that process
 	Abstaining bool
-	Opinions   []Opinion // in order of check ids; order is no promise on the wire
-	// Roles says that standings are told, which nodes below FeatureRoles cannot read.
+	Opinions   []Opinion // sorted by check ID, but receivers must not rely on that
+	// Roles is true if the report includes replication statuses, which nodes below FeatureRoles cannot decode.
 	Roles bool
 }
 
-// MaxOpinions is how many opinions a report may have: as many as go into one call between nodes (16 MiB).
+// MaxOpinions is the maximum number of opinions in a report. That many fit in one call between nodes (16 MiB).
 const MaxOpinions = 900_000
 
-// MaxStandings is how many of them may be about roles as well; of those after it the roles are not told.
+// MaxStandings is the maximum number of replication statuses in a report. Further opinions are sent without one.
 const MaxStandings = 50_000
 
-// The first octet of an encoded report. A node that does not know it refuses the report: its sender counts as silent there.
+// The format version, which is the first byte of an encoded report. A node rejects a version that it does not know, and
+// counts the sender as silent.
 const (
 	reportVersion = 1
-	reportRoles   = 2 // with the standings of database servers at its end
+	reportRoles   = 2 // adds the replication statuses at the end
 )
 
-// The encoded form, in octets, numbers with the low octet first:
-// version 1, flags 1, length of the vantage 1, vantage, boot 8, seq 8, number of
-// opinions 4, and for each: key 8, status 1, against 1, cause 1, detail 2, latency 4.
-// Version 2 has after that for each opinion whose monitor looks at roles, whatever it is:
-// its place 4, role 1, flags 1, lag in milliseconds 4, term 8, cluster 8.
+// Sizes and flags of an encoded report. Numbers are little-endian, and sizes are in bytes.
+//
+// The header is: version 1, flags 1, length of the vantage 1, vantage, boot 8, seq 8, number of opinions 4. Each
+// opinion follows as: key 8, status 1, against 1, cause 1, detail 2, latency 4. In version 2, each opinion whose
+// monitor observes roles then has, whatever its status: its index 4, role 1, flags 1, lag in milliseconds 4, term 8,
+// cluster 8.
 const (
 	reportFixed    = 3 + 8 + 8 + 4
 	opinionOctets  = 17
@@ -68,9 +70,10 @@ const (
 	flagRouter  = 8
 )
 
+// roleNumbers lists the roles, indexed by their number in an encoded report.
 var roleNumbers = []string{"", RolePrimary, RoleReplica}
 
-// AppendBinary appends the encoded report. It fails when the report is over a bound.
+// AppendBinary appends the encoded report to b. It fails if the report exceeds a limit.
 func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	if len(r.Vantage) > math.MaxUint8 {
 		return nil, Errorf(Invalid, "a vantage's id of %d octets; %d are allowed", len(r.Vantage), math.MaxUint8)
@@ -112,6 +115,7 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	return b, nil
 }
 
+// appendReplication appends the opinion's encoded replication status and lag to b.
 func appendStanding(b []byte, o *Opinion) []byte {
 	flags := byte(0)
 	if o.Standing.Decided {
@@ -136,6 +140,7 @@ func appendStanding(b []byte, o *Opinion) []byte {
 	return binary.LittleEndian.AppendUint64(b, o.Standing.Cluster)
 }
 
+// readReplication decodes the output of appendReplication into o.
 func readStanding(b []byte, o *Opinion) error {
 	order := binary.LittleEndian
 	if int(b[0]) >= len(roleNumbers) {
@@ -161,8 +166,8 @@ func (r *Report) MarshalBinary() ([]byte, error) {
 	return r.AppendBinary(make([]byte, 0, n))
 }
 
-// UnmarshalBinary decodes a report. Its length must be just what it says; a
-// cause that this version does not know is kept as it is.
+// UnmarshalBinary decodes a report, whose length must match its header exactly. It keeps causes that this version does
+// not know.
 func (r *Report) UnmarshalBinary(b []byte) error {
 	if len(b) == 0 {
 		return Errorf(Invalid, "an empty report")

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// some is a report with something in every field.
+// fullReport returns a report with a value in every field of version 1.
 func some() Report {
 	return Report{Vantage: "m1", Boot: 1 << 63, Seq: 7, Abstaining: true, Opinions: []Opinion{
 		{Key: math.MaxUint64, Status: Down, Against: 255, Cause: CauseStatus, Detail: 503, Latency: math.MaxUint32},
@@ -84,7 +84,7 @@ func TestReportRefused(t *testing.T) {
 	}
 }
 
-// Whatever comes in is refused or is a report that encodes to the same octets.
+// FuzzReport checks that every input is either rejected, or decodes to a report that encodes to the same bytes.
 func FuzzReport(f *testing.F) {
 	r := some()
 	for _, r := range []Report{r, {}, {Vantage: "m1", Opinions: make([]Opinion, 2)}} {

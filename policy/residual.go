@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// What a node remembers of who comes to which address: not in State, and not for long.
+// Limits on the observations of client traffic. Each node keeps its own for a short time, outside State.
 const (
 	ObservationsKept = Duration(24 * time.Hour)
-	MaxObservations  = 100_000 // cells that one node keeps: about 25 MiB
-	MaxObserveBatch  = 10_000  // observations of one call
+	MaxObservations  = 100_000 // aggregated entries on one node: about 25 MiB
+	MaxObserveBatch  = 10_000  // observations in one request
 )
 
-// Observation is that clients were seen to come to something.
+// Observation records that a log saw clients reach an endpoint or service.
 type Observation struct {
 	At       time.Time
 	Client   netip.Prefix // a /24 of IPv4 or a /56 of IPv6, or wider
-	Endpoint string       // "endpoint/web/a", an address or a host name; "": only the service is known
+	Endpoint string       // "endpoint/web/a", an address or a host name; "" if only the service is known
 	Service  string       // "www.example.com"
 	Count    int
-	Source   string // whose log
+	Source   string // the name of the log
 }
 
-// ClientPrefix is what is kept of a client: no more than a /24 of IPv4 or a /56 of IPv6.
+// ClientPrefix truncates a client's prefix to at most /24 for IPv4 or /56 for IPv6.
 func ClientPrefix(p netip.Prefix) netip.Prefix {
 	a, bits := p.Addr().WithZone(""), p.Bits()
 	if a.Is4In6() && bits >= 96 {
@@ -37,18 +37,18 @@ func ClientPrefix(p netip.Prefix) netip.Prefix {
 	return netip.PrefixFrom(a, bits).Masked()
 }
 
-// ResidualQuery asks who came after a time to something that was drained.
+// ResidualQuery asks which clients still reached drained endpoints during a period.
 type ResidualQuery struct {
-	Since    time.Time `json:"since"`          // by the wall clock, which logs go by
-	Until    time.Time `json:"until,omitzero"` // zero: now
-	Names    []string  `json:"names"`          // ids, addresses and host names of the endpoints
-	Services []string  `json:"services"`       // that any client counts for; none: only what names an endpoint
+	Since    time.Time `json:"since"`          // by the wall clock, as in logs
+	Until    time.Time `json:"until,omitzero"` // zero for now
+	Names    []string  `json:"names"`          // IDs, addresses and host names of the endpoints
+	Services []string  `json:"services"`       // services for which every client counts; if empty, only observations of an endpoint count
 }
 
-// Residual is the clients of one prefix that came to one thing.
+// Residual is the traffic from one client prefix to one drained destination.
 type Residual struct {
 	Client  netip.Prefix `json:"client"`
-	To      string       `json:"to"` // as it was observed
+	To      string       `json:"to"` // the destination, as named in the observation
 	Source  string       `json:"source"`
 	Count   int          `json:"count"`
 	First   time.Time    `json:"first"`
@@ -57,15 +57,15 @@ type Residual struct {
 	ASN     uint32       `json:"asn,omitempty"`
 }
 
-// Residuals is what the nodes that could be asked have seen.
+// Residuals is the answer to a ResidualQuery, merged from the reachable nodes.
 type Residuals struct {
 	Items   []Residual
 	Missing []string
-	// Measured says that every node answered, and that a log which has named the targets has entries for the period.
+	// Measured is true if every node answered, and a log that has named the targets has entries for the period.
 	Measured bool
 }
 
-// NamesOf lists what observations may call an endpoint: its id, its addresses, its host name.
+// NamesOf returns the names by which observations can refer to an endpoint: its ID, its addresses and its host name.
 func (s *State) NamesOf(id string) (names []string) {
 	names = append(names, id)
 	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")

@@ -8,26 +8,27 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Bounds on host names outside the zones here.
+// Limits on external host names, which are those outside the hosted zones.
 const (
-	MaxResolutions = 500  // names that one document may have resolved
-	MaxResolved    = 16   // addresses of a family that are kept of a name: the first in order
-	MaxResolvedTTL = 3600 // seconds; a longer one counts as this, so that nothing older is answered
+	MaxResolutions = 500  // names that one configuration may need resolved
+	MaxResolved    = 16   // addresses kept per name and family: the first in sorted order
+	MaxResolvedTTL = 3600 // seconds; longer TTLs are capped, so that no older data is served
 )
 
-// Resolution is what a host name outside the zones here stands for, as the vantages agree. Endpoints with resolve:
-// flatten are answered by it.
+// Resolution holds the addresses of an external host name, as agreed by the vantages. Endpoints with resolve: flatten
+// are answered from it.
 type Resolution struct {
 	Name      Name         `json:"name"`
-	Addresses []netip.Addr `json:"addresses,omitempty"` // IPv4 first, in order; none when it was never resolved
-	TTL       uint32       `json:"ttl,omitempty"`       // the longest that the vantages were given lately, in seconds
-	At        int64        `json:"at"`                  // State's clock when the addresses, or the TTL, became these
-	Quick     int          `json:"quick,omitempty"`     // changes of the addresses that each came soon after the one before
-	Failing   int64        `json:"failing,omitempty"`   // State's clock since when too few vantages get an answer; 0: they do
-	Error     string       `json:"error,omitempty"`     // why, when it began to fail
+	Addresses []netip.Addr `json:"addresses,omitempty"` // sorted, IPv4 first; empty if the name has never resolved
+	TTL       uint32       `json:"ttl,omitempty"`       // the longest that the vantages saw recently, in seconds
+	At        int64        `json:"at"`                  // state clock at the last change of Addresses or TTL
+	Quick     int          `json:"quick,omitempty"`     // number of address changes in quick succession
+	Failing   int64        `json:"failing,omitempty"`   // state clock since which too few vantages get an answer; otherwise 0
+	Error     string       `json:"error,omitempty"`     // the error when it began to fail
 }
 
-// Trouble says that the name cannot be resolved, since when and why, and what is answered; "" when it can be.
+// Trouble describes since when and why the name fails to resolve, and what is served meanwhile. It returns "" if the
+// name resolves.
 func (r *Resolution) Trouble() string { return r.trouble().String() }
 
 func (r *Resolution) trouble() (text message.Text) {
@@ -41,17 +42,17 @@ func (r *Resolution) trouble() (text message.Text) {
 	return text
 }
 
-// Resolved is a Resolution for programs.
+// Resolved is a Resolution as the API returns it.
 type Resolved struct {
 	Name         string       `json:"name"`
-	Addresses    []netip.Addr `json:"addresses"` // that are answered; none as long as it was never resolved
+	Addresses    []netip.Addr `json:"addresses"` // the addresses served; empty if the name has never resolved
 	TTL          uint32       `json:"ttl"`
-	Since        time.Time    `json:"since,omitzero"`        // of the addresses and the TTL
-	FailingSince time.Time    `json:"failingSince,omitzero"` // zero while it can be resolved
+	Since        time.Time    `json:"since,omitzero"`        // last change of Addresses or TTL
+	FailingSince time.Time    `json:"failingSince,omitzero"` // zero while the name resolves
 	Problem      string       `json:"problem,omitempty"`     // with failingSince
 }
 
-// Show is the resolution for programs.
+// Show converts the resolution to its API form.
 func (r *Resolution) Show() *Resolved {
 	v := &Resolved{Name: r.Name.String(), Addresses: append([]netip.Addr{}, r.Addresses...), TTL: r.TTL, Problem: r.Trouble()}
 	if r.At != 0 {
@@ -63,7 +64,7 @@ func (r *Resolution) Show() *Resolved {
 	return v
 }
 
-// set is the addresses of a family as records, with a TTL of at most so much.
+// addressSet returns the addresses of one family as an RRset whose TTL is at most ttl.
 func (r *Resolution) set(k AnswerKind, ttl uint32) RRset {
 	set := RRset{Type: k.Type(), TTL: min(ttl, r.TTL)}
 	for _, a := range r.Addresses {
@@ -74,8 +75,8 @@ func (r *Resolution) set(k AnswerKind, ttl uint32) RRset {
 	return set
 }
 
-// Outside says which name the vantages have to resolve for the addresses of a host name: itself, or what
-// the CNAMEs in the zones here lead to. It is "" when the zones here hold the addresses, or can have none.
+// Outside returns the external name that the vantages must resolve to flatten host: host itself, or the end of its
+// CNAME chain in the hosted zones. It returns "" if the hosted zones hold the addresses, or show that there are none.
 func (s *State) Outside(host Name) Name {
 	if t, err := s.follow(host); err == nil && t.away != nil {
 		return t.name
@@ -83,7 +84,8 @@ func (s *State) Outside(host Name) Name {
 	return ""
 }
 
-// OutsideNames lists what the vantages resolve: for every endpoint with resolve: flatten, the name that Outside says. In order, each once.
+// OutsideNames returns the external names that the vantages must resolve for all endpoints with resolve: flatten,
+// sorted and without duplicates.
 func (s *State) OutsideNames() []Name {
 	var list []Name
 	if s.Feature < FeatureRoles {
@@ -102,7 +104,8 @@ func (s *State) OutsideNames() []Name {
 	return slices.Compact(list)
 }
 
-// ResolutionOf is what is known of the host name of an endpoint whose addresses the vantages find out.
+// ResolutionOf returns the resolution of an endpoint's external host name. The result is false if the vantages do not
+// resolve the endpoint.
 func (s *State) ResolutionOf(e *Endpoint) (Resolution, bool) {
 	if !e.Flattens() || s.Feature < FeatureRoles {
 		return Resolution{}, false

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Host names outside the zones here have the addresses that the vantages found, from the level on that knows them.
+// From FeatureRoles on, external host names flatten to the addresses that the vantages resolved.
 func TestFlattenOutside(t *testing.T) {
 	s := NewState()
 	z := zoneOf(t, "example.com", "@ x NS ns", "out xx CNAME db.example.net.", "cut x NS ns", "none x TXT -")
@@ -27,7 +27,7 @@ func TestFlattenOutside(t *testing.T) {
 	record("gone.example.net")
 	for _, c := range []struct {
 		level            int
-		host, want, wait string // wait is the name that the vantages resolve
+		host, want, wait string // wait is the name that the vantages must resolve
 	}{
 		{FeatureRestore, "db.example.net", "db.example.net is not in any hosted zone", "db.example.net"},
 		{FeatureRoles, "db.example.net", "A 250 2, AAAA 250 1", "db.example.net"},

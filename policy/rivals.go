@@ -2,28 +2,29 @@ package policy
 
 import "slices"
 
-// Rivals is what a control covers, and which others stand against it there.
+// Rivals describes the endpoints that a control covers, and the other controls that it competes with on them.
 type Rivals struct {
-	Count        int       // endpoints that it covers
-	Endpoints    []Covered // MaxCovered of them at most
-	Overrides    []string  // ids of those that do not count where both cover an endpoint
+	Count        int       // number of endpoints covered
+	Endpoints    []Covered // at most MaxCovered of them
+	Overrides    []string  // IDs of the controls that this one overrides on some endpoint
 	OverriddenBy []string
 }
 
-// MaxCovered is how many endpoints Rivals names.
+// MaxCovered is the maximum number of endpoints listed for one control.
 const MaxCovered = 100
 
 // Covered is an endpoint that a control covers.
 type Covered struct {
 	Endpoint     string
 	Measured     Status
-	OverriddenBy string // the control that counts in its stead, or ""
+	OverriddenBy string // ID of the control that takes precedence, or ""
 }
 
-// Rivals looks at all controls at once, by id: those that act, and what the others would cover.
+// Rivals returns the coverage and overlaps of every control, by ID. For an inactive control, it lists the endpoints
+// that the control would cover.
 func (s *State) Rivals() map[string]Rivals {
 	found := map[string]*Rivals{}
-	own := map[string]bool{} // services with controls of their own
+	own := map[string]bool{} // services that a control targets directly
 	for id, c := range s.Controls.All {
 		found[id] = &Rivals{}
 		t, err := ParseTarget(c.Target)
@@ -59,7 +60,8 @@ func (s *State) Rivals() map[string]Rivals {
 	return list
 }
 
-// rivals looks at the endpoints as one service uses them, or with "" at all as the others do.
+// collectOverlaps adds to found the overlaps on the pools in used, as one service sees them. With service "" and used
+// nil, it does so for all pools, without the controls that target a service.
 func (s *State) rivals(found map[string]*Rivals, service string, used map[string]bool) {
 	f := s.Forces(service)
 	for name, o := range s.Pools.Refs {
@@ -70,7 +72,7 @@ func (s *State) rivals(found map[string]*Rivals, service string, used map[string
 			e := &o.Spec.Endpoints[i]
 			f.weigh(&o.Spec, e, func(c *Control, by string) {
 				r := found[c.ID]
-				if t, _ := ParseTarget(c.Target); (t.Kind == "service") == (service != "") { // those of everybody were counted without a service
+				if t, _ := ParseTarget(c.Target); (t.Kind == "service") == (service != "") { // the other controls were counted in the pass without a service
 					r.cover(s, &o.Spec, e, by)
 				}
 				if other := found[by]; other != nil {
@@ -81,6 +83,7 @@ func (s *State) rivals(found map[string]*Rivals, service string, used map[string
 	}
 }
 
+// addEndpoint counts a covered endpoint, and lists it unless the list is full.
 func (r *Rivals) cover(s *State, pool *Pool, e *Endpoint, by string) {
 	if r.Count++; r.Count <= MaxCovered {
 		r.Endpoints = append(r.Endpoints, Covered{EndpointID(pool.Name, e.Name), s.Health(pool, e, nil).Status, by})

@@ -7,62 +7,63 @@ import (
 	"time"
 )
 
-// Whom safety rules bind (SafetyRule.AppliesTo).
+// The values of SafetyRule.AppliesTo.
 const (
 	ForOperator   = "operator"
 	ForDrill      = "drill"
 	ForAutomation = "automation" // from FeatureDrill
 )
 
-// Bounds of safety rules.
+// Limits on safety rules.
 const (
 	MaxSafetyRules = 1000
 	MaxMinBetween  = Duration(24 * time.Hour)
 )
 
-// SafetyRule is what no operator's change and no drill may break. It may ask for
-// several things; each is asked for. All but AtLeast.Regions came with FeatureDrill.
+// SafetyRule is an invariant that operators' changes and drills must not break. If it sets several requirements, all of
+// them apply. All but AtLeast.Regions need FeatureDrill.
 type SafetyRule struct {
 	Name    string `json:"name"`
 	Service Name   `json:"service,omitempty"` // default every service
-	// Overall has AtLeast count what all services have together, instead of each by itself.
+	// Overall makes AtLeast count across all services, instead of for each service.
 	Overall bool     `json:"overall,omitempty"`
-	AtLeast *AtLeast `json:"atLeast,omitempty"` // what must stay undrained
-	AtMost  *AtMost  `json:"atMost,omitempty"`  // what may be drained at once
-	// NeverTogether are targets of which never more than one is drained.
+	AtLeast *AtLeast `json:"atLeast,omitempty"` // the minimum that must stay undrained
+	AtMost  *AtMost  `json:"atMost,omitempty"`  // the maximum that may be drained at once
+	// NeverTogether lists targets of which at most one may be drained.
 	NeverTogether []string `json:"neverTogether,omitempty"`
-	// Gate is a switch: controls that the rule is about change only while it is on.
+	// Gate names a switch. The controls that the rule covers can change only while it is on.
 	Gate string `json:"gate,omitempty"`
-	// TwoPeople asks that somebody else has thrown the switch than who changes the control.
+	// TwoPeople requires that the switch was set by a different actor than the one who changes the control.
 	TwoPeople bool `json:"twoPeople,omitempty"`
-	// MinBetween is the time between changes of controls that the rule is about.
+	// MinBetween is the minimum time between changes of the controls that the rule covers.
 	MinBetween Duration `json:"minBetween,omitempty"`
-	// Freeze are windows in which no control that the rule is about begins.
+	// Freeze lists periods in which no control that the rule covers may start.
 	Freeze []Freeze `json:"freeze,omitempty"`
-	// Targets narrow down which controls Gate, MinBetween and Freeze are about: those that
-	// share an endpoint with one of them. Default all, or those that share one with Service.
+	// Targets limits Gate, MinBetween and Freeze to controls that share an endpoint with one of these targets. By
+	// default they cover all controls, or those that share an endpoint with Service.
 	Targets   []string `json:"targets,omitempty"`
 	AppliesTo []string `json:"appliesTo,omitempty"` // default ForOperator and ForDrill
 }
 
-// AtLeast is a floor under what a service keeps.
+// AtLeast is the minimum that a service must keep undrained.
 type AtLeast struct {
 	Regions   int `json:"regions,omitempty"`   // regions with an undrained endpoint
-	Providers int `json:"providers,omitempty"` // providers of regions with one
-	// Capacity is the undrained share of the declared capacity of its pools and regions; of
-	// the weights of its endpoints when some has no declared capacity.
+	Providers int `json:"providers,omitempty"` // providers with an undrained endpoint
+	// Capacity is the undrained percentage of the declared capacity of the service's pools and regions. If any of them
+	// declares none, endpoint weights are used instead.
 	Capacity Percent `json:"capacity,omitempty"`
 	// Healthy leaves out endpoints that are down, as if they were drained. It needs FeatureFailover.
 	Healthy bool `json:"healthy,omitempty"`
 }
 
-// AtMost is a bound on what is drained at once. A thing is drained when each of its endpoints is.
+// AtMost limits how many regions, providers, availability zones or pools are drained at once. One counts as drained if
+// all its endpoints are.
 type AtMost struct {
 	Drained int    `json:"drained"`
 	Of      string `json:"of,omitempty"` // "region" (default), "provider", "az" or "pool"
 }
 
-// OfOrRegion is what is counted.
+// OfOrRegion returns Of, or "region" if it is unset.
 func (a *AtMost) OfOrRegion() string {
 	if a.Of == "" {
 		return "region"
@@ -70,18 +71,18 @@ func (a *AtMost) OfOrRegion() string {
 	return a.Of
 }
 
-// Freeze is a window of time, in UTC: from one moment to another, or from one time of
-// day to another on some days of the week.
+// Freeze is a period in UTC during which a safety rule blocks new controls. It lies between two timestamps, or between
+// two times of day on some weekdays.
 type Freeze struct {
 	From string   `json:"from"`           // RFC 3339, or HH:MM
-	To   string   `json:"to"`             // likewise; a time of day that is not after From is on the day after
-	Days []string `json:"days,omitempty"` // "mon" to "sun", that the window begins on; default every day
+	To   string   `json:"to"`             // same format; a time of day that is not after From is on the next day
+	Days []string `json:"days,omitempty"` // "mon" to "sun": the days on which it begins; default every day
 }
 
-// weekdays are the days of Freeze.Days, as time.Weekday counts them.
+// freezeDays lists the values of Freeze.Days, indexed by time.Weekday.
 var weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
-// timeOfDay reads HH:MM, up to 24:00.
+// parseFreezeTime parses HH:MM, up to 24:00, into the time since midnight.
 func timeOfDay(text string) (time.Duration, bool) {
 	var h, m int
 	if n, err := fmt.Sscanf(text, "%02d:%02d", &h, &m); n != 2 || err != nil || len(text) != 5 || h < 0 || m < 0 || m > 59 || h*60+m > 24*60 {
@@ -90,7 +91,7 @@ func timeOfDay(text string) (time.Duration, bool) {
 	return time.Duration(h)*time.Hour + time.Duration(m)*time.Minute, true
 }
 
-// Until is when the window ends that a moment is in.
+// Until reports whether at is within the freeze, and if so, returns its end.
 func (f Freeze) Until(at time.Time) (end time.Time, in bool) {
 	at = at.UTC()
 	from, daily := timeOfDay(f.From)
@@ -103,7 +104,7 @@ func (f Freeze) Until(at time.Time) (end time.Time, in bool) {
 	if to <= from {
 		to += 24 * time.Hour
 	}
-	today := at.Truncate(24 * time.Hour) // days of UTC have 24 hours
+	today := at.Truncate(24 * time.Hour) // a UTC day always has 24 hours
 	for _, day := range []time.Time{today, today.Add(-24 * time.Hour)} {
 		if len(f.Days) > 0 && !slices.Contains(f.Days, weekdays[day.Weekday()]) {
 			continue
@@ -115,7 +116,7 @@ func (f Freeze) Until(at time.Time) (end time.Time, in bool) {
 	return time.Time{}, false
 }
 
-// String is the window in words.
+// String describes the period in words.
 func (f Freeze) String() string {
 	text := f.From + " to " + f.To
 	if _, daily := timeOfDay(f.From); !daily {
@@ -127,7 +128,7 @@ func (f Freeze) String() string {
 	return text + " UTC on " + strings.Join(f.Days, ", ")
 }
 
-// Binds says whether the rule is for somebody: ForOperator, ForDrill or ForAutomation.
+// Binds reports whether the rule applies to a kind of actor: ForOperator, ForDrill or ForAutomation.
 func (r *SafetyRule) Binds(who string) bool {
 	if len(r.AppliesTo) == 0 {
 		return who == ForOperator || who == ForDrill
@@ -135,12 +136,12 @@ func (r *SafetyRule) Binds(who string) bool {
 	return slices.Contains(r.AppliesTo, who)
 }
 
-// Guards says whether the rule is about a service.
+// Guards reports whether the rule covers the service.
 func (r *SafetyRule) Guards(s *Service) bool {
 	return r.Service == "" || slices.Contains(s.Owners(), r.Service)
 }
 
-// Wants is what the rule asks for, in words: a clause for each thing.
+// Wants describes the rule's requirements in words, one clause for each.
 func (r *SafetyRule) Wants() []string {
 	var list []string
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
@@ -180,6 +181,7 @@ func (r *SafetyRule) Wants() []string {
 	return list
 }
 
+// plural formats a count with a noun, adding "s" unless n is 1.
 func plural(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
@@ -190,7 +192,7 @@ func plural(n int, what string) string {
 // CountsHealth reports whether the rule's minimum counts only healthy endpoints.
 func (r *SafetyRule) CountsHealth() bool { return r.AtLeast != nil && r.AtLeast.Healthy }
 
-// later says whether the rule has anything in it that came with FeatureDrill.
+// usesDrillLevel reports whether the rule has a setting that needs FeatureDrill.
 func (r *SafetyRule) later() bool {
 	return r.Overall || r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.TwoPeople || r.MinBetween != 0 || len(r.Freeze) > 0 ||
 		len(r.Targets) > 0 || slices.Contains(r.AppliesTo, ForAutomation) || r.AtLeast != nil && (r.AtLeast.Providers != 0 || r.AtLeast.Capacity != 0)

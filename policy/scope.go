@@ -2,22 +2,23 @@ package policy
 
 import "strings"
 
-// Scopes limit what a caller may change: "zone/example.com", "service/www.example.com",
-// "region/us-east", "pool/web". Without any nothing is limited. What may be read is the role's alone.
+// Scopes limits the objects that a caller may change: "zone/example.com", "service/www.example.com", "region/us-east",
+// "pool/web". An empty list sets no limit. Read access depends only on the role.
 //
-// "KIND/*" is every object of a kind. Of zones and services "*.example.com" is whatever is below
-// example.com, itself not; of regions and pools "us-*" is whatever begins so.
+// "KIND/*" matches every object of a kind. For zones and services, "*.example.com" matches all names below example.com,
+// but not example.com itself. For regions and pools, "us-*" matches a prefix.
 //
 // From FeatureGrants, "secret/db" lets the caller use that secret in the objects that its other scopes cover.
 type Scopes []string
 
-// MaxScopes is how many one caller may have, not counting those for secrets.
+// MaxScopes is the maximum number of scopes of one caller, not counting those for secrets.
 const MaxScopes = 100
 
 // IsSecretScope reports whether a scope grants secrets.
 func IsSecretScope(scope string) bool { return strings.HasPrefix(scope, "secret/") }
 
-// CheckScopes refuses scopes that are none, and those of a role that changes nothing or everything.
+// CheckScopes returns an error if a scope is malformed, or if the role cannot have scopes. Only operators and editors
+// can.
 func CheckScopes(role string, scopes Scopes) error { return CheckScopesAt(FeatureLevel, role, scopes) }
 
 // CheckScopesAt is like CheckScopes, but accepts only the scopes of a feature level.
@@ -45,14 +46,14 @@ func CheckScopesAt(level int, role string, scopes Scopes) error {
 	return p.Err("the scopes are not valid")
 }
 
-// scope is what one of them allows: one name, or with below or prefix many.
+// scope is one parsed element of Scopes.
 type scope struct {
 	kind  string
 	every bool
-	name  Name   // of zones and services
-	below bool   // what is below name, and not name
-	label string // of regions and pools
-	begin bool   // what begins with label
+	name  Name   // for zones and services
+	below bool   // matches the names below name, but not name itself
+	label string // for regions, pools and secrets
+	begin bool   // label is a prefix
 }
 
 func parseScope(level int, text string) (s scope, err error) {
@@ -108,8 +109,8 @@ func (s scope) has(kind, object string) bool {
 	return n == s.name
 }
 
-// Allow says whether an object may be changed. An availability zone is in its region; an endpoint in
-// its pool, and in the region that it has in the state. Whatever is of another kind is in no scope.
+// Allow reports whether the scopes allow changing an object. An availability zone belongs to its region. An endpoint
+// belongs to its pool, and to the region that it has in s. Objects of other kinds are in no scope.
 func (l Scopes) Allow(s *State, object string) bool {
 	if len(l) == 0 {
 		return true

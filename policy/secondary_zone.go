@@ -35,13 +35,13 @@ type PrimaryTLS struct {
 	ClientCertificate *SecretRef `json:"clientCertificate,omitempty"`
 }
 
-// ID is the zone's name as text.
+// ID returns the zone's name as text.
 func (z *SecondaryZone) ID() string { return z.Name.String() }
 
-// RecordLimit is the most records that a zone may have.
+// RecordLimit returns the maximum number of records that the zone may have.
 func (z *SecondaryZone) RecordLimit() int { return cmp.Or(z.MaxRecords, MaxFetchedRecords) }
 
-// Addresses are the primaries with their ports.
+// Addresses returns the addresses of the primaries, with the default port where none is given.
 func (z *SecondaryZone) Addresses() []netip.AddrPort {
 	port := uint16(53)
 	if z.TLS != nil {
@@ -66,7 +66,7 @@ func (z *SecondaryZone) AcceptsNotify(from netip.Addr, key Name) bool {
 		slices.ContainsFunc(z.AllowNotify, func(p netip.Prefix) bool { return p.Contains(from) })
 }
 
-// Secrets lists the secrets that the zone refers to, by JSON pointer.
+// Secrets iterates over the secrets that the zone refers to, each with its JSON pointer.
 func (z *SecondaryZone) Secrets() iter.Seq2[string, *SecretRef] {
 	return func(yield func(string, *SecretRef) bool) {
 		if z.TLS == nil {

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Secret is a credential at rest: sealed by the node that took the request,
-// opened only by nodes that use it, never by the state machine.
+// Secret is a stored credential. The node that receives it seals it, and only nodes that use it unseal it. The state
+// machine never does.
 type Secret struct {
 	Name   string `json:"name"`
 	Sealed []byte `json:"sealed"` // nonce and XChaCha20-Poly1305 ciphertext under the cluster's key, with the name as associated data
-	// Binding limits its uses; nil means no limit. From FeatureGrants. It is never changed, only replaced.
+	// Binding limits its uses; nil means no limit. From FeatureGrants. It is never modified, only replaced.
 	Binding *SecretBinding `json:"binding,omitempty"`
 }
 
@@ -20,22 +20,22 @@ type SecretBinding struct {
 	Destinations []string `json:"destinations,omitempty"` // networks, hosts or URLs
 }
 
-// Cluster is what the first node wrote when it made the cluster.
+// Cluster holds the cluster's identity, written at bootstrap, and its cluster-wide keys and login settings.
 type Cluster struct {
 	ID    string `json:"id"`              // random, checked on every connection between nodes
 	CA    []byte `json:"ca,omitempty"`    // certificate of the cluster's authority, DER
 	CAKey []byte `json:"caKey,omitempty"` // its private key, sealed like a Secret named "cluster-ca"
-	// JoinKeys are sealed verifiers of the tokens a joining node may use, by token id.
+	// JoinKeys holds sealed verifiers of the tokens that a joining node may use, by token ID.
 	JoinKeys map[string][]byte `json:"joinKeys,omitempty"`
-	// Cookies is the keys of DNS cookies; nil before the first. It is never changed, only replaced.
+	// Cookies holds the DNS cookie keys, and is nil before the first. It is never modified, only replaced.
 	Cookies *Cookies `json:"cookies,omitempty"`
-	// OIDC is how people log in with a provider; nil: they do not. It is never changed, only replaced.
+	// OIDC holds the OpenID Connect settings, and is nil if there are none. It is never modified, only replaced.
 	OIDC *OIDC `json:"oidc,omitempty"`
 }
 
-// Member is a node of the cluster, which is also a vantage, or an agent, which is nothing else.
+// Member is a node or an agent of the cluster. Both are vantages; an agent is nothing more.
 type Member struct {
-	ID      string   `json:"id"`   // random Raft server id
+	ID      string   `json:"id"`   // random Raft server ID
 	Node    string   `json:"node"` // label from the node's configuration
 	Region  string   `json:"region,omitempty"`
 	Cluster string   `json:"cluster"` // address of the cluster port
@@ -43,13 +43,14 @@ type Member struct {
 	DNS     []string `json:"dns,omitempty"`
 	Feature int      `json:"feature"` // highest feature level the node can apply
 	Voter   bool     `json:"voter"`
-	Agent   bool     `json:"agent,omitempty"`  // a vantage alone: no DNS, no API, no part in Raft
-	Budget  int      `json:"budget,omitempty"` // probes a second that it is given at the most; 0: any
-	// Absent says that an agent was silent for too long: it counts in no quorum until it is heard again. From FeatureRestore.
+	Agent   bool     `json:"agent,omitempty"`  // it only probes: no DNS, no API, no part in Raft
+	Budget  int      `json:"budget,omitempty"` // maximum probes a second; 0 for no limit
+	// Absent marks an agent that has been silent for too long. It counts in no quorum until it reports again. From
+	// FeatureRestore.
 	Absent bool `json:"absent,omitempty"`
 }
 
-// Check says what is wrong with what a member says of itself.
+// Check validates the description that a member gives of itself.
 func (m Member) Check() error {
 	if err := CheckLabel(m.Node); err != nil {
 		return Errorf(Invalid, "the member's label: %v", err)
@@ -76,7 +77,7 @@ func (m Member) Check() error {
 	return nil
 }
 
-// ClusterStatus is what one node knows of the cluster now.
+// ClusterStatus is one node's current view of the cluster.
 type ClusterStatus struct {
 	Node     string         `json:"node"`
 	ID       string         `json:"id"`
@@ -86,55 +87,55 @@ type ClusterStatus struct {
 	Commit   uint64         `json:"commit"`
 	Applied  uint64         `json:"applied"`
 	Problem  string         `json:"problem,omitempty"` // why Raft is not running or not applying
-	Amiss                   // what this node does alone, and what is amiss with members
-	Spare    *Spare         `json:"spare,omitempty"` // an earlier version does not say
+	Amiss                   // this node's alarms, and those about other members
+	Spare    *Spare         `json:"spare,omitempty"` // nil from older versions
 	Notes    []string       `json:"notes,omitempty"` // risks that affect nothing yet
-	StateAge Duration       `json:"stateAge"`        // since this node last heard of a leader
+	StateAge Duration       `json:"stateAge"`        // time since this node last heard from a leader
 	Members  []MemberStatus `json:"members"`
-	// Authority is that of the cluster's own, which signs the certificates of its members.
+	// Authority describes the certificate of the cluster's CA, which signs the members' certificates.
 	Authority *NodeCertificate `json:"authority,omitempty"`
-	Feature   *FeatureStatus   `json:"feature,omitempty"` // nil: this node has no state yet
+	Feature   *FeatureStatus   `json:"feature,omitempty"` // nil if this node has no state yet
 }
 
-// MemberStatus is a member as seen from the node that was asked.
+// MemberStatus is a member as seen from the responding node.
 type MemberStatus struct {
 	Member
 	Reachable bool     `json:"reachable"`
 	Applied   uint64   `json:"applied,omitempty"`
 	Published Position `json:"published,omitzero"`
-	Hash      string   `json:"hash,omitempty"` // of the state at Applied, to compare (I-15)
-	LastHeard Duration `json:"lastHeard"`      // since its last report
-	// What follows a member of an earlier version does not say.
-	Amiss                        // with that member, by its own account
+	Hash      string   `json:"hash,omitempty"` // state hash at Applied, for comparison (I-15)
+	LastHeard Duration `json:"lastHeard"`      // time since its last report
+	// Members that run older versions leave the following fields empty.
+	Amiss                        // as reported by that member
 	Version     string           `json:"version,omitempty"` // of the binary it runs
-	Clock       *ClockDifference `json:"clock,omitempty"`   // nil for the node that was asked
+	Clock       *ClockDifference `json:"clock,omitempty"`   // nil for the responding node
 	Certificate *NodeCertificate `json:"certificate,omitempty"`
 }
 
-// ClockDifference is how far a member's wall clock is ahead of that of the node that was asked.
+// ClockDifference is how far a member's wall clock is ahead of the responding node's.
 type ClockDifference struct {
-	Difference  Duration `json:"difference"`  // under zero when it is behind
-	Uncertainty Duration `json:"uncertainty"` // half of the round trip: the difference is within it either way
-	Off         bool     `json:"off"`         // it is more than clocks may differ, whatever the uncertainty
+	Difference  Duration `json:"difference"`  // negative if it is behind
+	Uncertainty Duration `json:"uncertainty"` // half the round trip: the maximum error of Difference
+	Off         bool     `json:"off"`         // the difference exceeds the allowed skew, even allowing for Uncertainty
 }
 
-// NodeCertificate is when a certificate of the cluster port runs out.
+// NodeCertificate describes the expiry of a certificate used on the cluster port.
 type NodeCertificate struct {
 	Expires time.Time `json:"expires"`
-	Soon    bool      `json:"soon"` // sooner than it would if all went well
+	Soon    bool      `json:"soon"` // it expires sooner than normal renewal would allow
 }
 
-// Position orders views: a later one never gives way to an earlier one.
+// Position orders the states and views that a node publishes. A node never replaces a later one with an earlier one.
 type Position struct {
 	Epoch      uint64 `json:"epoch"`
 	Index      uint64 `json:"index"`
 	Generation uint64 `json:"generation"`
 }
 
-// Position is where a state is in the order of changes.
+// Position returns the state's place in the order of changes.
 func (s *State) Position() Position { return Position{Epoch: s.Epoch, Index: s.Index} }
 
-// Before says whether p is older than q.
+// Before reports whether p is older than q.
 func (p Position) Before(q Position) bool {
 	if p.Epoch != q.Epoch {
 		return p.Epoch < q.Epoch

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// serialFromEnd is where the serial starts in an SOA record, counted from its end (RFC 1035 section 3.3.13).
+// serialFromEnd is the offset of the serial from the end of SOA RDATA (RFC 1035 section 3.3.13).
 const serialFromEnd = 20
 
-// Serial is the serial in the zone's own SOA record, or 0 if it has none.
+// Serial returns the serial in the zone's own SOA record, or 0 if it has none.
 func (z *Zone) Serial() uint32 {
 	soa := z.SOA()
 	if soa == nil || len(soa.Data[0]) < serialFromEnd {
@@ -18,8 +18,8 @@ func (z *Zone) Serial() uint32 {
 	return binary.BigEndian.Uint32(soa.Data[0][len(soa.Data[0])-serialFromEnd:])
 }
 
-// ServedApex is the record sets that are served at a zone's apex: its own, with the serial of its Edition and the keys
-// of its Signing. Do not change them.
+// ServedApex returns the RRsets that are served at a zone's apex: its own, with the managed serial and the DNSSEC keys
+// filled in. The caller must not modify them.
 func (s *State) ServedApex(z *Zone) []RRset {
 	apex := z.Owner(z.Name)
 	if apex == nil {

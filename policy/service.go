@@ -4,7 +4,7 @@ import (
 	"iter"
 )
 
-// Service is a steered owner name in a zone, or several that are steered alike.
+// Service is a steered DNS name, or several names that share their steering.
 type Service struct {
 	Name       Name        `json:"name,omitempty"`
 	Names      []Name      `json:"names,omitempty"`
@@ -12,14 +12,14 @@ type Service struct {
 	Steer      Steering    `json:"steer"`
 	LastResort *LastResort `json:"lastResort,omitempty"` // of the whole tree; default all
 	Families   string      `json:"families,omitempty"`   // "together" (default) or "independent"
-	Sticky     *Sticky     `json:"sticky,omitempty"`     // a client keeps its answer; default a draw for each query
+	Sticky     *Sticky     `json:"sticky,omitempty"`     // keeps a client on one endpoint; by default each query draws at random
 	Answers    int         `json:"answers,omitempty"`    // endpoints in one answer; 1 to MaxAnswers, default 1
 }
 
-// DefaultTTL is a service's TTL when it states none, in seconds (A-12).
+// DefaultTTL is the TTL of a service that sets none, in seconds (A-12).
 const DefaultTTL = 60
 
-// Owners are the names the service steers.
+// Owners returns the names that the service steers.
 func (s *Service) Owners() []Name {
 	if s.Name != "" {
 		return append([]Name{s.Name}, s.Names...)
@@ -27,7 +27,7 @@ func (s *Service) Owners() []Name {
 	return s.Names
 }
 
-// ID is the service's first name, by which it is merged and addressed.
+// ID returns the service's first name, which identifies it in merges and in the API.
 func (s *Service) ID() string {
 	if o := s.Owners(); len(o) > 0 {
 		return o[0].String()
@@ -35,7 +35,7 @@ func (s *Service) ID() string {
 	return ""
 }
 
-// TTLRange is the most and the least that its answers may be kept for, in seconds.
+// TTLRange returns the service's maximum and minimum TTL, or the default.
 func (s *Service) TTLRange() TTL {
 	if s.TTL == nil {
 		return TTL{DefaultTTL, DefaultTTL}
@@ -43,13 +43,13 @@ func (s *Service) TTLRange() TTL {
 	return *s.TTL
 }
 
-// PoolsOf goes through the pools that a service's tree names, templates and
-// last resorts followed, depth first, with repetition.
+// PoolsOf iterates depth first over the pools in a service's tree, including those in templates and last resorts. A
+// pool may appear more than once.
 func (s *State) PoolsOf(svc *Service) iter.Seq[string] {
 	return poolsOf(svc, s.Template)
 }
 
-// PoolsOf is State.PoolsOf for a document that is in no State.
+// PoolsOf is like [State.PoolsOf], but uses the document's templates.
 func (c *Config) PoolsOf(svc *Service) iter.Seq[string] {
 	return poolsOf(svc, func(name string) *Steering {
 		for i := range c.Templates {
@@ -61,7 +61,7 @@ func (c *Config) PoolsOf(svc *Service) iter.Seq[string] {
 	})
 }
 
-// Template finds a template's tree, or gives nil.
+// Template returns the tree of the named template, or nil.
 func (s *State) Template(name string) *Steering {
 	if o, ok := s.Templates.Get(name); ok {
 		return &o.Spec.Steer
@@ -80,8 +80,8 @@ func poolsOf(svc *Service, template func(string) *Steering) iter.Seq[string] {
 	}
 }
 
-// Under is a template's tree in the place of the branch that names it, whose
-// last resort takes the place of the tree's own.
+// Under returns the template tree s as it is used by the branch named, which refers to it. That branch's last resort,
+// if any, replaces the template's.
 func (s *Steering) Under(named *Steering) *Steering {
 	if named.LastResort == nil {
 		return s
@@ -91,7 +91,8 @@ func (s *Steering) Under(named *Steering) *Steering {
 	return &t
 }
 
-// pools is bounded by MaxDepth: a template that has not been checked may name itself.
+// walkPools calls yield for each pool in the tree until yield returns false. It stops at MaxDepth, because a template
+// that has not been validated may refer to itself.
 func (s *Steering) pools(template func(string) *Steering, depth int, yield func(string) bool) bool {
 	switch {
 	case depth > MaxDepth:
@@ -114,7 +115,7 @@ func (s *Steering) pools(template func(string) *Steering, depth int, yield func(
 	return true
 }
 
-// Fences says whether a branch of a tree, templates followed, keeps its clients.
+// Fences reports whether any branch of a tree or of its templates sets Fence.
 func (s *State) Fences(t *Steering) bool { return t.fences(s.Template, 1) }
 
 func (s *Steering) fences(template func(string) *Steering, depth int) bool {
@@ -134,8 +135,7 @@ func (s *Steering) fences(template func(string) *Steering, depth int) bool {
 	return false
 }
 
-// steers says whether a document has anything in it that came with
-// FeatureSteering, which nodes of the version before would not see.
+// usesSteeringLevel reports whether the document has a setting that needs FeatureSteering.
 func (c *Config) steers() bool {
 	for i := range c.Regions {
 		if c.Regions[i].Capacity != nil {

@@ -6,34 +6,34 @@ import (
 	"time"
 )
 
-// Bounds on signals.
+// Limits and defaults of signals.
 const (
 	MaxSignals      = 1000 // in State
-	MaxSignalReason = 200  // octets
+	MaxSignalReason = 200  // bytes
 
 	DefaultSignalAge = Duration(time.Minute)
 	MinSignalAge     = Duration(time.Second)
 	MaxSignalAge     = Duration(30 * 24 * time.Hour)
 )
 
-// Signal is what a program outside says of something, for monitors of kind signal to go by.
-// It stays when it is stale, so that it can be told from one that was never given.
+// Signal is a status that an external program reports, for use by signal monitors. A stale signal is kept, to
+// distinguish it from one that was never set.
 type Signal struct {
 	Name   string   `json:"name"`
 	Status Status   `json:"status"` // Up or Down
 	Reason string   `json:"reason,omitempty"`
-	Actor  string   `json:"actor,omitempty"` // who gave it
-	At     int64    `json:"at"`              // State's clock when it was last given
+	Actor  string   `json:"actor,omitempty"` // who set it
+	At     int64    `json:"at"`              // state clock when it was last set
 	MaxAge Duration `json:"maxAge"`
-	// Stale says that the leader has seen it grow too old. Due decides; this is for
-	// those who look at a State and have no clock.
+	// Stale is true once the leader has seen the signal expire. Due is authoritative; this field serves readers of a
+	// State that have no clock.
 	Stale bool `json:"stale,omitempty"`
 }
 
-// Due is the clock from which the signal is stale.
+// Due returns the state clock at which the signal becomes stale.
 func (s Signal) Due() int64 { return s.At + int64(s.MaxAge) }
 
-// StaleSignals is how many signals are stale at a time of the clock.
+// StaleSignals counts the signals that are stale at state clock now.
 func (s *State) StaleSignals(now int64) (n int) {
 	for _, v := range s.Signals.All {
 		if v.Due() <= now {
@@ -43,7 +43,7 @@ func (s *State) StaleSignals(now int64) (n int) {
 	return n
 }
 
-// Validate checks a signal that is given.
+// Validate adds the problems of a submitted signal to p.
 func (s Signal) Validate(p *Problems) {
 	if err := CheckLabel(s.Name); err != nil {
 		p.Add("/name", "%v", err)
@@ -55,15 +55,15 @@ func (s Signal) Validate(p *Problems) {
 	between(p, "/maxAge", "a maximum age", s.MaxAge, MinSignalAge, MaxSignalAge)
 }
 
-// What a signal that is stale, or was never given, makes of a verdict (SignalCheck.WhenStale).
+// The values of SignalCheck.WhenStale: the verdict when a signal is stale or was never set.
 const (
-	StaleKeep    = "keep"    // it stays as it is
-	StaleUp      = "up"      // as if the monitor had said up
-	StaleDown    = "down"    // likewise down
-	StaleUnknown = "unknown" // nothing is known any more
+	StaleKeep    = "keep"    // keep the current verdict
+	StaleUp      = "up"      // treat the check as up
+	StaleDown    = "down"    // treat the check as down
+	StaleUnknown = "unknown" // treat the check as unknown
 )
 
-// SignalCheck goes by a signal that is given from outside (PUT /signals/NAME). Nothing is probed.
+// SignalCheck takes its result from a signal that an external program sets (PUT /signals/NAME). It sends no probes.
 type SignalCheck struct {
 	Name      string `json:"name"`
 	WhenStale string `json:"whenStale,omitempty"` // StaleKeep (default), StaleUp, StaleDown or StaleUnknown
@@ -89,7 +89,7 @@ func (c *SignalCheck) validate(at, _ string, p *Problems) {
 	}
 }
 
-// validateSignal refuses what is of no use to a monitor that probes nothing.
+// validateSignal rejects probe settings on a signal monitor.
 func (m *Monitor) validateSignal(at string, p *Problems) {
 	for _, k := range []struct {
 		key string
@@ -107,19 +107,19 @@ func (m *Monitor) validateSignal(at string, p *Problems) {
 	}
 }
 
-// Reading is what a monitor has of its signal at a time.
+// Reading is a signal as interpreted by one monitor at one time.
 type Reading struct {
-	Signal Signal // the zero Signal when it was never given
+	Signal Signal // zero if it was never set
 	Given  bool
 	Fresh  bool
-	Told   Status // what it says or said last, the other way round for a monitor that inverts
-	Says   Status // what the monitor makes of it now; Unknown for what is kept, too
-	Keep   bool   // the verdict is to stay as it is
+	Told   Status // the signal's last status, inverted if the monitor inverts
+	Says   Status // the resulting status after WhenStale; Unknown if Keep is set
+	Keep   bool   // the verdict must stay unchanged
 	check  *SignalCheck
 	now    int64
 }
 
-// ReadSignal is what a monitor of kind signal, with its defaults, has at a time of State's clock.
+// ReadSignal interprets the signal of monitor m at state clock now. m must be a signal monitor with its defaults.
 func (s *State) ReadSignal(m *Monitor, now int64) Reading {
 	r := Reading{check: m.Signal, now: now}
 	r.Signal, r.Given = s.Signals.Get(m.Signal.Name)
@@ -140,10 +140,10 @@ func (s *State) ReadSignal(m *Monitor, now int64) Reading {
 	return r
 }
 
-// SignalVoice is the prefix of a signal's name where the label of a vantage is expected.
+// SignalVoice is the prefix that turns a signal's name into a vantage label, for ballots and reports.
 const SignalVoice = "signal/"
 
-// SignalBallot is what a signal said when a verdict was reached by one; not ok: vantages voted.
+// SignalBallot returns the signal's ballot if a verdict came from a signal. ok is false if vantages voted.
 func SignalBallot(list []Ballot) (b Ballot, ok bool) {
 	if len(list) == 1 && strings.HasPrefix(list[0].Vantage, SignalVoice) {
 		return list[0], true
@@ -151,10 +151,10 @@ func SignalBallot(list []Ballot) (b Ballot, ok bool) {
 	return b, false
 }
 
-// Vantage is what stands for the label of a vantage in ballots and reports.
+// Vantage returns the label that stands for the signal in ballots and reports.
 func (r *Reading) Vantage() string { return SignalVoice + r.check.Name }
 
-// Text says why the reading is what it is.
+// Text explains the reading in a few words.
 func (r *Reading) Text() string {
 	stale := "; whenStale: " + r.check.WhenStale
 	age := time.Duration(r.age()).Truncate(time.Second)
@@ -169,7 +169,7 @@ func (r *Reading) Text() string {
 	return r.Signal.Reason
 }
 
-// Voice is the reading in the place of a vantage's report.
+// Voice presents the reading as the opinion of a vantage.
 func (r *Reading) Voice() HealthVoice {
 	return HealthVoice{Vantage: r.Vantage(), Status: r.Told, Fresh: r.Fresh, Error: r.Text(), Age: r.age()}
 }

@@ -13,7 +13,7 @@ const (
 	TypeCDNSKEY    uint16 = 60
 )
 
-// Denial is how a signed zone proves that a name or type does not exist.
+// Denial is the method by which a signed zone proves that a name or type does not exist.
 type Denial string
 
 // The kinds of denial.
@@ -34,7 +34,7 @@ type Signing struct {
 	CDNSKEY  [][]byte        `json:"cdnskey,omitempty"` // RDATA
 	Foreign  []ForeignRecord `json:"foreign,omitempty"`
 
-	// Changed is the index at which the served records, or the keys that sign them, last changed.
+	// Changed is the log index at which the served records, or the keys that sign them, last changed.
 	Changed      uint64        `json:"changed,omitempty"`
 	Policy       SigningPolicy `json:"policy,omitzero"` // stays in force if the document's policy is deleted
 	Steps        []SigningStep `json:"steps,omitempty"` // the current step, and those that follow it
@@ -48,7 +48,7 @@ type Signing struct {
 	KeysLinger   int64         `json:"keysLinger,omitempty"`   // until when a DNSKEY set with an earlier TTL may be cached
 }
 
-// ZoneKey is one of Meridian's own keys for a zone, and what it is used for now.
+// ZoneKey is one of Meridian's own DNSSEC keys for a zone, with its current uses.
 type ZoneKey struct {
 	ID        string  `json:"id"`
 	DNSKEY    []byte  `json:"dnskey"`              // RDATA
@@ -62,7 +62,7 @@ type ZoneKey struct {
 	Created   int64   `json:"created,omitempty"`
 }
 
-// KeyRole is what a key is meant to sign.
+// KeyRole is the purpose of a DNSSEC key: KSK, ZSK or combined.
 type KeyRole string
 
 // The roles of keys.
@@ -82,7 +82,7 @@ type ForeignRecord struct {
 // SigningStep names a step of signing, rolling or unsigning. Package rollover defines them.
 type SigningStep string
 
-// SigningWait tracks how far the current step has spread. Times are by State's clock.
+// SigningWait tracks how far the current step has propagated. Times are by the state clock.
 type SigningWait struct {
 	Began  int64    `json:"began,omitempty"`
 	Behind []string `json:"behind,omitempty"` // servers that do not answer with it yet
@@ -90,7 +90,7 @@ type SigningWait struct {
 	Over   bool     `json:"over,omitempty"`   // Until has passed
 }
 
-// ParentView is what the servers of a zone's parent last said about its DS records.
+// ParentView holds the DS records that the nameservers of a zone's parent last returned.
 type ParentView struct {
 	Zone    Name           `json:"zone,omitempty"`
 	Servers []ParentAnswer `json:"servers,omitempty"`
@@ -107,7 +107,8 @@ type ParentAnswer struct {
 	Error  string   `json:"error,omitempty"`
 }
 
-// SigningOf finds a zone's Signing by Name.Key, whether it is in use or on standby. Do not change it.
+// SigningOf returns the Signing of the zone with the given Name.Key, whether in use or on standby, or nil. The caller
+// must not modify it.
 func (s *State) SigningOf(key string) *Signing {
 	if signing := s.Signings.Ref(key); signing != nil {
 		return signing
@@ -115,7 +116,7 @@ func (s *State) SigningOf(key string) *Signing {
 	return s.Takeovers.Ref(key)
 }
 
-// AllSignings goes through the Signings in use and on standby. Do not change them.
+// AllSignings iterates over the Signings in use and on standby. The caller must not modify them.
 func (s *State) AllSignings(yield func(key string, signing *Signing) bool) {
 	for key, signing := range s.Signings.Refs {
 		if !yield(key, signing) {
@@ -125,17 +126,17 @@ func (s *State) AllSignings(yield func(key string, signing *Signing) bool) {
 	s.Takeovers.Refs(yield)
 }
 
-// SigningsTouched lists the keys of the zones whose SigningOf may differ from an earlier state, in order.
+// SigningsTouched returns the sorted keys of the zones whose SigningOf may differ from an earlier state.
 func (s *State) SigningsTouched(was *State) []string {
 	keys := slices.Concat(s.Signings.Touched(was.Signings), s.Takeovers.Touched(was.Takeovers))
 	slices.Sort(keys)
 	return slices.Compact(keys)
 }
 
-// SealName is the name that the private key is sealed under.
+// SealName returns the name under which the private key is sealed.
 func (k *ZoneKey) SealName() string { return "dnssec/" + k.ID }
 
-// Apex is the record sets that signing adds to the zone's apex.
+// Apex returns the RRsets that signing adds to the zone's apex.
 func (s *Signing) Apex() []RRset {
 	keys := RRset{Type: TypeDNSKEY, TTL: s.KeyTTL}
 	for _, k := range s.Keys {

@@ -27,7 +27,7 @@ type SigningPolicy struct {
 	OtherSigners []string `json:"otherSigners,omitempty"`
 }
 
-// ParentSettings says where to look for a zone's DS records. Addresses are as SigningAddress reads them.
+// ParentSettings configures where to look for a zone's DS records. Addresses have the syntax of [SigningAddress].
 type ParentSettings struct {
 	Servers    []string `json:"servers,omitempty"`  // default every nameserver of the parent zone
 	Resolver   string   `json:"resolver,omitempty"` // finds those nameservers; default the leader's own resolvers
@@ -41,13 +41,13 @@ const (
 	KeysSplit    = "split" // a KSK and a ZSK
 )
 
-// DefaultValidity is how long signatures are valid unless a policy says otherwise.
+// DefaultValidity is the default validity period of signatures.
 const DefaultValidity = Duration(14 * 24 * time.Hour)
 
-// MaxParentServers is how many servers are asked about one zone.
+// MaxParentServers is the maximum number of servers that are queried about one zone.
 const MaxParentServers = 32
 
-// ParentOrDefault is the policy's parent settings, which may all be unset.
+// ParentOrDefault returns the policy's parent settings, or the zero settings if it has none.
 func (s *SigningPolicy) ParentOrDefault() ParentSettings { return *cmp.Or(s.Parent, &ParentSettings{}) }
 
 // Algorithm is a DNSSEC algorithm. Documents give its name or its number.
@@ -55,16 +55,16 @@ type Algorithm uint8
 
 var algorithmNames = map[Algorithm]string{8: "rsasha256", 13: "ecdsap256sha256", 15: "ed25519"}
 
-// Supported says whether Meridian can sign with the algorithm.
+// Supported reports whether Meridian can sign with the algorithm.
 func (a Algorithm) Supported() bool { return algorithmNames[a] != "" }
 
-// String is the name of a supported algorithm, and the number of any other.
+// String returns the name of a supported algorithm, or the number of any other.
 func (a Algorithm) String() string { return cmp.Or(algorithmNames[a], strconv.Itoa(int(a))) }
 
-// MarshalText gives String.
+// MarshalText returns the same text as String.
 func (a Algorithm) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
-// UnmarshalText reads the name or number of a supported algorithm.
+// UnmarshalText parses the name or number of a supported algorithm.
 func (a *Algorithm) UnmarshalText(text []byte) error {
 	for number, name := range algorithmNames {
 		if strings.EqualFold(string(text), name) || string(text) == strconv.Itoa(int(number)) {
@@ -75,10 +75,10 @@ func (a *Algorithm) UnmarshalText(text []byte) error {
 	return fmt.Errorf("unsupported algorithm %q; use ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8)", text)
 }
 
-// UnmarshalJSON reads a string or a number.
+// UnmarshalJSON parses a JSON string or number.
 func (a *Algorithm) UnmarshalJSON(b []byte) error { return textOrNumber(b, a.UnmarshalText) }
 
-// SigningAddress reads an IP address with an optional port, which defaults to 53.
+// SigningAddress parses an IP address with an optional port, which defaults to 53.
 func SigningAddress(text string) (netip.AddrPort, error) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		return netip.AddrPortFrom(addr, 53), nil

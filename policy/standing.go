@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// Standing is what a database server was seen to be, beside being up or down. The zero
-// Standing says nothing: the probe failed, or its monitor does not look at roles.
+// Standing is a database server's role and replication state, as observed by a probe. It is zero if the probe failed,
+// or if the monitor does not observe roles.
 type Standing struct {
-	Role string `json:"role,omitempty"` // RolePrimary (it takes writes), RoleReplica (it replicates, whatever it says of writes) or ""
-	// Decided says that the cluster's manager says so (Patroni, a majority of Sentinels), and not the server alone.
+	Role string `json:"role,omitempty"` // RolePrimary (it takes writes), RoleReplica (it replicates, even if writable) or ""
+	// Decided is true if the cluster manager (Patroni, or a majority of Sentinels) confirms the role, and not only the
+	// server.
 	Decided bool `json:"decided,omitempty"`
-	// Lagging says that a replica is further behind than its monitor's maxLag, or that nobody can tell how far.
+	// Lagging is true if a replica's lag exceeds its monitor's maxLag, or is unknown.
 	Lagging bool   `json:"lagging,omitempty"`
-	Term    uint64 `json:"term,omitempty"`    // grows with each promotion: a timeline, an epoch; 0: not told
-	Cluster uint64 `json:"cluster,omitempty"` // hash of what all members of one database cluster share; terms compare within it alone; 0: not told
+	Term    uint64 `json:"term,omitempty"`    // increases with each promotion, like a timeline or epoch; 0 if unknown
+	Cluster uint64 `json:"cluster,omitempty"` // hash that identifies the database cluster, within which terms are comparable; 0 if unknown
 
 	// The fields below are stored from FeatureFailover on.
 
@@ -37,10 +38,10 @@ func (s *State) HasRouters(pool *Pool) bool {
 	return found
 }
 
-// LagUnknown stands for a lag that nobody can tell.
+// LagUnknown is the value of a replication lag that could not be measured.
 const LagUnknown = Duration(-1)
 
-// LagText is how far a replica is behind, for people: "0.2 s behind".
+// LagText describes a replication lag, such as "0.2 s behind".
 func LagText(lag Duration) string {
 	if lag < 0 {
 		return "lag not known"
@@ -48,7 +49,7 @@ func LagText(lag Duration) string {
 	return fmt.Sprintf("%.1f s behind", time.Duration(lag).Seconds())
 }
 
-// wanted is the role that a monitor of a database wants its server in; "" when it does not look at roles.
+// requiredRole returns the monitor's role setting, or "" if it does not observe database roles.
 func (m *Monitor) wanted() string {
 	for _, c := range []*DatabaseCheck{m.Postgres, m.MySQL} {
 		if c != nil {
@@ -69,22 +70,23 @@ func (m *Monitor) wanted() string {
 	return ""
 }
 
-// SeesRoles says whether a monitor looks at the role that a database server is in.
+// SeesRoles reports whether the monitor observes the role of a database server.
 func (m *Monitor) SeesRoles() bool { return m.wanted() != "" }
 
-// WantsPrimary says whether only a primary is up by the monitor.
+// WantsPrimary reports whether the monitor counts only a primary as up.
 func (m *Monitor) WantsPrimary() bool { return m.wanted() == RolePrimary }
 
-// How a server is told to be the primary.
+// The grounds on which a server is chosen as the primary.
 const (
-	ByClaim   = "claim"   // nobody else claims to be it
-	ByManager = "manager" // the cluster's manager names it
-	ByTerm    = "term"    // it has been promoted last
-	ByHolding = "holding" // nothing tells, so it stays with who was it
+	ByClaim   = "claim"   // no other server claims the role
+	ByManager = "manager" // the cluster manager names it
+	ByTerm    = "term"    // it was promoted last
+	ByHolding = "holding" // nothing else decides, so the current primary stays
 )
 
-// Foremost chooses among servers that all claim to be the primary: whom the cluster's manager names, else the one of the
-// highest term where all are of one cluster, else the one who was it. holder is its place, or -1. Nobody can tell: -1.
+// Foremost returns the index of the winning claim to be the primary and the ground for it, or -1 if there is no winner.
+// It prefers the server named by the cluster manager, then the highest term if all claims are from one cluster, then
+// the current primary. holder is the index of the current primary, or -1.
 func Foremost(claims []Standing, holder int) (chosen int, by string) {
 	var left []int
 	for i, c := range claims {
@@ -107,7 +109,7 @@ func Foremost(claims []Standing, holder int) (chosen int, by string) {
 	for _, i := range left {
 		c := &claims[i]
 		if c.Term == 0 || c.Cluster == 0 || c.Cluster != claims[left[0]].Cluster {
-			tied = true // terms of different clusters say nothing
+			tied = true // terms of different clusters are not comparable
 			break
 		}
 		switch {
@@ -128,7 +130,8 @@ func Foremost(claims []Standing, holder int) (chosen int, by string) {
 	return -1, ""
 }
 
-// roles says whether a document steers by roles anywhere, which came with FeatureRoles.
+// usesRolesLevel reports whether a service, template or pool has a setting for database roles, which needs
+// FeatureRoles.
 func (c *Config) roles() bool {
 	return slices.ContainsFunc(c.Services, func(s Service) bool { return s.Steer.roles() || s.LastResort != nil && s.LastResort.roles() }) ||
 		slices.ContainsFunc(c.Templates, func(t Template) bool { return t.Steer.roles() }) ||

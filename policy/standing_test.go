@@ -32,8 +32,8 @@ func TestForemost(t *testing.T) {
 	}
 }
 
-// Through the life of a pool: who is seen as what, and who gets the writers then. A word is NAME:TERM of a server that
-// claims to be the primary, in capitals when a manager says so too; "x" before it: it is down; "r": it replicates.
+// Each scenario is a sequence of "observations = expected primary". NAME:TERM is a server that claims to be the
+// primary, in capitals if a manager confirms it. The prefix "x" marks a server that is down, and "r" a replica.
 func TestSettlePrimary(t *testing.T) {
 	s := NewState()
 	s.Monitors.Set("m", Object[Monitor]{Spec: Monitor{Name: "m", Postgres: &DatabaseCheck{Role: RoleObserve}}})
@@ -43,15 +43,16 @@ func TestSettlePrimary(t *testing.T) {
 	}
 	now := int64(0)
 	for _, story := range [][]string{
-		// A promotion, with a moment without any; the one before comes back with what it had, and goes.
+		// A promotion with a gap. The old primary comes back with its old term, then leaves.
 		{"= none", "a:1 = a", "= a lost", "b:2 = b", "a:1 b:2 = b over a", "a:1 = b over a lost", "a:1 xb = b over a lost", "a:1 xb c:3 = c over a", "c:3 = c"},
-		// Without terms: who was there stays while it is seen, and until it is down; one that is new takes over at once.
+		// Without terms, the primary stays until it is down, but a new claimant that is alone takes over at once.
 		{"a:0 = a", "a:0 b:0 = a over b", "b:0 = a over b lost", "b:0 xa = b", "c:0 = c"},
-		// Two at once before anybody was it, and nothing tells.
+		// Two claims before there was a primary, with nothing to decide between them.
 		{"a:0 b:0 = none over a b", "b:0 = b"},
-		// Who is named by the manager gives way to whom the manager names.
+		// A primary that the manager named yields only to another that the manager names.
 		{"A:0 = a", "A:0 b:0 = a over b", "b:0 xa = a over b lost", "B:0 a:0 = b over a"},
-		// A promotion that came to nothing: who was promoted follows the one before, or is down and the manager names that one again.
+		// A failed promotion: the promoted server becomes a replica again, or is down while the manager names the old
+		// primary.
 		{"a:1 = a", "b:2 = b", "a:1 = b over a lost", "a:1 rb = a"},
 		{"A:1 = a", "B:2 = b", "A:1 = b over a lost", "A:1 xb = a"},
 	} {
@@ -69,7 +70,7 @@ func TestSettlePrimary(t *testing.T) {
 						v.Standing = &Standing{Role: RolePrimary, Term: n, Cluster: 7, Decided: name != e.Name}
 					}
 				}
-				if old, _ := s.Primaries.Get("db"); old.Endpoint == e.Name && !strings.Contains(claims, "r"+e.Name) && v.Standing.Role == RoleReplica { // not seen for a moment
+				if old, _ := s.Primaries.Get("db"); old.Endpoint == e.Name && !strings.Contains(claims, "r"+e.Name) && v.Standing.Role == RoleReplica { // its role is briefly unknown
 					v.Standing = &Standing{}
 				}
 				s.Verdicts.Set(CheckID(&pool, &e, "m"), v)
@@ -120,7 +121,7 @@ func TestReportWithRoles(t *testing.T) {
 	if err := got.UnmarshalBinary(bad); KindOf(err) != Invalid {
 		t.Errorf("the role of no opinion: %v", err)
 	}
-	r.Roles = false // as a node of the version before takes it
+	r.Roles = false // the format for older nodes
 	if b, _ = r.MarshalBinary(); got.UnmarshalBinary(b) != nil || b[0] != reportVersion || got.Opinions[0].Roles {
 		t.Error("roles are told to who cannot read them")
 	}

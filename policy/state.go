@@ -9,34 +9,34 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Header is the part of State that is not a collection.
+// Header holds the scalar fields of State.
 type Header struct {
 	Epoch          uint64 `json:"epoch"`          // raised by quorum recovery
 	Index          uint64 `json:"index"`          // Raft index of the last applied change
-	Clock          int64  `json:"clock"`          // leader-stamped nanoseconds, never going back; near Unix time
+	Clock          int64  `json:"clock"`          // the state clock: nanoseconds stamped by the leader, monotonic and close to Unix time
 	Feature        int    `json:"feature"`        // level in force
-	NextID         uint32 `json:"nextID"`         // allocator of object ids
-	Revision       uint64 `json:"revision"`       // of everything operators change; verdicts leave it alone
+	NextID         uint32 `json:"nextID"`         // next numeric object ID
+	Revision       uint64 `json:"revision"`       // counts the changes by operators; verdicts do not increase it
 	ConfigRevision uint64 `json:"configRevision"` // the revision that last changed the configuration document
 
-	AuditHead *AuditHead `json:"audit,omitempty"` // nil below FeatureReview; never changed, only replaced
+	AuditHead *AuditHead `json:"audit,omitempty"` // nil below FeatureReview; never modified, only replaced
 }
 
-// Object is an operator's object with the revision that last changed it.
+// Object is a configuration object with the revision that last changed it.
 type Object[T any] struct {
 	Rev  uint64 `json:"rev"`
 	Spec T      `json:"spec"`
 }
 
-// Outcome is what became of a change. It is kept by request id, so that a
-// retry is answered and not done again.
+// Outcome is the result of applying a change. It is stored by request ID, so that a retry gets the same result and is
+// not applied again.
 type Outcome struct {
 	Request  string   `json:"request,omitempty"`
 	Index    uint64   `json:"index"`
-	Revision uint64   `json:"revision,omitempty"` // made by the change
-	Made     string   `json:"made,omitempty"`     // id of what it made
+	Revision uint64   `json:"revision,omitempty"` // the revision created
+	Made     string   `json:"made,omitempty"`     // ID of the object created
 	Warnings []string `json:"warnings,omitempty"`
-	Refused  *Error   `json:"refused,omitempty"` // then nothing changed
+	Refused  *Error   `json:"refused,omitempty"` // if set, nothing changed
 	Replayed bool     `json:"replayed,omitempty"`
 
 	Codes    []WarningCode `json:"codes,omitempty"`    // of the warnings that have one
@@ -45,16 +45,16 @@ type Outcome struct {
 	formatted []message.Text // warnings with their legacy wording
 }
 
-// Staged is a big write on its way in, in chunks.
+// Staged is a large change that is being written to the log in chunks.
 type Staged struct {
 	ID     string   `json:"id"`
 	Chunks [][]byte `json:"chunks"`
 	Size   int      `json:"size"`
-	Clock  int64    `json:"clock"` // of the last chunk
+	Clock  int64    `json:"clock"` // state clock of the last chunk
 	Sum    uint64   `json:"sum"`   // running hash of the chunks
 }
 
-// Append adds a chunk.
+// Append returns s with one more chunk.
 func (s Staged) Append(chunk []byte, clock int64) Staged {
 	s.Chunks = append(slices.Clip(s.Chunks), chunk)
 	s.Size += len(chunk)
@@ -67,12 +67,12 @@ func hashStaged(key string, s Staged) uint64 {
 	return hashBytes(key, fmt.Appendf(nil, "%d %d %d", s.Size, s.Clock, s.Sum))
 }
 
-// State is all replicated truth at one index. A published State is frozen.
+// State is all replicated data at one log index. A published State must not be modified; see [State.Clone].
 type State struct {
 	Header
 	Cluster Cluster
 
-	IDs         *Tree[uint32] // stable numeric ids by object id ("region/us-east")
+	IDs         *Tree[uint32] // stable numeric IDs by object ID ("region/us-east")
 	Zones       *Tree[*Zone]  // by Name.Key
 	Regions     *Tree[Object[Region]]
 	Monitors    *Tree[Object[Monitor]]
@@ -83,34 +83,34 @@ type State struct {
 	Places      *Tree[Object[PlaceOverride]] // by PlaceOverride.ID
 	Controls    *Tree[Control]
 	Verdicts    *Tree[Verdict] // by check
-	Members     *Tree[Member]  // by Raft server id
-	Removed     *Tree[int64]   // ids of former members, which are never let in again, with the clock of their removal, or LeftBehind
+	Members     *Tree[Member]  // by Raft server ID
+	Removed     *Tree[int64]   // former members, which may never rejoin, by ID: the state clock of the removal, or LeftBehind
 	Tokens      *Tree[Token]
 	Secrets     *Tree[Secret]
 	Staged      *Tree[Staged]
-	Requests    *Tree[Outcome]            // by request id
-	RequestLog  *Tree[string]             // request ids by index, oldest first
+	Requests    *Tree[Outcome]            // by request ID
+	RequestLog  *Tree[string]             // request IDs by log index, oldest first
 	Latencies   *Tree[Latency]            // by Subject as text; empty below FeatureSteering
 	Loads       *Tree[Load]               // by target; empty below FeatureSteering
 	Providers   *Tree[Object[Provider]]   // empty below FeatureHealth
 	Signals     *Tree[Signal]             // by name; empty below FeatureHealth
 	Users       *Tree[User]               // by name; empty below FeatureReview
-	Sessions    *Tree[Session]            // by id; empty below FeatureReview
+	Sessions    *Tree[Session]            // by ID; empty below FeatureReview
 	Audit       *Tree[AuditRecord]        // by AuditKey; empty below FeatureReview
 	Receivers   *Tree[Object[Receiver]]   // empty below FeatureReview
-	Notified    *Tree[uint64]             // by receiver: the index up to which it was told; empty below FeatureReview
-	Incidents   *Tree[[]string]           // by receiver: what has an incident of its own there; empty below FeatureRestore
+	Notified    *Tree[uint64]             // by receiver: the log index up to which it was notified; empty below FeatureReview
+	Incidents   *Tree[[]string]           // by receiver: the objects with an open incident of their own; empty below FeatureRestore
 	ReviewRules *Tree[Object[ReviewRule]] // empty below FeatureReview
-	Drafts      *Tree[Draft]              // by id; empty below FeatureReview
+	Drafts      *Tree[Draft]              // by ID; empty below FeatureReview
 	Switches    *Tree[Switch]             // by name; empty below FeatureDrill
-	Paces       *Tree[int64]              // by safety rule: State's clock when a control that it is about changed last; empty below FeatureDrill
+	Paces       *Tree[int64]              // by safety rule: state clock of the last change of a control that it covers; empty below FeatureDrill
 	DrillPlans  *Tree[Object[DrillPlan]]  // empty below FeatureDrill
-	Drills      *Tree[Drill]              // by id; empty below FeatureDrill
-	Schedules   *Tree[int64]              // by drill plan: the instant up to which its schedule was seen to; empty below FeatureDrill
-	Reports     *Tree[EvacuationReport]   // by id; empty below FeatureDrill
+	Drills      *Tree[Drill]              // by ID; empty below FeatureDrill
+	Schedules   *Tree[int64]              // by drill plan: the time up to which its schedule has been processed; empty below FeatureDrill
+	Reports     *Tree[EvacuationReport]   // by ID; empty below FeatureDrill
 	Primaries   *Tree[Primary]            // by pool; empty below FeatureRoles
 	Resolutions *Tree[Resolution]         // by Name.Key; empty below FeatureRoles
-	Handovers   *Tree[Handover]           // by pool, whose primary is drained; empty below FeatureRoles
+	Handovers   *Tree[Handover]           // by pool with a drained primary; empty below FeatureRoles
 
 	// These are empty below FeatureZones.
 	SecondaryZones *Tree[Object[SecondaryZone]] // by SecondaryZone.ID
@@ -135,10 +135,11 @@ type State struct {
 	Fetched  *Tree[Fetched]
 }
 
-// LeftBehind stands in State.Removed for nodes without which the cluster was recovered. They may come back under another id.
+// LeftBehind is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new
+// ID.
 const LeftBehind = 0
 
-// NewState is the state before the first change.
+// NewState returns the empty state that precedes the first change.
 func NewState() *State {
 	s := &State{
 		Zones: NewTree(func(key string, z *Zone) uint64 {
@@ -160,7 +161,7 @@ func NewState() *State {
 	return s
 }
 
-// Clone is a state that may be changed: it shares everything until written to.
+// Clone returns a copy of the state that may be modified. Its tables are copied on write.
 func (s *State) Clone() *State {
 	c := *s
 	c.Zones = s.Zones.Copy()
@@ -170,7 +171,7 @@ func (s *State) Clone() *State {
 	return &c
 }
 
-// Hash tells states apart: equal on every node after the same index (I-15).
+// Hash returns the state hash, which is equal on every node at the same log index (I-15).
 func (s *State) Hash() uint64 {
 	h := hashJSON("header", s.Header) + hashJSON("cluster", s.Cluster) + tableSum(zonesNumber, s.Zones)
 	for _, t := range Tables {
@@ -179,7 +180,7 @@ func (s *State) Hash() uint64 {
 	return h
 }
 
-// Config is the configuration document that the state holds, each list in order of names.
+// Config returns the state's configuration document, with each list sorted by name.
 func (s *State) Config() *Config {
 	c := new(Config)
 	for _, k := range ObjectKinds {
@@ -188,7 +189,7 @@ func (s *State) Config() *Config {
 	return c
 }
 
-// ZoneFor is the zone that holds a name: the longest one that the name is in.
+// ZoneFor returns the most specific zone that contains n, or nil.
 func (s *State) ZoneFor(n Name) *Zone {
 	for ; n != ""; n = n.Parent() {
 		if z, ok := s.Zones.Get(n.Key()); ok {
@@ -198,13 +199,14 @@ func (s *State) ZoneFor(n Name) *Zone {
 	return nil
 }
 
-// EndpointID is the id of an endpoint: "endpoint/POOL/NAME".
+// EndpointID returns the object ID of an endpoint: "endpoint/POOL/NAME".
 func EndpointID(pool, endpoint string) string { return "endpoint/" + pool + "/" + endpoint }
 
-// Flattening goes through the pools that have an endpoint with resolve: flatten, in order. Do not change them.
+// Flattening iterates in order over the pools that have an endpoint with resolve: flatten. The caller must not modify
+// them.
 func (s *State) Flattening(yield func(name string, o *Object[Pool]) bool) { s.Pools.markedRefs(yield) }
 
-// SteeredBy maps those of the names that are steered to the ids of their services.
+// SteeredBy returns the ID of the service that steers each of the names. Names that are not steered are left out.
 func (s *State) SteeredBy(names ...Name) map[Name]string {
 	by, wanted := map[Name]string{}, make(map[Name]bool, len(names))
 	for _, n := range names {
@@ -213,7 +215,7 @@ func (s *State) SteeredBy(names ...Name) map[Name]string {
 			by[n] = id
 		}
 	}
-	for id, o := range s.Services.markedRefs { // the others have no name but their id
+	for id, o := range s.Services.markedRefs { // only services with several names are marked
 		for _, n := range o.Spec.Names {
 			if wanted[n] {
 				by[n] = id
@@ -223,7 +225,7 @@ func (s *State) SteeredBy(names ...Name) map[Name]string {
 	return by
 }
 
-// Region finds a region by name, or gives nil. Do not change it.
+// Region returns the named region, or nil. The caller must not modify it.
 func (s *State) Region(name string) *Region {
 	if o := s.Regions.Ref(name); o != nil {
 		return &o.Spec
@@ -231,38 +233,37 @@ func (s *State) Region(name string) *Region {
 	return nil
 }
 
-// Check is a monitor applied to an endpoint: what vantages probe and verdicts are about.
+// Check is a monitor applied to one endpoint. Vantages probe checks, and each check has a verdict.
 type Check struct {
 	ID       string // "POOL/ENDPOINT@MONITOR"
 	Endpoint string // EndpointID
-	Region   string // that the endpoint is in
+	Region   string // the endpoint's region
 	Host     string // address or host name to connect to
-	Port     int    // 0: the monitor's own
-	Service  string // stands for "{service}" in the monitor: the first service that uses the pool
+	Port     int    // 0 for the monitor's own
+	Service  string // replaces "{service}" in the monitor: the first service that uses the pool
 	Monitor  Monitor
-	Revision uint64 // changes whenever anything that is probed does
-	Key      uint64 // CheckKey of the two: names the check at this revision in reports
+	Revision uint64 // changes whenever the probe's target or settings change
+	Key      uint64 // CheckKey of ID and Revision; identifies the check in reports
 
 	// These are set for one vantage, by health.Workload.
 	Phase   Duration `json:",omitempty"` // if not 0, probe whenever Unix time is this far past a multiple of the interval
 	StandIn bool     `json:",omitempty"` // the vantage replaces missing ones, so its first probe is urgent
 }
 
-// CheckKey hashes a check's id and revision.
+// CheckKey returns the hash of a check's ID and revision.
 func CheckKey(id string, revision uint64) uint64 {
 	return hashBytes(id, binary.LittleEndian.AppendUint64(nil, revision))
 }
 
-// CheckID names the check of an endpoint by a monitor.
+// CheckID returns the ID of the check of an endpoint by the named monitor.
 func CheckID(pool *Pool, e *Endpoint, monitor string) string {
 	return pool.Name + "/" + e.Name + "@" + monitor
 }
 
-// Checks lists what is to be probed, in order of ids. Callers keep the list
-// for as long as ConfigRevision stands.
+// Checks returns all checks, sorted by ID. Callers can cache the list until ConfigRevision changes.
 func (s *State) Checks() []Check {
 	var pools []*Pool
-	service := map[string]string{} // the first that uses each monitored pool
+	service := map[string]string{} // by monitored pool: the first service that uses it
 	for name, o := range s.Pools.Refs {
 		if o.Spec.Monitored() {
 			pools, service[name] = append(pools, &o.Spec), ""
@@ -296,8 +297,8 @@ func (s *State) Checks() []Check {
 	return list
 }
 
-// newCheck is a monitor applied to an endpoint: at the monitor's own target if it
-// has one, else at what the endpoint says is to be probed, else at its address.
+// newCheck applies a monitor to an endpoint. The monitor's target takes precedence over the endpoint's probe target,
+// and that over the endpoint's address.
 func newCheck(pool *Pool, e *Endpoint, m Monitor, service string) Check {
 	c := Check{
 		ID: CheckID(pool, e, m.Name), Endpoint: EndpointID(pool.Name, e.Name), Region: e.RegionOr(pool), Service: service,
@@ -322,8 +323,8 @@ func newCheck(pool *Pool, e *Endpoint, m Monitor, service string) Check {
 	return c
 }
 
-// revision hashes what decides whether a probe succeeds; the rules for judging
-// samples (interval, rise, fall) are not part of it.
+// revision hashes the settings that decide whether a probe succeeds. It leaves out the rules for judging samples, such
+// as interval, rise and fall.
 func (c Check) revision() uint64 {
 	m := c.Monitor
 	text := fmt.Sprintf("%s %d %s %s %s %s", c.Host, c.Port, c.Service, jsonOf(m.HTTP), jsonOf(m.HTTPS), jsonOf(m.TCP))
@@ -331,11 +332,11 @@ func (c Check) revision() uint64 {
 		text += " inverted"
 	}
 	for _, k := range m.kinds() {
-		if k.feature > 1 { // the others hash as they did when they were all there was
+		if k.feature > 1 { // the three original kinds keep their original hash
 			text += " " + k.key + " " + jsonOf(k.spec)
 		}
 	}
-	if m.Exec != nil { // a program is told of which endpoint it is asked
+	if m.Exec != nil { // the program gets the endpoint as input
 		text += " " + c.Endpoint
 	}
 	return hashJSON("check", text)

@@ -2,37 +2,38 @@ package policy
 
 import "time"
 
-// Stats is how busy the nodes are, and how much of the world they answer from is well.
+// Stats summarizes the cluster's query rates and the health of its endpoints and services.
 type Stats struct {
-	Nodes     []NodeStats   `json:"nodes"`     // those that could be asked, in order of labels
-	Missing   []string      `json:"missing"`   // labels of those that could not
-	Queries   float64       `json:"queries"`   // a second, of all that could be asked
-	Endpoints EndpointCount `json:"endpoints"` // as the node that was asked has them
-	Services  ServiceCount  `json:"services"`  //
-	Index     uint64        `json:"index"`     // of the state that they were counted in
+	Nodes     []NodeStats   `json:"nodes"`     // the reachable nodes, sorted by label
+	Missing   []string      `json:"missing"`   // labels of nodes that could not be reached
+	Queries   float64       `json:"queries"`   // per second, over all reachable nodes
+	Endpoints EndpointCount `json:"endpoints"` // as seen by the responding node, like Services
+	Services  ServiceCount  `json:"services"`
+	Index     uint64        `json:"index"` // log index of the state that was counted
 }
 
-// NodeStats is how busy one node is. Rates are of a second, over the last ten or as long as it runs.
+// NodeStats holds one node's query rates. Rates are per second, over the last ten seconds or the node's uptime if that
+// is shorter.
 type NodeStats struct {
 	Node        string            `json:"node"`
 	ID          string            `json:"id"`
 	Uptime      Duration          `json:"uptime"`
-	Queries     float64           `json:"queries"` // taken in
+	Queries     float64           `json:"queries"` // received
 	ByTransport TransportRates    `json:"byTransport"`
 	Answers     AnswerRates       `json:"answers"`
-	Dropped     float64           `json:"dropped"` // taken in and not answered
+	Dropped     float64           `json:"dropped"` // received but not answered
 	Age         Duration          `json:"age"`     // of the newest sample
 	History     []TrafficInterval `json:"history"` // the last 10 minutes, oldest first
 }
 
-// TransportRates are queries a second by what they came over.
+// TransportRates holds queries per second by transport.
 type TransportRates struct {
 	UDP float64 `json:"udp"`
 	TCP float64 `json:"tcp"`
 	DoT float64 `json:"dot"`
 }
 
-// AnswerRates are responses a second by response code.
+// AnswerRates holds responses per second by response code.
 type AnswerRates struct {
 	NoError  float64 `json:"noError"`
 	NXDomain float64 `json:"nxDomain"`
@@ -41,34 +42,34 @@ type AnswerRates struct {
 	Other    float64 `json:"other"`
 }
 
-// TrafficInterval is about 5 seconds of a node's traffic.
+// TrafficInterval holds a node's query rates over about 5 seconds.
 type TrafficInterval struct {
-	Until    time.Time `json:"until"` // by the clock of the node that was asked
+	Until    time.Time `json:"until"` // by the responding node's clock
 	Queries  float64   `json:"queries"`
 	NXDomain float64   `json:"nxDomain"`
 	Refused  float64   `json:"refused"`
 }
 
-// EndpointCount is how many endpoints are what answers go by. Each is in one of the fields.
+// EndpointCount counts endpoints by effective status. Each endpoint is in exactly one field.
 type EndpointCount struct {
 	Up       int `json:"up"`
-	Degraded int `json:"degraded"` // up and less than usual: coming back by steps, with a share of its clients only, or held up by force or panic
+	Degraded int `json:"degraded"` // up but impaired: ramping back, reduced to a share, forced up or in panic mode
 	Down     int `json:"down"`
 	Drained  int `json:"drained"`
 	Unknown  int `json:"unknown"`
 }
 
-// ServiceCount is how many services have fewer endpoints up than they have.
+// ServiceCount counts all services, and in Short those that have endpoints that are not up.
 type ServiceCount struct {
 	All   int            `json:"all"`
 	Short int            `json:"short"`
-	Items []ServiceShort `json:"items"` // those that have the least left ahead, MaxShort at most
+	Items []ServiceShort `json:"items"` // at most MaxShort, those with the least left first
 }
 
-// MaxShort is how many services a ServiceCount lists.
+// MaxShort is the maximum number of services that a ServiceCount lists.
 const MaxShort = 100
 
-// ServiceShort is a service of which some endpoints are not up, or drained.
+// ServiceShort is a service with some endpoints that are drained or not up.
 type ServiceShort struct {
 	Service   string `json:"service"`
 	Up        int    `json:"up"`

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// SteeredNames tells a probe that follows a redirect which names the cluster steers, and to which servers.
-// The nil value has no names.
+// SteeredNames indexes the names that the cluster steers and their servers, for probes that follow redirects. A nil
+// SteeredNames has no names.
 type SteeredNames struct {
 	Pools map[string][]string `json:"pools"` // by service name, including wildcards
 	Hosts map[string][]string `json:"hosts"` // the addresses and hostnames in each of those pools
 }
 
-// SteeredNames indexes all services by name.
+// SteeredNames builds the index of all services.
 func (s *State) SteeredNames() *SteeredNames {
 	x := &SteeredNames{Pools: map[string][]string{}, Hosts: map[string][]string{}}
 	for _, o := range s.Services.Refs {
@@ -29,6 +29,7 @@ func (s *State) SteeredNames() *SteeredNames {
 	return x
 }
 
+// hosts returns the host names and addresses of the pool's endpoints.
 func (p *Pool) hosts() []string {
 	var hosts []string
 	for i := range p.Endpoints {

@@ -10,37 +10,36 @@ import (
 // Failover, Weighted, Nearest, Latency and Geo is set.
 type Steering struct {
 	Pool     string   `json:"pool,omitempty"`
-	Role     string   `json:"role,omitempty"`     // of a pool of database servers: RolePrimary for writers, RoleReplica for readers; default all alike
-	Template string   `json:"template,omitempty"` // a tree of templates, in this place
+	Role     string   `json:"role,omitempty"`     // for a database pool: RolePrimary for writers, RoleReplica for readers; default any role
+	Template string   `json:"template,omitempty"` // name of a template to insert here
 	Failover []Branch `json:"failover,omitempty"`
 	Weighted []Branch `json:"weighted,omitempty"`
 	Nearest  []Branch `json:"nearest,omitempty"` // by great-circle distance
-	Latency  []Branch `json:"latency,omitempty"` // by measured round-trip time, by distance where there is none
-	Geo      []Branch `json:"geo,omitempty"`     // by where the client is; each branch has a match
-	// Default is what geo gives to clients that no branch matches, and to those
-	// whose branches have nothing available. After it the other branches are tried in their order.
+	Latency  []Branch `json:"latency,omitempty"` // by measured round-trip time, or by distance without measurements
+	Geo      []Branch `json:"geo,omitempty"`     // by the client's location; each branch has a match
+	// Default serves the clients of Geo that match no branch, and those whose branches have nothing available. After
+	// it, the other branches are tried in order.
 	Default *Steering `json:"default,omitempty"`
-	// Fence keeps the clients of geo in the branch that matches best, whatever its
-	// health; who matches none has the default, and without one no data.
+	// Fence keeps the clients of Geo in their best-matching branch, whatever its health. Clients without a match get
+	// Default, or no data if there is none.
 	Fence        bool        `json:"fence,omitempty"`
-	MinAvailable int         `json:"minAvailable,omitempty"` // available children it takes to be available; default 1
-	LastResort   *LastResort `json:"lastResort,omitempty"`   // what it serves when nothing in the whole tree is available; default all
+	MinAvailable int         `json:"minAvailable,omitempty"` // children that must be available for the branch to be available; default 1
+	LastResort   *LastResort `json:"lastResort,omitempty"`   // served when nothing in the whole tree is available; default all
 }
 
-// Branch is a child of a branch. A document may write the child under "to"
-// or put its keys beside the others; the second form is the canonical one.
+// Branch is a child in a steering tree, with the options that its parent uses. A document may nest the child's keys
+// under "to", or put them beside the options, which is the canonical form.
 type Branch struct {
 	Steering
 	To     *Steering `json:"to,omitempty"`
-	Weight *int      `json:"weight,omitempty"` // in weighted, and among children of one place in nearest and latency; 0 to 1,000,000, default 1
-	Bias   int       `json:"bias,omitempty"`   // in nearest and latency: -99 to 99, Route 53's arithmetic
-	Place  *Place    `json:"place,omitempty"`  // in nearest and latency: default the weighted middle of the child's pools
-	Match  *Match    `json:"match,omitempty"`  // in geo: whom the branch is for
+	Weight *int      `json:"weight,omitempty"` // in weighted, and among children at one place in nearest and latency; 0 to 1,000,000, default 1
+	Bias   int       `json:"bias,omitempty"`   // in nearest and latency: -99 to 99, calculated as in Route 53
+	Place  *Place    `json:"place,omitempty"`  // in nearest and latency: default the weighted center of the child's pools
+	Match  *Match    `json:"match,omitempty"`  // in geo: the clients that the branch serves
 }
 
-// Match says whom a branch of geo is for: everybody whom one of its entries
-// holds. The most specific entry of all branches wins: the longest CIDR, then an
-// AS number, a subdivision, a country, a continent.
+// Match selects the clients of a geo branch: those that match any of its entries. Across all branches the most specific
+// entry wins: the longest CIDR, then an AS number, a subdivision, a country, a continent.
 type Match struct {
 	CIDRs        []netip.Prefix `json:"cidrs,omitempty"`
 	ASNs         []uint32       `json:"asns,omitempty"`
@@ -49,25 +48,25 @@ type Match struct {
 	Continents   []string       `json:"continents,omitempty"`   // AF AN AS EU NA OC SA
 }
 
-// Template is a tree that services share by name.
+// Template is a named steering tree that services share.
 type Template struct {
 	Name  string   `json:"name"`
 	Steer Steering `json:"steer"`
 }
 
-// PlaceOverride says where a network is, whatever the geographic data says.
-// A longer CIDR wins over a shorter one, and any CIDR over an AS number.
+// PlaceOverride sets the location of a network, overriding the geolocation data. A longer CIDR wins over a shorter one,
+// and any CIDR over an AS number.
 type PlaceOverride struct {
 	CIDR        netip.Prefix `json:"cidr,omitzero"`
 	ASN         uint32       `json:"asn,omitempty"`
-	Place       *Place       `json:"place,omitempty"` // default the middle of the country
+	Place       *Place       `json:"place,omitempty"` // default the center of the country
 	Country     string       `json:"country,omitempty"`
 	Continent   string       `json:"continent,omitempty"` // default the country's
 	Subdivision string       `json:"subdivision,omitempty"`
 	City        string       `json:"city,omitempty"`
 }
 
-// ID is what the override goes by: "192.0.2.0/24" or "AS64500".
+// ID returns the override's name, such as "192.0.2.0/24" or "AS64500".
 func (o *PlaceOverride) ID() string {
 	if o.CIDR.IsValid() {
 		return o.CIDR.String()
@@ -75,7 +74,7 @@ func (o *PlaceOverride) ID() string {
 	return "AS" + strconv.FormatUint(uint64(o.ASN), 10)
 }
 
-// WeightOr1 is the weight, 1 by default.
+// WeightOr1 returns the weight, or 1 if it is unset.
 func (b *Branch) WeightOr1() int {
 	if b.Weight == nil {
 		return 1
@@ -88,7 +87,7 @@ type branchKind struct {
 	set  bool
 }
 
-// kinds are the ways to be a branch, each with whether it is set.
+// kinds returns every kind of branch, and whether s sets it.
 func (s *Steering) kinds() []branchKind {
 	return []branchKind{
 		{"pool", s.Pool != ""}, {"template", s.Template != ""}, {"failover", s.Failover != nil}, {"weighted", s.Weighted != nil},
@@ -96,8 +95,8 @@ func (s *Steering) kinds() []branchKind {
 	}
 }
 
-// Kind names the branch's kind and its children; a pool and a template have none.
-// The default of geo is its last child, and the only one without a match.
+// Kind returns the name of the branch's kind and its children. A pool or template has none. The default of a geo branch
+// is its last child, and the only one without a match.
 func (s *Steering) Kind() (kind string, children []Branch) {
 	switch {
 	case s.Pool != "":
@@ -122,7 +121,7 @@ func (s *Steering) Kind() (kind string, children []Branch) {
 	return "", nil
 }
 
-// kindNames is for messages: "pool, template, ... and geo".
+// branchKindNames lists the kinds of branch for messages: "pool, template, ... and geo".
 func kindNames() string {
 	var names []string
 	for _, k := range new(Steering).kinds() {

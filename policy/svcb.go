@@ -8,9 +8,8 @@ const (
 	ParamIPv6Hint uint16 = 6
 )
 
-// ReadSVCB reads the head of an SVCB or HTTPS record's data (RFC 9460 section
-// 2.2): the priority, 0 for AliasMode; the target, where the root stands for
-// the owner unless in AliasMode; and the parameters. The target is nil in data that is none.
+// ReadSVCB splits the RDATA of an SVCB or HTTPS record (RFC 9460 section 2.2). The priority is 0 in AliasMode. Outside
+// AliasMode, the root as target stands for the owner. The target is nil if the data is malformed.
 func ReadSVCB(rdata []byte) (priority uint16, target, params []byte) {
 	for i := 2; i < len(rdata) && i < 2+MaxName; i += 1 + int(rdata[i]) {
 		if rdata[i] == 0 {
@@ -20,7 +19,7 @@ func ReadSVCB(rdata []byte) (priority uint16, target, params []byte) {
 	return 0, nil, nil
 }
 
-// Param finds the value of a service parameter.
+// Param returns the value of the SVCB service parameter with the given key.
 func Param(params []byte, key uint16) ([]byte, bool) {
 	for len(params) >= 4 {
 		k, n := binary.BigEndian.Uint16(params), int(binary.BigEndian.Uint16(params[2:]))
@@ -35,8 +34,8 @@ func Param(params []byte, key uint16) ([]byte, bool) {
 	return nil, false
 }
 
-// DataName is a name as RDATA holds it, in wire form and any case. Length
-// octets stay as they are: they are below the letters.
+// DataName converts a wire-form name from RDATA, in any letter case, to a Name. Lower-casing every byte is safe,
+// because length bytes are smaller than any letter.
 func DataName(wire []byte) Name {
 	b := make([]byte, len(wire))
 	for i, c := range wire {

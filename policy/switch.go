@@ -1,18 +1,18 @@
 package policy
 
-// MaxSwitches is how many switches there may be.
+// MaxSwitches is the maximum number of switches.
 const MaxSwitches = 1000
 
-// Switch is what gates of safety rules go by. One that was never thrown is off.
+// Switch is a named on/off flag that the gate of a safety rule refers to. A switch that was never set is off.
 type Switch struct {
 	Name   string `json:"name"`
 	On     bool   `json:"on,omitempty"`
 	Reason string `json:"reason"`
-	Actor  string `json:"actor"` // who threw it last
-	At     int64  `json:"at"`    // State's clock then
+	Actor  string `json:"actor"` // who last set it
+	At     int64  `json:"at"`    // state clock when it was last set
 }
 
-// Gates are the names of the safety rules that go by a switch, in order.
+// Gates returns the sorted names of the safety rules that use the named switch as their gate.
 func (s *State) Gates(name string) (rules []string) {
 	for rule, o := range s.SafetyRules.All {
 		if o.Spec.Gate == name {
@@ -22,6 +22,5 @@ func (s *State) Gates(name string) (rules []string) {
 	return rules
 }
 
-// MayOverride says whether an actor may change something against a safety rule still: a token
-// or a user with the role admin, or somebody who is logged in by OIDC with it.
+// MayOverride reports whether an actor may still override safety rules, which needs the admin role.
 func (s *State) MayOverride(actor string) bool { return s.hasRole(actor, RoleAdmin) }

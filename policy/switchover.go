@@ -5,35 +5,36 @@ import (
 	"time"
 )
 
-// What a drain of a pool's primary does (Pool.OnDrain). Readers leave at once in any case.
+// The values of Pool.OnDrain: the effect of draining a pool's primary. Readers leave at once in any case.
 const (
-	DrainWait       = "wait"       // writers stay until somebody promotes another one; the default
-	DrainSwitchover = "switchover" // Meridian has another one promoted
-	DrainRefuse     = "refuse"     // nothing: the drain is refused
+	DrainWait       = "wait"       // writers stay until another server is promoted; the default
+	DrainSwitchover = "switchover" // Meridian requests the promotion of another server
+	DrainRefuse     = "refuse"     // the drain is refused
 )
 
-// Switchover says how another member of a pool is made its primary. Exactly one of Patroni and Webhook is set.
+// Switchover configures how Meridian promotes another endpoint of a pool to primary. Exactly one of Patroni and Webhook
+// is set.
 type Switchover struct {
 	Patroni *PatroniSwitchover `json:"patroni,omitempty"`
 	Webhook *DrillWebhook      `json:"webhook,omitempty"`
-	Timeout Duration           `json:"timeout,omitempty"` // until another one has to be seen as the primary; 5s to 1h, default 60s
+	Timeout Duration           `json:"timeout,omitempty"` // for a new primary to appear; 5s to 1h, default 60s
 }
 
-// PatroniSwitchover is Patroni's REST API at each endpoint, whose name is that of Patroni's member. It is spoken to as the
-// pool's http or https monitor does, with the same certificates.
+// PatroniSwitchover configures switchovers through Patroni's REST API. Each endpoint must be named like its Patroni
+// member. Requests use the settings and certificates of the pool's http or https monitor.
 type PatroniSwitchover struct {
 	Port          int        `json:"port,omitempty"`          // default the monitor's
 	Authorization *SecretRef `json:"authorization,omitempty"` // value of the Authorization header
 }
 
-// Bounds on Switchover.Timeout.
+// The default and limits of Switchover.Timeout.
 const (
 	DefaultSwitchover = Duration(time.Minute)
 	minSwitchover     = Duration(5 * time.Second)
 	maxSwitchover     = Duration(time.Hour)
 )
 
-// Lasts is the timeout, or the default.
+// Lasts returns Timeout, or the default if it is unset.
 func (w *Switchover) Lasts() Duration {
 	if w.Timeout == 0 {
 		return DefaultSwitchover
@@ -41,7 +42,7 @@ func (w *Switchover) Lasts() Duration {
 	return w.Timeout
 }
 
-// Secrets are the credentials that the pool names, each with the JSON pointer of its name within the pool.
+// Secrets iterates over the secrets that the pool refers to, each with its JSON pointer within the pool.
 func (o *Pool) Secrets() iter.Seq2[string, *SecretRef] {
 	return func(yield func(string, *SecretRef) bool) {
 		switch w := o.Switchover; {
@@ -54,7 +55,7 @@ func (o *Pool) Secrets() iter.Seq2[string, *SecretRef] {
 	}
 }
 
-// validateOnDrain checks what becomes of the pool's primary in a drain.
+// validateOnDrain checks the pool's onDrain and switchover settings.
 func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []Monitor, p *Problems) {
 	switch o.OnDrain {
 	case "", DrainWait, DrainSwitchover, DrainRefuse:
@@ -90,7 +91,7 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []Monito
 	}
 }
 
-// seen says whether each endpoint has a monitor of a kind.
+// allMonitoredBy reports whether every endpoint has a monitor for which match returns true.
 func (o *Pool) seen(monitors map[string]int, list []Monitor, kind func(*Monitor) bool) bool {
 	for i := range o.Endpoints {
 		names, _ := o.SetOf(&o.Endpoints[i]).Names()

@@ -7,10 +7,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
+// AddSyntax is like Add, for a problem that a library has found.
+//
 // Libraries decide whether a regular expression, a URL or a cron schedule is valid, and another version may decide
-// otherwise. Their problems have the code message.Syntax, so that change.Apply can leave them to the proposing node.
-
-// addSyntax is like Add, for a problem that a library has found.
+// otherwise. Their problems get the code message.Syntax, so that change.Apply can leave them to the proposing node.
 func (p *Problems) addSyntax(pointer, format string, args ...any) {
 	p.addCoded(message.Syntax, pointer, format, args...)
 }

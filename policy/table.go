@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Table is one of State's trees, whatever it holds.
+// Table gives untyped access to one of State's trees, for encoding and decoding a state.
 type Table interface {
-	// Tag marks the table's entries in a written state.
+	// Tag returns the byte that marks the table's entries in an encoded state.
 	Tag() byte
-	// Each goes through the entries in order of their keys.
+	// Each calls entry for every entry, in key order.
 	Each(s *State, entry func(key string, value any))
-	// Read puts an entry in from the JSON that was written of it.
+	// Read decodes an entry from JSON and stores it.
 	Read(s *State, key string, value []byte) error
 
 	start(s *State)
@@ -19,7 +19,7 @@ type Table interface {
 	sum(s *State) uint64
 }
 
-// Tables is every table of State but the zones, whose records are not written as JSON.
+// Tables lists every table of State except the zones, whose records are not encoded as JSON.
 var Tables = func() (list []Table) {
 	for _, k := range ObjectKinds {
 		list = append(list, k.table())
@@ -66,14 +66,14 @@ var Tables = func() (list []Table) {
 	)
 }()
 
-// zonesNumber is the number of the zones' table in State's hash.
+// zonesNumber is the number of the zones' table in the state hash.
 const zonesNumber = 2
 
-// firstTables is how many tables the first version of State had.
+// originalTables is the number of tables in the first version of State.
 const firstTables = 16
 
-// table names a tree of State by two things that are never used again for another: the tag of its entries in a written
-// state, and its number in State's hash. A new table takes the next number.
+// table implements Table. The tag marks its entries in an encoded state, and the number salts its part of the state
+// hash. Neither may ever be reused for another table. A new table takes the next number.
 type table[V any] struct {
 	tag    byte
 	number uint64
@@ -98,7 +98,7 @@ func (t table[V]) Read(s *State, key string, value []byte) error {
 }
 
 func (t table[V]) start(s *State) {
-	if *t.tree(s) == nil { // else it has a hash of its own
+	if *t.tree(s) == nil { // NewState has already created the trees with custom hash functions
 		*t.tree(s) = jsonTree[V]()
 	}
 }
@@ -107,8 +107,8 @@ func (t table[V]) copy(from, to *State) { *t.tree(to) = (*t.tree(from)).Copy() }
 
 func (t table[V]) sum(s *State) uint64 { return tableSum(t.number, *t.tree(s)) }
 
-// tableSum is what a table adds to State's hash. One that came with a later feature level counts only when there is
-// something in it, so that nodes of the version before, which lack it, have the same hash until then.
+// tableSum returns a table's contribution to the state hash. A table that was added with a later feature level
+// contributes nothing while it is empty, so that older nodes, which lack it, compute the same hash.
 func tableSum(number uint64, tree interface {
 	Len() int
 	Sum() uint64
@@ -119,7 +119,7 @@ func tableSum(number uint64, tree interface {
 	return mix(tree.Sum() + number*0x9e3779b97f4a7c15)
 }
 
-// Touched are the keys that may differ between a tree and an earlier one, in order.
+// Touched returns the sorted keys whose values may differ between t and an earlier tree.
 func (t *Tree[V]) Touched(earlier *Tree[V]) []string {
 	if earlier.Len() == t.Len() && earlier.Sum() == t.Sum() {
 		return nil

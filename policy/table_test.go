@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Two tables with one number would make states alike in Hash that differ: those whose contents have changed places.
+// If two tables had the same number, swapping their contents would not change the state hash.
 func TestTablesHaveNumbersOfTheirOwn(t *testing.T) {
 	seen := map[uint64]bool{zonesNumber: true}
 	for _, table := range Tables {

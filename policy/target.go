@@ -7,17 +7,18 @@ import (
 	"strings"
 )
 
-// Target is what a control aims at.
+// Target is the parsed target of a control, which selects a set of endpoints.
 type Target struct {
 	Kind string // "region", "provider", "az", "pool", "endpoint", "service" or "label"
 	Name string // the region, provider, pool, service or label's key; for az and endpoint the part before the last slash
 	Sub  string // the az or endpoint, or the label's value
 }
 
-// TargetForms are the ways to write a target.
+// TargetForms lists the syntax of targets, for messages.
 const TargetForms = "region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, service/NAME or label/KEY=VALUE"
 
-// ParseTarget reads a target, as in "region/us-east", "endpoint/web/a", "service/www.example.com" or "label/tier=gold".
+// ParseTarget parses a target such as "region/us-east", "endpoint/web/a", "service/www.example.com" or
+// "label/tier=gold".
 func ParseTarget(id string) (Target, error) {
 	kind, rest, _ := strings.Cut(id, "/")
 	t := Target{Kind: kind, Name: rest}
@@ -39,7 +40,8 @@ func ParseTarget(id string) (Target, error) {
 	return t, nil
 }
 
-// PlainTarget is a target as the State has it: people also write a service's name with capitals, a final dot or umlauts.
+// PlainTarget returns a target in the form that State uses. It normalizes a service name that has capitals, a final dot
+// or non-ASCII characters.
 func PlainTarget(id string) string {
 	if name, ok := strings.CutPrefix(id, "service/"); ok {
 		if n, err := ParseName(name); err == nil {
@@ -49,8 +51,8 @@ func PlainTarget(id string) string {
 	return id
 }
 
-// Covers says whether an endpoint is within the target, whoever uses it: a service covers none
-// this way (State.Covered). region is the endpoint's own.
+// Covers reports whether the target includes an endpoint. region is the endpoint's region, or nil. It is always false
+// for a service target; use [State.Covered] for those.
 func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 	switch t.Kind {
 	case "region":
@@ -70,7 +72,8 @@ func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 	return false
 }
 
-// Covered lists the endpoints within a target: those of a service are those that it uses.
+// Covered iterates over the endpoints in a target. A service target includes the endpoints of all pools that the
+// service uses.
 func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] {
 	return func(yield func(*Pool, *Endpoint) bool) {
 		if t.Kind == "pool" || t.Kind == "endpoint" {
@@ -110,7 +113,8 @@ func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] {
 	}
 }
 
-// covered goes through a pool's endpoints within a target. Where all pools are gone through, regions saves looking for them.
+// yieldCovered calls yield for the pool's endpoints in a target, until yield returns false. regions, if not nil, caches
+// the state's regions by name.
 func (s *State) covered(t Target, pool *Pool, regions map[string]*Region, yield func(*Pool, *Endpoint) bool) bool {
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
@@ -125,8 +129,8 @@ func (s *State) covered(t Target, pool *Pool, regions map[string]*Region, yield 
 	return true
 }
 
-// Touched are the objects that a control of a target is about, for the scopes of whoever makes it: what a label
-// covers is each endpoint that has it. A target that covers nothing is itself.
+// Touched returns the objects that a caller's scopes must allow for a control on the target. For a label, those are the
+// endpoints that have it. Otherwise, or if there are none, it is the target itself.
 func (s *State) Touched(target string) (list []string) {
 	if t, err := ParseTarget(target); err == nil && t.Kind == "label" {
 		for pool, e := range s.Covered(t) {
@@ -139,7 +143,7 @@ func (s *State) Touched(target string) (list []string) {
 	return list
 }
 
-// TargetFeature is the feature level that a target needs.
+// TargetFeature returns the feature level that a target needs.
 func TargetFeature(id string) int {
 	if kind, _, _ := strings.Cut(id, "/"); kind == "service" || kind == "label" {
 		return FeatureDrill

@@ -10,14 +10,15 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// textPeek is how much of a text is looked at to see how it was saved.
+// sniffSize is how many bytes are inspected to detect the encoding and line endings.
 const textPeek = 4096
 
-// ReadText reads a text as people's programs save it, in UTF-8 with line feeds: UTF-16 is known by its byte-order mark, or by
-// the zero octets that no text of ours has otherwise, and old line ends by there being no others. A byte-order mark is left out.
+// ReadText returns a reader that converts r to UTF-8 without a byte-order mark. It detects UTF-16 by its byte-order
+// mark, or by zero bytes, which Meridian's inputs do not otherwise contain. If the text has carriage returns but no
+// line feeds, it converts them to line feeds.
 func ReadText(r io.Reader) io.Reader {
 	b := bufio.NewReaderSize(r, textPeek)
-	head, _ := b.Peek(textPeek) // a mistake comes again when it is read
+	head, _ := b.Peek(textPeek) // a later Read returns the same error
 	var wide encoding.Encoding
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe")), len(head) > 1 && head[0] != 0 && head[1] == 0:
@@ -25,7 +26,7 @@ func ReadText(r io.Reader) io.Reader {
 	case bytes.HasPrefix(head, []byte("\xfe\xff")), len(head) > 1 && head[0] == 0 && head[1] != 0:
 		wide = unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
 	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
-		_, _ = b.Discard(3) // they have just been seen
+		_, _ = b.Discard(3) // cannot fail: the bytes were just peeked
 		return lineFeeds(b, head)
 	default:
 		return lineFeeds(b, head)
@@ -35,15 +36,16 @@ func ReadText(r io.Reader) io.Reader {
 	return lineFeeds(b, head)
 }
 
-// PlainText is ReadText of a text that is there.
+// PlainText is like ReadText, for text that is already in memory.
 func PlainText(data []byte) []byte {
 	text, err := io.ReadAll(ReadText(bytes.NewReader(data)))
-	if err != nil { // no reading of memory fails, and what cannot be decoded is replaced
+	if err != nil { // cannot happen: the input is in memory, and invalid characters are replaced
 		return data
 	}
 	return text
 }
 
+// fixLineEndings wraps r in a crToLFReader if head has carriage returns but no line feeds.
 func lineFeeds(r *bufio.Reader, head []byte) io.Reader {
 	if bytes.IndexByte(head, '\r') < 0 || bytes.IndexByte(head, '\n') >= 0 {
 		return r
@@ -51,7 +53,7 @@ func lineFeeds(r *bufio.Reader, head []byte) io.Reader {
 	return &returns{r}
 }
 
-// returns makes line feeds of carriage returns.
+// crToLFReader replaces carriage returns with line feeds.
 type returns struct{ r io.Reader }
 
 func (r *returns) Read(p []byte) (int, error) {

@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 )
 
-// A text is the same however it was saved.
+// The text is the same in every supported encoding and line ending.
 func TestReadText(t *testing.T) {
 	const text = "$ORIGIN münchen.example.\n@ TXT \"a\"\n"
 	wide := func(order string, text string) []byte {
@@ -21,7 +21,7 @@ func TestReadText(t *testing.T) {
 		}
 		return b
 	}
-	long := strings.Repeat(text, 1000) // more than what is looked at first
+	long := strings.Repeat(text, 1000) // longer than sniffSize
 	for name, in := range map[string][]byte{
 		"as it is":                []byte(long),
 		"UTF-8 with a mark":       []byte("\ufeff" + long),

@@ -11,10 +11,11 @@ import (
 const (
 	MaxTransferSecondaries = 32  // in one ZoneTransfer
 	MaxTransferNetworks    = 256 // in one access list
-	maxCatalogName         = 200 // octets, which leaves room for the names of its members
+	maxCatalogName         = 200 // bytes; leaves space for the names of the catalog's members
 )
 
-// ZoneTransfer lets other name servers fetch zones. A request needs to satisfy only one of those that cover its zone.
+// ZoneTransfer lets other nameservers transfer zones. A request needs to satisfy only one of the ZoneTransfers that
+// cover its zone.
 type ZoneTransfer struct {
 	Name string `json:"name"`
 	// Zones are names, or wildcards for all zones below a name: "*.example.com" or "*". They need not exist yet.
@@ -53,13 +54,13 @@ func allowedNetwork(text string) netip.Prefix {
 	return network
 }
 
-// Secondary is a name server that keeps a copy of a zone.
+// Secondary is a nameserver that keeps a copy of a zone.
 type Secondary struct {
 	Address netip.AddrPort
 	Key     Name // the TSIG key for messages to it, or ""
 }
 
-// TransfersOf lists the settings that cover a zone or catalog. Do not change them.
+// TransfersOf returns the transfer settings that cover a zone or catalog. The caller must not modify them.
 func (s *State) TransfersOf(zone Name) (list []*ZoneTransfer) {
 	e, _ := s.Editions.Get(zone.Key())
 	for _, name := range e.Transfers {
@@ -70,7 +71,7 @@ func (s *State) TransfersOf(zone Name) (list []*ZoneTransfer) {
 	return list
 }
 
-// Secondaries lists the secondaries of a zone or catalog, each address once.
+// Secondaries returns the secondaries of a zone or catalog, each address once.
 func (s *State) Secondaries(zone Name) (list []Secondary) {
 	for _, t := range s.TransfersOf(zone) {
 		for _, text := range t.Secondaries {
@@ -122,7 +123,7 @@ func (t *ZoneTransfer) validate(at string, p *Problems) {
 	}
 }
 
-// TransferStatus is how far the secondaries of a zone have got.
+// TransferStatus is the replication progress of a zone's secondaries.
 type TransferStatus struct {
 	Zone         string         `json:"zone"`
 	Serial       uint32         `json:"serial"`
@@ -138,23 +139,23 @@ const (
 	PeerBehind   = "behind"
 	PeerAhead    = "ahead"    // it will not transfer until our serial passes its own
 	PeerFailing  = "failing"  // it does not answer for the zone
-	PeerPending  = "pending"  // it has not been asked yet
+	PeerPending  = "pending"  // it has not been queried yet
 	PeerNotified = "notified" // it accepts NOTIFY for a catalog, but answers no queries for it
 	PeerUnlisted = "unlisted" // it has transferred the zone, but is not among the secondaries
 )
 
-// TransferPeer is one secondary of one zone.
+// TransferPeer is the status of one secondary for one zone.
 type TransferPeer struct {
 	Address      string        `json:"address"`
 	State        string        `json:"state"`
-	Serial       *uint32       `json:"serial,omitempty"` // that it last answered
+	Serial       *uint32       `json:"serial,omitempty"` // from its last answer
 	CheckedAt    time.Time     `json:"checkedAt,omitzero"`
 	BehindSince  time.Time     `json:"behindSince,omitzero"`
 	Problem      string        `json:"problem,omitempty"`
 	LastTransfer *SentTransfer `json:"lastTransfer,omitempty"`
 }
 
-// SentTransfer is a transfer that a node sent to the end.
+// SentTransfer describes a completed outgoing zone transfer.
 type SentTransfer struct {
 	At      time.Time `json:"at"`
 	Node    string    `json:"node"`

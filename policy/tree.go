@@ -9,28 +9,26 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// Tree is the one container State is made of: a copy-on-write B-tree from
-// string keys to values, in byte order of the keys, that keeps a running hash of its content.
+// Tree is a copy-on-write B-tree from string keys to values, in byte order of the keys. It keeps a running hash of its
+// content.
 //
-// A Tree that has been published is frozen: it may be read by anybody and
-// copied, and nobody may call Set or Delete on it. Copying writes a mark into
-// the source that only Set and Delete look at, so copies are made one at a time.
+// A published Tree is frozen: any goroutine may read or copy it, and none may call Set or Delete on it. Copying writes
+// a mark into the source that only Set and Delete read, so a mutex serializes copies.
 type Tree[V any] struct {
 	copying *sync.Mutex
 	m       btree.Map[string, entry]
 	sum     uint64
 	hash    func(key string, v V) uint64
-	keep    func(v *V)      // nil, or what makes less of a value that is put in, and leaves it equal
-	mark    func(v *V) bool // nil, or which values markedRefs lists
+	keep    func(v *V)      // optional; see InternWith
+	mark    func(v *V) bool // optional; see MarkWith
 	marked  btree.Map[string, entry]
 	last    *touch
-	older   *touch // the last of the way back that was cut off before
+	older   *touch // the newest entry of the previous segment of the change log
 }
 
-// touch is a key that was set or deleted, and the one before it. The way back
-// is cut off every maxTouches, so that it does not keep all keys there ever
-// were; the tree holds on to the part before the last cut, so that there is
-// always as much to go back by.
+// logEntry records a key that was set or deleted, in a linked list from newest to oldest. The list is cut every
+// maxLogLength entries, so that it does not retain every key forever. The tree also keeps the segment before the last
+// cut, so that the latest maxLogLength changes are always available.
 type touch struct {
 	key    string
 	before *touch
@@ -39,26 +37,26 @@ type touch struct {
 
 const maxTouches = 4096
 
-// entry wraps a pointer to a value so that the B-tree does not see its methods: the B-tree
-// calls the Copy method of values that have one, as a Zone has, whenever it
-// copies the node they are in, and what nobody changed would come out as another value.
-// It has no type parameter: the compiler writes out the whole B-tree for each type
-// that one holds, in each package that knows State.
+// entry wraps a pointer to a value, to hide the value's methods from the B-tree. The B-tree calls a value's Copy
+// method, which a zone has, whenever it copies the node that holds it. Unchanged values would then lose their identity.
+//
+// entry has no type parameter, because the compiler would instantiate the whole B-tree for each value type, in each
+// package that uses the state.
 type entry struct{ v any }
 
-// NewTree makes an empty tree whose entries are hashed by hash.
+// NewTree returns an empty tree that hashes its entries with hash.
 func NewTree[V any](hash func(key string, v V) uint64) *Tree[V] {
 	return &Tree[V]{copying: new(sync.Mutex), hash: hash, last: new(touch)}
 }
 
-// Copy is a tree with the same content that may be changed. It costs O(1).
+// Copy returns a tree with the same content that may be modified. It takes constant time.
 func (t *Tree[V]) Copy() *Tree[V] {
 	t.copying.Lock()
 	defer t.copying.Unlock()
 	return &Tree[V]{copying: new(sync.Mutex), m: *t.m.IsoCopy(), sum: t.sum, hash: t.hash, keep: t.keep, mark: t.mark, marked: *t.marked.IsoCopy(), last: t.last, older: t.older}
 }
 
-// Get finds an entry.
+// Get returns the value for a key, and whether there is one.
 func (t *Tree[V]) Get(key string) (v V, ok bool) {
 	if p := t.Ref(key); p != nil {
 		return *p, true
@@ -66,23 +64,25 @@ func (t *Tree[V]) Get(key string) (v V, ok bool) {
 	return v, false
 }
 
-// Ref finds an entry without copying it, or returns nil. All copies of the tree share the value: do not change it.
+// Ref returns a pointer to the value for a key, or nil. All copies of the tree share the value, so the caller must not
+// modify it.
 func (t *Tree[V]) Ref(key string) *V {
 	e, _ := t.m.Get(key)
 	p, _ := e.v.(*V)
 	return p
 }
 
-// Has says whether there is an entry.
+// Has reports whether the tree has the key.
 func (t *Tree[V]) Has(key string) bool { _, ok := t.m.Get(key); return ok }
 
-// Set puts an entry in, or replaces it.
+// Set adds or replaces an entry.
 func (t *Tree[V]) Set(key string, v V) {
 	kept := t.kept(v)
 	t.set(key, kept, t.hash(key, *kept))
 }
 
-// kept is a value as the tree stores it. Hash this one: equal values may be encoded differently, as 0 and -0 are.
+// Prepare returns v in the form that the tree stores, for SetPrepared. Hash the result and not v: equal values may be
+// encoded differently, as 0 and -0 are.
 func (t *Tree[V]) kept(v V) *V {
 	if t.keep != nil {
 		t.keep(&v)
@@ -90,6 +90,8 @@ func (t *Tree[V]) kept(v V) *V {
 	return &v
 }
 
+// SetPrepared is like Set, for a caller that has already hashed the value. v must come from Prepare, and hash must
+// equal the result of the tree's hash function.
 func (t *Tree[V]) set(key string, v *V, hash uint64) {
 	if old, ok := t.m.Set(key, entry{v}); ok {
 		t.sum -= t.hash(key, *old.v.(*V))
@@ -102,6 +104,7 @@ func (t *Tree[V]) set(key string, v *V, hash uint64) {
 	t.touch(key)
 }
 
+// logChange records that a key was set or deleted.
 func (t *Tree[V]) touch(key string) {
 	next := &touch{key: key, before: t.last, depth: t.last.depth + 1}
 	if next.depth == maxTouches {
@@ -110,8 +113,8 @@ func (t *Tree[V]) touch(key string) {
 	t.last = next
 }
 
-// Since lists the keys that were set or deleted since an earlier copy, some of
-// them twice. Not ok: the trees are not related, or too much has changed to tell.
+// Since returns the keys that were set or deleted since an earlier copy, possibly with duplicates. ok is false if the
+// trees are unrelated, or if the change log does not reach back that far.
 func (t *Tree[V]) Since(earlier *Tree[V]) (keys []string, ok bool) {
 	for _, at := range []*touch{t.last, t.older} {
 		for ; at != nil; at = at.before {
@@ -124,7 +127,7 @@ func (t *Tree[V]) Since(earlier *Tree[V]) (keys []string, ok bool) {
 	return nil, false
 }
 
-// Delete takes an entry out and says whether it was there.
+// Delete removes an entry, and reports whether it existed.
 func (t *Tree[V]) Delete(key string) bool {
 	old, ok := t.m.Delete(key)
 	if ok {
@@ -135,34 +138,34 @@ func (t *Tree[V]) Delete(key string) bool {
 	return ok
 }
 
-// Rank counts the entries that come before a key.
+// Rank returns the number of entries that sort before key.
 func (t *Tree[V]) Rank(key string) int {
 	return sort.Search(t.Len(), func(i int) bool { at, _, _ := t.m.GetAt(i); return at >= key })
 }
 
-// Len counts the entries.
+// Len returns the number of entries.
 func (t *Tree[V]) Len() int { return t.m.Len() }
 
-// Sum is the hash of the content: equal content gives equal sums, whatever the
-// order of the changes that made it.
+// Sum returns the hash of the content. It does not depend on the order of the changes that produced the content.
 func (t *Tree[V]) Sum() uint64 { return t.sum }
 
-// All goes through the entries in order: for key, v := range t.All.
+// All iterates over the entries in key order: for key, v := range t.All.
 func (t *Tree[V]) All(yield func(key string, v V) bool) {
 	t.m.Scan(func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
 }
 
-// Refs is All without copying the values. Do not change them.
+// Refs is like All, but does not copy the values. The caller must not modify them.
 func (t *Tree[V]) Refs(yield func(key string, v *V) bool) {
 	t.m.Scan(func(key string, e entry) bool { return yield(key, e.v.(*V)) })
 }
 
-// markedRefs is Refs of the entries that mark selects. It looks at no others.
+// MarkedRefs is like Refs, but visits only the entries that the function given to MarkWith selects. It does not scan
+// the others.
 func (t *Tree[V]) markedRefs(yield func(key string, v *V) bool) {
 	t.marked.Scan(func(key string, e entry) bool { return yield(key, e.v.(*V)) })
 }
 
-// differing lists the keys whose values two trees do not share, in order.
+// diffKeys returns the sorted keys whose values the two trees do not share.
 func (t *Tree[V]) differing(other *Tree[V]) (keys []string) {
 	a, b := t.m.Iter(), other.m.Iter()
 	for inA, inB := a.First(), b.First(); inA || inB; {
@@ -187,22 +190,24 @@ func (t *Tree[V]) differing(other *Tree[V]) (keys []string) {
 // half unused. Writing to a copy of the tree moves each node to an array of its own size.
 func (t *Tree[V]) Compact() { t.compactFrom("") }
 
+// CompactFrom is like Compact, but only for the entries from key on.
 func (t *Tree[V]) compactFrom(key string) {
 	t.m = *t.m.IsoCopy()
 	t.m.AscendMut(key, func(string, entry) bool { return true })
 }
 
-// From goes through the entries in order, from the first key not below start.
+// From calls yield for the entries in key order, beginning at the first key that is not below start.
 func (t *Tree[V]) From(start string, yield func(key string, v V) bool) {
 	t.m.Ascend(start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
 }
 
-// Down goes through the entries in reverse order, from the last key not above start.
+// Down calls yield for the entries in reverse key order, beginning at the last key that is not above start.
 func (t *Tree[V]) Down(start string, yield func(key string, v V) bool) {
 	t.m.Descend(start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
 }
 
-// hashBytes hashes an entry by its key and bytes, well enough mixed that sums of hashes tell trees apart.
+// hashBytes hashes a key and some byte strings. The result is mixed well enough that sums of such hashes distinguish
+// trees.
 func hashBytes(key string, parts ...[]byte) uint64 {
 	h := uint64(14695981039346656037) // FNV-1a
 	for i := range len(key) {
@@ -219,7 +224,7 @@ func hashBytes(key string, parts ...[]byte) uint64 {
 
 const fnvPrime = 1099511628211
 
-// mix is the finalizer of splitmix64.
+// mix scrambles the bits of x with the finalizer of splitmix64.
 func mix(x uint64) uint64 {
 	x ^= x >> 30
 	x *= 0xbf58476d1ce4e5b9
@@ -228,17 +233,19 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
+// hashJSON hashes a key and the JSON encoding of v. It panics if v cannot be encoded.
 func hashJSON[V any](key string, v V) uint64 {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic("policy: a noun that cannot be encoded: " + err.Error()) // every noun encodes; a test proves it
+		panic("policy: a noun that cannot be encoded: " + err.Error()) // a test checks that every stored type can be encoded
 	}
 	return hashBytes(key, b)
 }
 
-// hashID is hashJSON, only quicker.
+// hashID returns the same result as hashJSON, but faster.
 func hashID(key string, id uint32) uint64 {
 	return hashBytes(key, strconv.AppendUint(make([]byte, 0, 10), uint64(id), 10))
 }
 
+// newJSONTree returns an empty tree that hashes its values as JSON.
 func jsonTree[V any]() *Tree[V] { return NewTree(hashJSON[V]) }

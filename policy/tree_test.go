@@ -14,7 +14,7 @@ import (
 
 func contents[V any](t *Tree[V]) map[string]V { return maps.Collect(t.All) }
 
-// TestTreeAgainstMap drives trees and copies of them beside plain maps.
+// Random operations on a tree and its copies give the same results as on plain maps.
 func TestTreeAgainstMap(t *testing.T) {
 	type version struct {
 		tree *Tree[int]
@@ -42,7 +42,7 @@ func TestTreeAgainstMap(t *testing.T) {
 					delete(now().want, k)
 				}
 			},
-			"copy": func(*rapid.T) { // what was there is frozen from here on
+			"copy": func(*rapid.T) { // the previous version is frozen from here on
 				versions = append(versions, version{now().tree.Copy(), maps.Clone(now().want)})
 			},
 			"": func(t *rapid.T) {
@@ -71,7 +71,7 @@ func TestTreeAgainstMap(t *testing.T) {
 	})
 }
 
-// TestTreeSumTellsApart: a sum that ignored keys, values or their pairing would make I-15 worthless.
+// The sum depends on the keys, the values and their pairing. Comparing states (I-15) relies on that.
 func TestTreeSumTellsApart(t *testing.T) {
 	sums := map[uint64]string{}
 	for _, pairs := range [][]string{{}, {"a=1"}, {"a=2"}, {"b=1"}, {"a=1", "b=2"}, {"a=2", "b=1"}, {"a=1", "b=1"}, {"ab=1"}, {"a=1", "c=1"}} {
@@ -86,8 +86,7 @@ func TestTreeSumTellsApart(t *testing.T) {
 	}
 }
 
-// TestTreeCopyConcurrent has readers on a frozen tree while many copies of it
-// are made and written to. It means most with -race.
+// Readers use a frozen tree while copies of it are made and modified. Run it with -race.
 func TestTreeCopyConcurrent(t *testing.T) {
 	frozen := jsonTree[int]()
 	for i := range 2000 {
@@ -134,8 +133,8 @@ func TestTreeCopyConcurrent(t *testing.T) {
 	}
 }
 
-// TestTreeKeepsPointers: values that nobody set stay the very same, whatever
-// becomes of their neighbours and whatever methods they have. A snapshot goes by it.
+// Unchanged values keep their identity when their neighbours change, even if they have a Copy method. Snapshots rely on
+// that.
 func TestTreeKeepsPointers(t *testing.T) {
 	zones := NewState().Zones
 	var all []*Zone
@@ -157,7 +156,7 @@ func TestTreeKeepsPointers(t *testing.T) {
 	}
 }
 
-// Whatever number of changes came before, the latest maxTouches can be told.
+// Since can list the latest maxLogLength changes, however many came before.
 func TestTreeSince(t *testing.T) {
 	tree := NewTree(hashJSON[int])
 	for i := range 20 {
@@ -171,7 +170,7 @@ func TestTreeSince(t *testing.T) {
 			t.Fatalf("%d: %d keys, %v", i, len(keys), ok)
 		}
 		tree = after
-		for k := range 501 { // so that the cut comes elsewhere next time
+		for k := range 501 { // moves the cut in the change log
 			tree.Set("x", k)
 		}
 	}

@@ -9,13 +9,13 @@ import (
 // Defaults and limits of TSIG keys.
 const (
 	DefaultTSIGAlgorithm = "hmac-sha256"
-	DefaultUpdateRate    = 6000 // a minute
+	DefaultUpdateRate    = 6000 // updates per minute
 	MaxUpdateRate        = 1_000_000
 	MaxTSIGKeys          = 10_000
-	MaxGrants            = 1000 // of one key
+	MaxGrants            = 1000 // per key
 )
 
-// TSIGAlgorithms are the algorithms that a key may have. The last two are for peers that know nothing better.
+// TSIGAlgorithms lists the supported algorithms. The last two are only for peers that support nothing better.
 var TSIGAlgorithms = []string{"hmac-sha256", "hmac-sha384", "hmac-sha512", "hmac-sha224", "hmac-sha1", "hmac-md5"}
 
 // TSIGKey is a shared secret that authenticates transfers, NOTIFY and dynamic updates (RFC 8945).
@@ -23,19 +23,19 @@ type TSIGKey struct {
 	Name      Name          `json:"name"`
 	Algorithm string        `json:"algorithm"`          // such as "hmac-sha256"
 	Sealed    []byte        `json:"sealed"`             // the secret, sealed under SealName
-	Previous  []byte        `json:"previous,omitempty"` // the secret before it, which stays valid while the key rolls
-	Grants    []UpdateGrant `json:"grants,omitempty"`   // none: the key cannot update anything
-	Rate      int           `json:"rate,omitempty"`     // updates a minute on each node; 0 is DefaultUpdateRate
+	Previous  []byte        `json:"previous,omitempty"` // the previous secret, which stays valid while the key rolls
+	Grants    []UpdateGrant `json:"grants,omitempty"`   // if empty, the key cannot update anything
+	Rate      int           `json:"rate,omitempty"`     // updates per minute on each node; 0 for DefaultUpdateRate
 	// SkipReview exempts the key's updates from review rules, which refuse them otherwise.
 	SkipReview bool  `json:"skipReview,omitempty"`
-	CreatedAt  int64 `json:"createdAt,omitempty"` // by the state's clock, as is RolledAt
+	CreatedAt  int64 `json:"createdAt,omitempty"` // state clock, as is RolledAt
 	RolledAt   int64 `json:"rolledAt,omitempty"`
 }
 
-// SealName is the name that the secrets are sealed under.
+// SealName returns the name under which the secrets are sealed.
 func (k *TSIGKey) SealName() string { return "tsig/" + k.Name.String() }
 
-// UpdateRate is how many updates a minute each node takes from the key.
+// UpdateRate returns how many updates per minute each node accepts with the key.
 func (k *TSIGKey) UpdateRate() int { return cmp.Or(k.Rate, DefaultUpdateRate) }
 
 // Allows reports whether the key may update the records of a type at a name. TypeANY asks for any type at all.
@@ -43,10 +43,10 @@ func (k *TSIGKey) Allows(name Name, typ uint16) bool {
 	return slices.ContainsFunc(k.Grants, func(g UpdateGrant) bool { return g.covers(name) && g.hasType(typ) })
 }
 
-// GrantMatch is which names a grant covers.
+// GrantMatch selects how a grant matches names.
 type GrantMatch string
 
-// The ways to match.
+// The values of UpdateGrant.Match.
 const (
 	GrantName    GrantMatch = "name"    // the name alone
 	GrantSubtree GrantMatch = "subtree" // the name and all below it
@@ -58,10 +58,10 @@ const (
 type UpdateGrant struct {
 	Match GrantMatch `json:"match"`
 	Name  Name       `json:"name"`
-	Types []uint16   `json:"types,omitempty"` // none: all
+	Types []uint16   `json:"types,omitempty"` // empty for all types
 }
 
-// challengeLabel is the first label, in wire form, of the names that prove a domain (RFC 8555 section 8.4).
+// challengeLabel is the first label, in wire form, of the names of ACME challenges (RFC 8555 section 8.4).
 const challengeLabel = "\x0f_acme-challenge"
 
 // Challenge reports whether the name starts with _acme-challenge.
@@ -88,9 +88,9 @@ func (g UpdateGrant) hasType(typ uint16) bool {
 	return typ == TypeANY || len(g.Types) == 0 || slices.Contains(g.Types, typ)
 }
 
-// UpdateAnswer is how a dynamic update was answered. It is kept for as long as the request could be replayed.
+// UpdateAnswer is the stored response to a dynamic update. It is kept for as long as the request could be replayed.
 type UpdateAnswer struct {
-	Index  uint64  `json:"index"` // of the change
+	Index  uint64  `json:"index"` // log index of the change
 	Rcode  int     `json:"rcode,omitempty"`
 	Reason string  `json:"reason,omitempty"`
 	Why    *Reason `json:"why,omitempty"` // from FeatureCodes

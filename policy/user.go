@@ -2,45 +2,45 @@ package policy
 
 import "time"
 
-// User is somebody who logs in with a password.
+// User is an account that logs in with a password.
 type User struct {
 	Name     string `json:"name"`
 	Password []byte `json:"password"` // the argon2id hash as a PHC string, sealed like a Secret named "user/NAME"
 	Role     string `json:"role"`
 	Scopes   Scopes `json:"scopes,omitempty"`
 	Disabled bool   `json:"disabled,omitempty"`
-	// State's clock, and the actor.
+	// Times are by the state clock. CreatedBy is an actor.
 	CreatedAt  int64  `json:"createdAt,omitempty"`
 	CreatedBy  string `json:"createdBy,omitempty"`
 	PasswordAt int64  `json:"passwordAt,omitempty"` // when the password was last set
 }
 
-// Bounds of users and their sessions.
+// Limits on users and sessions.
 const (
 	MaxUsers        = 1000
 	MinPassword     = 12   // characters
-	MaxPassword     = 1024 // octets
+	MaxPassword     = 1024 // bytes
 	MaxSessions     = 10_000
-	MaxSessionsEach = 10 // of one user or token: the one that was idle for longest gives way
+	MaxSessionsEach = 10 // per user or token; the longest idle one is evicted
 	SessionIdle     = Duration(time.Hour)
 	SessionLife     = Duration(12 * time.Hour)
 )
 
-// Session is a log-in with a browser. Only a hash of its 256 random bits is kept.
+// Session is a browser login. Only a hash of its 256 random bits is stored.
 type Session struct {
 	ID    string `json:"id"` // the hash, in hex
 	User  string `json:"user,omitempty"`
-	Token string `json:"token,omitempty"` // id of the token that it was begun with
-	// Of a log-in by OIDC: who it is, and what the mapping of groups gave.
+	Token string `json:"token,omitempty"` // ID of the token used to log in
+	// For an OIDC login: the identity, and the role and scopes that it was mapped to.
 	Subject string `json:"subject,omitempty"`
 	Role    string `json:"role,omitempty"`
 	Scopes  Scopes `json:"scopes,omitempty"`
-	// State's clock.
+	// Times are by the state clock.
 	CreatedAt int64 `json:"createdAt,omitempty"`
-	SeenAt    int64 `json:"seenAt,omitempty"` // near to when it was last used
+	SeenAt    int64 `json:"seenAt,omitempty"` // approximately when it was last used
 }
 
-// Actor is who a session's changes are made by.
+// Actor returns the actor to which the session's changes are attributed.
 func (s Session) Actor() string {
 	switch {
 	case s.User != "":
@@ -51,7 +51,8 @@ func (s Session) Actor() string {
 	return s.Token
 }
 
-// CheckSession says why a session is good no more, its time aside, or nil.
+// CheckSession returns an error if the session's user, token or OIDC login is no longer valid. It does not check the
+// session's own expiry.
 func (s *State) CheckSession(x Session) error {
 	switch {
 	case x.User != "":
@@ -73,7 +74,8 @@ func (s *State) CheckSession(x Session) error {
 	return nil
 }
 
-// Ends is when a session ends if it was used at seen and is not again, at a time of State's clock.
+// Ends returns the state clock at which the session expires if it is not used again. seen is a use that may be later
+// than SeenAt, or 0.
 func (s Session) Ends(seen int64) int64 {
 	return min(s.CreatedAt+int64(SessionLife), max(s.SeenAt, seen)+int64(SessionIdle))
 }

@@ -10,25 +10,26 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Bounds on configuration, so that no document makes the compiler or the probes run away (S-10).
+// Limits on the configuration, so that no document can overload the compiler or the probes (S-10).
 const (
 	MaxDepth     = 16  // of a steering tree
 	MaxChildren  = 64  // of one branch
-	MaxEndpoints = 256 // of a pool: the variants of one distribution
+	MaxEndpoints = 256 // per pool; each is a variant of one distribution
 	MaxWeight    = 1_000_000
-	MaxRecords   = 32   // of a type that an endpoint carries
-	MaxBranches  = 4096 // of a steering tree, its templates put in
+	MaxRecords   = 32   // per endpoint and type
+	MaxBranches  = 4096 // per steering tree, with its templates expanded
 	MaxAnswers   = 64   // endpoints in one answer
 	MaxMatches   = 4096 // entries of one match
 )
 
+// jsonOf returns the JSON encoding of v, which must be encodable.
 func jsonOf(v any) string {
 	b, _ := json.Marshal(v) // plain structs always encode
 	return string(b)
 }
 
-// Validate checks a document by itself: each object, and that what one names
-// is there. Up to MaxProblems mistakes come at once, by JSON pointer.
+// Validate checks each object of the document, and that the objects it refers to exist. The error lists up to
+// MaxProblems mistakes, each with its JSON pointer.
 func (c *Config) Validate() error { return c.ValidateAt(FeatureLevel) }
 
 // ValidateAt is like Validate, but applies the rules of a feature level.
@@ -105,6 +106,8 @@ func (c *Config) validate(level int, p *Problems) {
 	c.validateDrills(p)
 }
 
+// index returns the position of each object in list by name. It adds a problem for each name that check rejects or that
+// is used twice.
 func index[T any](p *Problems, at string, list []T, name func(T) string, check func(string) error) map[string]int {
 	m := map[string]int{}
 	for i, v := range list {
@@ -119,8 +122,8 @@ func index[T any](p *Problems, at string, list []T, name func(T) string, check f
 	return m
 }
 
-// CheckLabel says what is wrong with an object's name: 1 to 63 letters,
-// digits, dots, dashes and underscores, the first a letter or digit.
+// CheckLabel returns an error unless s is a valid object name: 1 to 63 letters, digits, dots, dashes and underscores,
+// starting with a letter or digit.
 func CheckLabel(s string) error {
 	if s == "" {
 		return fmt.Errorf("a name is missing")
@@ -160,12 +163,14 @@ func (r *Region) validate(at string, p *Problems) {
 	}
 }
 
+// between adds a problem unless low <= v <= high. The message calls the value what.
 func between(p *Problems, at, what string, v, low, high Duration) {
 	if v < low || v > high {
 		p.Add(at, "%s must be between %v and %v, not %v", what, low, high, v)
 	}
 }
 
+// Validate adds the monitor's problems to p, under the JSON pointer at.
 func (m *Monitor) validate(at string, p *Problems) {
 	m.validateKind(at, p)
 	between(p, at+"/holdDown", "a hold-down", m.HoldDown, 0, Duration(24*time.Hour))
@@ -180,7 +185,7 @@ func (m *Monitor) validate(at string, p *Problems) {
 	}
 }
 
-// validateProbes checks when, where and by whom is probed.
+// validateProbes checks the monitor's timing, thresholds, vantages and target.
 func (m *Monitor) validateProbes(at string, p *Problems) {
 	d := m.WithDefaults()
 	between(p, at+"/interval", "an interval", d.Interval, Duration(200*time.Millisecond), Duration(time.Hour))
@@ -201,6 +206,7 @@ func (m *Monitor) validateProbes(at string, p *Problems) {
 	}
 }
 
+// port adds a problem unless n is between 1 and 65535.
 func port(p *Problems, at string, n int) {
 	if n < 1 || n > 65535 {
 		p.Add(at, "port must be between 1 and 65535, not %d", n)

@@ -60,7 +60,7 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *Problems) {
 	session(p, at, d.TLS, "", s.TLSTrust)
 }
 
-// login checks a user who need not be there.
+// validateLogin checks an optional user name and its password.
 func login(p *Problems, at, user string, password *SecretRef) {
 	line(p, at+"/user", "the user", user, maxName)
 	if user != "" && password == nil {
@@ -68,7 +68,7 @@ func login(p *Problems, at, user string, password *SecretRef) {
 	}
 }
 
-// session checks what kinds for databases say of TLS.
+// validateDatabaseTLS checks the TLS settings that all database monitors have.
 func session(p *Problems, at, tls, sni string, trust TLSTrust) {
 	if tls != "" {
 		oneOf(p, at+"/tls", "tls", tls, TLSVerify, TLSRequire, TLSDisable)
@@ -82,7 +82,7 @@ func session(p *Problems, at, tls, sni string, trust TLSTrust) {
 	}
 }
 
-// role checks the role that a database server is wanted in.
+// validateRole checks the role and maxLag of a database monitor.
 func role(p *Problems, at, role string, lag Duration) {
 	if role != "" {
 		oneOf(p, at+"/role", "role", role, RolePrimary, RoleReplica, RoleObserve)

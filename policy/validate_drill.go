@@ -12,7 +12,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Next is the first instant of a schedule after a time, without its jitter; false when there is none within five years.
+// Next returns the first scheduled time after the given one, without jitter. The result is false if there is none
+// within five years.
 func (d DrillSchedule) Next(after time.Time) (time.Time, bool) {
 	s, err := d.parse()
 	if err != nil {
@@ -33,7 +34,8 @@ func (d DrillSchedule) parse() (cron.Schedule, error) {
 	return s, nil
 }
 
-// After is an instant of the schedule with its jitter, which every leader works out alike.
+// After adds the jitter to a scheduled time. The jitter is a hash of the plan's name and that time, so every leader
+// computes the same result.
 func (d DrillSchedule) After(plan string, instant time.Time) time.Time {
 	if d.Jitter <= 0 {
 		return instant
@@ -52,12 +54,12 @@ func (c *Config) validateDrills(p *Problems) {
 	}
 }
 
-// planChecker notes what is wrong with one plan.
+// planValidator collects the problems of one drill plan.
 type planChecker struct {
 	c     *Config
 	p     *Problems
 	at    string
-	names map[string]bool // of the steps up to here
+	names map[string]bool // the step names seen so far
 }
 
 func (v *planChecker) plan(d *DrillPlan) {
@@ -123,7 +125,7 @@ func (v *planChecker) plan(d *DrillPlan) {
 	}
 }
 
-// ramp checks how a drain goes in steps.
+// validateRamp checks the ramp of a gradual drain.
 func (v *planChecker) ramp(at string, r *RampPlan) {
 	if r == nil {
 		return
@@ -141,14 +143,14 @@ func (v *planChecker) ramp(at string, r *RampPlan) {
 	}
 }
 
-// over checks how long a return takes.
+// validateReturnTime checks the duration of a gradual restore.
 func (v *planChecker) over(at string, d Duration) {
 	if least := MinRampEvery * (EvenSteps - 1); d != 0 && (d < least || d > MaxRampOver) {
 		v.p.Add(at, "%v must be between %v and %v; omit it to restore traffic immediately", d, least, MaxRampOver)
 	}
 }
 
-// plainLength is how long the waiting of a plan takes at the least.
+// minPlanDuration returns the total time that a plan's waits and ramps take.
 func plainLength(d *DrillPlan) (all Duration) {
 	longest := map[int]Duration{}
 	for _, st := range d.Compile() {
@@ -160,6 +162,7 @@ func plainLength(d *DrillPlan) (all Duration) {
 	return all
 }
 
+// validateOptionalDuration adds a problem unless v is 0 or between least and most.
 func within(p *Problems, at, what string, v, least, most Duration) {
 	if v != 0 && v < least || v > most || v < 0 {
 		p.Add(at, "%s must be between %v and %v, not %v", what, least, most, v)
@@ -212,7 +215,7 @@ func (v *planChecker) targets(at string, list []string) {
 	}
 }
 
-// covered says whether any endpoint is within a target.
+// hasEndpointIn reports whether any endpoint of the document is in the target.
 func (c *Config) covered(t Target) bool {
 	regions := map[string]*Region{}
 	for i := range c.Regions {
@@ -315,7 +318,7 @@ func (w *DrillWebhook) validate(at string, p *Problems) {
 	}
 }
 
-// Secrets are the credentials that the plan uses, by pointer.
+// Secrets iterates over the secrets that the plan refers to, each with its JSON pointer.
 func (d *DrillPlan) Secrets() iter.Seq2[string, *SecretRef] {
 	return func(yield func(string, *SecretRef) bool) {
 		for i := range d.Steps {
@@ -332,7 +335,7 @@ func (d *DrillPlan) Secrets() iter.Seq2[string, *SecretRef] {
 	}
 }
 
-// CheckCondition refuses a text that is no Condition, whatever there is.
+// CheckCondition returns an error unless text has the syntax of a condition. The objects that it names need not exist.
 func CheckCondition(text string) error {
 	if name, ok := strings.CutPrefix(text, "signal:"); ok {
 		return CheckLabel(name)
@@ -343,7 +346,7 @@ func CheckCondition(text string) error {
 	return nil
 }
 
-// CheckWaitFor refuses a text that nothing can wait for.
+// CheckWaitFor returns an error unless text is a valid value of DrillStep.WaitFor.
 func CheckWaitFor(text string) error {
 	if id, ok := strings.CutPrefix(text, "up:"); ok {
 		_, err := ParseTarget(id)

@@ -12,7 +12,7 @@ func TestDrillPlansAreChecked(t *testing.T) {
 	out := DrillStep{Name: "out", Drain: away}
 	for _, c := range []struct {
 		plan    DrillPlan
-		pointer string // of the one mistake; "-": none
+		pointer string // of the only problem; "-" for none
 		text    string
 	}{
 		{DrillPlan{Evacuate: []string{"region/us", "provider/aws", "pool/p", "endpoint/p/a", "label/tier=gold"}, Hold: s, RTO: s, Approvals: 1, AbortWhen: []string{"signal:slo", "load:region/us>90", "latency:region/us>250ms", "down:pool/p"},

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// continents are the codes that geographic data uses.
+// continents lists the continent codes of the geolocation data.
 var continents = []string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}
 
-// validate checks a match. taken holds what the branches before it match, for
-// an entry in two branches of one geo would leave it to chance which one is meant.
+// validate checks a match. taken maps the entries of the earlier branches to their JSON pointers, because an entry in
+// two branches of one geo would be ambiguous.
 func (m *Match) validate(at string, taken map[string]string, p *Problems) {
 	if m == nil {
 		p.Add(at, "a geo branch needs a match, such as match: {countries: [DE]}; for all other clients, add default next to geo")
@@ -64,6 +64,8 @@ func (m *Match) validate(at string, taken map[string]string, p *Problems) {
 	}
 }
 
+// isISOCode reports whether s has from least to most capital letters. Digits are allowed too, except in two-letter
+// codes.
 func upper(s string, least, most int) bool {
 	if len(s) < least || len(s) > most {
 		return false
@@ -76,7 +78,7 @@ func upper(s string, least, most int) bool {
 	return true
 }
 
-// checkCIDR says whether a prefix is one that clients can be in.
+// checkCIDR reports whether c is a canonical prefix that clients can match, and adds a problem if not.
 func checkCIDR(at string, c netip.Prefix, p *Problems) bool {
 	switch {
 	case !c.IsValid():

@@ -11,13 +11,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// Bounds on the text in monitors, in octets.
+// Limits on the text in monitors, in bytes.
 const (
 	maxPattern = 512
 	maxText    = 4096
 	maxName    = 255
 )
 
+// validateKind checks that exactly one kind is set, and validates its settings.
 func (m *Monitor) validateKind(at string, p *Problems) {
 	set := m.kinds()
 	for _, k := range set {
@@ -44,14 +45,14 @@ func (m *Monitor) validateKind(at string, p *Problems) {
 	}
 }
 
-// portOr checks a port that has a default.
+// validateOptionalPort checks a port for which 0 selects the default.
 func portOr(p *Problems, at string, n int) {
 	if n != 0 {
 		port(p, at+"/port", n)
 	}
 }
 
-// line checks a text that ends up in one line of a protocol.
+// line adds a problem unless s is a single line of at most most bytes, without control characters.
 func line(p *Problems, at, what, s string, most int) {
 	if len(s) > most {
 		p.Add(at, "%s has %d bytes; the limit is %d", what, len(s), most)
@@ -61,7 +62,7 @@ func line(p *Problems, at, what, s string, most int) {
 	}
 }
 
-// serverName checks an sni.
+// validateServerName checks a TLS server name or a host name.
 func serverName(p *Problems, at, s string) {
 	line(p, at, "the server name", s, maxName)
 	if strings.ContainsAny(s, " /") {
@@ -69,6 +70,7 @@ func serverName(p *Problems, at, s string) {
 	}
 }
 
+// oneOf adds a problem unless v is one of the values in of.
 func oneOf(p *Problems, at, what, v string, of ...string) {
 	if !slices.Contains(of, v) {
 		last := len(of) - 1
@@ -76,6 +78,7 @@ func oneOf(p *Problems, at, what, v string, of ...string) {
 	}
 }
 
+// validatePattern checks a regular expression.
 func pattern(p *Problems, at, s string) {
 	if len(s) > maxPattern {
 		p.Add(at, "the regular expression has %d bytes; the limit is %d", len(s), maxPattern)
@@ -142,7 +145,8 @@ func urlPath(p *Problems, at, path string) {
 	}
 }
 
-// validateRoles refuses beside roles what they have no use for: their paths are asked with GET, and the statuses and Patroni's own body count.
+// validateRoles rejects the settings that conflict with roles. Role paths are requested with GET, and only the status
+// and Patroni's own body count.
 func (c *HTTPCheck) validateRoles(at string, p *Problems) {
 	if c.Roles == nil {
 		return
@@ -168,8 +172,8 @@ func (c *HTTPCheck) validateRoles(at string, p *Problems) {
 
 var headerName = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$")
 
-// notSent are the headers that a document may not set, each with the reason.
-// The names are in lower case; a dash at the end stands for all that begin so.
+// forbiddenHeaders lists the request headers that a monitor may not set, each with the reason. The names are in lower
+// case; one that ends in a dash is a prefix.
 var notSent = []struct{ name, why string }{
 	{"host", "use host"},
 	{"authorization", "use authorization, which keeps the value secret"},
@@ -247,7 +251,7 @@ func (c *BodyCheck) validate(at string, p *Problems) {
 	}
 }
 
-// token is a key as a JSON pointer has it (RFC 6901 section 3).
+// escapePointer escapes a key for use in a JSON pointer (RFC 6901 section 3).
 func token(key string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
 }
@@ -332,7 +336,7 @@ func (c *UDPCheck) validate(at, _ string, p *Problems) {
 	pattern(p, at+"/matches", c.Matches)
 }
 
-// datagram checks what a datagram is made of or has in it.
+// validatePayload checks the text that a UDPCheck sends or expects, which is hexadecimal if isHex is set.
 func datagram(p *Problems, at, s string, digits bool) {
 	n := len(s)
 	if digits {

@@ -5,10 +5,11 @@ import (
 	"slices"
 )
 
-// ValidSince says whether the configuration is valid, given that an earlier one was, and returns the pools and services that
-// are new or changed, in order. It looks at little else. Not ok: Config.Validate has to decide, and says what is wrong.
+// ValidSince validates the configuration incrementally, assuming that the one in before was valid. It checks little
+// more than the new and changed pools and services, and returns those, sorted. If ok is false, the caller must run
+// Config.Validate, which decides and reports the problems.
 func (s *State) ValidSince(before *State) (part *Config, ok bool) {
-	c := new(Config) // what pools and services refer to
+	c := new(Config) // the objects that pools and services refer to
 	for _, k := range ObjectKinds {
 		if k.Name != "service" && k.Name != "pool" && len(k.Touched(before, s)) > 0 {
 			return nil, false
@@ -27,11 +28,13 @@ func (s *State) ValidSince(before *State) (part *Config, ok bool) {
 	return part, ok && len(*t.p) == 0
 }
 
+// validateChangedPools validates and returns the pools that differ between two states. ok is false if a change needs
+// the full validation.
 func (t *trees) poolsSince(before, s *State) (pools []Pool, ok bool) {
 	regions := index(t.p, "", t.c.Regions, func(r Region) string { return r.Name }, CheckLabel)
 	names := s.Pools.Touched(before.Pools)
 	pools = make([]Pool, 0, len(names))
-	hosts := map[string]bool{} // that are probed otherwise
+	hosts := map[string]bool{} // hosts whose probes have changed
 	for _, name := range names {
 		is := s.Pools.Ref(name)
 		if is == nil || CheckLabel(name) != nil {
@@ -59,8 +62,8 @@ func (t *trees) poolsSince(before, s *State) (pools []Pool, ok bool) {
 	return pools, true
 }
 
-// traits has a bit for each thing about a pool that can make a service or template that uses it invalid, or make the
-// service clash with its zone. A pool that gains none harms none of them.
+// poolTraits returns a bit for each property of a pool that can invalidate a service or template that uses it, or make
+// the service clash with its zone. A change that sets no new bit cannot break them.
 func (t *trees) traits(pool *Pool) (bits uint64) {
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
@@ -77,7 +80,8 @@ func (t *trees) traits(pool *Pool) (bits uint64) {
 	return bits
 }
 
-// covers says whether every endpoint of an earlier version of the pool is still in all the targets that it was in.
+// keepsTargetsOf reports whether every endpoint of an earlier version of the pool is still in all the targets that it
+// was in.
 func (o *Pool) covers(was *Pool) bool {
 	for _, old := range was.Endpoints {
 		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool {
@@ -89,7 +93,7 @@ func (o *Pool) covers(was *Pool) bool {
 	return true
 }
 
-// namesTargets says whether the configuration may name a target, which then needs an endpoint.
+// refersToTargets reports whether the configuration may refer to a target, which must then contain an endpoint.
 func (s *State) namesTargets() bool {
 	for _, o := range s.SafetyRules.Refs {
 		if len(o.Spec.Targets)+len(o.Spec.NeverTogether) > 0 {
@@ -99,6 +103,8 @@ func (s *State) namesTargets() bool {
 	return s.DrillPlans.Len() > 0
 }
 
+// validateChangedServices validates and returns the services that differ between two states. ok is false if a change
+// needs the full validation.
 func (t *trees) servicesSince(before, s *State) (services []Service, ok bool) {
 	ids := s.Services.Touched(before.Services)
 	services = make([]Service, 0, len(ids))
@@ -126,7 +132,7 @@ func (t *trees) servicesSince(before, s *State) (services []Service, ok bool) {
 	return services, len(added) == 0 || len(before.SteeredBy(added...)) == 0 && len(slices.Compact(added)) == len(added)
 }
 
-// takePools makes the pools of a service the only ones that t knows.
+// loadPoolsOf replaces the validator's pools with those that a service uses.
 func (t *trees) takePools(s *State, svc *Service) {
 	clear(t.pools)
 	t.c.Pools = t.c.Pools[:0]
@@ -142,7 +148,7 @@ func (t *trees) takePools(s *State, svc *Service) {
 	t.aliases = anyAlias(t.c.Pools)
 }
 
-// namesService says whether a safety rule or a receiver refers to a steered name.
+// refersToService reports whether a safety rule or a receiver refers to a steered name.
 func (s *State) namesService(name Name) bool {
 	for _, o := range s.SafetyRules.Refs {
 		if o.Spec.Service == name {
@@ -157,7 +163,7 @@ func (s *State) namesService(name Name) bool {
 	return false
 }
 
-// ConfigSum tells configurations apart.
+// ConfigSum returns a hash of the state's configuration objects.
 func (s *State) ConfigSum() (sum uint64) {
 	for _, k := range ObjectKinds {
 		sum += k.table().sum(s)

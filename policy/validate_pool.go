@@ -120,8 +120,8 @@ func (e *Endpoint) validate(at string, pool *Pool, regions map[string]int, list 
 	}
 }
 
-// validateRecords checks what there is to check without reading the data,
-// which is the business of policy/zonefile where a document comes in.
+// validateRecords checks the types and numbers of an endpoint's records. Their data is parsed by policy/zonefile when a
+// document is read.
 func (e *Endpoint) validateRecords(at string, p *Problems) {
 	if e.Alias() && len(e.Records) > 0 {
 		p.Add(at, "the hostname of endpoint %q is returned as a CNAME, which cannot coexist with other records (RFC 2181 section 10.1); set resolve: flatten, or remove the records", e.Name)

@@ -8,23 +8,23 @@ import (
 	"time"
 )
 
-// MaxTargetRate is how many probes a second each vantage may be told to send to one address or host name out
-// there (S-17). Addresses that a node's own configuration must allow by hand are not counted.
+// MaxTargetRate is the maximum number of probes per second that a configuration may make each vantage send to one
+// public address or host name (S-17). Addresses that a node's own configuration must allow explicitly are exempt.
 const MaxTargetRate = 100
 
-// probe is what checks have in common that share their probes.
+// probeKey is equal for checks that share their probes.
 type probe struct {
 	revision uint64
 	sharing  Sharing
 }
 
-// hostProbe is a probe with one of the hosts that it counts for.
+// hostProbe is a probe and one of the hosts that it connects to.
 type hostProbe struct {
 	probe
 	host string
 }
 
-// probesOf lists all that a pool contributes to targetRates.
+// probesOf returns the probes that a pool contributes to validateProbeRates.
 func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe) {
 	for i := range pool.Endpoints {
 		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
@@ -41,7 +41,7 @@ func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe
 	return list
 }
 
-// mayProbe lists, in order, the pools whose checks connect to one of the hosts. It may list others too.
+// poolsProbing returns, in order, the pools whose checks connect to one of the hosts. It may return other pools too.
 func (s *State) mayProbe(hosts map[string]bool) (pools []Pool) {
 	addrs := map[netip.Addr]bool{}
 	for host := range hosts {
@@ -49,7 +49,7 @@ func (s *State) mayProbe(hosts map[string]bool) (pools []Pool) {
 			addrs[a] = true
 		}
 	}
-	all := false // a monitor names one of them itself
+	all := false // a monitor itself names one of the hosts
 	for _, m := range s.Monitors.Refs {
 		check := newCheck(new(Pool), new(Endpoint), m.Spec.WithDefaults(), "")
 		all = all || slices.ContainsFunc(check.hosts(), func(host string) bool { return hosts[host] })
@@ -67,9 +67,9 @@ func (s *State) mayProbe(hosts map[string]bool) (pools []Pool) {
 	return pools
 }
 
-// targetRates refuses a document that would have probers flood somebody.
+// validateProbeRates rejects a document that would probe any host faster than MaxTargetRate.
 func (c *Config) targetRates(monitors map[string]int, p *Problems) {
-	seen := map[probe]bool{} // checks that ask the same of one target share its probes
+	seen := map[probe]bool{} // identical checks of one target share their probes
 	rates, told := map[string]float64{}, map[string]bool{}
 	for i := range c.Pools {
 		pool := &c.Pools[i]
@@ -100,7 +100,7 @@ func (c *Config) targetRates(monitors map[string]int, p *Problems) {
 	}
 }
 
-// hosts are those out there that a probe of the check connects to.
+// publicHosts returns the hosts that a probe of the check connects to, except those on private networks.
 func (c *Check) hosts() []string {
 	list := []string{c.Host}
 	if r := c.Monitor.Redis; r != nil && r.Sentinels != nil {
@@ -111,7 +111,7 @@ func (c *Check) hosts() []string {
 	return slices.DeleteFunc(list, ownNetwork)
 }
 
-// ownNetwork says whether an address is one that may be probed only where the node's configuration allows it.
+// isPrivateHost reports whether host is an address that may be probed only if the node's configuration allows it.
 func ownNetwork(host string) bool {
 	a, err := netip.ParseAddr(host)
 	return err == nil && (a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast())

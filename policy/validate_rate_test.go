@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestTargetRate: no document has each vantage send more than MaxTargetRate probes a second to one target out there.
+// No valid document makes a vantage send more than MaxTargetRate probes per second to one public host.
 func TestTargetRate(t *testing.T) {
 	monitors := func(n int, path string) (list []Monitor) {
 		for i := range n {

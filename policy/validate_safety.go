@@ -123,7 +123,7 @@ func (f Freeze) validate(at string, p *Problems) {
 	}
 }
 
-// targets refuses targets that no endpoint of the document is in.
+// validateTargets rejects targets that are malformed, repeated, or contain no endpoint of the document.
 func (c *Config) targets(at string, list []string, p *Problems) {
 	seen := map[string]bool{}
 	for i, id := range list {
@@ -141,7 +141,7 @@ func (c *Config) targets(at string, list []string, p *Problems) {
 	}
 }
 
-// has says whether an endpoint of the document is in a target.
+// coversEndpoint reports whether any endpoint of the document is in the target.
 func (c *Config) has(t Target) bool {
 	regions := make(map[string]*Region, len(c.Regions))
 	for i := range c.Regions {

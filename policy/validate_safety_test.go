@@ -18,7 +18,7 @@ func TestSafetyRulesAreChecked(t *testing.T) {
 	two := &AtLeast{Regions: 2}
 	for _, c := range []struct {
 		rule    SafetyRule
-		pointer string // of the one mistake; "": none
+		pointer string // of the only problem; "" for none
 		text    string
 	}{
 		{SafetyRule{AtLeast: two}, "", ""},
@@ -64,13 +64,13 @@ func TestFreezeUntil(t *testing.T) {
 	night := Freeze{From: "22:00", To: "06:00", Days: []string{"fri"}}
 	for _, c := range []struct {
 		f        Freeze
-		at, ends string // "": not in it
+		at, ends string // ends is "" outside the freeze
 	}{
 		{night, "2026-11-27T22:00:00Z", "2026-11-28T06:00:00Z"}, // a Friday
 		{night, "2026-11-27T21:59:59Z", ""},
 		{night, "2026-11-28T05:59:59Z", "2026-11-28T06:00:00Z"},
 		{night, "2026-11-28T06:00:00Z", ""},
-		{night, "2026-11-27T05:00:00Z", ""}, // the night of Thursday
+		{night, "2026-11-27T05:00:00Z", ""}, // the night that began on Thursday
 		{night, "2026-11-28T01:00:00+02:00", "2026-11-28T06:00:00Z"},
 		{Freeze{From: "00:00", To: "24:00"}, "2026-11-27T23:59:59Z", "2026-11-28T00:00:00Z"},
 		{Freeze{From: "2026-11-27T00:00:00+01:00", To: "2026-11-28T00:00:00Z"}, "2026-11-26T23:00:00Z", "2026-11-28T00:00:00Z"},

@@ -12,7 +12,7 @@ import (
 
 func of[T any](v T) *T { return &v }
 
-// goodConfig has every kind of object, and nothing wrong with it.
+// goodConfig returns a valid configuration with regions, monitors, pools, a service and a safety rule.
 func goodConfig() *Config {
 	return &Config{
 		Regions: []Region{
@@ -214,7 +214,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("want %s %q, got %v", c.pointer, c.message, problems)
 		}
 	}
-	limits := goodConfig() // what is just within the bounds
+	limits := goodConfig() // values exactly at the limits
 	limits.Pools[1].Endpoints = endpoints(256)
 	limits.Services[0].Steer = deep(16)
 	limits.Services[0].TTL = &TTL{Min: 86400, Max: 86400}
@@ -225,7 +225,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// TestValidateAllAtOnce: a document with several mistakes names all of them.
+// Validate reports all mistakes of a document at once.
 func TestValidateAllAtOnce(t *testing.T) {
 	c := goodConfig()
 	c.Regions[0].Provider = "a b"

@@ -6,38 +6,42 @@ import (
 	"strings"
 )
 
-// trees checks services and the templates that they share.
+// treeValidator collects the problems of services and of the templates that they share.
 type trees struct {
 	c         *Config
 	p         *Problems
 	pools     map[string]int
 	monitors  map[string]int
 	templates map[string]int
-	measured  map[string]extent // templates by name
-	path      []string          // of templates, on the way to the one that is measured
+	measured  map[string]extent // by template name
+	path      []string          // the templates being measured, outermost first
 	onPath    map[string]int    // the index of each in path
 	aliases   bool              // some pool has an endpoint that is answered as a CNAME
 	sound     map[soundList]bool
 }
 
-// soundList is a long list of branches that has no mistakes. Thousands of services may share it.
+// branchListKey identifies a long list of branches whose validation is cached. Thousands of services may share one
+// list.
 type soundList struct {
 	first         *Branch
 	length, depth int
 	kind          string
 }
 
+// minCachedList is the length from which the validation of a list of branches is cached.
 const longList = 8
 
+// anyAlias reports whether any endpoint of the pools is answered as a CNAME.
 func anyAlias(pools []Pool) bool {
 	return slices.ContainsFunc(pools, func(p Pool) bool {
 		return slices.ContainsFunc(p.Endpoints, func(e Endpoint) bool { return e.Alias() })
 	})
 }
 
-// extent is how big a tree is with its templates put in.
+// treeSize is the size of a steering tree with its templates expanded.
 type extent struct{ depth, branches int }
 
+// newTreeValidator returns a validator for the document's services, after validating its templates.
 func newTrees(c *Config, pools, monitors map[string]int, p *Problems) *trees {
 	t := &trees{c: c, p: p, pools: pools, monitors: monitors, measured: map[string]extent{}, onPath: map[string]int{}, aliases: anyAlias(c.Pools), sound: map[soundList]bool{}}
 	t.templates = index(p, "/templates", c.Templates, func(o Template) string { return o.Name }, CheckLabel)
@@ -49,7 +53,7 @@ func newTrees(c *Config, pools, monitors map[string]int, p *Problems) *trees {
 	return t
 }
 
-// template measures a template, and refuses one that leads back to itself.
+// measureTemplate returns the size of a template, and adds a problem if the template refers back to itself.
 func (t *trees) template(at, name string) extent {
 	if e, ok := t.measured[name]; ok {
 		return e
@@ -61,7 +65,7 @@ func (t *trees) template(at, name string) extent {
 	}
 	i, ok := t.templates[name]
 	if !ok {
-		return extent{1, 1} // said where it is named
+		return extent{1, 1} // reported at the branch that refers to it
 	}
 	t.onPath[name] = len(t.path)
 	t.path = append(t.path, name)
@@ -72,6 +76,7 @@ func (t *trees) template(at, name string) extent {
 	return e
 }
 
+// measure returns the size of a tree with its templates expanded.
 func (t *trees) extent(at string, s *Steering) extent {
 	if s.Template != "" {
 		return t.template(at, s.Template)
@@ -146,7 +151,7 @@ func (t *trees) resort(at string, r *LastResort, depth int) {
 	}
 }
 
-// branch checks a branch by itself, and those in it.
+// validateBranch checks a branch and its descendants.
 func (t *trees) branch(at string, s *Steering, depth int) {
 	p := t.p
 	if depth > MaxDepth {
@@ -221,7 +226,7 @@ func (t *trees) branch(at string, s *Steering, depth int) {
 	}
 }
 
-// role checks whether what a branch wants of a pool can be known.
+// validateRole checks that role is valid, and that monitors can detect it on every endpoint of the pool.
 func (t *trees) role(at, role string, pool *Pool) {
 	if role != RolePrimary && role != RoleReplica {
 		t.p.Add(at, "unknown role %q; use %s (for writes) or %s (for reads)", role, RolePrimary, RoleReplica)
@@ -235,7 +240,7 @@ func (t *trees) role(at, role string, pool *Pool) {
 	}
 }
 
-// sees says whether a monitor can tell that an endpoint is in a role.
+// detectsRole reports whether a monitor of the endpoint can detect that it has the role.
 func (t *trees) sees(role string, pool *Pool, e *Endpoint) bool {
 	names, _ := pool.SetOf(e).Names()
 	return slices.ContainsFunc(names, func(name string) bool {
@@ -244,7 +249,7 @@ func (t *trees) sees(role string, pool *Pool, e *Endpoint) bool {
 	})
 }
 
-// options checks what a branch is to its parent.
+// validateOptions checks a child's weight, bias, place and match against the kind of its parent.
 func (t *trees) options(at, parent string, c *Branch) {
 	p := t.p
 	if w := c.WeightOr1(); w < 0 || w > MaxWeight {
@@ -265,9 +270,8 @@ func (t *trees) options(at, parent string, c *Branch) {
 	c.Place.validate(at+"/place", p)
 }
 
-// aliasAlone refuses a service that would be a CNAME for one client and have
-// records of other types for another: resolvers keep a CNAME for every type.
-// A CNAME is also alone in its answer.
+// validateCNAMEs rejects a service that would return a CNAME to one client and records of other types to another,
+// because resolvers use a cached CNAME for every type. A CNAME must also be the only record in its answer.
 func (t *trees) aliasAlone(at string, s *Service) {
 	if !t.aliases {
 		return
@@ -295,6 +299,7 @@ func (t *trees) aliasAlone(at string, s *Service) {
 	}
 }
 
+// findTemplate returns the tree of the named template, or nil.
 func (t *trees) find(name string) *Steering {
 	if i, ok := t.templates[name]; ok {
 		return &t.c.Templates[i].Steer

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestBadTrees: each mistake of a steering tree is named where it stands, and all of them come at once.
+// Each mistake in a steering tree is reported at its own pointer, and all are reported at once.
 func TestBadTrees(t *testing.T) {
 	in := func(pool string) Branch { return Branch{Steering: Steering{Pool: pool}} }
 	cidr := netip.MustParsePrefix
@@ -75,7 +75,7 @@ func TestBadTrees(t *testing.T) {
 	}
 }
 
-// TestTreesAreBounded: templates that name each other many times over do not make a tree that nobody can hold.
+// Templates that multiply each other cannot expand into a huge tree.
 func TestTreesAreBounded(t *testing.T) {
 	c := Config{Pools: []Pool{{Name: "p", Endpoints: []Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}}}
 	before := Steering{Pool: "p"}

@@ -5,56 +5,56 @@ import (
 	"time"
 )
 
-// WindowSlack is by how much a resolver may outstay a TTL: it counts whole
-// seconds (unbound serves a TTL of 5 for up to 6.0 s). It is in every ClosesAt and is all that is.
+// WindowSlack is how long a resolver may serve a record beyond its TTL, because it counts whole seconds (Unbound serves
+// a TTL of 5 for up to 6.0 s). Every ClosesAt includes it, and no other margin.
 const WindowSlack = Duration(time.Second)
 
-// WindowState is how far a window is.
+// WindowState is the progress of a TTL window.
 type WindowState string
 
 // The states of a window.
 const (
-	WindowPublishing WindowState = "publishing" // nodes that can be reached are still to follow
-	WindowDraining   WindowState = "draining"   // every node has published, and resolvers may still hold what they gave before
-	WindowDrained    WindowState = "drained"    // no resolver that abides by TTLs holds any of it
-	WindowIncomplete WindowState = "incomplete" // some node cannot be asked whether it has published
+	WindowPublishing WindowState = "publishing" // some reachable nodes have not published yet
+	WindowDraining   WindowState = "draining"   // every node has published, but resolvers may still cache earlier answers
+	WindowDrained    WindowState = "drained"    // no resolver that respects TTLs has an earlier answer
+	WindowIncomplete WindowState = "incomplete" // some node is unreachable, and may not have published
 )
 
-// WindowQuery asks how long resolvers may give out endpoints that a change takes out of answers.
+// WindowQuery asks how long resolvers may keep returning the endpoints that a change removes from answers.
 type WindowQuery struct {
-	Index       uint64    `json:"index"`     // of the change
+	Index       uint64    `json:"index"`     // log index of the change
 	Endpoints   []string  `json:"endpoints"` // "endpoint/web/a"
 	Services    []string  `json:"services,omitempty"`
-	By          []string  `json:"by,omitempty"` // controls ("control/c17"): what left by them counts too, whatever they cover now
+	By          []string  `json:"by,omitempty"` // controls ("control/c17"); endpoints that they removed count too, even if no longer covered
 	DecidedAt   time.Time `json:"decidedAt,omitzero"`
-	CommittedAt time.Time `json:"committedAt,omitzero"` // known already; else the nodes are asked
+	CommittedAt time.Time `json:"committedAt,omitzero"` // if already known; otherwise the nodes are asked
 }
 
-// Window is what a query comes to.
+// Window is the TTL window of a change: the time until cached answers with the removed endpoints have expired.
 type Window struct {
 	State       WindowState  `json:"state"`
-	DecidedAt   time.Time    `json:"decidedAt,omitzero"`   // State clock of the change
+	DecidedAt   time.Time    `json:"decidedAt,omitzero"`   // state clock of the change
 	CommittedAt time.Time    `json:"committedAt,omitzero"` // when the first node, which is the leader, applied it
-	PublishedAt time.Time    `json:"publishedAt,omitzero"` // when the last node had; only when all have
-	MaxTTL      uint32       `json:"maxTTL"`               // the largest that any node handed out, in seconds
-	ClosesAt    time.Time    `json:"closesAt,omitzero"`    // only when all nodes have published and none hands any of it out
+	PublishedAt time.Time    `json:"publishedAt,omitzero"` // when the last node published it; set only when all have
+	MaxTTL      uint32       `json:"maxTTL"`               // the largest that any node served, in seconds
+	ClosesAt    time.Time    `json:"closesAt,omitzero"`    // set only when all nodes have published and none serves the endpoints
 	LastAnswer  time.Time    `json:"lastAnswerAt,omitzero"`
-	StillServed []string     `json:"stillServed,omitempty"` // of the endpoints, on some node
+	StillServed []string     `json:"stillServed,omitempty"` // the endpoints that some node still serves
 	Nodes       []NodeWindow `json:"nodes"`
 }
 
-// NodeWindow is one node's part of a window. All times are by the clock of the node that asked.
+// NodeWindow is one node's part of a TTL window. All times are by the clock of the requesting node.
 type NodeWindow struct {
 	Publication
-	MaxTTL      uint32    `json:"maxTTL"`                // the largest it handed out with any of the endpoints, in seconds
-	ClosesAt    time.Time `json:"closesAt,omitzero"`     // zero while it has not published, or hands some of it out
-	LastAnswer  time.Time `json:"lastAnswerAt,omitzero"` // the last that named one of the endpoints, as far as this process knows
+	MaxTTL      uint32    `json:"maxTTL"`                // the largest that it served with any of the endpoints, in seconds
+	ClosesAt    time.Time `json:"closesAt,omitzero"`     // zero until it has published and serves none of the endpoints
+	LastAnswer  time.Time `json:"lastAnswerAt,omitzero"` // its last answer with one of the endpoints, as far as this process knows
 	StillServed []string  `json:"stillServed,omitempty"`
 	AppliedAt   time.Time `json:"-"`
-	Pending     bool      `json:"-"` // it has published, and has yet to work out what left its answers
+	Pending     bool      `json:"-"` // it has published, but has not yet computed which endpoints left its answers
 }
 
-// JoinWindow makes a window of what the nodes said of it.
+// JoinWindow combines the nodes' parts into the cluster's TTL window.
 func JoinWindow(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
 	w := Window{State: WindowDrained, DecidedAt: q.DecidedAt, CommittedAt: q.CommittedAt, Nodes: nodes}
 	waiting, lost := len(nodes) == 0, false
@@ -107,7 +107,7 @@ func JoinWindow(q WindowQuery, nodes []NodeWindow, now time.Time) Window {
 	return w
 }
 
-// Unreachable lists the nodes that have not said that they published and cannot be asked.
+// Unreachable returns the nodes that cannot be reached and have not confirmed publishing.
 func (w Window) Unreachable() (nodes []string) {
 	for i := range w.Nodes {
 		if n := &w.Nodes[i]; !n.Done() && !n.Reachable {
@@ -117,12 +117,13 @@ func (w Window) Unreachable() (nodes []string) {
 	return nodes
 }
 
-// Removes says whether the control takes what it covers out of answers, now or at the end of its ramp.
+// Removes reports whether the control removes its target from answers, now or at the end of its ramp.
 func (c *Control) Removes() bool {
 	return c.Action == ForceDown || (c.Action == Drain || c.Action == Share) && (c.Kept() <= 0 || c.Ramp != nil)
 }
 
-// WindowOf is the query for what a control takes out of answers. index is of the change that put it in force.
+// WindowOf returns the query for the TTL window of a control. index is the log index of the change that put the control
+// in force.
 func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	q := WindowQuery{Index: index, DecidedAt: time.Unix(0, max(c.CreatedAt, c.StartsAt)).UTC(), Endpoints: []string{}}
 	t, err := ParseTarget(c.Target)
@@ -137,7 +138,7 @@ func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	return q
 }
 
-// EndpointsOf lists the endpoints within a target, by id.
+// EndpointsOf returns the IDs of the endpoints in a target.
 func (s *State) EndpointsOf(t Target) (ids []string) {
 	for pool, e := range s.Covered(t) {
 		ids = append(ids, EndpointID(pool.Name, e.Name))
@@ -145,33 +146,33 @@ func (s *State) EndpointsOf(t Target) (ids []string) {
 	return ids
 }
 
-// Why endpoints leave answers, besides the actions of controls.
+// The values of Departure.Cause, besides the actions of controls.
 const (
 	LeftVerdict       = "verdict"       // automatic failover
-	LeftIsland        = "island"        // by the node's own judgement, without a leader
-	LeftConfiguration = "configuration" // the document or a zone says so
-	LeftSteering      = "steering"      // something else that is preferred came back, or latency, load or geography moved
-	LeftPromotion     = "promotion"     // another member of its pool is the primary now
-	LeftRestart       = "restart"       // not known: the node was restarted, and this may have been in answers before
+	LeftIsland        = "island"        // the node's own verdict, without a leader
+	LeftConfiguration = "configuration" // a change of the configuration or a zone
+	LeftSteering      = "steering"      // a preferred endpoint came back, or latency, load or geography changed
+	LeftPromotion     = "promotion"     // another endpoint of the pool became the primary
+	LeftRestart       = "restart"       // unknown: the node restarted, and may have served the endpoint before
 )
 
-// Departure is an endpoint that left the answers of a service, for whatever cause.
+// Departure records that an endpoint left the answers of a service.
 type Departure struct {
 	Service     string          `json:"service"`
 	Endpoint    string          `json:"endpoint"`
-	Cause       string          `json:"cause"`           // an action of a control, or one of the above
+	Cause       string          `json:"cause"`           // a control's action, or one of the causes above
 	By          string          `json:"by,omitempty"`    // "control/c17"
-	Index       uint64          `json:"index,omitempty"` // of the state without it, where that was first
+	Index       uint64          `json:"index,omitempty"` // log index of the earliest state without the endpoint
 	DecidedAt   time.Time       `json:"decidedAt,omitzero"`
 	CommittedAt time.Time       `json:"committedAt,omitzero"`
-	PublishedAt time.Time       `json:"publishedAt"` // on the last node that has told of it
+	PublishedAt time.Time       `json:"publishedAt"` // on the last node that reported it
 	MaxTTL      uint32          `json:"maxTTL"`
 	ClosesAt    time.Time       `json:"closesAt"`
 	LastAnswer  time.Time       `json:"lastAnswerAt,omitzero"`
 	Nodes       []NodeDeparture `json:"nodes"`
 }
 
-// NodeDeparture is when one node was through with it.
+// NodeDeparture is one node's part of a Departure.
 type NodeDeparture struct {
 	Node        string    `json:"node"`
 	Index       uint64    `json:"index"`
@@ -181,11 +182,11 @@ type NodeDeparture struct {
 	LastAnswer  time.Time `json:"lastAnswerAt,omitzero"`
 }
 
-// Departures is what the nodes that could be asked told, the newest first.
+// Departures holds the departures that the reachable nodes reported, newest first.
 type Departures struct {
 	Items   []Departure
-	Outside []Outlook // what the nodes saw of each other's answers
-	Missing []string  // nodes that could not be asked
+	Outside []Outlook // the nodes' observations of each other's answers
+	Missing []string  // nodes that could not be reached
 	Asked   []string  // nodes that answered
 	// Leaderless are the periods in which none of the nodes that answered had a leader, oldest first.
 	Leaderless []Period
@@ -198,7 +199,7 @@ type Period struct{ From, To time.Time }
 // those that have no record of it. A node that was cut off until the endpoint returned has none.
 func (d *Departures) Unconfirmed(gone *Departure) []string {
 	nodes := slices.Clone(d.Missing)
-	if gone.By == "" || gone.DecidedAt.IsZero() { // each node came to it by itself
+	if gone.By == "" || gone.DecidedAt.IsZero() { // each node decided on its own
 		return nil
 	}
 	for _, node := range d.Asked {
@@ -213,24 +214,25 @@ func (d *Departures) Unconfirmed(gone *Departure) []string {
 	return nodes
 }
 
-// Replaces reports whether d is a leaderless node's own removal of the endpoint that gone removed elsewhere: it was
-// made from the last state before gone's, give or take the entries that the node missed, and at about that time.
+// Replaces reports whether d is a leaderless node's own removal of the endpoint that gone removed on the other nodes.
+// That is so if d has an earlier log index and was published within a minute of gone's decision.
 func (d *Departure) Replaces(gone *Departure) bool {
 	return d.Cause == LeftIsland && d.Endpoint == gone.Endpoint && d.Service == gone.Service && d.Index < gone.Index &&
 		d.PublishedAt.Sub(gone.DecidedAt).Abs() < time.Minute
 }
 
-// Outlook is what a node saw of another's answers, as a client of its DNS, while something left them or a drill had one silent.
+// Outlook records the answers that one node got by querying another over DNS, while an endpoint was departing or a
+// drill silenced that node.
 type Outlook struct {
 	Observer string    `json:"observer"`
-	Node     string    `json:"node"` // that was asked
+	Node     string    `json:"node"` // the node that was queried
 	Service  string    `json:"service"`
 	Endpoint string    `json:"endpoint,omitempty"`
 	Cause    string    `json:"cause,omitempty"`
-	By       string    `json:"by"` // as a departure has it; "drill/ID" of one that had a node silent
+	By       string    `json:"by"` // as in Departure, or "drill/ID" for a drill that silenced the node
 	Decided  int64     `json:"decided,omitempty"`
 	Asked    int       `json:"asked"`
 	Answered int       `json:"answered"`
-	Named    time.Time `json:"named,omitzero"`   // the last answer that named what left
-	Without  time.Time `json:"without,omitzero"` // the first after that which did not
+	Named    time.Time `json:"named,omitzero"`   // the last answer with the departing endpoint
+	Without  time.Time `json:"without,omitzero"` // the first later answer without it
 }

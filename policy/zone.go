@@ -30,28 +30,28 @@ const (
 // MaxTTL is the largest TTL, in seconds (RFC 2181 section 8).
 const MaxTTL = 1<<31 - 1
 
-// MaxData is the longest RDATA, in octets (RFC 1035 section 3.2.1).
+// MaxData is the maximum length of RDATA, in bytes (RFC 1035 section 3.2.1).
 const MaxData = 1<<16 - 1
 
-// RRset is the records of one type at one name: one TTL (RFC 2181 section
-// 5.2) and the RDATA in uncompressed wire form, sorted and without duplicates.
+// RRset holds the records of one type at one name. They share one TTL (RFC 2181 section 5.2). Data holds their RDATA in
+// uncompressed wire form, sorted and without duplicates.
 type RRset struct {
 	Type uint16
 	TTL  uint32
 	Data [][]byte
 }
 
-// Owner is a name in a zone with its RRsets, by type. A name that exists only
-// because something is below it (an empty non-terminal, RFC 4592 section
-// 2.2.2) is an Owner without RRsets.
+// Owner holds the RRsets at one name of a zone, sorted by type. An empty non-terminal (RFC 4592 section 2.2.2), which
+// exists only because of names below it, is an Owner without RRsets.
 type Owner struct {
 	RRsets   []RRset
 	Children int32 // owners exactly one label below
-	// Service is one more than the service's place in a compiled snapshot; 0 in State, always.
+	// Service is one more than the index of the name's service in a compiled snapshot. It is always 0 in the replicated
+	// state.
 	Service int32
 }
 
-// Find is the RRset of a type, or nil.
+// Find returns the RRset of a type, or nil.
 func (o *Owner) Find(typ uint16) *RRset {
 	for i := range o.RRsets {
 		if o.RRsets[i].Type == typ {
@@ -67,15 +67,15 @@ type Zone struct {
 	ID      uint32
 	Rev     uint64
 	Owners  *Tree[*Owner] // by Name.Key
-	Records int           // resource records in all
+	Records int           // total number of records
 }
 
-// NewZone makes a zone without any record.
+// NewZone returns a zone without records.
 func NewZone(name Name) *Zone {
 	return &Zone{Name: name, Owners: NewTree(hashOwner)}
 }
 
-// Copy is a zone that may be changed.
+// Copy returns a copy of the zone that may be modified.
 func (z *Zone) Copy() *Zone {
 	c := *z
 	c.Owners = z.Owners.Copy()
@@ -93,13 +93,13 @@ func hashOwner(key string, o *Owner) uint64 {
 	return hashBytes(key, b)
 }
 
-// Owner finds a name of the zone.
+// Owner returns the owner with exactly the name n, or nil.
 func (z *Zone) Owner(n Name) *Owner {
 	o, _ := z.Owners.Get(n.Key())
 	return o
 }
 
-// SOA is the start of authority record set at the apex, or nil.
+// SOA returns the SOA RRset at the apex, or nil.
 func (z *Zone) SOA() *RRset {
 	if o := z.Owner(z.Name); o != nil {
 		return o.Find(TypeSOA)
@@ -107,7 +107,7 @@ func (z *Zone) SOA() *RRset {
 	return nil
 }
 
-// check refuses what no zone may have.
+// validateRRset rejects a name outside the zone, and a TTL or RDATA beyond the protocol's limits.
 func (z *Zone) check(name Name, set RRset) error {
 	if !name.Under(z.Name) {
 		return fmt.Errorf("%s is not in the zone %s", name, z.Name)
@@ -123,8 +123,8 @@ func (z *Zone) check(name Name, set RRset) error {
 	return nil
 }
 
-// Set puts an RRset at a name, in place of one of the same type; one without
-// data is taken out. Empty non-terminals come and go as needed.
+// Set adds or replaces the RRset of one type at a name. An RRset without data is deleted. Set creates and removes empty
+// non-terminals as needed.
 func (z *Zone) Set(name Name, set RRset) error {
 	if err := z.check(name, set); err != nil {
 		return err
@@ -162,8 +162,7 @@ func (z *Zone) Set(name Name, set RRset) error {
 	return nil
 }
 
-// Adopt counts a new owner at its parent, making the empty non-terminals
-// between it and the apex.
+// Adopt increments the child count of a new owner's parent, and creates any missing empty non-terminals up to the apex.
 func Adopt(owners *Tree[*Owner], apex, name Name) {
 	for name != apex {
 		name = name.Parent()
@@ -181,7 +180,8 @@ func Adopt(owners *Tree[*Owner], apex, name Name) {
 	}
 }
 
-// Orphan takes a gone owner off its parent's count, and the empty non-terminals that only it had kept.
+// Orphan decrements the child count of a deleted owner's parent, and removes the empty non-terminals that are left
+// without children.
 func Orphan(owners *Tree[*Owner], apex, name Name) {
 	for name != apex {
 		name = name.Parent()
@@ -200,10 +200,10 @@ func Orphan(owners *Tree[*Owner], apex, name Name) {
 	}
 }
 
-// Sets goes through the zone's RRsets in canonical order of names, then by type.
+// Sets iterates over the zone's RRsets in canonical order of names, then by type.
 func (z *Zone) Sets(yield func(name Name, set RRset) bool) { z.SetsFrom(z.Name, yield) }
 
-// SetsOf is Sets of some types.
+// SetsOf is like Sets, but visits only the given types.
 func (z *Zone) SetsOf(types ...uint16) iter.Seq2[Name, RRset] {
 	return func(yield func(Name, RRset) bool) {
 		for key, o := range z.Owners.All {
@@ -216,7 +216,7 @@ func (z *Zone) SetsOf(types ...uint16) iter.Seq2[Name, RRset] {
 	}
 }
 
-// SetsFrom is Sets from a name on.
+// SetsFrom is like Sets, but begins at the name start.
 func (z *Zone) SetsFrom(start Name, yield func(name Name, set RRset) bool) {
 	z.Owners.From(start.Key(), func(key string, o *Owner) bool {
 		name := NameOfKey(key)
@@ -229,17 +229,17 @@ func (z *Zone) SetsFrom(start Name, yield func(name Name, set RRset) bool) {
 	})
 }
 
-// NameOfKey turns a sort key back into the name.
+// NameOfKey is the inverse of [Name.Key].
 func NameOfKey(key string) Name {
 	var wire [MaxName]byte
-	at := len(wire) - 1 // the root's octet; labels go in before it
+	at := len(wire) - 1 // the root's zero byte; labels are prepended
 	for len(key) > 0 {
 		var label [63]byte
 		n := 0
 		i := 0
 		for ; key[i] != 0; i++ {
 			c := key[i]
-			if c == 1 { // an escape: 0 and 1 stand as 1 and one more
+			if c == 1 { // the bytes 0 and 1 are escaped as 1,1 and 1,2
 				i++
 				c = key[i] - 1
 			}
@@ -255,11 +255,8 @@ func NameOfKey(key string) Name {
 	return Name(wire[at:])
 }
 
-// The wire form of a zone in State, the log and the journal: the apex name,
-// then each RRset as owner name, type, TTL, count, and length-prefixed RDATA.
-// Integers are varints except type and TTL.
-
-// AppendRRset appends an RRset's wire form.
+// AppendRRset appends the binary form of an RRset to b: type, TTL, record count, and each RDATA with its length. The
+// count and the lengths are varints.
 func AppendRRset(b []byte, set RRset) []byte {
 	b = binary.BigEndian.AppendUint16(b, set.Type)
 	b = binary.BigEndian.AppendUint32(b, set.TTL)
@@ -271,9 +268,10 @@ func AppendRRset(b []byte, set RRset) []byte {
 	return b
 }
 
-// AppendBinary appends the zone's wire form.
+// AppendBinary appends the zone's binary form to b: the apex name, then each RRset after its owner name. The state, the
+// Raft log and the journal store zones in this form.
 func (z *Zone) AppendBinary(b []byte) ([]byte, error) {
-	size := len(z.Name) // growing by steps would take five times the memory
+	size := len(z.Name) // growing b gradually would take five times the memory
 	var scratch []byte
 	for key, o := range z.Owners.All {
 		for _, set := range o.RRsets {
@@ -289,10 +287,10 @@ func (z *Zone) AppendBinary(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// MarshalBinary is AppendBinary into a new slice.
+// MarshalBinary returns the zone's binary form.
 func (z *Zone) MarshalBinary() ([]byte, error) { return z.AppendBinary(nil) }
 
-// ParseZone reads what AppendBinary wrote.
+// ParseZone decodes the output of [Zone.AppendBinary].
 func ParseZone(b []byte) (*Zone, error) {
 	r := zoneReader{b: b}
 	z := NewZone(r.name())
@@ -314,6 +312,7 @@ func ParseZone(b []byte) (*Zone, error) {
 	return z, nil
 }
 
+// zoneReader decodes the binary form of zones. After the first error, its methods return zero values.
 type zoneReader struct {
 	b   []byte
 	err error
@@ -362,12 +361,12 @@ func (r *zoneReader) rrset() RRset {
 	}
 	set := RRset{Type: binary.BigEndian.Uint16(h), TTL: binary.BigEndian.Uint32(h[2:])}
 	for n := r.uvarint(); n > 0 && r.err == nil; n-- {
-		set.Data = append(set.Data, slices.Clip(bytes.Clone(r.take(r.uvarint())))) // or one record would keep all of the input alive
+		set.Data = append(set.Data, slices.Clip(bytes.Clone(r.take(r.uvarint())))) // cloned, or one record would keep the whole input alive
 	}
 	return set
 }
 
-// ParseRRset reads what AppendRRset wrote, and nothing more.
+// ParseRRset decodes the output of AppendRRset, and rejects trailing data.
 func ParseRRset(b []byte) (RRset, error) {
 	r := zoneReader{b: b}
 	set := r.rrset()

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// zoneOracle is a zone as a plain map of maps; everything else is worked out from it.
+// zoneOracle is a reference model of a zone, as plain maps.
 type zoneOracle struct {
 	apex Name
 	sets map[Name]map[uint16]RRset
@@ -41,7 +41,7 @@ func (o zoneOracle) set(n Name, s RRset) {
 	}
 }
 
-// owners are the names with records and what lies between them and the apex.
+// owners returns the names with records, and their ancestors up to the apex.
 func (o zoneOracle) owners() map[Name]bool {
 	names := map[Name]bool{}
 	for n := range o.sets {
@@ -91,7 +91,7 @@ func (o zoneOracle) check(t *rapid.T, z *Zone) {
 	}
 }
 
-// rebuilt is the zone put together anew, in an order of its own.
+// rebuild returns a new zone with the same records, added in random order.
 func (o zoneOracle) rebuilt(t *rapid.T, seed uint64) *Zone {
 	z := NewZone(o.apex)
 	type one struct {
@@ -180,7 +180,7 @@ func TestZoneAgainstMap(t *testing.T) {
 				}
 			},
 		})
-		// Through the wire and back.
+		// Encode and decode the zone.
 		b, err := z.MarshalBinary()
 		if err != nil {
 			t.Fatal(err)
@@ -205,7 +205,7 @@ func TestZoneAgainstMap(t *testing.T) {
 				t.Fatalf("the RRset %v came back as %v: %v", s, one, err)
 			}
 		}
-		// Adopt alone, as a snapshot uses it, gives the same owners.
+		// Calling Adopt directly, as snapshots do, gives the same owners.
 		owners := NewTree(hashOwner)
 		for n := range o.sets {
 			if !owners.Has(n.Key()) {
@@ -247,7 +247,7 @@ func TestZoneSetRefuses(t *testing.T) {
 	}
 }
 
-// TestZoneEmptyNonTerminals spells out the case that RFC 4592 section 2.2.2 is about.
+// Empty non-terminals appear and disappear as RFC 4592 section 2.2.2 describes.
 func TestZoneEmptyNonTerminals(t *testing.T) {
 	z := NewZone(MustName("example"))
 	a := func(name string, data ...[]byte) {

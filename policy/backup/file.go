@@ -1,5 +1,9 @@
-// Package backup is the file that a backup of a cluster is: a line that names the format, one of JSON that says what
-// it is a backup of, the content, packed, and a checksum of all that. What the content means is policy/change's.
+// Package backup defines the file formats of cluster backups and DNSSEC key backups, and derives their keys from
+// passphrases.
+//
+// A cluster backup consists of a line that names the format, a line of JSON with the [Header], the compressed content,
+// and a checksum of all three. This package does not interpret the content, which belongs to policy/change, and opens
+// no files. Start reading at [NewWriter] and [NewReader].
 package backup
 
 import (
@@ -24,42 +28,42 @@ const (
 	format = "1"
 
 	maxHeader  = 64 << 10
-	maxWindow  = 64 << 20 // octets that unpacking may take
-	maxContent = 4 << 30  // and give
+	maxWindow  = 64 << 20 // bytes of memory that decompression may use
+	maxContent = 4 << 30  // bytes that it may produce
 )
 
-// MaxSize is how large a file may be that is restored, in octets.
+// MaxSize is the maximum size of a backup file that can be restored, in bytes.
 const MaxSize = 512 << 20
 
-// Header says what a backup is of.
+// Header describes the origin and content of a backup.
 type Header struct {
-	Cluster  string    `json:"cluster"` // its id
-	Node     string    `json:"node"`    // that wrote it
-	Version  string    `json:"version"` // of the program there
+	Cluster  string    `json:"cluster"` // cluster ID
+	Node     string    `json:"node"`    // the node that wrote it
+	Version  string    `json:"version"` // that node's program version
 	TakenAt  time.Time `json:"takenAt"`
 	Revision uint64    `json:"revision"`
 	Feature  int       `json:"feature"` // the level in force
-	History  bool      `json:"history"` // the audit is in it, and with that the revisions
+	History  bool      `json:"history"` // it includes the audit log, and thus earlier revisions
 	Zones    int       `json:"zones"`
 	Records  int       `json:"records"`
 	Services int       `json:"services"`
 	Secrets  int       `json:"secrets"`
-	Lock     *Lock     `json:"lock,omitempty"` // nil: its credentials are sealed with the cluster's key
+	Lock     *Lock     `json:"lock,omitempty"` // nil if its credentials are sealed with the cluster's key
 }
 
-// String names the backup: "of cluster 5c0a at revision 17, taken 2026-01-02T03:04:05Z".
+// String identifies the backup: "of cluster 5c0a at revision 17, taken 2026-01-02T03:04:05Z".
 func (h Header) String() string {
 	return fmt.Sprintf("of cluster %s at revision %d, taken %s", h.Cluster, h.Revision, h.TakenAt.UTC().Format(time.RFC3339))
 }
 
-// Writer packs what is written to it into a backup. Without Close that is not whole.
+// Writer compresses its input into a backup. The backup is incomplete until Close is called.
 type Writer struct {
 	*zstd.Encoder
 	out io.Writer
 	sum hash.Hash
 }
 
-// NewWriter begins a backup.
+// NewWriter writes the header of a backup to out, and returns a Writer for the content.
 func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	line, err := json.Marshal(h)
 	if err != nil {
@@ -70,11 +74,12 @@ func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	if _, err := fmt.Fprintf(all, "%s%s\n%s\n", magic, format, line); err != nil {
 		return nil, err
 	}
-	w.Encoder, err = zstd.NewWriter(all, zstd.WithEncoderConcurrency(1)) // beside it the node answers queries
+	w.Encoder, err = zstd.NewWriter(all, zstd.WithEncoderConcurrency(1)) // leaves CPU for answering queries
 	return w, err
 }
 
-// Close writes the end, which tells a whole backup from one that was cut off. It does not close what is written to.
+// Close writes the checksum, which distinguishes a complete backup from a truncated one. It does not close the
+// underlying writer.
 func (w *Writer) Close() error {
 	if err := w.Encoder.Close(); err != nil {
 		return err
@@ -83,10 +88,11 @@ func (w *Writer) Close() error {
 	return err
 }
 
-// errDamaged is said of a file that is not as it was written.
+// errDamaged is the error for a file that is corrupt or truncated.
 var errDamaged = policy.Errorf(policy.Invalid, "the backup is damaged or truncated: its checksum does not match; use another backup")
 
-// summed reads a file up to the checksum at its end, and holds that against what it has read.
+// checksumReader reads a file without its trailing checksum. At the end, it returns errDamaged if the checksum does not
+// match.
 type summed struct {
 	in  *bufio.Reader
 	sum hash.Hash
@@ -109,7 +115,7 @@ func (s *summed) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
-// open reads the header; what follows is packed.
+// readHeader parses the format line and the header, and returns a reader for the compressed content.
 func open(in io.Reader) (*bufio.Reader, Header, error) {
 	var h Header
 	r := bufio.NewReaderSize(&summed{bufio.NewReaderSize(in, 128<<10), sha256.New()}, maxHeader)
@@ -140,14 +146,15 @@ func open(in io.Reader) (*bufio.Reader, Header, error) {
 	return r, h, nil
 }
 
-// Reader unpacks a backup.
+// Reader decompresses the content of a backup.
 type Reader struct {
 	Header
 	zip  *zstd.Decoder
 	left int64
 }
 
-// NewReader reads the header of a backup. Whoever has read the content has to read on to io.EOF, which comes only if all of the file is as it was written.
+// NewReader reads the header of a backup, and returns a Reader for the content. The caller must read until io.EOF,
+// which is returned only if the checksum matches.
 func NewReader(in io.Reader) (*Reader, error) {
 	r, h, err := open(in)
 	if err != nil {
@@ -157,7 +164,7 @@ func NewReader(in io.Reader) (*Reader, error) {
 	return &Reader{h, zip, maxContent}, err
 }
 
-// Read reads the content.
+// Read reads decompressed content.
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.zip.Read(p)
 	if r.left -= int64(n); r.left < 0 {
@@ -169,16 +176,16 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close gives back what unpacking took.
+// Close releases the decompressor's memory.
 func (r *Reader) Close() { r.zip.Close() }
 
-// ReadHeader says what a file is a backup of, whole or not.
+// ReadHeader returns the header of a backup, without verifying the rest of the file.
 func ReadHeader(in io.Reader) (Header, error) {
 	_, h, err := open(in)
 	return h, err
 }
 
-// Check reads a file to its end, and says what it is a backup of, if it is whole.
+// Check reads a backup to its end, verifies its checksum and returns its header.
 func Check(in io.Reader) (Header, error) {
 	r, h, err := open(in)
 	if err == nil {

@@ -29,7 +29,7 @@ func written(t *testing.T, content string) []byte {
 	return b.Bytes()
 }
 
-// content reads a file as whoever restores it does.
+// readBackup returns the content of a backup, reading it as a restore does.
 func content(in io.Reader) (string, error) {
 	r, err := NewReader(in)
 	if err != nil {
@@ -53,11 +53,11 @@ func TestFile(t *testing.T) {
 		}
 	}
 	if _, err := content(iotest.TimeoutReader(bytes.NewReader(written(t, strings.Repeat("x", 1<<20))))); err != nil {
-		t.Log(err) // of the reader, and not that the file is damaged
+		t.Log(err) // should be the reader's error, and not errDamaged
 	}
 }
 
-// No file that was cut off or has a flipped bit passes for a backup, and each is told for what it is.
+// Truncated, corrupt and foreign files are rejected, each with the right message.
 func TestDamagedFile(t *testing.T) {
 	file := written(t, "a state, which has to come back as it was")
 	refused := func(what string, in []byte, want string) {
@@ -73,7 +73,7 @@ func TestDamagedFile(t *testing.T) {
 	for n := len(magic) + 32; n < len(file); n++ {
 		refused("a file that was cut off", file[:n], "damaged or truncated")
 	}
-	for i := len(magic) + 2; i < len(file); i++ { // before that it would be another format
+	for i := len(magic) + 2; i < len(file); i++ { // an earlier flip would change the format line
 		bad := bytes.Clone(file)
 		bad[i] ^= 0x10
 		refused("a flipped bit", bad, "damaged or truncated")

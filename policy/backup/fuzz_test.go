@@ -43,7 +43,7 @@ func FuzzZoneKeys(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var file ZoneKeys
 		if json.Unmarshal(text, &file) == nil && file.Lock.Memory > lock.Memory && file.Lock.Memory <= maxMemory {
-			return // only slower
+			return // skip: it would only be slower
 		}
 		pairs, _ := UnlockZoneKeys(zone, text, "passphrase")
 		for _, got := range pairs {

@@ -11,17 +11,18 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// SaltSize is how many random octets a Lock begins with.
+// SaltSize is the size of a Lock's salt, in bytes.
 const SaltSize = 16
 
-// Lock says how a passphrase becomes the key of the credentials in a backup, by argon2id.
+// Lock holds the argon2id parameters that derive the key for a backup's credentials from a passphrase.
 type Lock struct {
 	Salt   []byte `json:"salt"`
 	Passes uint32 `json:"passes"`
 	Memory uint32 `json:"memory"` // KiB
 }
 
-// The cost of a key, as RFC 9106 section 4 has it for where memory is short, and the most that a file may ask for.
+// The argon2id cost for new backups, from the low-memory recommendation of RFC 9106 section 4, and the maximum cost
+// that a file may request.
 const (
 	passes    = 3
 	memory    = 64 << 10
@@ -30,16 +31,16 @@ const (
 	threads   = 4
 )
 
-// MinPassphrase is the least length of a passphrase, in characters: whoever has the file may try as often as they like.
+// MinPassphrase is the minimum length of a passphrase, in characters. Anyone with the file can make unlimited guesses.
 const MinPassphrase = 12
 
-// NewLock makes a lock for one backup, of random octets that no other has.
+// NewLock returns the parameters for a new backup. salt must be SaltSize random bytes that no other backup uses.
 func NewLock(salt []byte) *Lock { return &Lock{salt, passes, memory} }
 
-// Key is what seals the credentials of one backup.
+// Key seals and unseals the credentials in one backup.
 type Key struct{ aead cipher.AEAD }
 
-// Key is that of a passphrase.
+// Key derives the key from a passphrase. It fails if the parameters are out of range.
 func (l *Lock) Key(passphrase string) (*Key, error) {
 	if len(l.Salt) != SaltSize || l.Passes < 1 || l.Passes > maxPasses || l.Memory < 1 || l.Memory > maxMemory {
 		return nil, policy.Errorf(policy.Invalid, "this version does not support the backup's key derivation settings")
@@ -48,7 +49,7 @@ func (l *Lock) Key(passphrase string) (*Key, error) {
 	return &Key{aead}, err
 }
 
-// nonce is that of a name. The key is one backup's own, in which each name is sealed once.
+// nonce derives the nonce from a name. That is safe, because each backup has its own key and seals each name once.
 func nonce(name string) []byte {
 	sum := sha256.Sum256([]byte(name))
 	return sum[:chacha20poly1305.NonceSizeX]
@@ -59,12 +60,12 @@ func (k *Key) Seal(name string, value []byte) []byte {
 	return k.aead.Seal(nil, nonce(name), value, []byte(name))
 }
 
-// Open decrypts what Seal made. It fails for another passphrase.
+// Open decrypts the output of Seal. It fails if the key comes from another passphrase.
 func (k *Key) Open(name string, sealed []byte) ([]byte, error) {
 	return k.aead.Open(nil, nonce(name), sealed, []byte(name))
 }
 
-// CheckPassphrase refuses one that is soon found.
+// CheckPassphrase returns an error if the passphrase is shorter than MinPassphrase.
 func CheckPassphrase(text string) error {
 	if n := utf8.RuneCountInString(text); n < MinPassphrase {
 		return policy.Errorf(policy.Invalid, "the passphrase has %d characters; use at least %d, because anyone with the file can make unlimited guesses", n, MinPassphrase)

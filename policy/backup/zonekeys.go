@@ -23,6 +23,7 @@ type lockedKey struct {
 	Private []byte `json:"private"` // PKCS #8, encrypted
 }
 
+// zoneKeyName returns the name under which the private key of a DNSKEY record is sealed.
 func zoneKeyName(zone policy.Name, record []byte) string { return fmt.Sprintf("%s/%x", zone, record) }
 
 // LockZoneKeys encrypts keys under a passphrase. salt is SaltSize random bytes.
@@ -41,7 +42,7 @@ func LockZoneKeys(zone policy.Name, pairs []dnskey.Pair, passphrase string, salt
 	return file, nil
 }
 
-// UnlockZoneKeys reads the backup of a zone's keys.
+// UnlockZoneKeys parses and decrypts the backup of a zone's keys.
 func UnlockZoneKeys(zone policy.Name, text []byte, passphrase string) (pairs []dnskey.Pair, _ error) {
 	var file ZoneKeys
 	switch err := json.Unmarshal(text, &file); {

@@ -6,6 +6,7 @@
 // No job may take more than half of the memory that the heap leaves free.
 //
 // Unlike the rest of policy, this package depends on the running process. change.Apply must never use it.
+// Start reading at [Lease.Grow].
 package budget
 
 import (
@@ -44,12 +45,13 @@ type Pool struct {
 	waiting atomic.Int32
 }
 
-// New returns a pool for a process that may use so many bytes in all. Zero means unknown.
+// New returns a pool for a process that may use memory bytes in total. Zero means unknown.
 func New(memory int64) *Pool {
 	return &Pool{memory: cmp.Or(memory, defaultMemory), heap: liveHeap, turn: make(chan struct{}, 1)}
 }
 
-// liveHeap is the size of the heap after the last collection, or after a new one.
+// liveHeap returns the size of the live heap after the last garbage collection. If collect is set, it runs a collection
+// first.
 func liveHeap(collect bool) int64 {
 	if collect {
 		runtime.GC()
@@ -59,14 +61,15 @@ func liveHeap(collect bool) int64 {
 	return int64(sample[0].Value.Uint64())
 }
 
-// spare is the most that one job may take. Even a full node accepts moderate jobs, so that it can be repaired.
+// jobLimit returns the most memory that one job may take. Even a full node accepts moderate jobs, so that it can be
+// repaired.
 func (p *Pool) spare(collect bool) int64 { return max((p.memory-p.heap(collect))/2, p.memory/64) }
 
 // Lease is one job's part of a pool. It is not safe for concurrent use.
 type Lease struct {
 	pool      *Pool
 	size      int64
-	shared    int64 // of size, what is counted in pool.shared
+	shared    int64 // the part of size that is counted in pool.shared
 	limit     int64 // 0 until measured
 	collected bool
 	hasTurn   bool
@@ -130,6 +133,7 @@ func (l *Lease) Wait(ctx context.Context) error {
 	}
 }
 
+// takeTurn records that the lease may exceed the shared budget, and returns its part of that budget.
 func (l *Lease) takeTurn() {
 	l.pool.shared.Add(-l.shared)
 	l.shared, l.hasTurn = 0, true

@@ -9,7 +9,8 @@ import (
 
 const mib = 1 << 20
 
-// newPool has 1,600 MiB, of which jobs share 100.
+// newPool returns a pool of 1,600 MiB, of which jobs share 100. Its heap measures stale MiB until a collection, and
+// live MiB afterwards.
 func newPool(stale, live int64) *Pool {
 	p := New(1600 * mib)
 	p.heap = func(collect bool) int64 {

@@ -1,4 +1,7 @@
-// Package dnskey relates private keys to their DNSKEY and DS records (RFC 4034). Records are RDATA in wire form.
+// Package dnskey derives DNSKEY and DS records from private keys (RFC 4034), validates public keys, and computes the
+// validity periods of signatures. Records are RDATA in wire form.
+//
+// It neither generates keys nor signs, and knows nothing of the replicated state. Start reading at [Pair].
 package dnskey
 
 import (
@@ -55,7 +58,7 @@ func NewPair(pkcs8 []byte, flags uint16) (Pair, error) {
 	return Pair{DNSKEY: record, PKCS8: pkcs8}, err
 }
 
-// PairOf is NewPair for a key of the standard library.
+// PairOf is like NewPair, but takes a key type of the standard library.
 func PairOf(key crypto.PrivateKey, flags uint16) (Pair, error) {
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -64,10 +67,10 @@ func PairOf(key crypto.PrivateKey, flags uint16) (Pair, error) {
 	return NewPair(pkcs8, flags)
 }
 
-// Flags is the flags field of the DNSKEY record.
+// Flags returns the flags field of the DNSKEY record.
 func (p Pair) Flags() uint16 { return binary.BigEndian.Uint16(p.DNSKEY) }
 
-// Algorithm is the algorithm field of the DNSKEY record.
+// Algorithm returns the algorithm field of the DNSKEY record.
 func (p Pair) Algorithm() uint8 { return p.DNSKEY[3] }
 
 // Signer parses the private key, and checks that it belongs to the DNSKEY record.
@@ -85,6 +88,7 @@ func (p Pair) Signer() (crypto.Signer, error) {
 	return key, nil
 }
 
+// parsePrivateKey parses a PKCS #8 key, and builds its DNSKEY record with the given flags.
 func parse(pkcs8 []byte, flags uint16) (key crypto.Signer, record []byte, err error) {
 	parsed, err := x509.ParsePKCS8PrivateKey(pkcs8)
 	if err != nil {
@@ -108,7 +112,7 @@ func parse(pkcs8 []byte, flags uint16) (key crypto.Signer, record []byte, err er
 	return nil, nil, ErrAlgorithm
 }
 
-// Tag is the key tag of a DNSKEY record (RFC 4034 appendix B).
+// Tag returns the key tag of a DNSKEY record (RFC 4034 appendix B).
 func Tag(record []byte) uint16 {
 	var sum uint32
 	for i, b := range record {
@@ -117,7 +121,7 @@ func Tag(record []byte) uint16 {
 	return uint16(sum + sum>>16)
 }
 
-// DS is the SHA-256 DS record for a zone's DNSKEY record (RFC 4509).
+// DS returns the SHA-256 DS record for a zone's DNSKEY record (RFC 4509).
 func DS(zone policy.Name, record []byte) []byte {
 	digest := sha256.Sum256(append([]byte(zone), record...))
 	tag := Tag(record)

@@ -18,8 +18,8 @@ const (
 	ecdsaP384    = 14
 )
 
-// CheckPublic refuses a DNSKEY record whose public key was cut short or mistyped, as far as the key itself shows that.
-// Keys of unknown algorithms pass.
+// CheckPublic returns an error if the public key in a DNSKEY record is detectably truncated or mistyped. Keys of
+// unknown algorithms pass.
 func CheckPublic(record []byte) (err error) {
 	if len(record) <= headerSize {
 		return errors.New("a DNSKEY record has no key; check that it was copied whole")
@@ -74,7 +74,7 @@ func checkEd25519(key []byte) error {
 // maxTrialFactor bounds the search for factors. A damaged modulus is a random number, and 14 in 15 have one below it.
 const maxTrialFactor = 5000
 
-// checkRSA reads the format of RFC 3110 section 2.
+// checkRSA checks the size of an RSA key in the format of RFC 3110 section 2, and that its modulus has no small factor.
 func checkRSA(key []byte) error {
 	start := 1 + int(key[0])
 	if key[0] == 0 && len(key) >= 3 {

@@ -15,7 +15,7 @@ type Window struct {
 	Inception, Start, Renew, Expiration int64
 }
 
-// WindowAt is the timing of the signatures that a name has at a given time.
+// WindowAt returns the timing of the signatures that a name has at a given time.
 //
 // Time is divided into steps of half the validity. Each name shifts that grid by its hash, which spreads a zone's
 // renewals evenly. More than half the validity is always left.

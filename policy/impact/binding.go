@@ -11,10 +11,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// MaxDestinations is the most that one binding can list.
+// MaxDestinations is the maximum number of destinations in one binding.
 const MaxDestinations = 1000
 
-// CheckBinding reports all mistakes in a binding.
+// CheckBinding validates a secret's binding, and returns an error that lists every mistake.
 func CheckBinding(b *policy.SecretBinding) error {
 	var p policy.Problems
 	if len(b.Uses)+len(b.Destinations) == 0 {

@@ -7,17 +7,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A Holder is somebody who can change where a secret is sent.
+// A Holder is a token, user, OIDC role mapping or TSIG key that can change where a secret is sent.
 type Holder struct {
 	Kind string // "token", "user", "oidc" or "tsig-key"
 	Name string
 	ID   string // of a token
 	Why  string // "admin", "editor" for one without scopes, "scope" or "update-grant"
-	// Confined reports that the secret's binding limits the destinations that the holder can choose.
+	// Confined is true if the secret's binding limits the destinations that the holder can choose.
 	Confined bool
 }
 
-// Holders lists who can redirect a secret at a time. uses are the secret's own.
+// Holders returns everyone who can redirect a secret at state clock now. uses are the uses of that secret.
 func Holders(s *policy.State, secret policy.Secret, uses []Use, now int64) (list []Holder) {
 	b := cmp.Or(secret.Binding, &policy.SecretBinding{})
 	sendable := len(b.Uses) == 0 || slices.ContainsFunc(b.Uses, func(use string) bool { return use != CA && use != OIDC })
@@ -85,5 +85,5 @@ func canUpdate(s *policy.State, key *policy.TSIGKey, host string) bool {
 	return answers(name)
 }
 
-// Scope is the scope that grants a secret.
+// Scope returns the scope that grants the use of a secret.
 func Scope(secret string) string { return "secret/" + secret }

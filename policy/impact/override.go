@@ -34,7 +34,8 @@ func (o Override) String() string {
 	return fmt.Sprintf("%s bypass service %s: clients that use them are not steered", records, o.Service)
 }
 
-// bypassing are the types that direct a client, and that a zone can have at a steered name if the service has none.
+// bypassTypes lists the record types that direct clients to a server. A zone can have them at a steered name if the
+// service has no answers of that type.
 var bypassing = []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeSVCB, policy.TypeHTTPS}
 
 // Hiding returns the delegation or DNAME that hides a steered name, if there is one.
@@ -61,6 +62,8 @@ func HiddenByPrimaries(s *policy.State) map[policy.Name][]Override {
 	return found
 }
 
+// findCut returns the owner and the RRset of the delegation or DNAME that hides a name. The owner is "" if there is
+// none.
 func cut(s *policy.State, name policy.Name) (policy.Name, policy.RRset) {
 	z := s.ZoneFor(name)
 	if z == nil {
@@ -76,8 +79,9 @@ func cut(s *policy.State, name policy.Name) (policy.Name, policy.RRset) {
 	return at, *owner.Find(policy.TypeDNAME)
 }
 
-// Overrides lists the overrides that were added, changed or removed between two states, for names that both steer.
-// TTLs do not count. The time it takes grows with the number of services only if zones or cuts came or went.
+// Overrides returns the overrides that were added, changed or removed between two states, for names that both steer. It
+// ignores TTLs. Its running time grows with the number of services only if zones were added or removed, or NS or DNAME
+// records changed.
 func Overrides(before, after *policy.State) (list []Override) {
 	if before.Services.Len() == 0 {
 		return nil
@@ -110,7 +114,7 @@ func Overrides(before, after *policy.State) (list []Override) {
 	return list
 }
 
-// beside returns the records that are served at a steered name besides the service's.
+// recordsBesideService returns the zone's records that are served at a steered name, besides the service's answers.
 func beside(s *policy.State, service string, name policy.Name) *policy.Owner {
 	z := s.ZoneFor(name)
 	if z == nil || z.Owner(name) == nil {
@@ -119,7 +123,7 @@ func beside(s *policy.State, service string, name policy.Name) *policy.Owner {
 	return &policy.Owner{RRsets: s.Unhidden(&s.Services.Ref(service).Spec, z, name, z.Owner(name).RRsets)}
 }
 
-// affected lists the names whose overrides may differ between two states.
+// affectedNames returns the sorted names whose overrides may differ between two states.
 func affected(before, after *policy.State) []policy.Name {
 	names, subtrees := map[policy.Name]bool{}, map[policy.Name]bool{}
 	for _, key := range after.Zones.Touched(before.Zones) {
@@ -154,6 +158,7 @@ func affected(before, after *policy.State) []policy.Name {
 	return slices.Sorted(maps.Keys(names))
 }
 
+// findRRset is like Owner.Find, but accepts a nil owner.
 func find(o *policy.Owner, typ uint16) *policy.RRset {
 	if o == nil {
 		return nil
@@ -161,6 +166,7 @@ func find(o *policy.Owner, typ uint16) *policy.RRset {
 	return o.Find(typ)
 }
 
+// sameData reports whether two RRsets, which may be nil, are equal apart from their TTLs.
 func sameData(a, b *policy.RRset) bool {
 	if a == nil || b == nil {
 		return a == b
@@ -171,7 +177,7 @@ func sameData(a, b *policy.RRset) bool {
 // maxWarnings is how many overrides Warnings describes one by one.
 const maxWarnings = 10
 
-// Warnings describes overrides briefly.
+// Warnings returns a warning for each of the first overrides, and one that counts the rest.
 func Warnings(list []Override) (warnings []string) {
 	for _, o := range list[:min(len(list), maxWarnings)] {
 		warnings = append(warnings, o.String())

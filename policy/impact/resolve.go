@@ -9,8 +9,8 @@ import (
 // maxChain is how many aliases are followed. DNAME records can form endless chains, and resolvers give up sooner.
 const maxChain = 32
 
-// resolve lists the addresses and names to which Meridian's own zones and services can send a host name, whatever the
-// health of endpoints. Name servers and primaries count, because they choose the answer. Whoever can add to this list
+// resolve returns the addresses and names to which Meridian's own zones and services can send a host name, whatever the
+// health of endpoints. Nameservers and primaries count, because they choose the answer. Anyone who can add to this list
 // can redirect a secret that is sent to the host.
 func resolve(s *policy.State, host string) (found []string) {
 	seen, pending := map[string]bool{host: true}, []string{host}
@@ -29,7 +29,7 @@ func resolve(s *policy.State, host string) (found []string) {
 	return found
 }
 
-// targets is one step of resolve.
+// resolveStep returns the addresses and names that host leads to directly.
 func targets(s *policy.State, host string) (list []string) {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil
@@ -62,7 +62,8 @@ func targets(s *policy.State, host string) (list []string) {
 	return list
 }
 
-// primaries lists the servers that supply, or are about to supply, the records of a name. z holds it now, or is nil.
+// primaryAddresses returns the servers that supply, or are about to supply, the records of a name. z is the zone that
+// holds the name now, or nil.
 func primaries(s *policy.State, name policy.Name, z *policy.Zone) (list []string) {
 	for ; name != "" && (z == nil || name.Under(z.Name)); name = name.Parent() {
 		f := s.Fetched.Ref(name.Key())
@@ -76,6 +77,7 @@ func primaries(s *policy.State, name policy.Name, z *policy.Zone) (list []string
 	return list
 }
 
+// recordTargets returns the addresses and CNAME targets at an owner, which may be nil.
 func records(o *policy.Owner) (list []string) {
 	if o == nil {
 		return nil
@@ -94,7 +96,7 @@ func records(o *policy.Owner) (list []string) {
 	return list
 }
 
-// endpoints lists the hosts of the services that steer a name, or a wildcard that may match it.
+// endpointHosts returns the endpoints' hosts of the service that steers a name, or a wildcard that may match it.
 func endpoints(s *policy.State, z *policy.Zone, name policy.Name) (list []string) {
 	names := []policy.Name{name}
 	for ; name != z.Name && z.Owner(name) == nil; name = name.Parent() {

@@ -23,7 +23,7 @@ const (
 	OIDC         = "oidc"         // the OIDC client secret
 )
 
-// Purposes lists them all.
+// Purposes lists all purposes of secrets.
 var Purposes = []string{Probe, Switchover, Notification, Drill, Certificate, CA, OIDC}
 
 // OIDCObject is the ID of the OIDC settings.
@@ -38,10 +38,10 @@ type Use struct {
 	Port    int
 	URL     string // of a hook or receiver
 	Via     string // the host name that Meridian's own zones resolve to Host, if any
-	body    string // what a hook signs
+	body    string // the body that a webhook signs
 }
 
-// Destination is the URL or HOST:PORT that gets the secret, or "" if there is none.
+// Destination returns the URL or HOST:PORT that gets the secret, or "" if there is none.
 func (u Use) Destination() string {
 	if u.URL != "" || u.Host == "" {
 		return u.URL
@@ -103,7 +103,7 @@ func Uses(s *policy.State) []Use {
 	return c.list
 }
 
-// OIDCSecret is the name of the OIDC client secret, or "".
+// OIDCSecret returns the name of the OIDC client secret, or "".
 func OIDCSecret(s *policy.State) string {
 	if o := s.Cluster.OIDC; o != nil && o.ClientSecret != nil {
 		return o.ClientSecret.Secret
@@ -122,6 +122,7 @@ func purposeOf(pointer string) string {
 	return Probe
 }
 
+// useCollector gathers the uses of secrets in a state, without duplicates.
 type collector struct {
 	state   *policy.State
 	list    []Use
@@ -203,6 +204,7 @@ func (c *collector) pool(p *policy.Pool, monitors map[string]*policy.Monitor) {
 	}
 }
 
+// addProbe adds the secrets that monitor m sends when it probes an endpoint.
 func (c *collector) probe(object string, e *policy.Endpoint, m *policy.Monitor) {
 	hosts, port := probed(e, m)
 	for pointer, ref := range m.Secrets() {
@@ -219,7 +221,7 @@ func (c *collector) probe(object string, e *policy.Endpoint, m *policy.Monitor) 
 	}
 }
 
-// patroni adds the calls to Patroni, which take from an HTTP monitor whatever the pool does not set.
+// addPatroni adds the calls to Patroni, which take every setting that the pool leaves unset from an HTTP monitor.
 func (c *collector) patroni(object string, e *policy.Endpoint, m *policy.Monitor, p *policy.PatroniSwitchover) {
 	check := cmp.Or(m.HTTP, m.HTTPS)
 	if check == nil {
@@ -236,7 +238,8 @@ func (c *collector) patroni(object string, e *policy.Endpoint, m *policy.Monitor
 	}
 }
 
-// probed returns where a monitor may connect to check an endpoint. The monitor must have its defaults.
+// probeTargets returns the hosts and the port to which a monitor may connect to check an endpoint. The monitor must
+// have its defaults.
 func probed(e *policy.Endpoint, m *policy.Monitor) (hosts []string, port int) {
 	hosts, port = hostsOf(e), portOf(m)
 	for _, t := range []*policy.ProbeTarget{e.Probe, m.Target} {
@@ -251,6 +254,7 @@ func probed(e *policy.Endpoint, m *policy.Monitor) (hosts []string, port int) {
 	return hosts, port
 }
 
+// hostsOf returns an endpoint's addresses and host name.
 func hostsOf(e *policy.Endpoint) (hosts []string) {
 	for _, a := range e.Addrs() {
 		hosts = append(hosts, a.String())
@@ -282,7 +286,7 @@ func portOf(m *policy.Monitor) int {
 	return 0
 }
 
-// plainHost returns the canonical spelling of an address or a name.
+// canonicalHost returns the canonical spelling of an address or a name.
 func plainHost(host string) string {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return a.Unmap().String()

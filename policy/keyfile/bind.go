@@ -20,13 +20,13 @@ import (
 )
 
 const (
-	scalarSize = 32 // of P-256 and Ed25519 private keys, in octets
+	scalarSize = 32 // of P-256 and Ed25519 private keys, in bytes
 	timeFormat = "20060102150405"
 )
 
 var algorithmNames = map[uint8]string{dnskey.RSASHA256: "RSASHA256", dnskey.ECDSAP256: "ECDSAP256SHA256", dnskey.Ed25519: "ED25519"}
 
-// rsaFields are the numbers of an RSA key. The last three follow from the others.
+// rsaFields names the numbers of an RSA key in a .private file. The last three follow from the others.
 var rsaFields = []string{"Modulus", "PublicExponent", "PrivateExponent", "Prime1", "Prime2", "Exponent1", "Exponent2", "Coefficient"}
 
 // ReadBIND reads a zone's key from the contents of its .key and .private files, and checks that they belong together.
@@ -53,7 +53,7 @@ func ReadBIND(zone policy.Name, keyText, privateText []byte) (dnskey.Pair, error
 	return pair, err
 }
 
-// OutOfUse says whether the dates in a .private file keep its key out of the zone at a time.
+// OutOfUse reports whether the dates in a .private file keep its key out of the zone at the time now.
 func OutOfUse(privateText []byte, now time.Time) bool {
 	f := readFields(privateText)
 	publish, _ := time.Parse(timeFormat, f["Publish"]) // zero if there is none
@@ -82,7 +82,7 @@ func readRecord(zone policy.Name, text []byte) ([]byte, error) {
 	return record, nil
 }
 
-// fields are the "Name: value" lines of a .private file.
+// privateFields holds the "Name: value" lines of a .private file.
 type fields map[string]string
 
 func readFields(text []byte) fields {
@@ -94,6 +94,7 @@ func readFields(text []byte) fields {
 	return f
 }
 
+// number decodes the named field as a base64 integer of at most maxBits bits.
 func (f fields) number(name string, maxBits int) (*big.Int, error) {
 	octets, err := base64.StdEncoding.DecodeString(f[name])
 	n := new(big.Int).SetBytes(octets)
@@ -103,6 +104,7 @@ func (f fields) number(name string, maxBits int) (*big.Int, error) {
 	return n, nil
 }
 
+// key builds the private key of the given algorithm from the fields.
 func (f fields) key(algorithm uint8) (crypto.PrivateKey, error) {
 	switch {
 	case !strings.HasPrefix(f["Private-key-format"], "v1."):
@@ -133,8 +135,8 @@ func (f fields) rsaKey() (_ *rsa.PrivateKey, err error) {
 	return &rsa.PrivateKey{PublicKey: rsa.PublicKey{N: n[0], E: int(n[1].Int64())}, D: n[2], Primes: n[3:]}, nil
 }
 
-// WriteBIND formats the files base.key and base.private. They say that the key has been in use since active, which
-// BIND and Knot DNS need before they sign with it. The zero time leaves that out.
+// WriteBIND returns the base name and the contents of a key's .key and .private files. They mark the key as in use
+// since active, which BIND and Knot DNS need before they sign with it. The zero time leaves those dates out.
 func WriteBIND(zone policy.Name, pair dnskey.Pair, active time.Time) (base string, keyText, privateText []byte, err error) {
 	key, err := pair.Signer()
 	if err != nil {
@@ -157,6 +159,7 @@ func WriteBIND(zone policy.Name, pair dnskey.Pair, active time.Time) (base strin
 	return base, fmt.Appendf(nil, "%s IN DNSKEY %s\n", zone.FQDN(), record), privateText, nil
 }
 
+// appendKey appends the fields of a private key to the text of a .private file.
 func appendKey(text []byte, key crypto.Signer) ([]byte, error) {
 	add := func(name string, value []byte) {
 		text = fmt.Appendf(text, "%s: %s\n", name, base64.StdEncoding.EncodeToString(value))

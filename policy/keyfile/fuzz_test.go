@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 )
 
-// seedPairs has a key of each algorithm.
+// seedPairs returns a key of each algorithm.
 func seedPairs() []dnskey.Pair {
 	return []dnskey.Pair{
 		must(ReadBIND(zone, []byte(exampleKey), []byte(examplePrivate))),
@@ -23,7 +23,7 @@ func seedPairs() []dnskey.Pair {
 	}
 }
 
-// exportable checks that a key that was read can be written and read again.
+// checkRoundTrip checks that a key survives being written and read again.
 func exportable(t *testing.T, pair dnskey.Pair) {
 	_, key, private, err := WriteBIND(zone, pair, time.Time{})
 	if err != nil {

@@ -1,4 +1,5 @@
-// Package keyfile reads and writes the DNSSEC key files of BIND and Knot DNS. Its errors never quote private keys.
+// Package keyfile parses and formats the DNSSEC key files of BIND and Knot DNS. It works on their contents and opens no
+// files, and its errors never quote private keys. Start reading at [ReadBIND].
 package keyfile
 
 import (
@@ -32,7 +33,7 @@ func ReadPEM(text []byte, flags uint16) (dnskey.Pair, error) {
 	return dnskey.PairOf(keys[0], flags)
 }
 
-// parseBlock returns nil for a block that is not a private key.
+// parseBlock parses a private key from a PEM block. It returns nil for a block of another type.
 func parseBlock(block *pem.Block) (crypto.PrivateKey, error) {
 	if block.Type == "ENCRYPTED "+pemType || block.Headers["DEK-Info"] != "" {
 		return nil, errors.New("it is encrypted; decrypt it with openssl pkey")

@@ -1,10 +1,11 @@
-// Package message formats the text that change.Apply may store: refusals, warnings and the reasons in objects.
+// Package message formats the text that change.Apply may store: refusals, warnings and the reasons in objects. It
+// imports no other package of Meridian. Start reading at [Text].
 //
 // From feature level 12, such text is only an explanation. The state hash covers the decision, as a Reason, and the
 // wording is free to change. Below that level the text itself is hashed, so it must stay as earlier releases wrote it.
 // A Text therefore has two wordings: the one in the source, and a legacy one that comes from legacyFormats.
 //
-// Most code never sees this package, because policy.Errorf and Problems.Add use it. Pass an error or a Text to them as
+// Most code never sees this package, because apierr.Errorf and Problems.Add use it. Pass an error or a Text to them as
 // an argument, not its string, which has lost the legacy wording.
 package message
 
@@ -89,6 +90,7 @@ func Errorf(format string, args ...any) error {
 	return &formatted{fmt.Errorf(format, args...), legacy(format, args)}
 }
 
+// textError is an error with its legacy wording.
 type formatted struct {
 	error
 	legacy string
@@ -121,6 +123,7 @@ func Join(list []Text, sep string) Text {
 	return Text{plain: strings.Join(plain, sep), legacy: strings.Join(old, sep)}
 }
 
+// asText returns the Text of a format argument that is an error or a Text.
 func nested(arg any) (t Text, ok bool) {
 	if err, ok := arg.(error); ok {
 		return Of(err), true
@@ -129,7 +132,7 @@ func nested(arg any) (t Text, ok bool) {
 	return t, ok
 }
 
-// legacy formats the legacy wording, or returns "" if there is no other.
+// formatLegacy returns the legacy wording of a message, or "" if it has only one wording.
 func legacy(format string, args []any) string {
 	old, differs := legacyFormats[format]
 	for i, arg := range args {

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Actor returns a token's name for its id. Users, nodes and unknown tokens come back unchanged.
+// Actor returns a token's name for its ID. Users, nodes and unknown tokens come back unchanged.
 func Actor(s *policy.State, actor string) string {
 	token, _ := s.Tokens.Get(actor)
 	return cmp.Or(token.Name, actor)
@@ -16,12 +16,12 @@ func Actor(s *policy.State, actor string) string {
 
 var word = regexp.MustCompile(`[\w./-]+`)
 
-// Named returns a message with token names in place of token ids.
+// Named returns a message with token names in place of token IDs.
 func Named(s *policy.State, text string) string {
 	return word.ReplaceAllStringFunc(text, func(w string) string { return Actor(s, w) })
 }
 
-// Control says who created a control, what it does and why: "deploy drained region/eu: kernel upgrade".
+// Control describes who created a control, what it does and why: "deploy drained region/eu: kernel upgrade".
 func Control(s *policy.State, c policy.Control) string {
 	var did string
 	switch {
@@ -45,7 +45,7 @@ func Control(s *policy.State, c policy.Control) string {
 	return Actor(s, c.Actor) + " " + did + ": " + c.Reason
 }
 
-// DrillPhase completes a sentence about a drill: "drill d17 is waiting for approval".
+// DrillPhase returns the predicate of a sentence about a drill, such as "is waiting for approval".
 func DrillPhase(phase string) string {
 	switch phase {
 	case policy.DrillApproval:
