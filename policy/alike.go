@@ -17,22 +17,22 @@ type SteeringID struct {
 	children             int
 	fallback             *Steering
 	fence                bool
-	least                int
-	resorts              [2]resortID
+	minAvailable         int
+	lastResorts          [2]lastResortID
 }
 
 // lastResortID identifies a LastResort by its mode if it has only that, and otherwise by its address.
-type resortID struct {
+type lastResortID struct {
 	mode string
-	of   *LastResort
+	ptr  *LastResort
 }
 
 // SteeringID returns the fingerprint of the service's steering tree and last resort.
 func (s *Service) SteeringID() SteeringID {
 	t := &s.Steer
-	id := SteeringID{pool: t.Pool, role: t.Role, template: t.Template, fallback: t.Default, fence: t.Fence, least: t.MinAvailable, resorts: [2]resortID{t.LastResort.id(), s.LastResort.id()}}
+	id := SteeringID{pool: t.Pool, role: t.Role, template: t.Template, fallback: t.Default, fence: t.Fence, minAvailable: t.MinAvailable, lastResorts: [2]lastResortID{t.LastResort.id(), s.LastResort.id()}}
 	id.kind, _ = t.Kind()
-	for _, list := range t.lists() {
+	for _, list := range t.childLists() {
 		if len(*list) > 0 {
 			id.first, id.children = &(*list)[0], len(*list)
 		}
@@ -40,15 +40,15 @@ func (s *Service) SteeringID() SteeringID {
 	return id
 }
 
-func (r *LastResort) id() resortID {
+func (r *LastResort) id() lastResortID {
 	if r != nil && r.Mode != "" && reflect.ValueOf(r.Steering).IsZero() {
-		return resortID{mode: r.Mode}
+		return lastResortID{mode: r.Mode}
 	}
-	return resortID{of: r}
+	return lastResortID{ptr: r}
 }
 
 // childLists returns pointers to the lists of children, one for each kind of branch.
-func (s *Steering) lists() [5]*[]Branch {
+func (s *Steering) childLists() [5]*[]Branch {
 	return [5]*[]Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo}
 }
 
@@ -59,27 +59,27 @@ const LongTree = 128
 // branchCache holds recently stored lists of branches, indexed by hash. It is only an optimization: an entry is used
 // only if it equals the list being stored.
 var (
-	listed     [1 << 10]atomic.Pointer[[]Branch]
-	listedSeed = maphash.MakeSeed()
+	branchCache     [1 << 10]atomic.Pointer[[]Branch]
+	branchCacheSeed = maphash.MakeSeed()
 )
 
 // internBranches replaces the service's lists of branches with shared copies, to save memory: thousands of services may
 // list the same dozens of branches.
-func (s *Service) share() {
-	for _, list := range s.Steer.lists() {
+func (s *Service) internBranches() {
+	for _, list := range s.Steer.childLists() {
 		if len(*list) < 2 {
 			continue
 		}
 		var h maphash.Hash
-		h.SetSeed(listedSeed)
+		h.SetSeed(branchCacheSeed)
 		for i := range *list {
 			b := &(*list)[i]
 			h.WriteString(b.Pool)
 			h.WriteString(b.Template)
 			h.WriteByte(0)
 		}
-		at := &listed[h.Sum64()%uint64(len(listed))]
-		if same := at.Load(); same != nil && allAlike(*same, *list) {
+		at := &branchCache[h.Sum64()%uint64(len(branchCache))]
+		if same := at.Load(); same != nil && equalBranches(*same, *list) {
 			*list = *same
 			continue
 		}
@@ -90,13 +90,13 @@ func (s *Service) share() {
 }
 
 // equalBranches reports whether two lists of branches are deeply equal. It uses reflection only for uncommon branches.
-func allAlike(x, y []Branch) bool {
+func equalBranches(x, y []Branch) bool {
 	if len(x) != len(y) {
 		return false
 	}
 	for i := range x {
 		a, b := &x[i], &y[i]
-		if a.Pool != b.Pool || a.Template != b.Template || !(plain(a) && plain(b)) && !reflect.DeepEqual(a, b) {
+		if a.Pool != b.Pool || a.Template != b.Template || !(isSimpleBranch(a) && isSimpleBranch(b)) && !reflect.DeepEqual(a, b) {
 			return false
 		}
 	}
@@ -104,8 +104,8 @@ func allAlike(x, y []Branch) bool {
 }
 
 // isSimpleBranch reports whether b sets nothing but a pool or a template.
-func plain(b *Branch) bool {
-	for _, list := range b.lists() {
+func isSimpleBranch(b *Branch) bool {
+	for _, list := range b.childLists() {
 		if *list != nil {
 			return false
 		}

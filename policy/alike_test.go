@@ -36,7 +36,7 @@ func TestServicesShareTheirBranches(t *testing.T) {
 			}
 			fields++
 			old := reflect.ValueOf(f.Interface())
-			set(t, f)
+			mutateField(t, f)
 			if put(MustName("c.example.com"), whole()) == first {
 				t.Errorf("a branch with another %s passes for the same", name)
 			}
@@ -51,7 +51,7 @@ func TestServicesShareTheirBranches(t *testing.T) {
 			f := v.Field(i)
 			old := reflect.ValueOf(f.Interface())
 			before := (&Service{Steer: whole}).SteeringID()
-			set(t, f)
+			mutateField(t, f)
 			if (&Service{Steer: whole}).SteeringID() == before {
 				t.Errorf("a service with another %s passes for the same", v.Type().Field(i).Name)
 			}
@@ -65,7 +65,7 @@ func TestServicesShareTheirBranches(t *testing.T) {
 }
 
 // mutateField sets f to a value that differs from its current one.
-func set(t *testing.T, f reflect.Value) {
+func mutateField(t *testing.T, f reflect.Value) {
 	switch f.Kind() {
 	case reflect.String:
 		f.SetString("other")

@@ -33,18 +33,20 @@ type Spare struct {
 func (s Spare) String() string { return s.Changes() + "; " + s.Verdicts() }
 
 // Changes describes how losing more voters affects changes.
-func (s Spare) Changes() string { return spare(s.Voters, "voter", "changes are blocked") }
+func (s Spare) Changes() string { return describeTolerance(s.Voters, "voter", "changes are blocked") }
 
 // Verdicts describes how losing more vantages affects verdicts.
-func (s Spare) Verdicts() string { return spare(s.Vantages, "vantage", "verdicts are frozen") }
+func (s Spare) Verdicts() string {
+	return describeTolerance(s.Vantages, "vantage", "verdicts are frozen")
+}
 
 // describeTolerance returns a sentence saying that n more members of a kind can be lost before the consequence follows.
-func spare(n int, who, then string) string {
+func describeTolerance(n int, kind, consequence string) string {
 	switch {
 	case n < 0:
-		return fmt.Sprintf("%s until %s can be reached", then, plural(-n, "more "+who))
+		return fmt.Sprintf("%s until %s can be reached", consequence, plural(-n, "more "+kind))
 	case n == 0:
-		return fmt.Sprintf("if one more %s is lost, %s", who, then)
+		return fmt.Sprintf("if one more %s is lost, %s", kind, consequence)
 	}
-	return fmt.Sprintf("can lose %s (beyond that, %s)", plural(n, "more "+who), then)
+	return fmt.Sprintf("can lose %s (beyond that, %s)", plural(n, "more "+kind), consequence)
 }

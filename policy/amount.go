@@ -35,7 +35,7 @@ func (p *Percent) UnmarshalJSON(b []byte) error { return textOrNumber(b, p.Unmar
 func (p Percent) Reached(part, whole int) bool { return whole > 0 && part*100 >= int(p)*whole }
 
 // Validate adds a problem at the JSON pointer at unless p is between 1 and 100. The message calls the value what.
-func (p Percent) validate(at, what string, problems *Problems) {
+func (p Percent) Validate(at, what string, problems *Problems) {
 	if p < 1 || p > 100 {
 		problems.Add(at, "%s must be between 1%% and 100%%, not %v", what, p)
 	}
@@ -96,9 +96,9 @@ func (a *Amount) UnmarshalText(text []byte) error {
 func (a *Amount) UnmarshalJSON(b []byte) error { return textOrNumber(b, a.UnmarshalText) }
 
 // Validate checks the setting called name for a pool of n endpoints, and adds any problem at the JSON pointer at.
-func (a Amount) validate(at, name string, n int, p *Problems) {
+func (a Amount) Validate(at, name string, n int, p *Problems) {
 	if a.Share != 0 {
-		a.Share.validate(at, name, p)
+		a.Share.Validate(at, name, p)
 		return
 	}
 	if a.Count < 0 || a.Count > n {

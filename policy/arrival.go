@@ -34,15 +34,15 @@ func (z *Zone) Patch(sets []byte) error { return readSets(sets, z.Set) }
 func (z *Zone) Extend(sets []byte) error {
 	fill := Filler{zone: z}
 	if last, _, ok := z.Owners.m.Max(); ok {
-		fill.key, fill.others = last, last == ""
+		fill.key, fill.unordered = last, last == ""
 		// The filler counts children in place, so it needs its own copy of each possible parent.
 		for name := NameOfKey(last); name != "" && name.Under(z.Name); name = name.Parent() {
 			own := *z.Owner(name)
 			z.Owners.Set(name.Key(), &own)
 		}
 	}
-	defer z.Owners.compactFrom(fill.key) // compacting the whole zone at the end would delay other changes
-	defer fill.hash()
+	defer z.Owners.CompactFrom(fill.key) // compacting the whole zone at the end would delay other changes
+	defer fill.flushHash()
 	return readSets(sets, fill.Set)
 }
 

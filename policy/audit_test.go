@@ -7,7 +7,7 @@ import (
 
 // A flood of refusals evicts no successful change. Beyond their quota they are only counted, and the next entry records
 // the count.
-func TestRefusalsPushNothingOut(t *testing.T) {
+func TestRefusalsEvictNoAuditEntries(t *testing.T) {
 	s := NewState()
 	for i := range 3 {
 		s.Revision++

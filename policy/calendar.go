@@ -30,8 +30,8 @@ func (w TimeWindow) Holds(at time.Time) bool {
 		to, err := time.Parse(time.RFC3339, w.To)
 		return err == nil && !at.Before(from) && at.Before(to)
 	}
-	from, err1 := clockOf(w.From)
-	to, err2 := clockOf(w.To)
+	from, err1 := parseWindowTime(w.From)
+	to, err2 := parseWindowTime(w.To)
 	if err1 != nil || err2 != nil {
 		return false
 	}
@@ -55,7 +55,7 @@ func (w TimeWindow) String() string {
 }
 
 // parseWindowTime parses a time of day such as "22:30" into the time since midnight. "24:00" is the end of the day.
-func clockOf(text string) (time.Duration, error) {
+func parseWindowTime(text string) (time.Duration, error) {
 	if text == "24:00" {
 		return 24 * time.Hour, nil
 	}
@@ -94,12 +94,12 @@ func (w TimeWindow) validate(p *Problems, at string) {
 		}
 		return
 	}
-	from, err := clockOf(w.From)
+	from, err := parseWindowTime(w.From)
 	if err != nil {
 		p.Add(at+"/from", "%v, or a timestamp (2026-12-24T00:00:00Z)", err)
 		return
 	}
-	to, err := clockOf(w.To)
+	to, err := parseWindowTime(w.To)
 	if err != nil {
 		p.Add(at+"/to", "%v", err)
 	} else if from == to {

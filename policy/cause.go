@@ -9,7 +9,7 @@ import (
 // does not grow with the number of failures.
 type Cause uint8
 
-// The causes. Their numbers are sent between nodes, so add new ones at the end.
+// The numCauses. Their numbers are sent between nodes, so add new ones at the end.
 const (
 	CauseNone        Cause = iota
 	CauseTimeout           // no response in time
@@ -27,10 +27,10 @@ const (
 	CauseNotSent           // this node may not or cannot send the probe, so the target's health is unknown
 	CauseExec              // a command failed; the detail is its exit code
 	CauseOther
-	causes // the number of causes
+	numCauses // the number of causes
 )
 
-var causeTexts = [causes]struct{ name, text string }{
+var causeTexts = [numCauses]struct{ name, text string }{
 	CauseNone:        {"none", ""},
 	CauseTimeout:     {"timeout", "timeout"},
 	CauseRefused:     {"refused", "connection refused"},
@@ -56,7 +56,7 @@ func (c Cause) Text(detail uint16) string {
 		return "status " + strconv.Itoa(int(detail))
 	case c == CauseExec && detail != 0:
 		return "command exited with code " + strconv.Itoa(int(detail))
-	case c < causes:
+	case c < numCauses:
 		return causeTexts[c].text
 	}
 	return fmt.Sprintf("failed (cause %d, from a newer version)", uint8(c))
@@ -64,7 +64,7 @@ func (c Cause) Text(detail uint16) string {
 
 // String returns the cause's name, such as "timeout".
 func (c Cause) String() string {
-	if c < causes {
+	if c < numCauses {
 		return causeTexts[c].name
 	}
 	return fmt.Sprintf("cause(%d)", uint8(c))
@@ -75,7 +75,7 @@ func (c Cause) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
 // UnmarshalText parses the output of String.
 func (c *Cause) UnmarshalText(text []byte) error {
-	for i := range causes {
+	for i := range numCauses {
 		if causeTexts[i].name == string(text) {
 			*c = i
 			return nil

@@ -16,7 +16,7 @@ const (
 var collecting sync.Map // *Problems -> *int
 
 // truncationNotice is the last problem of a list that Collect cut short.
-var stopped = Problem{Message: "there are more errors; fix these to see the rest"}
+var truncationNotice = Problem{Message: "there are more errors; fix these to see the rest"}
 
 // stopCollecting is the panic value with which Append unwinds to Collect.
 type stopCollecting struct{}
@@ -30,7 +30,7 @@ func Collect(check func(p *Problems)) (found Problems) {
 		switch r := recover(); r {
 		case nil:
 		case stopCollecting{}:
-			found = append(found, stopped)
+			found = append(found, truncationNotice)
 		default:
 			panic(r)
 		}
@@ -53,7 +53,9 @@ func (p *Problems) Append(problem Problem) {
 }
 
 // Incomplete reports whether Collect stopped before it had found every problem.
-func (p Problems) Incomplete() bool { return len(p) > 0 && p[len(p)-1].Message == stopped.Message }
+func (p Problems) Incomplete() bool {
+	return len(p) > 0 && p[len(p)-1].Message == truncationNotice.Message
+}
 
 // shorten removes the middle of a text that is longer than maxProblemText.
 func shorten(text string) string {

@@ -3,7 +3,7 @@ package policy
 import "testing"
 
 // An endpoint's health combines the verdicts of all, any or some of its monitors.
-func TestHealthOfSeveral(t *testing.T) {
+func TestHealthCombinesMonitors(t *testing.T) {
 	all := &MonitorSet{All: []string{"a", "b", "c"}}
 	some := &MonitorSet{Any: []string{"a", "b", "c"}}
 	two := &MonitorSet{AtLeast: 2, Of: []string{"a", "b", "c"}}

@@ -8,11 +8,11 @@ import (
 
 // conflictAlarmDue is like [Primary.Alarming], but gives a promotion time to finish. A promoted server takes writes
 // before its manager names it, and Sentinels name neither server for a moment.
-func (s *State) alarming(pool *Pool, p *Primary, now int64) bool {
+func (s *State) conflictAlarmDue(pool *Pool, p *Primary, now int64) bool {
 	if !p.Alarming(now) {
 		return false
 	}
-	return s.Feature < FeatureFailover || now-p.Contested >= int64(contestedFor) || len(p.Claims()) > 1 && !s.hasSentinels(pool)
+	return s.Feature < FeatureFailover || now-p.Contested >= int64(conflictAlarmDelay) || len(p.Claims()) > 1 && !s.hasSentinels(pool)
 }
 
 // hasSentinels reports whether any monitor of the pool asks Redis Sentinels.

@@ -39,10 +39,10 @@ func (d *DownWhen) validate(at string, p *Problems) {
 		p.Add(at, "downWhen is empty; set a share of endpoints, such as {az: 50%%, region: 60%%}, or remove it")
 	}
 	if d.AZ != 0 {
-		d.AZ.validate(at+"/az", "downWhen", p)
+		d.AZ.Validate(at+"/az", "downWhen", p)
 	}
 	if d.Region != 0 {
-		d.Region.validate(at+"/region", "downWhen", p)
+		d.Region.Validate(at+"/region", "downWhen", p)
 	}
 }
 
@@ -57,6 +57,6 @@ func (o *Provider) validate(at string, regions []Region, p *Problems) {
 	if o.DownWhen == 0 {
 		p.Add(at+"/downWhen", "provider %q has no settings; set the share of its endpoints that must be down, such as downWhen: 70%%", o.Name)
 	} else {
-		o.DownWhen.validate(at+"/downWhen", "downWhen", p)
+		o.DownWhen.Validate(at+"/downWhen", "downWhen", p)
 	}
 }

@@ -238,7 +238,7 @@ func (p *DrillPlan) Targets() (list []string) {
 		add(p.Simulate.Down)
 	}
 	for i := range p.Steps {
-		for _, st := range p.Steps[i].flat() {
+		for _, st := range p.Steps[i].flatten() {
 			add(st.Drain)
 			add(st.ForceDown)
 		}
@@ -247,7 +247,7 @@ func (p *DrillPlan) Targets() (list []string) {
 }
 
 // flatten returns the step's parallel steps, or the step itself if it has none.
-func (st *DrillStep) flat() []DrillStep {
+func (st *DrillStep) flatten() []DrillStep {
 	if len(st.Parallel) > 0 {
 		return st.Parallel
 	}
@@ -286,7 +286,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 			st.Group = group
 			st.Kind = st.kind()
 			if st.Phase == "" {
-				st.Phase = phases[st.Kind]
+				st.Phase = phaseOfStep[st.Kind]
 			}
 			list = append(list, st)
 		}
@@ -300,7 +300,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 	if len(p.Steps) > 0 {
 		for i := range p.Steps {
 			var together []DrillStepRun
-			for _, st := range p.Steps[i].flat() {
+			for _, st := range p.Steps[i].flatten() {
 				together = append(together, DrillStepRun{DrillStep: st})
 			}
 			add(together...)
@@ -343,7 +343,7 @@ func (p *DrillPlan) Compile() (list []DrillStepRun) {
 const RestoreAll = "all"
 
 // phaseOfStep maps each kind of step to the phase that the run has during it.
-var phases = map[string]string{
+var phaseOfStep = map[string]string{
 	StepApproval: DrillApproval, StepPreflight: DrillPreflight, StepLowerTTL: DrillLowering, StepDrain: DrillDraining, StepForceDown: DrillDraining,
 	StepVantage: DrillDraining, StepSilence: DrillDraining, StepWindow: DrillWindow, StepRestore: DrillRestoring,
 	StepWebhook: DrillRunning, StepWaitFor: DrillRunning, StepWait: DrillHolding,
@@ -368,7 +368,7 @@ func (st *DrillStep) kind() (kind string) {
 
 // activeDrills returns the drills that have not ended at state clock now. It leaves out those that are DrillGrace past
 // their deadline, so that a node that misses the end of a drill does not apply it forever.
-func (s *State) drilling(now int64) (list []Drill) {
+func (s *State) activeDrills(now int64) (list []Drill) {
 	for _, r := range s.Drills.All {
 		if !r.Over() && now < r.ExpiresAt+int64(DrillGrace) {
 			list = append(list, r)
@@ -379,7 +379,7 @@ func (s *State) drilling(now int64) (list []Drill) {
 
 // IgnoredVantages returns the nodes whose reports are ignored because of a drill at state clock now.
 func (s *State) IgnoredVantages(now int64) (labels []string) {
-	for _, r := range s.drilling(now) {
+	for _, r := range s.activeDrills(now) {
 		labels = append(labels, r.Vantages...)
 	}
 	return labels
@@ -387,7 +387,7 @@ func (s *State) IgnoredVantages(now int64) (labels []string) {
 
 // Silenced reports whether a drill stops the node from answering queries at state clock now.
 func (s *State) Silenced(node string, now int64) bool {
-	return slices.ContainsFunc(s.drilling(now), func(r Drill) bool { return slices.Contains(r.Silent, node) })
+	return slices.ContainsFunc(s.activeDrills(now), func(r Drill) bool { return slices.Contains(r.Silent, node) })
 }
 
 // Nodes returns the labels of the nodes that the plan silences or ignores.

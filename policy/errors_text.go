@@ -10,7 +10,7 @@ import (
 
 // NewError returns an Error with a formatted message.
 func NewError(kind Kind, t message.Text, problems ...Problem) *Error {
-	return &Error{Kind: kind, Message: t.String(), Problems: problems, text: reworded(t)}
+	return &Error{Kind: kind, Message: t.String(), Problems: problems, text: keepIfReworded(t)}
 }
 
 // WithCode sets the code and returns e.
@@ -28,7 +28,7 @@ func (e *Error) Summary() message.Text { return textOf(e.Message, e.text) }
 // WithSummary returns a copy of e with another message.
 func (e *Error) WithSummary(t message.Text) *Error {
 	c := *e
-	c.Message, c.text = t.String(), reworded(t)
+	c.Message, c.text = t.String(), keepIfReworded(t)
 	return &c
 }
 
@@ -49,7 +49,7 @@ func (e *Error) Text() message.Text {
 }
 
 // AddCoded is like Add, but also sets the code by which programs recognize the problem.
-func (p *Problems) addCoded(code, pointer, format string, args ...any) {
+func (p *Problems) AddCoded(code, pointer, format string, args ...any) {
 	p.Append(Problem{Pointer: pointer, Code: code}.WithText(message.Sprintf(format, args...)))
 }
 
@@ -58,12 +58,12 @@ func (p Problem) Text() message.Text { return textOf(p.Message, p.text) }
 
 // WithText returns p with another message.
 func (p Problem) WithText(t message.Text) Problem {
-	p.Message, p.text = t.String(), reworded(t)
+	p.Message, p.text = t.String(), keepIfReworded(t)
 	return p
 }
 
 // keepIfReworded returns t without its reason if it has a distinct legacy wording, and otherwise the zero Text.
-func reworded(t message.Text) message.Text {
+func keepIfReworded(t message.Text) message.Text {
 	if t.Legacy() == t.String() {
 		return message.Text{}
 	}

@@ -79,7 +79,7 @@ func (s *State) HealthOf(c *Check, now int64) CheckHealth {
 	if !ok {
 		v = Verdict{Check: c.ID, Ramp: 100}
 	}
-	h := CheckHealth{Check: c.ID, Monitor: c.Monitor.Name, Verdict: ShownVerdict{v, exact(v)}, Circuit: v.Circuit(), Reports: []HealthVoice{}}
+	h := CheckHealth{Check: c.ID, Monitor: c.Monitor.Name, Verdict: ShownVerdict{v, exactNumbersOf(v)}, Circuit: v.Circuit(), Reports: []HealthVoice{}}
 	if c.Monitor.Signal != nil {
 		r := s.ReadSignal(&c.Monitor, now)
 		h.Reports = append(h.Reports, r.Voice())
@@ -101,7 +101,7 @@ type Exact struct {
 	PenaltySetAt time.Time `json:"penaltySetAt,omitzero"`
 }
 
-func exact(v Verdict) Exact {
+func exactNumbersOf(v Verdict) Exact {
 	e := Exact{RevisionText: strconv.FormatUint(v.Revision, 10)}
 	if v.Since != 0 {
 		e.SinceAt = time.Unix(0, v.Since).UTC()
@@ -116,7 +116,7 @@ func exact(v Verdict) Exact {
 func ExactEdges(list []VerdictEdge) []VerdictEdge {
 	list = slices.Clone(list)
 	for i := range list {
-		e := exact(list[i].Verdict)
+		e := exactNumbersOf(list[i].Verdict)
 		list[i].Exact = &e
 	}
 	return list

@@ -57,14 +57,14 @@ func (c *Config) Feature() int {
 			break
 		}
 	}
-	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.later() }) {
+	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.usesDrillLevel() }) {
 		level = max(level, FeatureDrill)
 	}
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.CountsHealth() }) {
 		level = max(level, FeatureFailover)
 	}
 	for i := range c.Monitors {
-		level = max(level, c.Monitors[i].feature())
+		level = max(level, c.Monitors[i].Feature())
 	}
 	if slices.ContainsFunc(c.Notifications, Receiver.routesDNSSEC) {
 		level = max(level, FeatureZones)
@@ -72,20 +72,20 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.Unconfirmed != "" }) {
 		level = max(level, FeatureFailover)
 	}
-	if c.roles() {
+	if c.usesRolesLevel() {
 		level = max(level, FeatureRoles)
 	}
-	if level < FeatureHealth && c.checks() {
+	if level < FeatureHealth && c.usesHealthLevel() {
 		level = FeatureHealth
 	}
-	if level < FeatureSteering && c.steers() {
+	if level < FeatureSteering && c.usesSteeringLevel() {
 		level = FeatureSteering
 	}
 	return level
 }
 
 // usesHealthLevel reports whether a region or pool has a setting that needs FeatureHealth.
-func (c *Config) checks() bool {
+func (c *Config) usesHealthLevel() bool {
 	for i := range c.Regions {
 		if c.Regions[i].DownWhen != nil {
 			return true

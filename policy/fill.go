@@ -9,20 +9,20 @@ import (
 // the time and memory of Zone.Set, which recounts and rehashes a name's ancestors on every call. After an RRset arrives
 // out of order, the Filler falls back to Zone.Set.
 type Filler struct {
-	zone   *Zone
-	name   Name   // the last name added
-	key    string // its key
-	owner  *Owner
-	above  Name   // its parent
-	parent *Owner // the owner of parentName
-	others bool   // the input was out of order, or the zone was not empty
+	zone       *Zone
+	name       Name   // the last name added
+	key        string // its key
+	owner      *Owner
+	parentName Name   // its parent
+	parent     *Owner // the owner of parentName
+	unordered  bool   // the input was out of order, or the zone was not empty
 }
 
 // Fill returns a Filler for the zone. Do not use the zone until Filler.Finish has been called.
-func (z *Zone) Fill() *Filler { return &Filler{zone: z, others: z.Owners.Len() > 0} }
+func (z *Zone) Fill() *Filler { return &Filler{zone: z, unordered: z.Owners.Len() > 0} }
 
 // singleRecordOwner is an Owner with inline storage for one record, so that the common case takes one allocation.
-type lone struct {
+type singleRecordOwner struct {
 	Owner
 	set  [1]RRset
 	data [1][]byte
@@ -31,7 +31,7 @@ type lone struct {
 
 // Set validates and adds an RRset. It retains set.Data.
 func (f *Filler) Set(name Name, set RRset) error {
-	if err := f.zone.check(name, set); err != nil {
+	if err := f.zone.validateRRset(name, set); err != nil {
 		return err
 	}
 	return f.Put(name, set)
@@ -39,24 +39,24 @@ func (f *Filler) Set(name Name, set RRset) error {
 
 // Put is like Set, but the caller must have validated the RRset.
 func (f *Filler) Put(name Name, set RRset) error {
-	if f.others {
+	if f.unordered {
 		return f.zone.Set(name, set)
 	}
 	if len(set.Data) == 0 {
 		return nil
 	}
-	again := name == f.name && f.owner != nil
+	sameName := name == f.name && f.owner != nil
 	key := f.key
-	if !again {
+	if !sameName {
 		key = name.Key()
 	}
 	ordered := f.key == "" || key > f.key
-	if again {
+	if sameName {
 		ordered = f.owner.RRsets[len(f.owner.RRsets)-1].Type < set.Type
 	}
 	if !ordered {
-		f.hash()
-		f.others = true
+		f.flushHash()
+		f.unordered = true
 		return f.zone.Set(name, set)
 	}
 	for i := range set.Data[1:] {
@@ -68,13 +68,13 @@ func (f *Filler) Put(name Name, set RRset) error {
 		}
 	}
 	f.zone.Records += len(set.Data)
-	if again {
+	if sameName {
 		f.owner.RRsets = append(f.owner.RRsets, set)
 		return nil
 	}
-	f.hash()
-	f.adopt(name)
-	o := new(lone)
+	f.flushHash()
+	f.countChild(name)
+	o := new(singleRecordOwner)
 	if len(set.Data) == 1 {
 		o.data[0] = set.Data[0]
 		set.Data = o.data[:]
@@ -87,25 +87,25 @@ func (f *Filler) Put(name Name, set RRset) error {
 }
 
 // countChild increments the child count of a new name's parent.
-func (f *Filler) adopt(name Name) {
+func (f *Filler) countChild(name Name) {
 	if name == f.zone.Name {
 		return
 	}
-	if above := name.Parent(); above != f.above || f.parent == nil {
-		f.above, f.parent = above, f.ownerOf(above)
+	if above := name.Parent(); above != f.parentName || f.parent == nil {
+		f.parentName, f.parent = above, f.ensureOwner(above)
 	}
 	f.parent.Children++
 }
 
 // ensureOwner returns the owner of an ancestor of the next name. If there is none, it appends an empty non-terminal,
 // which sorts after all existing names.
-func (f *Filler) ownerOf(name Name) *Owner {
+func (f *Filler) ensureOwner(name Name) *Owner {
 	key := name.Key()
 	if o, ok := f.zone.Owners.Get(key); ok {
 		return o
 	}
 	if name != f.zone.Name {
-		f.ownerOf(name.Parent()).Children++
+		f.ensureOwner(name.Parent()).Children++
 	}
 	o := new(Owner)
 	f.zone.Owners.m.Load(key, entry{&o})
@@ -114,12 +114,12 @@ func (f *Filler) ownerOf(name Name) *Owner {
 
 // Finish makes the zone ready for use.
 func (f *Filler) Finish() {
-	f.hash()
+	f.flushHash()
 	f.zone.Owners.Compact()
 }
 
 // flushHash adds the last owner to the zone's hash.
-func (f *Filler) hash() {
+func (f *Filler) flushHash() {
 	if f.owner != nil {
 		f.zone.Owners.sum += hashOwner(f.key, f.owner)
 		f.owner = nil

@@ -7,7 +7,7 @@ import (
 )
 
 // A Filler builds the same zone as Zone.Set, whether or not its input is in order.
-func TestFillIsSet(t *testing.T) {
+func TestFillerMatchesSet(t *testing.T) {
 	apex := MustName("example.com")
 	labels := []string{"a", "b", "B", "*", "x-1"}
 	for seed := range uint64(300) {

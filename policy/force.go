@@ -28,11 +28,11 @@ func (f *Force) IDs() (list []string) {
 // Forces holds the active and imminent controls that apply to one service, in order of precedence.
 type Forces struct {
 	s    *State
-	list []force
+	list []targetedControl
 }
 
 // targetedControl is a control with its parsed target.
-type force struct {
+type targetedControl struct {
 	*Control
 	target Target
 }
@@ -49,16 +49,16 @@ func (s *State) Forces(service string) Forces {
 			continue
 		}
 		if t, err := ParseTarget(c.Target); err == nil && (t.Kind != "service" || t.Name == service) {
-			f.list = append(f.list, force{c, t})
+			f.list = append(f.list, targetedControl{c, t})
 		}
 	}
-	slices.SortFunc(f.list, func(a, b force) int { return b.Outranks(a.Control) })
+	slices.SortFunc(f.list, func(a, b targetedControl) int { return b.Outranks(a.Control) })
 	return f
 }
 
 // Rehearsed returns a copy of f without the force-downs that target the service itself.
 func (f Forces) Rehearsed() Forces {
-	f.list = slices.DeleteFunc(slices.Clone(f.list), func(c force) bool { return c.Action == ForceDown && c.target.Kind == "service" })
+	f.list = slices.DeleteFunc(slices.Clone(f.list), func(c targetedControl) bool { return c.Action == ForceDown && c.target.Kind == "service" })
 	return f
 }
 
@@ -71,11 +71,11 @@ func (c *Control) Outranks(other *Control) int {
 }
 
 // On returns the combined effect of the controls on an endpoint.
-func (f Forces) On(pool *Pool, e *Endpoint) Force { return f.weigh(pool, e, nil) }
+func (f Forces) On(pool *Pool, e *Endpoint) Force { return f.combine(pool, e, nil) }
 
 // Removing returns the controls that keep an endpoint out of answers.
 func (f Forces) Removing(pool *Pool, e *Endpoint) (list []*Control) {
-	f.weigh(pool, e, func(c *Control, overriddenBy string) {
+	f.combine(pool, e, func(c *Control, overriddenBy string) {
 		if overriddenBy == "" && (c.Action == ForceDown || c.Kept() == 0) {
 			list = append(list, c)
 		}
@@ -89,34 +89,34 @@ func (f Forces) Removing(pool *Pool, e *Endpoint) (list []*Control) {
 //
 // If visit is not nil, it is called for each active control that covers the endpoint, with the ID of the control that
 // overrides it, or "".
-func (f Forces) weigh(pool *Pool, e *Endpoint, told func(c *Control, by string)) Force {
+func (f Forces) combine(pool *Pool, e *Endpoint, reported func(c *Control, by string)) Force {
 	r := Force{Share: 100}
 	if len(f.list) == 0 {
 		return r
 	}
 	region := f.s.Region(e.RegionOr(pool))
-	ended, share := "", "" // IDs of the first force-up, and of the first share that has finished ramping
+	forceUp, share := "", "" // IDs of the first force-up, and of the first share that has finished ramping
 	for i := range f.list {
 		c := f.list[i].Control
 		if t := f.list[i].target; t.Kind != "service" && !t.Covers(region, pool, e) {
 			continue
 		}
 		if !c.Acts() {
-			r.Near = r.Near || ended == ""
+			r.Near = r.Near || forceUp == ""
 			continue
 		}
 		by := ""
 		switch kept := c.Kept(); {
-		case c.Action == ForceUp && ended != "": // redundant
+		case c.Action == ForceUp && forceUp != "": // redundant
 		case c.Action == ForceUp:
-			by, ended = cmp.Or(r.Drained, r.Down), c.ID
+			by, forceUp = cmp.Or(r.Drained, r.Down), c.ID
 			if by == "" {
 				r.Up = c.ID
 			}
 		case c.Action == Share && share != "":
 			by = share
-		case (c.Action == Drain || c.Action == ForceDown || kept == 0) && ended != "":
-			by = ended
+		case (c.Action == Drain || c.Action == ForceDown || kept == 0) && forceUp != "":
+			by = forceUp
 		case c.Action == ForceDown:
 			if r.Down == "" {
 				r.Down, r.DownSince = c.ID, c.Since()
@@ -136,8 +136,8 @@ func (f Forces) weigh(pool *Pool, e *Endpoint, told func(c *Control, by string))
 			}
 		}
 		r.Near = r.Near || by == "" && c.OnItsWay()
-		if told != nil {
-			told(c, by)
+		if reported != nil {
+			reported(c, by)
 		}
 	}
 	if r.Drained != "" {

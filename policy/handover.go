@@ -34,10 +34,10 @@ type Handover struct {
 
 const (
 	// handoverAlarmDelay is how long a drain waits for a new primary before an alarm is raised.
-	tellAfter = 5 * time.Minute
+	handoverAlarmDelay = 5 * time.Minute
 	// conflictAlarmDelay is how long two servers may claim to be the primary, while the right one is known, before an
 	// alarm is raised. A server that was cut off takes that long to notice.
-	contestedFor = 30 * time.Second
+	conflictAlarmDelay = 30 * time.Second
 )
 
 // DrainedBy returns the ID of the control that drains the named endpoint of a pool, or "".
@@ -55,11 +55,11 @@ func (f Forces) DrainedBy(pool *Pool, endpoint string) string {
 // the primary's term. If there is none, it returns "" and the reason for each candidate. out, if not nil, selects
 // further endpoints to treat as drained.
 func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, why []string) {
-	is, _ := s.Primaries.Get(pool.Name)
+	primary, _ := s.Primaries.Get(pool.Name)
 	f := s.Forces("")
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
-		if e.Name == is.Endpoint {
+		if e.Name == primary.Endpoint {
 			continue
 		}
 		st, h, force := s.Standing(pool, e), s.Health(pool, e, nil), f.On(pool, e)
@@ -73,9 +73,9 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 			problem = "is no replica"
 		case st.Lagging:
 			problem = "lags behind"
-		case st.Term != 0 && is.Term != 0 && st.Cluster == is.Cluster && st.Term != is.Term:
+		case st.Term != 0 && primary.Term != 0 && st.Cluster == primary.Cluster && st.Term != primary.Term:
 			problem = "is on another timeline"
-		case h.Status == Down && !s.unfit(pool, e):
+		case h.Status == Down && !s.requiresPrimary(pool, e):
 			problem = "is down"
 		default:
 			return e.Name, nil
@@ -87,7 +87,7 @@ func (s *State) Successor(pool *Pool, out func(*Endpoint) bool) (name string, wh
 
 // requiresPrimary reports whether a monitor of the endpoint accepts only a primary. A healthy replica is then down as
 // well.
-func (s *State) unfit(pool *Pool, e *Endpoint) bool {
+func (s *State) requiresPrimary(pool *Pool, e *Endpoint) bool {
 	names, _ := pool.SetOf(e).Names()
 	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.WantsPrimary() })
 }
@@ -114,24 +114,24 @@ func (s *State) NextHandovers(now int64, call string) func(*Pool) (next *Handove
 }
 
 func (s *State) nextHandover(f Forces, ttls func() map[string]Seconds, pool *Pool, now int64, call string) (next *Handover, changed bool) {
-	was, there := s.Handovers.Get(pool.Name)
-	is, _ := s.Primaries.Get(pool.Name)
+	was, exists := s.Handovers.Get(pool.Name)
+	primary, _ := s.Primaries.Get(pool.Name)
 	control := ""
-	if is.Endpoint != "" {
-		control = f.DrainedBy(pool, is.Endpoint)
+	if primary.Endpoint != "" {
+		control = f.DrainedBy(pool, primary.Endpoint)
 	}
 	if control == "" {
-		return nil, there
+		return nil, exists
 	}
 	h := was
-	if !there || was.From != is.Endpoint || was.Phase != HandoverWaiting && pool.OnDrain != DrainSwitchover { // the pool was edited meanwhile
-		h = Handover{From: is.Endpoint, Control: control, At: now, Phase: HandoverWaiting}
+	if !exists || was.From != primary.Endpoint || was.Phase != HandoverWaiting && pool.OnDrain != DrainSwitchover { // the pool was edited meanwhile
+		h = Handover{From: primary.Endpoint, Control: control, At: now, Phase: HandoverWaiting}
 		if pool.OnDrain == DrainSwitchover {
 			h.Phase, h.Until = HandoverLowering, now
 			if longest := ttls()[pool.Name]; longest > 0 {
 				lowered := now
 				if c, _ := s.Controls.Get(control); c.LoweredAt != 0 {
-					lowered = max(c.LoweredAt, is.Since) // the TTL follows the primary, which may have changed since
+					lowered = max(c.LoweredAt, primary.Since) // the TTL follows the primary, which may have changed since
 				}
 				h.Until = max(now, lowered+int64(longest)*int64(time.Second)+int64(WindowSlack))
 			}
@@ -153,26 +153,26 @@ func (s *State) nextHandover(f Forces, ttls func() map[string]Seconds, pool *Poo
 			h.Problem, h.Why = s.Explain(message.Coded("switchover-timeout", "no new primary appeared within %s of the switchover", pool.Switchover.Lasts()))
 		}
 	}
-	if h.Phase == HandoverWaiting && now-h.At >= int64(tellAfter) {
+	if h.Phase == HandoverWaiting && now-h.At >= int64(handoverAlarmDelay) {
 		h.Told = true
 	}
-	return &h, !there || h != was
+	return &h, !exists || h != was
 }
 
 // WritersStay returns a warning for each pool whose primary the control drains. It says where writes keep going, and
 // until when.
 func (s *State) WritersStay(control string) (list []string) {
 	f := s.Forces("")
-	for name, is := range s.Primaries.All {
+	for name, primary := range s.Primaries.All {
 		o, ok := s.Pools.Get(name)
-		if !ok || is.Endpoint == "" || control == "" || f.DrainedBy(&o.Spec, is.Endpoint) != control {
+		if !ok || primary.Endpoint == "" || control == "" || f.DrainedBy(&o.Spec, primary.Endpoint) != control {
 			continue
 		}
 		until := "you promote another server"
 		if o.Spec.OnDrain == DrainSwitchover {
 			until = "a switchover has promoted another server"
 		}
-		list = append(list, fmt.Sprintf("writes to pool %s keep going to its primary %s until %s", name, is.Endpoint, until))
+		list = append(list, fmt.Sprintf("writes to pool %s keep going to its primary %s until %s", name, primary.Endpoint, until))
 	}
 	return list
 }
@@ -180,12 +180,12 @@ func (s *State) WritersStay(control string) (list []string) {
 // Restless returns the pools whose handover or conflict alarm is due to advance at state clock now.
 func (s *State) Restless(now int64) (pools []string) {
 	handover := s.NextHandovers(now, "?")
-	for name, is := range s.Primaries.All {
+	for name, primary := range s.Primaries.All {
 		o, ok := s.Pools.Get(name)
 		if !ok {
 			continue
 		}
-		if _, changed := handover(&o.Spec); changed || s.alarming(&o.Spec, &is, now) {
+		if _, changed := handover(&o.Spec); changed || s.conflictAlarmDue(&o.Spec, &primary, now) {
 			pools = append(pools, name)
 		}
 	}
@@ -194,5 +194,5 @@ func (s *State) Restless(now int64) (pools []string) {
 
 // Alarming reports whether the alarm for conflicting primaries is due and has not been raised yet.
 func (p *Primary) Alarming(now int64) bool {
-	return p.Contested != 0 && !p.Alarmed && (p.Settled == "" || p.Settled == ByHolding || now-p.Contested >= int64(contestedFor))
+	return p.Contested != 0 && !p.Alarmed && (p.Settled == "" || p.Settled == ByHolding || now-p.Contested >= int64(conflictAlarmDelay))
 }

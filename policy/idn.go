@@ -11,10 +11,10 @@ import (
 )
 
 // idnaProfile converts typed names as browsers do (UTS 46, without the deviations of IDNA 2003).
-var aLabels = idna.New(idna.MapForLookup(), idna.Transitional(false), idna.BidiRule(), idna.CheckJoiners(true), idna.StrictDomainName(true))
+var idnaProfile = idna.New(idna.MapForLookup(), idna.Transitional(false), idna.BidiRule(), idna.CheckJoiners(true), idna.StrictDomainName(true))
 
 // dotReplacer converts the Unicode label separators to ASCII dots (UTS 46 section 2.3).
-var dots = strings.NewReplacer("\u3002", ".", "\uff0e", ".", "\uff61", ".")
+var dotReplacer = strings.NewReplacer("\u3002", ".", "\uff0e", ".", "\uff61", ".")
 
 // ASCIIName converts the non-ASCII labels of a name to A-labels (RFC 5890), the form used in queries:
 // "münchen.example" becomes "xn--mnchen-3ya.example". Escaped bytes such as \195 are left unchanged.
@@ -29,12 +29,12 @@ func ASCIIName(text string) (string, error) {
 	if !utf8.ValidString(text) {
 		return "", fmt.Errorf("name %q is not UTF-8 text; write it with its A-labels (xn--...)", text)
 	}
-	labels := strings.Split(dots.Replace(text), ".")
+	labels := strings.Split(dotReplacer.Replace(text), ".")
 	for i, l := range labels {
 		if strings.IndexFunc(l, func(r rune) bool { return r >= utf8.RuneSelf }) < 0 {
 			continue
 		}
-		a, err := aLabels.ToASCII(l)
+		a, err := idnaProfile.ToASCII(l)
 		if err != nil || a == "" {
 			return "", message.Errorf("name %q: label %q is not a valid internationalized name (IDNA); use its A-label (xn--...) if it has one", text, l)
 		}

@@ -26,7 +26,7 @@ func ParseJSONPath(text string) ([]PathStep, error) {
 	}
 	var steps []PathStep
 	for rest != "" {
-		step, after, err := pathStep(rest)
+		step, after, err := parsePathStep(rest)
 		if err != nil {
 			return nil, fmt.Errorf("JSON path %q: %w", text, err)
 		}
@@ -39,7 +39,7 @@ func ParseJSONPath(text string) ([]PathStep, error) {
 }
 
 // parsePathStep parses the first step of s, and returns the remaining text.
-func pathStep(s string) (step PathStep, rest string, err error) {
+func parsePathStep(s string) (step PathStep, rest string, err error) {
 	if name, ok := strings.CutPrefix(s, "."); ok {
 		end := strings.IndexAny(name, ".[")
 		if end < 0 {

@@ -42,28 +42,28 @@ func Lookup(owners *Tree[*Owner], apex, n Name) (o *Owner, at Name, hidden bool)
 const maxAliases = 16
 
 // cnameChain is the result of following a host name's CNAMEs through the hosted zones.
-type trail struct {
-	name  Name
-	ttl   uint32 // the smallest along the chain
-	owner *Owner // the records at the end of the chain
-	away  error  // set instead of owner if the chain leaves the hosted zones; it says where
+type cnameChain struct {
+	name     Name
+	ttl      uint32 // the smallest along the chain
+	owner    *Owner // the records at the end of the chain
+	external error  // set instead of owner if the chain leaves the hosted zones; it says where
 
 	fetched bool // only with an error: the chain passed through a secondary zone
 }
 
 // followCNAMEs follows a host name's CNAMEs through the hosted zones.
-func (s *State) follow(n Name) (trail, error) {
-	ttl, failed := uint32(MaxTTL), trail{}
+func (s *State) followCNAMEs(n Name) (cnameChain, error) {
+	ttl, failed := uint32(MaxTTL), cnameChain{}
 	for range maxAliases {
 		z := s.ZoneFor(n)
 		if z == nil {
-			return trail{name: n, ttl: ttl, away: message.Errorf("%s is not in any hosted zone", n)}, nil
+			return cnameChain{name: n, ttl: ttl, external: message.Errorf("%s is not in any hosted zone", n)}, nil
 		}
 		failed.fetched = failed.fetched || s.Fetched.Has(z.Name.Key())
 		o, at, hidden := Lookup(z.Owners, z.Name, n)
 		switch {
 		case hidden && o.Find(TypeNS) != nil && at != z.Name:
-			return trail{name: n, ttl: ttl, away: message.Errorf("%s is delegated to other servers at %s", n, at)}, nil
+			return cnameChain{name: n, ttl: ttl, external: message.Errorf("%s is delegated to other servers at %s", n, at)}, nil
 		case hidden:
 			return failed, fmt.Errorf("%s is below the DNAME at %s, which flatten does not follow", n, at)
 		case o == nil:
@@ -74,7 +74,7 @@ func (s *State) follow(n Name) (trail, error) {
 			if o.Find(TypeA) == nil && o.Find(TypeAAAA) == nil {
 				return failed, fmt.Errorf("%s has neither A nor AAAA records in the zone %s", n, z.Name)
 			}
-			return trail{name: n, ttl: ttl, owner: o}, nil
+			return cnameChain{name: n, ttl: ttl, owner: o}, nil
 		}
 		ttl = min(ttl, alias.TTL)
 		n = DataName(alias.Data[0])
@@ -85,7 +85,7 @@ func (s *State) follow(n Name) (trail, error) {
 // AwaitsPrimary reports whether a host name cannot be flattened and its CNAME chain passes through a secondary zone.
 // The configuration must stay valid in that case, because transfers are not refused for it.
 func (s *State) AwaitsPrimary(host Name) bool {
-	t, _ := s.follow(host)
+	t, _ := s.followCNAMEs(host)
 	return t.fetched
 }
 
@@ -93,11 +93,11 @@ func (s *State) AwaitsPrimary(host Name) bool {
 // zones, and uses the vantages' resolution if they lead outside. The TTL is the smallest along the chain. The error
 // explains why there are no addresses.
 func (s *State) Flatten(n Name) (sets [2]RRset, err error) {
-	t, err := s.follow(n)
+	t, err := s.followCNAMEs(n)
 	if err != nil {
 		return sets, err
 	}
-	if t.away == nil {
+	if t.external == nil {
 		for k := IPv4; k <= IPv6; k++ {
 			if set := t.owner.Find(k.Type()); set != nil {
 				sets[k] = *set
@@ -109,13 +109,13 @@ func (s *State) Flatten(n Name) (sets [2]RRset, err error) {
 	r, ok := s.Resolutions.Get(t.name.Key())
 	switch {
 	case s.Feature < FeatureRoles:
-		return sets, t.away
+		return sets, t.external
 	case !ok:
-		return sets, fmt.Errorf("%w, and the vantages have not resolved it yet", t.away)
+		return sets, fmt.Errorf("%w, and the vantages have not resolved it yet", t.external)
 	case len(r.Addresses) == 0:
-		return sets, message.Errorf("%w, and %s", t.away, r.trouble())
+		return sets, message.Errorf("%w, and %s", t.external, r.failureText())
 	}
-	return [2]RRset{r.set(IPv4, t.ttl), r.set(IPv6, t.ttl)}, nil
+	return [2]RRset{r.addressSet(IPv4, t.ttl), r.addressSet(IPv6, t.ttl)}, nil
 }
 
 // Has is like [Endpoint.Has], but also considers the current addresses of a flattened host name.

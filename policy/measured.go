@@ -190,14 +190,14 @@ func (s Subject) String() string {
 }
 
 // subjectForms lists the syntax of subjects, for error messages.
-const subjects = "write a network (192.0.2.0/24, 2001:db8::/48), country/DE or asn/64500"
+const subjectForms = "write a network (192.0.2.0/24, 2001:db8::/48), country/DE or asn/64500"
 
 // ParseSubject parses the output of [Subject.String]. It clears a network's host bits, and converts an IPv4-mapped
 // network (::ffff:192.0.2.0/120) to IPv4.
 func ParseSubject(text string) (Subject, error) {
 	switch kind, rest, _ := strings.Cut(text, "/"); kind {
 	case "":
-		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjects)
+		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
 	case "country":
 		code := strings.ToUpper(rest)
 		if len(code) != 2 || code[0] < 'A' || code[0] > 'Z' || code[1] < 'A' || code[1] > 'Z' {
@@ -216,7 +216,7 @@ func ParseSubject(text string) (Subject, error) {
 		if a, err := netip.ParseAddr(text); err == nil && a.Zone() == "" {
 			return Subject{}, message.Errorf("%q has no prefix length; use a network, such as %s", text, netip.PrefixFrom(a, a.BitLen()))
 		}
-		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjects)
+		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
 	}
 	if a := p.Addr(); a.Is4In6() {
 		if p.Bits() < 96 {

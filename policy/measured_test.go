@@ -72,7 +72,7 @@ func TestLatencyRegions(t *testing.T) {
 	}
 }
 
-func TestMeasuredBounds(t *testing.T) {
+func TestLatencyAndLoadLimits(t *testing.T) {
 	for ms, ok := range map[float64]bool{0.001: true, 60_000: true, 0: false, -1: false, 60_000.1: false, math.NaN(): false, math.Inf(1): false} {
 		if (Measurable(ms) == nil) != ok {
 			t.Errorf("a round trip of %v: %v", ms, Measurable(ms))
@@ -99,7 +99,7 @@ func TestMeasuredBounds(t *testing.T) {
 
 // Empty measurement tables leave the state hash as it was before they existed, and every field of a measurement changes
 // the hash.
-func TestMeasuredHash(t *testing.T) {
+func TestMeasurementsInStateHash(t *testing.T) {
 	empty := NewState()
 	if empty.Hash() != 0x75b39463bdb76e0f { // as it was at feature level 2
 		t.Errorf("the hash of the empty state is %#x", empty.Hash())

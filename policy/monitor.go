@@ -55,35 +55,35 @@ type SecretRef struct {
 type checkSpec interface {
 	validate(at, key string, p *Problems)
 	// summary describes the probe on one line, without the name of its kind.
-	text() string
+	summary() string
 }
 
 // Optional methods of a checkSpec. One that can refer to secrets has secretFields. One with settings that are newer
 // than its kind has feature, which returns the level that they need.
 type (
-	secretive interface{ secrets() []keyedSecret }
-	renewed   interface{ feature() int }
+	secretUser  interface{ secretFields() []secretField }
+	featureUser interface{ feature() int }
 )
 
 // secretField is a reference to a secret, possibly nil, with its key in the document.
-type keyedSecret struct {
+type secretField struct {
 	key string
 	ref *SecretRef
 }
 
 // monitorKind is one kind of monitor with its settings and its key in the document.
 type monitorKind struct {
-	key     string
-	spec    checkSpec
-	feature int // the level that introduced the kind
+	key   string
+	spec  checkSpec
+	level int // the level that introduced the kind
 }
 
 // kinds returns the kinds that are set. A valid monitor has exactly one.
 func (m *Monitor) kinds() []monitorKind {
 	var list []monitorKind
-	add := func(is bool, key string, spec checkSpec, feature int) {
+	add := func(is bool, key string, spec checkSpec, level int) {
 		if is {
-			list = append(list, monitorKind{key, spec, feature})
+			list = append(list, monitorKind{key, spec, level})
 		}
 	}
 	add(m.HTTP != nil, "http", m.HTTP, 1)
@@ -115,7 +115,7 @@ func (m *Monitor) Kind() string {
 // Text summarizes the monitor on one line, such as "http :80/healthz".
 func (m *Monitor) Text() string {
 	if set := m.kinds(); len(set) > 0 {
-		return strings.TrimSpace(set[0].key + " " + set[0].spec.text())
+		return strings.TrimSpace(set[0].key + " " + set[0].spec.summary())
 	}
 	return "-"
 }
@@ -124,11 +124,11 @@ func (m *Monitor) Text() string {
 func (m *Monitor) Secrets() iter.Seq2[string, *SecretRef] {
 	return func(yield func(string, *SecretRef) bool) {
 		for _, k := range m.kinds() {
-			spec, ok := k.spec.(secretive)
+			spec, ok := k.spec.(secretUser)
 			if !ok {
 				continue
 			}
-			for _, s := range spec.secrets() {
+			for _, s := range spec.secretFields() {
 				if s.ref != nil && !yield("/"+k.key+"/"+s.key+"/secret", s.ref) {
 					return
 				}
@@ -138,10 +138,10 @@ func (m *Monitor) Secrets() iter.Seq2[string, *SecretRef] {
 }
 
 // acceptsAnyRole reports whether the monitor observes database roles without requiring one.
-func (m *Monitor) observes() bool { return m.wanted() == RoleObserve }
+func (m *Monitor) acceptsAnyRole() bool { return m.requiredRole() == RoleObserve }
 
 // Feature returns the feature level that the monitor's kind and settings need.
-func (m *Monitor) feature() int {
+func (m *Monitor) Feature() int {
 	level := 1
 	if m.Quorum.String() != AgreeMajority || !m.Vantages.IsZero() || m.Target != nil || m.Invert || m.Exclusive || m.Resume == Manual {
 		level = FeatureHealth
@@ -150,8 +150,8 @@ func (m *Monitor) feature() int {
 		level = FeatureFailover
 	}
 	for _, k := range m.kinds() {
-		level = max(level, k.feature)
-		if spec, ok := k.spec.(renewed); ok {
+		level = max(level, k.level)
+		if spec, ok := k.spec.(featureUser); ok {
 			level = max(level, spec.feature())
 		}
 	}

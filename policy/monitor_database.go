@@ -58,10 +58,10 @@ func (c *DatabaseCheck) withDefaults(port int, database string) *DatabaseCheck {
 	return &d
 }
 
-func (c *DatabaseCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.Role) }
-func (c *DatabaseCheck) feature() int { return c.level(roleFeature(c.Role)) }
-func (c *DatabaseCheck) secrets() []keyedSecret {
-	return append(c.TLSTrust.secrets(), keyedSecret{"password", c.Password}, keyedSecret{"pin", c.Pin})
+func (c *DatabaseCheck) summary() string { return strings.TrimSpace(portText(c.Port) + " " + c.Role) }
+func (c *DatabaseCheck) feature() int    { return c.featureAtLeast(roleFeature(c.Role)) }
+func (c *DatabaseCheck) secretFields() []secretField {
+	return append(c.TLSTrust.secretFields(), secretField{"password", c.Password}, secretField{"pin", c.Pin})
 }
 
 // RedisCheck probes a Redis server. The server must answer a PING and have the required role, if any.
@@ -95,7 +95,7 @@ const MaxSentinels = 9
 func (s *Sentinels) Places() iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for _, a := range s.Addresses {
-			if host, port, err := sentinelPlace(a); err == nil && !yield(host, port) {
+			if host, port, err := parseSentinelAddress(a); err == nil && !yield(host, port) {
 				return
 			}
 		}
@@ -103,7 +103,7 @@ func (s *Sentinels) Places() iter.Seq2[string, int] {
 }
 
 // parseSentinelAddress parses HOST or HOST:PORT. The default port is 26379.
-func sentinelPlace(address string) (host string, port int, err error) {
+func parseSentinelAddress(address string) (host string, port int, err error) {
 	host, port = strings.Trim(address, "[]"), 26379
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(address, ":") {
 		at := strings.LastIndexByte(address, ':')
@@ -146,18 +146,18 @@ func (c *RedisCheck) withDefaults() *RedisCheck {
 	return &d
 }
 
-func (c *RedisCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.Role) }
+func (c *RedisCheck) summary() string { return strings.TrimSpace(portText(c.Port) + " " + c.Role) }
 func (c *RedisCheck) feature() int {
 	if c.Sentinels != nil {
 		return FeatureRoles
 	}
-	return c.level(roleFeature(c.Role))
+	return c.featureAtLeast(roleFeature(c.Role))
 }
-func (c *RedisCheck) secrets() []keyedSecret {
-	list := append(c.TLSTrust.secrets(), keyedSecret{"password", c.Password})
+func (c *RedisCheck) secretFields() []secretField {
+	list := append(c.TLSTrust.secretFields(), secretField{"password", c.Password})
 	if c.Sentinels != nil {
-		for _, s := range append(c.Sentinels.TLSTrust.secrets(), keyedSecret{"password", c.Sentinels.Password}) {
-			list = append(list, keyedSecret{"sentinels/" + s.key, s.ref})
+		for _, s := range append(c.Sentinels.TLSTrust.secretFields(), secretField{"password", c.Sentinels.Password}) {
+			list = append(list, secretField{"sentinels/" + s.key, s.ref})
 		}
 	}
 	return list

@@ -91,15 +91,15 @@ func (c *HTTPCheck) withDefaults(port int) *HTTPCheck {
 	return &d
 }
 
-func (c *HTTPCheck) text() string {
+func (c *HTTPCheck) summary() string {
 	if c.Roles != nil {
 		return portText(c.Port) + c.Roles.Primary
 	}
 	return portText(c.Port) + c.Path
 }
 
-func (c *HTTPCheck) secrets() []keyedSecret {
-	return append(c.TLSTrust.secrets(), keyedSecret{"authorization", c.Authorization})
+func (c *HTTPCheck) secretFields() []secretField {
+	return append(c.TLSTrust.secretFields(), secretField{"authorization", c.Authorization})
 }
 
 // StatusRange is an inclusive range of HTTP statuses. A document writes it as 200 or "200-299".

@@ -7,7 +7,7 @@ type TCPCheck struct {
 	Port int `json:"port"`
 }
 
-func (c *TCPCheck) text() string { return portText(c.Port) }
+func (c *TCPCheck) summary() string { return portText(c.Port) }
 
 // TLSCheck probes with a TLS handshake. The certificate must be valid for the server name and for long enough.
 type TLSCheck struct {
@@ -29,13 +29,13 @@ func (c *TLSCheck) withDefaults() *TLSCheck {
 	return &d
 }
 
-func (c *TLSCheck) feature() int { return c.level(1) }
-func (c *TLSCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.SNI) }
+func (c *TLSCheck) feature() int    { return c.featureAtLeast(1) }
+func (c *TLSCheck) summary() string { return strings.TrimSpace(portText(c.Port) + " " + c.SNI) }
 
 // ICMPCheck probes with an ICMP echo request.
 type ICMPCheck struct{}
 
-func (c *ICMPCheck) text() string { return "" }
+func (c *ICMPCheck) summary() string { return "" }
 
 // DNSCheck probes with a DNS query. The response must have one of the response codes and, if Answers is set, one of
 // those records.
@@ -75,7 +75,7 @@ func (c *DNSCheck) withDefaults() *DNSCheck {
 	return &d
 }
 
-func (c *DNSCheck) text() string {
+func (c *DNSCheck) summary() string {
 	return strings.TrimSpace(portText(c.Port) + " " + c.Name + " " + c.Type)
 }
 
@@ -91,8 +91,8 @@ type GRPCCheck struct {
 	TLSCompat
 }
 
-func (c *GRPCCheck) feature() int { return c.level(1) }
-func (c *GRPCCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.Service) }
+func (c *GRPCCheck) feature() int    { return c.featureAtLeast(1) }
+func (c *GRPCCheck) summary() string { return strings.TrimSpace(portText(c.Port) + " " + c.Service) }
 
 // UDPCheck probes by sending a datagram and matching the reply. Exactly one of Send and SendHex is set, and exactly one
 // of Expect, ExpectHex and Matches.
@@ -105,7 +105,7 @@ type UDPCheck struct {
 	Matches   string `json:"matches,omitempty"`   // regular expression (RE2)
 }
 
-func (c *UDPCheck) text() string { return portText(c.Port) }
+func (c *UDPCheck) summary() string { return portText(c.Port) }
 
 // The TLS modes for database servers, which can also speak clear text.
 const (
@@ -120,4 +120,4 @@ type ExecCheck struct {
 	Command []string `json:"command"`
 }
 
-func (c *ExecCheck) text() string { return strings.Join(c.Command, " ") }
+func (c *ExecCheck) summary() string { return strings.Join(c.Command, " ") }

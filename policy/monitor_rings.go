@@ -45,9 +45,9 @@ func (c *CassandraCheck) withDefaults() *CassandraCheck {
 	return &d
 }
 
-func (c *CassandraCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.Query) }
-func (c *CassandraCheck) secrets() []keyedSecret {
-	return append(c.TLSTrust.secrets(), keyedSecret{"password", c.Password})
+func (c *CassandraCheck) summary() string { return strings.TrimSpace(portText(c.Port) + " " + c.Query) }
+func (c *CassandraCheck) secretFields() []secretField {
+	return append(c.TLSTrust.secretFields(), secretField{"password", c.Password})
 }
 
 // MongoDBCheck probes a MongoDB server, which must be a primary, a secondary or a router, and have the required role.
@@ -78,4 +78,4 @@ func (c *MongoDBCheck) withDefaults() *MongoDBCheck {
 	return &d
 }
 
-func (c *MongoDBCheck) text() string { return strings.TrimSpace(portText(c.Port) + " " + c.Role) }
+func (c *MongoDBCheck) summary() string { return strings.TrimSpace(portText(c.Port) + " " + c.Role) }

@@ -112,7 +112,7 @@ func TestMonitorKinds(t *testing.T) {
 			t.Fatalf("%s: %v", text, err)
 		}
 		var p Problems
-		m.validate("", &p)
+		m.Validate("", &p)
 		if strings.Contains(text, `"icmp":{}}`) && strings.Contains(text, "exec") {
 			if len(p) != 1 || !strings.HasPrefix(p[0].Message, "a monitor needs exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal") {
 				t.Errorf("%s: %v", text, p)

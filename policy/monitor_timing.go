@@ -36,11 +36,11 @@ func (m *Monitor) DetectionTime(n int) Duration {
 	if m.Fall > 1 {
 		alone = m.Interval + max(m.Timeout, m.Confirm) + Duration(m.Fall-2)*m.Confirm + m.Timeout
 	}
-	told := m.Interval/Duration(max(n, 1)) + m.Timeout + Duration(m.Fall-1)*m.Confirm + m.Timeout
+	reported := m.Interval/Duration(max(n, 1)) + m.Timeout + Duration(m.Fall-1)*m.Confirm + m.Timeout
 	if n <= 1 {
 		return alone
 	}
-	return min(alone, told)
+	return min(alone, reported)
 }
 
 // Sharing holds the settings that checks of one revision must have in common to share their probes.

@@ -57,6 +57,6 @@ func (m *Monitor) validateTLS(at string, p *Problems) {
 		p.Add(at+"/pin", "pin has no effect with tls: disable; remove one of them")
 	}
 	if m.GRPC != nil {
-		serverName(p, at+"/host", m.GRPC.Host)
+		validateServerName(p, at+"/host", m.GRPC.Host)
 	}
 }

@@ -11,12 +11,12 @@ func (t TLSTrust) IsZero() bool { return t == TLSTrust{} }
 
 func (t TLSTrust) trust() TLSTrust { return t }
 
-func (t TLSTrust) secrets() []keyedSecret {
-	return []keyedSecret{{"ca", t.CA}, {"clientCertificate", t.ClientCertificate}}
+func (t TLSTrust) secretFields() []secretField {
+	return []secretField{{"ca", t.CA}, {"clientCertificate", t.ClientCertificate}}
 }
 
 // featureAtLeast returns the higher of other and the feature level that t needs.
-func (t TLSTrust) level(other int) int {
+func (t TLSTrust) featureAtLeast(other int) int {
 	if t.IsZero() {
 		return other
 	}
@@ -35,10 +35,10 @@ func (m *Monitor) Trust() TLSTrust {
 
 // rejectWithoutTLS adds a problem for each certificate setting, for a monitor that does not use TLS. advice ends the
 // message.
-func (t TLSTrust) withoutTLS(at, instead string, p *Problems) {
-	for _, s := range t.secrets() {
+func (t TLSTrust) rejectWithoutTLS(at, advice string, p *Problems) {
+	for _, s := range t.secretFields() {
 		if s.ref != nil {
-			p.Add(at+"/"+s.key, "%s applies only to TLS; %s", s.key, instead)
+			p.Add(at+"/"+s.key, "%s applies only to TLS; %s", s.key, advice)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func ParseName(text string) (Name, error) {
 				return "", err
 			}
 			continue
-		case c == '\\' && i+3 < len(text) && digits(text[i+1:i+4]):
+		case c == '\\' && i+3 < len(text) && allDigits(text[i+1:i+4]):
 			v := int(text[i+1]-'0')*100 + int(text[i+2]-'0')*10 + int(text[i+3]-'0')
 			if v > 255 {
 				return "", fmt.Errorf("name %q has an escape over 255", text)
@@ -64,13 +64,13 @@ func ParseName(text string) (Name, error) {
 			if i+1 >= len(text) {
 				return "", fmt.Errorf("name %q ends in a backslash", text)
 			}
-			if digits(text[i+1 : i+2]) {
+			if allDigits(text[i+1 : i+2]) {
 				return "", fmt.Errorf("name %q has an escape of fewer than three digits", text)
 			}
 			i++
 			c = text[i]
 		}
-		wire = append(wire, lower(c))
+		wire = append(wire, toLower(c))
 	}
 	if len(wire)-start > 1 {
 		if err := end(); err != nil {
@@ -92,7 +92,7 @@ func MustName(text string) Name {
 	return n
 }
 
-func digits(s string) bool {
+func allDigits(s string) bool {
 	for i := range len(s) {
 		if s[i] < '0' || s[i] > '9' {
 			return false
@@ -101,7 +101,7 @@ func digits(s string) bool {
 	return true
 }
 
-func lower(c byte) byte {
+func toLower(c byte) byte {
 	if 'A' <= c && c <= 'Z' {
 		return c + 'a' - 'A'
 	}
@@ -122,7 +122,7 @@ func (n Name) Valid() bool {
 			return false
 		}
 		for _, c := range []byte(n[i+1 : i+1+l]) {
-			if lower(c) != c {
+			if toLower(c) != c {
 				return false
 			}
 		}

@@ -20,7 +20,7 @@ func anyName(t *rapid.T) Name {
 		}
 		wire = append(wire, byte(len(label)))
 		for _, c := range label {
-			wire = append(wire, lower(c))
+			wire = append(wire, toLower(c))
 		}
 	}
 	return Name(append(wire, 0))
@@ -125,7 +125,7 @@ func TestNameValid(t *testing.T) {
 
 // compareCanonical compares names as in RFC 4034 section 6.1: label by label from the right, as lower-case byte
 // strings, with a missing label first.
-func canonical(a, b Name) int {
+func compareCanonical(a, b Name) int {
 	x, y := labelsOf(a), labelsOf(b)
 	slices.Reverse(x)
 	slices.Reverse(y)
@@ -159,7 +159,7 @@ func TestKeyIsCanonicalOrder(t *testing.T) {
 	names := rapid.OneOf(short, rapid.Custom(anyName))
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := names.Draw(t, "a"), names.Draw(t, "b")
-		if got, want := strings.Compare(a.Key(), b.Key()), canonical(a, b); got != want {
+		if got, want := strings.Compare(a.Key(), b.Key()), compareCanonical(a, b); got != want {
 			t.Fatalf("%s against %s: the keys say %d, the RFC %d", a, b, got, want)
 		}
 		if got, want := strings.HasPrefix(a.Key(), b.Key()), a.Under(b); got != want {

@@ -195,8 +195,8 @@ func (r *Receiver) URL() (at, url string) {
 
 func (r *Receiver) validate(at string, regions map[string]int, owners map[Name]string, p *Problems) {
 	n := 0
-	for _, there := range []bool{r.Webhook != nil, r.Slack != nil, r.PagerDuty != nil, r.Alertmanager != nil} {
-		if there {
+	for _, exists := range []bool{r.Webhook != nil, r.Slack != nil, r.PagerDuty != nil, r.Alertmanager != nil} {
+		if exists {
 			n++
 		}
 	}
@@ -208,7 +208,7 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[Name]s
 	}
 	if where, text := r.URL(); where != "" {
 		if err := CheckReceiverURL(text); err != nil {
-			p.addSyntax(at+where, "%v", err)
+			p.AddSyntax(at+where, "%v", err)
 		}
 	}
 	for pointer, ref := range r.Secrets() {
@@ -229,16 +229,16 @@ func (r *Receiver) validate(at string, regions map[string]int, owners map[Name]s
 			p.Add(fmt.Sprintf("%s/route/services/%d", at, i), "there is no service %s", name)
 		}
 	}
-	eachOf(p, at+"/route/severities", "severity", r.Route.Severities, Severities)
+	validateEachOneOf(p, at+"/route/severities", "severity", r.Route.Severities, Severities)
 	known := NoticeEvents
 	if !r.routesDNSSEC() { // stored refusals list the earlier events
 		known = known[:slices.Index(known, EventDNSSEC)]
 	}
-	eachOf(p, at+"/route/events", "event", r.Route.Events, known)
+	validateEachOneOf(p, at+"/route/events", "event", r.Route.Events, known)
 }
 
 // validateEachOneOf adds a problem for each element of list that is not in known.
-func eachOf(p *Problems, at, what string, list, known []string) {
+func validateEachOneOf(p *Problems, at, what string, list, known []string) {
 	for i, v := range list {
 		oneOf(p, fmt.Sprintf("%s/%d", at, i), what, v, known...)
 	}
@@ -262,7 +262,7 @@ func CheckReceiverURL(text string) error {
 }
 
 // credentialParams lists the words that suggest that a URL parameter holds a credential.
-var credentials = []string{"token", "key", "apikey", "secret", "sig", "signature", "password", "auth", "code", "credential"}
+var credentialParams = []string{"token", "key", "apikey", "secret", "sig", "signature", "password", "auth", "code", "credential"}
 
 // Warnings returns a warning for each parameter of the receiver's URL that looks like a credential. Such a URL is
 // allowed, because some receivers accept credentials nowhere else.
@@ -284,7 +284,7 @@ func (r *Receiver) Warnings() (list []string) {
 	for _, pair := range strings.FieldsFunc(u.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(pair, "=")
 		words := strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })
-		if value != "" && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(credentials, w) }) {
+		if value != "" && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(credentialParams, w) }) {
 			list = append(list, fmt.Sprintf("receiver %s: %q in its URL looks like a credential, and anyone who can read the configuration can see it; store it as a secret (meridian secret set) and refer to it by name: %s", r.Name, name, place))
 		}
 	}

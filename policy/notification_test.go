@@ -37,7 +37,7 @@ func TestReceiversAreValidated(t *testing.T) {
 	}
 }
 
-func TestWants(t *testing.T) {
+func TestReceiverRouteMatching(t *testing.T) {
 	n := &Notice{Event: "pool", Severity: Critical, Regions: []string{"us", "eu"}, Services: []string{"www.example.com"}}
 	for _, c := range []struct {
 		route *Route

@@ -71,9 +71,9 @@ func TestPlaceCoordinates(t *testing.T) {
 	near(&Place{IATA: "fra"}, 50.03, 8.57)
 	near(&Place{IATA: "SIN"}, 1.36, 103.99)
 	near(&Place{Cloud: "aws/eu-central-1"}, 50.11, 8.68)
-	near(&Place{Lat: of(-33.5), Lon: of(179.9)}, -33.5, 179.9)
-	near(&Place{Lat: of(0.0), Lon: of(0.0)}, 0, 0)
-	for _, p := range []*Place{nil, {}, {IATA: "QQQ"}, {Cloud: "x/y"}, {Lat: of(1.0)}} {
+	near(&Place{Lat: ptrTo(-33.5), Lon: ptrTo(179.9)}, -33.5, 179.9)
+	near(&Place{Lat: ptrTo(0.0), Lon: ptrTo(0.0)}, 0, 0)
+	for _, p := range []*Place{nil, {}, {IATA: "QQQ"}, {Cloud: "x/y"}, {Lat: ptrTo(1.0)}} {
 		if lat, lon, ok := p.Coordinates(); ok {
 			t.Errorf("%+v is at %v %v", p, lat, lon)
 		}
@@ -90,7 +90,7 @@ func TestPlaceCoordinates(t *testing.T) {
 	}
 }
 
-func TestTarget(t *testing.T) {
+func TestTargetParsingAndCoverage(t *testing.T) {
 	region := &Region{Name: "us-east", Provider: "aws"}
 	pool := &Pool{Name: "web", Region: "us-east"}
 	e := &Endpoint{Name: "a", AZ: "b", Labels: map[string]string{"tier": "gold=1", "none": ""}}
@@ -157,7 +157,7 @@ func TestPosition(t *testing.T) {
 	}
 }
 
-func TestEndpoint(t *testing.T) {
+func TestEndpointAddressFamilies(t *testing.T) {
 	v4, v6 := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::1")
 	for _, c := range []struct {
 		e          Endpoint
@@ -177,7 +177,7 @@ func TestEndpoint(t *testing.T) {
 }
 
 // stateOf returns a state with the monitors, regions, pools and services of a configuration.
-func checkState(config *Config) *State {
+func stateOf(config *Config) *State {
 	s := NewState()
 	for _, m := range config.Monitors {
 		s.Monitors.Set(m.Name, Object[Monitor]{1, m})
@@ -194,10 +194,10 @@ func checkState(config *Config) *State {
 	return s
 }
 
-func TestChecks(t *testing.T) {
+func TestChecksAndTheirRevisions(t *testing.T) {
 	config := goodConfig()
 	config.Pools[1].Monitor = "api"
-	got := checkState(config).Checks()
+	got := stateOf(config).Checks()
 	var ids []string
 	for _, c := range got {
 		ids = append(ids, fmt.Sprintf("%s %s %s:%d %s", c.ID, c.Endpoint, c.Host, c.Port, c.Service))
@@ -214,7 +214,7 @@ func TestChecks(t *testing.T) {
 	revision := func(change func(*Config)) uint64 {
 		c := goodConfig()
 		change(c)
-		for _, k := range checkState(c).Checks() {
+		for _, k := range stateOf(c).Checks() {
 			if strings.HasPrefix(k.ID, "us/a@") {
 				return k.Revision
 			}
@@ -224,7 +224,7 @@ func TestChecks(t *testing.T) {
 	base := revision(func(*Config) {})
 	for what, change := range map[string]func(*Config){
 		"interval": func(c *Config) { c.Monitors[0].Interval *= 2 }, "fall": func(c *Config) { c.Monitors[0].Fall = 9 },
-		"weight": func(c *Config) { c.Pools[0].Endpoints[0].Weight = of(7) }, "another monitor": func(c *Config) { c.Monitors[1].HTTPS.Path = "/x" },
+		"weight": func(c *Config) { c.Pools[0].Endpoints[0].Weight = ptrTo(7) }, "another monitor": func(c *Config) { c.Monitors[1].HTTPS.Path = "/x" },
 		"the default path": func(c *Config) { c.Monitors[0].HTTP.SNI = "" }, "ttl": func(c *Config) { c.Services[0].TTL = nil },
 		"minAvailable": func(c *Config) { c.Pools[0].MinAvailable.Count = 2 }, "region": func(c *Config) { c.Pools[0].Region = "eu" },
 	} {
@@ -248,8 +248,8 @@ func TestChecks(t *testing.T) {
 	}
 }
 
-func TestDrainsAndVerdict(t *testing.T) {
-	s := checkState(goodConfig())
+func TestControlEffectAndHealth(t *testing.T) {
+	s := stateOf(goodConfig())
 	pool, _ := s.Pools.Get("us")
 	a, b := &pool.Spec.Endpoints[0], &pool.Spec.Endpoints[1]
 	s.Controls.Set("c1", Control{ID: "c1", Target: "az/us-east/a", Action: Drain})
@@ -292,7 +292,7 @@ func TestZoneFor(t *testing.T) {
 
 // Every part of a state affects its hash, and changes to a clone do not affect the original.
 func TestStateHash(t *testing.T) {
-	base := checkState(goodConfig())
+	base := stateOf(goodConfig())
 	sum := base.Hash()
 	seen := map[uint64]string{sum: "nothing"}
 	for what, change := range map[string]func(*State){
@@ -346,7 +346,7 @@ func TestConfigIsSorted(t *testing.T) {
 	c := goodConfig()
 	slices.Reverse(c.Regions)
 	slices.Reverse(c.Pools)
-	got := checkState(c).Config()
+	got := stateOf(c).Config()
 	if got.Regions[0].Name != "eu" || got.Pools[0].Name != "eu" || len(got.Monitors) != 3 || got.SafetyRules != nil {
 		t.Errorf("%+v", got)
 	}

@@ -15,87 +15,87 @@ type ObjectKind struct {
 	Path    string // "safety-rules": used in API routes and by the client
 	Text    string // "safety rule": for people
 	Feature int    // the feature level that introduced it
-	objects
+	objectOps
 }
 
 // ObjectKinds lists every kind of object, in the order in which a document is applied and audited. A new kind needs a
 // row here, fields in Config and State, a check in Config.Validate, and a schema in web/openapi.yaml. The type table
 // explains the tag and the number.
 var ObjectKinds = []ObjectKind{
-	objectsOf[Region]{
-		rows: table[Object[Region]]{'r', 3, func(s *State) **Tree[Object[Region]] { return &s.Regions }},
-		list: func(c *Config) *[]Region { return &c.Regions },
-		name: func(o *Region) string { return o.Name },
-	}.called("region", "regions", 1),
-	objectsOf[Provider]{
-		rows: table[Object[Provider]]{'V', 21, func(s *State) **Tree[Object[Provider]] { return &s.Providers }},
-		list: func(c *Config) *[]Provider { return &c.Providers },
-		name: func(o *Provider) string { return o.Name },
-	}.called("provider", "providers", FeatureHealth),
-	objectsOf[Monitor]{
-		rows: table[Object[Monitor]]{'m', 4, func(s *State) **Tree[Object[Monitor]] { return &s.Monitors }},
-		list: func(c *Config) *[]Monitor { return &c.Monitors },
-		name: func(o *Monitor) string { return o.Name },
-	}.called("monitor", "monitors", 1),
-	objectsOf[Pool]{
-		rows: table[Object[Pool]]{'p', 5, func(s *State) **Tree[Object[Pool]] { return &s.Pools }},
-		list: func(c *Config) *[]Pool { return &c.Pools },
-		name: func(o *Pool) string { return o.Name },
-	}.called("pool", "pools", 1),
-	objectsOf[Template]{
-		rows: table[Object[Template]]{'T', 19, func(s *State) **Tree[Object[Template]] { return &s.Templates }},
-		list: func(c *Config) *[]Template { return &c.Templates },
-		name: func(o *Template) string { return o.Name },
-	}.called("template", "templates", FeatureSteering),
-	objectsOf[Service]{
-		rows:  table[Object[Service]]{'s', 6, func(s *State) **Tree[Object[Service]] { return &s.Services }},
-		list:  func(c *Config) *[]Service { return &c.Services },
-		name:  (*Service).ID,
-		plain: plainName,
-	}.called("service", "services", 1),
-	objectsOf[SafetyRule]{
-		rows: table[Object[SafetyRule]]{'f', 7, func(s *State) **Tree[Object[SafetyRule]] { return &s.SafetyRules }},
-		list: func(c *Config) *[]SafetyRule { return &c.SafetyRules },
-		name: func(o *SafetyRule) string { return o.Name },
-	}.called("safety rule", "safety rules", 1),
-	objectsOf[PlaceOverride]{
-		rows:  table[Object[PlaceOverride]]{'P', 20, func(s *State) **Tree[Object[PlaceOverride]] { return &s.Places }},
-		list:  func(c *Config) *[]PlaceOverride { return &c.Places },
-		name:  (*PlaceOverride).ID,
-		plain: plainPlace,
-	}.called("place", "places", FeatureSteering),
-	objectsOf[SecondaryZone]{
-		rows:  table[Object[SecondaryZone]]{'M', 46, func(s *State) **Tree[Object[SecondaryZone]] { return &s.SecondaryZones }},
-		list:  func(c *Config) *[]SecondaryZone { return &c.SecondaryZones },
-		name:  (*SecondaryZone).ID,
-		plain: plainName,
-	}.called("secondary zone", "secondary zones", FeatureZones),
-	objectsOf[SigningPolicy]{
-		rows:  table[Object[SigningPolicy]]{'B', 44, func(s *State) **Tree[Object[SigningPolicy]] { return &s.SigningPolicies }},
-		list:  func(c *Config) *[]SigningPolicy { return &c.SigningPolicies },
-		name:  func(o *SigningPolicy) string { return o.Name.String() },
-		plain: plainName,
-	}.called("signing policy", "signing policies", FeatureZones),
-	objectsOf[ReviewRule]{
-		rows: table[Object[ReviewRule]]{'a', 28, func(s *State) **Tree[Object[ReviewRule]] { return &s.ReviewRules }},
-		list: func(c *Config) *[]ReviewRule { return &c.ReviewRules },
-		name: func(o *ReviewRule) string { return o.Name },
-	}.called("review rule", "review rules", FeatureReview),
-	objectsOf[DrillPlan]{
-		rows: table[Object[DrillPlan]]{'D', 32, func(s *State) **Tree[Object[DrillPlan]] { return &s.DrillPlans }},
-		list: func(c *Config) *[]DrillPlan { return &c.DrillPlans },
-		name: func(o *DrillPlan) string { return o.Name },
-	}.called("drill plan", "drill plans", FeatureDrill),
-	objectsOf[ZoneTransfer]{
-		rows: table[Object[ZoneTransfer]]{'Q', 49, func(s *State) **Tree[Object[ZoneTransfer]] { return &s.ZoneTransfers }},
-		list: func(c *Config) *[]ZoneTransfer { return &c.ZoneTransfers },
-		name: func(o *ZoneTransfer) string { return o.Name },
-	}.called("zone transfer", "zone transfers", FeatureZones),
-	objectsOf[Receiver]{
-		rows: table[Object[Receiver]]{'w', 26, func(s *State) **Tree[Object[Receiver]] { return &s.Receivers }},
-		list: func(c *Config) *[]Receiver { return &c.Notifications },
-		name: func(o *Receiver) string { return o.Name },
-	}.called("notification", "notifications", FeatureReview),
+	typedOps[Region]{
+		stateTable: table[Object[Region]]{'r', 3, func(s *State) **Tree[Object[Region]] { return &s.Regions }},
+		list:       func(c *Config) *[]Region { return &c.Regions },
+		name:       func(o *Region) string { return o.Name },
+	}.kind("region", "regions", 1),
+	typedOps[Provider]{
+		stateTable: table[Object[Provider]]{'V', 21, func(s *State) **Tree[Object[Provider]] { return &s.Providers }},
+		list:       func(c *Config) *[]Provider { return &c.Providers },
+		name:       func(o *Provider) string { return o.Name },
+	}.kind("provider", "providers", FeatureHealth),
+	typedOps[Monitor]{
+		stateTable: table[Object[Monitor]]{'m', 4, func(s *State) **Tree[Object[Monitor]] { return &s.Monitors }},
+		list:       func(c *Config) *[]Monitor { return &c.Monitors },
+		name:       func(o *Monitor) string { return o.Name },
+	}.kind("monitor", "monitors", 1),
+	typedOps[Pool]{
+		stateTable: table[Object[Pool]]{'p', 5, func(s *State) **Tree[Object[Pool]] { return &s.Pools }},
+		list:       func(c *Config) *[]Pool { return &c.Pools },
+		name:       func(o *Pool) string { return o.Name },
+	}.kind("pool", "pools", 1),
+	typedOps[Template]{
+		stateTable: table[Object[Template]]{'T', 19, func(s *State) **Tree[Object[Template]] { return &s.Templates }},
+		list:       func(c *Config) *[]Template { return &c.Templates },
+		name:       func(o *Template) string { return o.Name },
+	}.kind("template", "templates", FeatureSteering),
+	typedOps[Service]{
+		stateTable: table[Object[Service]]{'s', 6, func(s *State) **Tree[Object[Service]] { return &s.Services }},
+		list:       func(c *Config) *[]Service { return &c.Services },
+		name:       (*Service).ID,
+		canonical:  canonicalDNSName,
+	}.kind("service", "services", 1),
+	typedOps[SafetyRule]{
+		stateTable: table[Object[SafetyRule]]{'f', 7, func(s *State) **Tree[Object[SafetyRule]] { return &s.SafetyRules }},
+		list:       func(c *Config) *[]SafetyRule { return &c.SafetyRules },
+		name:       func(o *SafetyRule) string { return o.Name },
+	}.kind("safety rule", "safety rules", 1),
+	typedOps[PlaceOverride]{
+		stateTable: table[Object[PlaceOverride]]{'P', 20, func(s *State) **Tree[Object[PlaceOverride]] { return &s.Places }},
+		list:       func(c *Config) *[]PlaceOverride { return &c.Places },
+		name:       (*PlaceOverride).ID,
+		canonical:  canonicalPlaceID,
+	}.kind("place", "places", FeatureSteering),
+	typedOps[SecondaryZone]{
+		stateTable: table[Object[SecondaryZone]]{'M', 46, func(s *State) **Tree[Object[SecondaryZone]] { return &s.SecondaryZones }},
+		list:       func(c *Config) *[]SecondaryZone { return &c.SecondaryZones },
+		name:       (*SecondaryZone).ID,
+		canonical:  canonicalDNSName,
+	}.kind("secondary zone", "secondary zones", FeatureZones),
+	typedOps[SigningPolicy]{
+		stateTable: table[Object[SigningPolicy]]{'B', 44, func(s *State) **Tree[Object[SigningPolicy]] { return &s.SigningPolicies }},
+		list:       func(c *Config) *[]SigningPolicy { return &c.SigningPolicies },
+		name:       func(o *SigningPolicy) string { return o.Name.String() },
+		canonical:  canonicalDNSName,
+	}.kind("signing policy", "signing policies", FeatureZones),
+	typedOps[ReviewRule]{
+		stateTable: table[Object[ReviewRule]]{'a', 28, func(s *State) **Tree[Object[ReviewRule]] { return &s.ReviewRules }},
+		list:       func(c *Config) *[]ReviewRule { return &c.ReviewRules },
+		name:       func(o *ReviewRule) string { return o.Name },
+	}.kind("review rule", "review rules", FeatureReview),
+	typedOps[DrillPlan]{
+		stateTable: table[Object[DrillPlan]]{'D', 32, func(s *State) **Tree[Object[DrillPlan]] { return &s.DrillPlans }},
+		list:       func(c *Config) *[]DrillPlan { return &c.DrillPlans },
+		name:       func(o *DrillPlan) string { return o.Name },
+	}.kind("drill plan", "drill plans", FeatureDrill),
+	typedOps[ZoneTransfer]{
+		stateTable: table[Object[ZoneTransfer]]{'Q', 49, func(s *State) **Tree[Object[ZoneTransfer]] { return &s.ZoneTransfers }},
+		list:       func(c *Config) *[]ZoneTransfer { return &c.ZoneTransfers },
+		name:       func(o *ZoneTransfer) string { return o.Name },
+	}.kind("zone transfer", "zone transfers", FeatureZones),
+	typedOps[Receiver]{
+		stateTable: table[Object[Receiver]]{'w', 26, func(s *State) **Tree[Object[Receiver]] { return &s.Receivers }},
+		list:       func(c *Config) *[]Receiver { return &c.Notifications },
+		name:       func(o *Receiver) string { return o.Name },
+	}.kind("notification", "notifications", FeatureReview),
 }
 
 // KindOfObject returns the kind with the given Name or ID.
@@ -108,7 +108,7 @@ func KindOfObject(name string) (ObjectKind, bool) {
 }
 
 // canonicalDNSName returns a DNS name in lower case and without the final dot. It returns an invalid name unchanged.
-func plainName(name string) string {
+func canonicalDNSName(name string) string {
 	if n, err := ParseName(name); err == nil {
 		return n.String()
 	}
@@ -116,7 +116,7 @@ func plainName(name string) string {
 }
 
 // canonicalPlaceID returns the canonical spelling of a network or an AS number.
-func plainPlace(name string) string {
+func canonicalPlaceID(name string) string {
 	if p, err := netip.ParsePrefix(name); err == nil {
 		return p.String()
 	}

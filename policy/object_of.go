@@ -10,7 +10,7 @@ import (
 
 // objectOps is the set of operations on the objects of one kind. Objects from a State are copies; objects from a Config
 // point into it.
-type objects interface {
+type objectOps interface {
 	// New returns an empty object to decode into.
 	New() any
 	// NameOf returns the object's name.
@@ -44,27 +44,27 @@ type objects interface {
 	Take(to, from *State)
 
 	table() Table
-	show(s *State, c *Config)
+	copyToConfig(s *State, c *Config)
 }
 
 // typedOps implements objectOps for objects of type T.
-type objectsOf[T any] struct {
-	rows  table[Object[T]]
-	list  func(*Config) *[]T
-	name  func(*T) string
-	plain func(string) string // nil if names need no normalization
+type typedOps[T any] struct {
+	stateTable table[Object[T]]
+	list       func(*Config) *[]T
+	name       func(*T) string
+	canonical  func(string) string // nil if names need no normalization
 }
 
 // kind returns the ObjectKind, given its singular and plural names in words and the feature level that introduced it.
-func (o objectsOf[T]) called(one, many string, feature int) ObjectKind {
+func (o typedOps[T]) kind(one, many string, level int) ObjectKind {
 	return ObjectKind{
-		Name: joined(one), List: joined(many), ID: strings.ReplaceAll(one, " ", "-"), Path: strings.ReplaceAll(many, " ", "-"), Text: one,
-		Feature: feature, objects: o,
+		Name: camelCase(one), List: camelCase(many), ID: strings.ReplaceAll(one, " ", "-"), Path: strings.ReplaceAll(many, " ", "-"), Text: one,
+		Feature: level, objectOps: o,
 	}
 }
 
 // camelCase converts "safety rule" to "safetyRule".
-func joined(words string) string {
+func camelCase(words string) string {
 	list := strings.Fields(words)
 	for i := range list[1:] {
 		list[i+1] = strings.ToUpper(list[i+1][:1]) + list[i+1][1:]
@@ -72,18 +72,18 @@ func joined(words string) string {
 	return strings.Join(list, "")
 }
 
-func (o objectsOf[T]) New() any { return new(T) }
+func (o typedOps[T]) New() any { return new(T) }
 
-func (o objectsOf[T]) NameOf(object any) string { return o.name(object.(*T)) }
+func (o typedOps[T]) NameOf(object any) string { return o.name(object.(*T)) }
 
-func (o objectsOf[T]) Plain(name string) string {
-	if o.plain == nil {
+func (o typedOps[T]) Plain(name string) string {
+	if o.canonical == nil {
 		return name
 	}
-	return o.plain(name)
+	return o.canonical(name)
 }
 
-func (o objectsOf[T]) In(c *Config) iter.Seq2[string, any] {
+func (o typedOps[T]) In(c *Config) iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		list := *o.list(c)
 		for i := range list {
@@ -94,7 +94,7 @@ func (o objectsOf[T]) In(c *Config) iter.Seq2[string, any] {
 	}
 }
 
-func (o objectsOf[T]) Names(c *Config) []string {
+func (o typedOps[T]) Names(c *Config) []string {
 	list := *o.list(c)
 	names := make([]string, len(list))
 	for i := range list {
@@ -103,21 +103,21 @@ func (o objectsOf[T]) Names(c *Config) []string {
 	return names
 }
 
-func (o objectsOf[T]) Add(c *Config, object any) { *o.list(c) = append(*o.list(c), *object.(*T)) }
+func (o typedOps[T]) Add(c *Config, object any) { *o.list(c) = append(*o.list(c), *object.(*T)) }
 
-func (o objectsOf[T]) Remove(c *Config, name string) bool {
+func (o typedOps[T]) Remove(c *Config, name string) bool {
 	before := len(*o.list(c))
 	*o.list(c) = slices.DeleteFunc(*o.list(c), func(v T) bool { return o.name(&v) == name })
 	return len(*o.list(c)) < before
 }
 
-func (o objectsOf[T]) Sort(c *Config) {
+func (o typedOps[T]) Sort(c *Config) {
 	slices.SortStableFunc(*o.list(c), func(a, b T) int { return cmp.Compare(o.name(&a), o.name(&b)) })
 }
 
-func (o objectsOf[T]) tree(s *State) *Tree[Object[T]] { return *o.rows.tree(s) }
+func (o typedOps[T]) tree(s *State) *Tree[Object[T]] { return *o.stateTable.tree(s) }
 
-func (o objectsOf[T]) Get(s *State, name string) (any, uint64, bool) {
+func (o typedOps[T]) Get(s *State, name string) (any, uint64, bool) {
 	v, ok := o.tree(s).Get(name)
 	if !ok {
 		return nil, 0, false
@@ -125,23 +125,23 @@ func (o objectsOf[T]) Get(s *State, name string) (any, uint64, bool) {
 	return &v.Spec, v.Rev, true
 }
 
-func (o objectsOf[T]) Set(s *State, name string, object any, revision uint64) {
+func (o typedOps[T]) Set(s *State, name string, object any, revision uint64) {
 	o.tree(s).Set(name, Object[T]{Rev: revision, Spec: *object.(*T)})
 }
 
-func (o objectsOf[T]) Create(s *State, name string, object any, revision uint64) bool {
+func (o typedOps[T]) Create(s *State, name string, object any, revision uint64) bool {
 	if o.tree(s).Has(name) {
 		return false
 	}
-	v := o.tree(s).kept(Object[T]{Rev: revision, Spec: *object.(*T)})
+	v := o.tree(s).Prepare(Object[T]{Rev: revision, Spec: *object.(*T)})
 	text, err := json.Marshal(v)
 	if err == nil {
-		o.tree(s).set(name, v, hashBytes(name, text))
+		o.tree(s).SetPrepared(name, v, hashBytes(name, text))
 	}
 	return err == nil
 }
 
-func (o objectsOf[T]) JSON(s *State, name string) json.RawMessage {
+func (o typedOps[T]) JSON(s *State, name string) json.RawMessage {
 	v := o.tree(s).Ref(name)
 	if v == nil {
 		return nil
@@ -150,26 +150,26 @@ func (o objectsOf[T]) JSON(s *State, name string) json.RawMessage {
 	return text
 }
 
-func (o objectsOf[T]) Delete(s *State, name string) { o.tree(s).Delete(name) }
+func (o typedOps[T]) Delete(s *State, name string) { o.tree(s).Delete(name) }
 
-func (o objectsOf[T]) Keys(s *State) iter.Seq[string] {
+func (o typedOps[T]) Keys(s *State) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		o.tree(s).All(func(key string, _ Object[T]) bool { return yield(key) })
 	}
 }
 
-func (o objectsOf[T]) Len(s *State) int { return o.tree(s).Len() }
+func (o typedOps[T]) Len(s *State) int { return o.tree(s).Len() }
 
-func (o objectsOf[T]) Touched(before, after *State) []string {
+func (o typedOps[T]) Touched(before, after *State) []string {
 	return o.tree(after).Touched(o.tree(before))
 }
 
-func (o objectsOf[T]) Take(to, from *State) { *o.rows.tree(to) = o.tree(from) }
+func (o typedOps[T]) Take(to, from *State) { *o.stateTable.tree(to) = o.tree(from) }
 
-func (o objectsOf[T]) table() Table { return o.rows }
+func (o typedOps[T]) table() Table { return o.stateTable }
 
 // copyToConfig sets the configuration's list to the state's objects, sorted by name.
-func (o objectsOf[T]) show(s *State, c *Config) {
+func (o typedOps[T]) copyToConfig(s *State, c *Config) {
 	if o.tree(s).Len() == 0 {
 		return
 	}

@@ -52,9 +52,9 @@ func (o *OIDC) CheckAt(level int) error {
 		u, err := url.Parse(text)
 		switch {
 		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.RawQuery != "":
-			p.addSyntax(at, "%q is not the URL of a provider or a callback; write https://id.example.com", text)
-		case u.Scheme == "http" && !loopback(u.Hostname()), u.Scheme != "http" && u.Scheme != "https":
-			p.addSyntax(at, "%q must use https; plain http is allowed only on loopback", text)
+			p.AddSyntax(at, "%q is not the URL of a provider or a callback; write https://id.example.com", text)
+		case u.Scheme == "http" && !isLoopback(u.Hostname()), u.Scheme != "http" && u.Scheme != "https":
+			p.AddSyntax(at, "%q must use https; plain http is allowed only on loopback", text)
 		}
 	}
 	address("/issuer", o.Issuer)
@@ -93,7 +93,7 @@ func (o *OIDC) CheckAt(level int) error {
 	return p.Err("the OIDC settings are not valid")
 }
 
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	a, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && a.IsLoopback()
 }

@@ -40,7 +40,7 @@ func (p *Place) validate(at string, problems *Problems) {
 	if p.IATA != "" {
 		ways++
 		if _, ok := airports[strings.ToUpper(p.IATA)]; !ok {
-			problems.addCoded(message.UnknownAirport, at+"/iata", "unknown airport code %q; use lat and lon instead", p.IATA)
+			problems.AddCoded(message.UnknownAirport, at+"/iata", "unknown airport code %q; use lat and lon instead", p.IATA)
 		}
 	}
 	if p.Cloud != "" {

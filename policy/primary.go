@@ -56,7 +56,7 @@ func (p *Primary) Vacancy() string {
 	return "there is no primary; writes still go to " + p.Endpoint
 }
 
-func (p Primary) same(o Primary) bool {
+func (p Primary) equal(o Primary) bool {
 	if !slices.Equal(p.Rivals, o.Rivals) {
 		return false
 	}
@@ -78,11 +78,11 @@ func (s *State) Standing(pool *Pool, e *Endpoint) *Standing {
 
 // SeesRoles reports whether a monitor observes the role of any endpoint in the pool.
 func (s *State) SeesRoles(pool *Pool) bool {
-	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool { return s.seesRole(pool, &e) })
+	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool { return s.observesRoleOf(pool, &e) })
 }
 
 // observesRoleOf reports whether a monitor observes the role of the endpoint.
-func (s *State) seesRole(pool *Pool, e *Endpoint) bool {
+func (s *State) observesRoleOf(pool *Pool, e *Endpoint) bool {
 	names, _ := pool.SetOf(e).Names()
 	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.SeesRoles() })
 }
@@ -99,16 +99,16 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	was, known := s.Primaries.Get(pool.Name)
 	next = was
 	var claims []claimant
-	seen, there := false, false
+	seen, exists := false, false
 	var gone, follows bool // the previous primary: gone if it is down or a replica, follows if it is a replica
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
 		st := s.Standing(pool, e)
 		if e.Name == was.Endpoint {
-			there = true
-			if st == nil && s.seesRole(pool, e) { // a new monitor has no verdict yet; keep the primary until it has
-				next.Alarmed = next.Alarmed || s.alarming(pool, &next, now)
-				return next, !next.same(was)
+			exists = true
+			if st == nil && s.observesRoleOf(pool, e) { // a new monitor has no verdict yet; keep the primary until it has
+				next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
+				return next, !next.equal(was)
 			}
 			follows = st != nil && st.Role == RoleReplica
 			gone = follows || s.Health(pool, e, nil).Status == Down
@@ -120,10 +120,10 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	if !seen && !known {
 		return next, false
 	}
-	if !there && was.Endpoint != "" { // it was removed from the pool
+	if !exists && was.Endpoint != "" { // it was removed from the pool
 		next = Primary{Before: was.Endpoint, Lost: now}
 	}
-	at := next.foremost(claims, gone, follows)
+	at := next.choose(claims, gone, follows)
 	switch {
 	case at < 0 && next.Lost == 0:
 		next.Lost = now
@@ -146,37 +146,37 @@ func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	slices.Sort(next.Rivals)
 	if len(next.Rivals) == 0 {
 		next.Contested, next.Alarmed = 0, false
-	} else if next.Settled = settled(claims, at); next.Contested == 0 {
+	} else if next.Settled = decidedBy(claims, at); next.Contested == 0 {
 		next.Contested = now
 	}
-	next.Alarmed = next.Alarmed || s.alarming(pool, &next, now)
-	return next, !known || !next.same(was)
+	next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
+	return next, !known || !next.equal(was)
 }
 
 // choose returns the index of the claim that becomes or stays the primary, or -1. gone and follows describe the current
 // primary, as in [Primary.outranks].
-func (p *Primary) foremost(claims []claimant, gone, follows bool) int {
-	var able []int
-	var standings []Standing
+func (p *Primary) choose(claims []claimant, gone, follows bool) int {
+	var eligible []int
+	var statuses []Standing
 	holder := -1
 	for i, c := range claims {
 		if c.name == p.Endpoint {
-			holder = len(able)
+			holder = len(eligible)
 		} else if p.outranks(c, gone, follows) {
 			continue
 		}
-		able, standings = append(able, i), append(standings, c.Standing)
+		eligible, statuses = append(eligible, i), append(statuses, c.Standing)
 	}
-	at, _ := Foremost(standings, holder)
+	at, _ := Foremost(statuses, holder)
 	if at < 0 {
 		return -1
 	}
-	return able[at]
+	return eligible[at]
 }
 
 // decidedBy returns the ground on which claims[at] beats all other claims: ByManager, ByTerm or ByHolding. It returns
 // "" if at is negative.
-func settled(claims []claimant, at int) string {
+func decidedBy(claims []claimant, at int) string {
 	if at < 0 {
 		return ""
 	}

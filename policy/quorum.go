@@ -176,7 +176,7 @@ const MaxMonitors = 16
 
 // Validate adds the set's problems to p, under the JSON pointer at. The keys of monitors are the names that exist. m
 // may be nil.
-func (m *MonitorSet) validate(at string, monitors map[string]int, p *Problems) {
+func (m *MonitorSet) Validate(at string, monitors map[string]int, p *Problems) {
 	if m == nil {
 		return
 	}

@@ -111,18 +111,18 @@ func (s *State) Step(c Control, now int64) (next Control, gone bool) {
 		r.Done, r.At = r.Done-1, now
 		return next, r.Done <= 0
 	}
-	back, problem := s.troubles(r.BackWhen, "backWhen", now)
-	held, why := s.troubles(r.PauseWhen, "pauseWhen", now)
+	back, problem := s.evalConditions(r.BackWhen, "backWhen", now)
+	held, why := s.evalConditions(r.PauseWhen, "pauseWhen", now)
 	switch {
-	case back == bad:
+	case back == conditionHolds:
 		r.Done, r.At, r.Unsafe = r.Done-1, now, false
 		next.Phase = Returning
 		next.Problem, next.Why = s.Explain(problem)
 		return next, r.Done <= 0
-	case back == unclear && held == fine:
+	case back == conditionUnknown && held == conditionClear:
 		why = problem
 		fallthrough
-	case held != fine:
+	case held != conditionClear:
 		if c.Phase == Paused && !r.Unsafe && s.pausedBy(c, why) {
 			return c, false
 		}
@@ -146,25 +146,25 @@ func (s *State) Step(c Control, now int64) (next Control, gone bool) {
 }
 
 // conditionResult is the result of evaluating a list of conditions. Higher values are worse.
-type trouble int
+type conditionResult int
 
 const (
-	fine    trouble = iota
-	unclear         // a condition cannot be evaluated
-	bad
+	conditionClear   conditionResult = iota
+	conditionUnknown                 // a condition cannot be evaluated
+	conditionHolds
 )
 
 // evalConditions returns the worst result of the conditions, and describes the condition that caused it. name is the
 // list's key, for the message. A condition that cannot be evaluated is no reason to reverse a ramp.
-func (s *State) troubles(list []string, name string, now int64) (worst trouble, text message.Text) {
+func (s *State) evalConditions(list []string, name string, now int64) (worst conditionResult, text message.Text) {
 	for _, condition := range list {
 		problem, err := s.ConditionText(condition, now)
-		is := fine
+		is := conditionClear
 		switch {
 		case err != nil:
-			is, problem = unclear, message.Of(err)
+			is, problem = conditionUnknown, message.Of(err)
 		case !problem.Empty():
-			is = bad
+			is = conditionHolds
 		}
 		if is > worst {
 			worst, text = is, message.Coded("ramp-condition", "%s (%s %s)", problem, name, condition)

@@ -24,7 +24,7 @@ func (s *State) Explain(t message.Text) (string, *Reason) {
 }
 
 // hashedText returns the part of an explanation that the state hash covers: none of it if there is a reason.
-func hashed(text string, why *Reason) string {
+func hashedText(text string, why *Reason) string {
 	if why != nil {
 		return ""
 	}
@@ -32,31 +32,31 @@ func hashed(text string, why *Reason) string {
 }
 
 // newDecisionTree is like newJSONTree, but hashes values without their explanations.
-func decisionTree[V interface{ Decision() V }]() *Tree[V] {
+func newDecisionTree[V interface{ Decision() V }]() *Tree[V] {
 	return NewTree(func(key string, v V) uint64 { return hashJSON(key, v.Decision()) })
 }
 
 // Decision returns c without its explanation.
 func (c Control) Decision() Control {
-	c.Problem = hashed(c.Problem, c.Why)
+	c.Problem = hashedText(c.Problem, c.Why)
 	return c
 }
 
 // Decision returns h without its explanation.
 func (h Handover) Decision() Handover {
-	h.Problem = hashed(h.Problem, h.Why)
+	h.Problem = hashedText(h.Problem, h.Why)
 	return h
 }
 
 // Decision returns f without its explanation.
 func (f Fetched) Decision() Fetched {
-	f.Problem = hashed(f.Problem, f.Why)
+	f.Problem = hashedText(f.Problem, f.Why)
 	return f
 }
 
 // Decision returns a without its explanation.
 func (a UpdateAnswer) Decision() UpdateAnswer {
-	a.Reason = hashed(a.Reason, a.Why)
+	a.Reason = hashedText(a.Reason, a.Why)
 	return a
 }
 
@@ -64,7 +64,7 @@ func (a UpdateAnswer) Decision() UpdateAnswer {
 func (d Draft) Decision() Draft {
 	if d.Canary != nil {
 		c := *d.Canary
-		c.Problem = hashed(c.Problem, c.Why)
+		c.Problem = hashedText(c.Problem, c.Why)
 		d.Canary = &c
 	}
 	return d
@@ -72,16 +72,16 @@ func (d Draft) Decision() Draft {
 
 // Decision returns r without its explanations.
 func (r Drill) Decision() Drill {
-	r.Problem = hashed(r.Problem, r.Why)
+	r.Problem = hashedText(r.Problem, r.Why)
 	r.Steps, r.Checks, r.Timeline = slices.Clone(r.Steps), slices.Clone(r.Checks), slices.Clone(r.Timeline)
 	for i, st := range r.Steps {
-		r.Steps[i].Problem = hashed(st.Problem, st.Why)
+		r.Steps[i].Problem = hashedText(st.Problem, st.Why)
 	}
 	for i, c := range r.Checks {
-		r.Checks[i].Text = hashed(c.Text, c.Why)
+		r.Checks[i].Text = hashedText(c.Text, c.Why)
 	}
 	for i, n := range r.Timeline {
-		r.Timeline[i].Text = hashed(n.Text, n.Why)
+		r.Timeline[i].Text = hashedText(n.Text, n.Why)
 	}
 	return r
 }

@@ -59,10 +59,10 @@ const (
 // monitor observes roles then has, whatever its status: its index 4, role 1, flags 1, lag in milliseconds 4, term 8,
 // cluster 8.
 const (
-	reportFixed    = 3 + 8 + 8 + 4
-	opinionOctets  = 17
-	standingOctets = 26
-	flagAbstains   = 1
+	reportHeaderSize = 3 + 8 + 8 + 4
+	opinionSize      = 17
+	replicationSize  = 26
+	flagAbstains     = 1
 
 	flagDecided = 1
 	flagLagging = 2
@@ -105,18 +105,18 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	if !r.Roles {
 		return b, nil
 	}
-	told := 0
+	reported := 0
 	for i := range r.Opinions {
-		if o := &r.Opinions[i]; o.Roles && told < MaxStandings {
-			b = appendStanding(order.AppendUint32(b, uint32(i)), o)
-			told++
+		if o := &r.Opinions[i]; o.Roles && reported < MaxStandings {
+			b = appendReplication(order.AppendUint32(b, uint32(i)), o)
+			reported++
 		}
 	}
 	return b, nil
 }
 
 // appendReplication appends the opinion's encoded replication status and lag to b.
-func appendStanding(b []byte, o *Opinion) []byte {
+func appendReplication(b []byte, o *Opinion) []byte {
 	flags := byte(0)
 	if o.Standing.Decided {
 		flags |= flagDecided
@@ -141,7 +141,7 @@ func appendStanding(b []byte, o *Opinion) []byte {
 }
 
 // readReplication decodes the output of appendReplication into o.
-func readStanding(b []byte, o *Opinion) error {
+func readReplication(b []byte, o *Opinion) error {
 	order := binary.LittleEndian
 	if int(b[0]) >= len(roleNumbers) {
 		return Errorf(Invalid, "a report has the unknown role %d", b[0])
@@ -159,9 +159,9 @@ func readStanding(b []byte, o *Opinion) error {
 
 // MarshalBinary encodes the report.
 func (r *Report) MarshalBinary() ([]byte, error) {
-	n := reportFixed + len(r.Vantage) + opinionOctets*len(r.Opinions)
+	n := reportHeaderSize + len(r.Vantage) + opinionSize*len(r.Opinions)
 	if r.Roles {
-		n += standingOctets * min(len(r.Opinions), MaxStandings)
+		n += replicationSize * min(len(r.Opinions), MaxStandings)
 	}
 	return r.AppendBinary(make([]byte, 0, n))
 }
@@ -175,7 +175,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	if b[0] != reportVersion && b[0] != reportRoles {
 		return Errorf(Invalid, "a report in version %d of its form; this node knows none beyond version %d: bring both nodes to the same release", b[0], reportRoles)
 	}
-	if len(b) < 3 || len(b) < reportFixed+int(b[2]) {
+	if len(b) < 3 || len(b) < reportHeaderSize+int(b[2]) {
 		return Errorf(Invalid, "a report of %d octets is cut short", len(b))
 	}
 	if b[1]&^flagAbstains != 0 {
@@ -191,8 +191,8 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	if n > MaxOpinions {
 		return Errorf(Invalid, "a report of %d opinions; %d are allowed", n, MaxOpinions)
 	}
-	roles := len(b) - n*opinionOctets
-	if roles < 0 || !got.Roles && roles != 0 || roles%standingOctets != 0 || roles/standingOctets > min(n, MaxStandings) {
+	roles := len(b) - n*opinionSize
+	if roles < 0 || !got.Roles && roles != 0 || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxStandings) {
 		return Errorf(Invalid, "a report of %d octets does not hold the %d opinions it speaks of", whole, n)
 	}
 	got.Opinions = make([]Opinion, n)
@@ -203,14 +203,14 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		if o.Status > Down {
 			return Errorf(Invalid, "opinion %d of a report has the unknown status %d", i, b[8])
 		}
-		b = b[opinionOctets:]
+		b = b[opinionSize:]
 	}
-	for ; len(b) > 0; b = b[standingOctets:] {
+	for ; len(b) > 0; b = b[replicationSize:] {
 		i := int(order.Uint32(b))
 		if i >= n {
 			return Errorf(Invalid, "a report has the role of opinion %d, and there are %d", i, n)
 		}
-		if err := readStanding(b[4:], &got.Opinions[i]); err != nil {
+		if err := readReplication(b[4:], &got.Opinions[i]); err != nil {
 			return err
 		}
 	}

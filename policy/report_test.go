@@ -10,7 +10,7 @@ import (
 )
 
 // fullReport returns a report with a value in every field of version 1.
-func some() Report {
+func fullReport() Report {
 	return Report{Vantage: "m1", Boot: 1 << 63, Seq: 7, Abstaining: true, Opinions: []Opinion{
 		{Key: math.MaxUint64, Status: Down, Against: 255, Cause: CauseStatus, Detail: 503, Latency: math.MaxUint32},
 		{},
@@ -18,9 +18,9 @@ func some() Report {
 	}}
 }
 
-func TestReportOnTheWire(t *testing.T) {
+func TestReportEncoding(t *testing.T) {
 	empty := Report{Vantage: strings.Repeat("v", 255), Opinions: []Opinion{}}
-	for _, want := range []Report{some(), empty} {
+	for _, want := range []Report{fullReport(), empty} {
 		b, err := want.MarshalBinary()
 		if err != nil {
 			t.Fatal(err)
@@ -44,15 +44,15 @@ func TestReportOnTheWire(t *testing.T) {
 	}
 }
 
-func TestReportRefused(t *testing.T) {
-	r := some()
+func TestMalformedReportIsRejected(t *testing.T) {
+	r := fullReport()
 	good, err := r.MarshalBinary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	with := func(at int, octets ...byte) []byte {
+	with := func(at int, data ...byte) []byte {
 		b := bytes.Clone(good)
-		copy(b[at:], octets)
+		copy(b[at:], data)
 		return b
 	}
 	for name, c := range map[string]struct {
@@ -73,7 +73,7 @@ func TestReportRefused(t *testing.T) {
 		"the version alone":    {good[:1], "cut short"},
 		"a head without count": {good[:22], "cut short"},
 	} {
-		kept := some()
+		kept := fullReport()
 		err := kept.UnmarshalBinary(c.octets)
 		if KindOf(err) != Invalid || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v, want %q", name, err, c.says)
@@ -86,7 +86,7 @@ func TestReportRefused(t *testing.T) {
 
 // FuzzReport checks that every input is either rejected, or decodes to a report that encodes to the same bytes.
 func FuzzReport(f *testing.F) {
-	r := some()
+	r := fullReport()
 	for _, r := range []Report{r, {}, {Vantage: "m1", Opinions: make([]Opinion, 2)}} {
 		b, err := r.MarshalBinary()
 		if err != nil {
@@ -128,7 +128,7 @@ func TestMicros(t *testing.T) {
 
 func TestCause(t *testing.T) {
 	seen := map[string]bool{}
-	for c := range causes {
+	for c := range numCauses {
 		text, err := c.MarshalText()
 		var back Cause
 		if err != nil || back.UnmarshalText(text) != nil || back != c || seen[string(text)] {

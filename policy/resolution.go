@@ -29,9 +29,9 @@ type Resolution struct {
 
 // Trouble describes since when and why the name fails to resolve, and what is served meanwhile. It returns "" if the
 // name resolves.
-func (r *Resolution) Trouble() string { return r.trouble().String() }
+func (r *Resolution) Trouble() string { return r.failureText().String() }
 
-func (r *Resolution) trouble() (text message.Text) {
+func (r *Resolution) failureText() (text message.Text) {
 	if r.Failing == 0 {
 		return text
 	}
@@ -65,7 +65,7 @@ func (r *Resolution) Show() *Resolved {
 }
 
 // addressSet returns the addresses of one family as an RRset whose TTL is at most ttl.
-func (r *Resolution) set(k AnswerKind, ttl uint32) RRset {
+func (r *Resolution) addressSet(k AnswerKind, ttl uint32) RRset {
 	set := RRset{Type: k.Type(), TTL: min(ttl, r.TTL)}
 	for _, a := range r.Addresses {
 		if a.Is4() == (k == IPv4) {
@@ -78,7 +78,7 @@ func (r *Resolution) set(k AnswerKind, ttl uint32) RRset {
 // Outside returns the external name that the vantages must resolve to flatten host: host itself, or the end of its
 // CNAME chain in the hosted zones. It returns "" if the hosted zones hold the addresses, or show that there are none.
 func (s *State) Outside(host Name) Name {
-	if t, err := s.follow(host); err == nil && t.away != nil {
+	if t, err := s.followCNAMEs(host); err == nil && t.external != nil {
 		return t.name
 	}
 	return ""

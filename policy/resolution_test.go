@@ -8,7 +8,7 @@ import (
 )
 
 // From FeatureRoles on, external host names flatten to the addresses that the vantages resolved.
-func TestFlattenOutside(t *testing.T) {
+func TestFlattenExternalNames(t *testing.T) {
 	s := NewState()
 	z := zoneOf(t, "example.com", "@ x NS ns", "out xx CNAME db.example.net.", "cut x NS ns", "none x TXT -")
 	s.Zones.Set(z.Name.Key(), z)

@@ -36,18 +36,18 @@ func (s *State) Rivals() map[string]Rivals {
 		}
 		if !c.Acts() {
 			for pool, e := range s.Covered(t) {
-				found[id].cover(s, pool, e, "")
+				found[id].addEndpoint(s, pool, e, "")
 			}
 		}
 	}
-	s.rivals(found, "", nil)
+	s.collectOverlaps(found, "", nil)
 	for id, o := range s.Services.Refs {
 		if own[id] {
 			used := map[string]bool{}
 			for name := range s.PoolsOf(&o.Spec) {
 				used[name] = true
 			}
-			s.rivals(found, id, used)
+			s.collectOverlaps(found, id, used)
 		}
 	}
 	list := make(map[string]Rivals, len(found))
@@ -62,7 +62,7 @@ func (s *State) Rivals() map[string]Rivals {
 
 // collectOverlaps adds to found the overlaps on the pools in used, as one service sees them. With service "" and used
 // nil, it does so for all pools, without the controls that target a service.
-func (s *State) rivals(found map[string]*Rivals, service string, used map[string]bool) {
+func (s *State) collectOverlaps(found map[string]*Rivals, service string, used map[string]bool) {
 	f := s.Forces(service)
 	for name, o := range s.Pools.Refs {
 		if used != nil && !used[name] {
@@ -70,10 +70,10 @@ func (s *State) rivals(found map[string]*Rivals, service string, used map[string
 		}
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
-			f.weigh(&o.Spec, e, func(c *Control, by string) {
+			f.combine(&o.Spec, e, func(c *Control, by string) {
 				r := found[c.ID]
 				if t, _ := ParseTarget(c.Target); (t.Kind == "service") == (service != "") { // the other controls were counted in the pass without a service
-					r.cover(s, &o.Spec, e, by)
+					r.addEndpoint(s, &o.Spec, e, by)
 				}
 				if other := found[by]; other != nil {
 					r.OverriddenBy, other.Overrides = append(r.OverriddenBy, by), append(other.Overrides, c.ID)
@@ -84,7 +84,7 @@ func (s *State) rivals(found map[string]*Rivals, service string, used map[string
 }
 
 // addEndpoint counts a covered endpoint, and lists it unless the list is full.
-func (r *Rivals) cover(s *State, pool *Pool, e *Endpoint, by string) {
+func (r *Rivals) addEndpoint(s *State, pool *Pool, e *Endpoint, by string) {
 	if r.Count++; r.Count <= MaxCovered {
 		r.Endpoints = append(r.Endpoints, Covered{EndpointID(pool.Name, e.Name), s.Health(pool, e, nil).Status, by})
 	}

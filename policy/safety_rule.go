@@ -80,10 +80,10 @@ type Freeze struct {
 }
 
 // freezeDays lists the values of Freeze.Days, indexed by time.Weekday.
-var weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
+var freezeDays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
 // parseFreezeTime parses HH:MM, up to 24:00, into the time since midnight.
-func timeOfDay(text string) (time.Duration, bool) {
+func parseFreezeTime(text string) (time.Duration, bool) {
 	var h, m int
 	if n, err := fmt.Sscanf(text, "%02d:%02d", &h, &m); n != 2 || err != nil || len(text) != 5 || h < 0 || m < 0 || m > 59 || h*60+m > 24*60 {
 		return 0, false
@@ -94,8 +94,8 @@ func timeOfDay(text string) (time.Duration, bool) {
 // Until reports whether at is within the freeze, and if so, returns its end.
 func (f Freeze) Until(at time.Time) (end time.Time, in bool) {
 	at = at.UTC()
-	from, daily := timeOfDay(f.From)
-	to, _ := timeOfDay(f.To)
+	from, daily := parseFreezeTime(f.From)
+	to, _ := parseFreezeTime(f.To)
 	if !daily {
 		begin, err := time.Parse(time.RFC3339, f.From)
 		end, err2 := time.Parse(time.RFC3339, f.To)
@@ -106,7 +106,7 @@ func (f Freeze) Until(at time.Time) (end time.Time, in bool) {
 	}
 	today := at.Truncate(24 * time.Hour) // a UTC day always has 24 hours
 	for _, day := range []time.Time{today, today.Add(-24 * time.Hour)} {
-		if len(f.Days) > 0 && !slices.Contains(f.Days, weekdays[day.Weekday()]) {
+		if len(f.Days) > 0 && !slices.Contains(f.Days, freezeDays[day.Weekday()]) {
 			continue
 		}
 		if !at.Before(day.Add(from)) && at.Before(day.Add(to)) {
@@ -119,7 +119,7 @@ func (f Freeze) Until(at time.Time) (end time.Time, in bool) {
 // String describes the period in words.
 func (f Freeze) String() string {
 	text := f.From + " to " + f.To
-	if _, daily := timeOfDay(f.From); !daily {
+	if _, daily := parseFreezeTime(f.From); !daily {
 		return text
 	}
 	if len(f.Days) == 0 {
@@ -193,7 +193,7 @@ func plural(n int, what string) string {
 func (r *SafetyRule) CountsHealth() bool { return r.AtLeast != nil && r.AtLeast.Healthy }
 
 // usesDrillLevel reports whether the rule has a setting that needs FeatureDrill.
-func (r *SafetyRule) later() bool {
+func (r *SafetyRule) usesDrillLevel() bool {
 	return r.Overall || r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.TwoPeople || r.MinBetween != 0 || len(r.Freeze) > 0 ||
 		len(r.Targets) > 0 || slices.Contains(r.AppliesTo, ForAutomation) || r.AtLeast != nil && (r.AtLeast.Providers != 0 || r.AtLeast.Capacity != 0)
 }

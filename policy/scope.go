@@ -48,23 +48,23 @@ func CheckScopesAt(level int, role string, scopes Scopes) error {
 
 // scope is one parsed element of Scopes.
 type scope struct {
-	kind  string
-	every bool
-	name  Name   // for zones and services
-	below bool   // matches the names below name, but not name itself
-	label string // for regions, pools and secrets
-	begin bool   // label is a prefix
+	kind     string
+	matchAll bool
+	name     Name   // for zones and services
+	below    bool   // matches the names below name, but not name itself
+	label    string // for regions, pools and secrets
+	prefix   bool   // label is a prefix
 }
 
 func parseScope(level int, text string) (s scope, err error) {
 	kind, pattern, _ := strings.Cut(text, "/")
 	s.kind = kind
 	if pattern == "*" {
-		s.every = true
+		s.matchAll = true
 	}
 	switch {
 	case kind == "zone" || kind == "service":
-		if s.every {
+		if s.matchAll {
 			return s, nil
 		}
 		rest, below := strings.CutPrefix(pattern, "*.")
@@ -73,10 +73,10 @@ func parseScope(level int, text string) (s scope, err error) {
 			return s, Errorf(Invalid, "scope %q does not name a %s; use %s/www.example.com, %s/*.example.com for its subdomains, or %s/*", text, kind, kind, kind, kind)
 		}
 	case kind == "region" || kind == "pool" || kind == "secret" && level >= FeatureGrants:
-		if s.every {
+		if s.matchAll {
 			return s, nil
 		}
-		s.label, s.begin = strings.CutSuffix(pattern, "*")
+		s.label, s.prefix = strings.CutSuffix(pattern, "*")
 		if err := CheckLabel(s.label); err != nil {
 			return s, Errorf(Invalid, "scope %q does not name a %s: %v; use %s/NAME, %s/PREFIX*, or %s/*", text, kind, err, kind, kind, kind)
 		}
@@ -88,13 +88,13 @@ func parseScope(level int, text string) (s scope, err error) {
 	return s, nil
 }
 
-func (s scope) has(kind, object string) bool {
+func (s scope) matches(kind, object string) bool {
 	switch {
 	case kind != s.kind || object == "":
 		return false
-	case s.every:
+	case s.matchAll:
 		return true
-	case s.begin:
+	case s.prefix:
 		return strings.HasPrefix(object, s.label)
 	case s.label != "":
 		return object == s.label
@@ -119,26 +119,26 @@ func (l Scopes) Allow(s *State, object string) bool {
 	switch kind {
 	case "az":
 		region, _, _ := strings.Cut(name, "/")
-		return l.has("region", region)
+		return l.matches("region", region)
 	case "endpoint":
 		pool, endpoint, _ := strings.Cut(name, "/")
-		if l.has("pool", pool) {
+		if l.matches("pool", pool) {
 			return true
 		}
 		o, ok := s.Pools.Get(pool)
 		for i := range o.Spec.Endpoints {
 			if e := &o.Spec.Endpoints[i]; ok && e.Name == endpoint {
-				return l.has("region", e.RegionOr(&o.Spec))
+				return l.matches("region", e.RegionOr(&o.Spec))
 			}
 		}
 		return false
 	}
-	return l.has(kind, name)
+	return l.matches(kind, name)
 }
 
-func (l Scopes) has(kind, name string) bool {
+func (l Scopes) matches(kind, name string) bool {
 	for _, text := range l {
-		if s, err := parseScope(FeatureLevel, text); err == nil && s.has(kind, name) {
+		if s, err := parseScope(FeatureLevel, text); err == nil && s.matches(kind, name) {
 			return true
 		}
 	}

@@ -72,7 +72,7 @@ func (z *SecondaryZone) Secrets() iter.Seq2[string, *SecretRef] {
 		if z.TLS == nil {
 			return
 		}
-		for _, s := range (TLSTrust{z.TLS.CA, z.TLS.ClientCertificate}).secrets() {
+		for _, s := range (TLSTrust{z.TLS.CA, z.TLS.ClientCertificate}).secretFields() {
 			if s.ref != nil && !yield("/tls/"+s.key+"/secret", s.ref) {
 				return
 			}

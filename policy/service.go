@@ -71,11 +71,11 @@ func (s *State) Template(name string) *Steering {
 
 func poolsOf(svc *Service, template func(string) *Steering) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		if !svc.Steer.pools(template, 1, yield) {
+		if !svc.Steer.walkPools(template, 1, yield) {
 			return
 		}
 		if r := svc.LastResort; r != nil && r.Mode == "" {
-			r.Steering.pools(template, 1, yield)
+			r.Steering.walkPools(template, 1, yield)
 		}
 	}
 }
@@ -93,7 +93,7 @@ func (s *Steering) Under(named *Steering) *Steering {
 
 // walkPools calls yield for each pool in the tree until yield returns false. It stops at MaxDepth, because a template
 // that has not been validated may refer to itself.
-func (s *Steering) pools(template func(string) *Steering, depth int, yield func(string) bool) bool {
+func (s *Steering) walkPools(template func(string) *Steering, depth int, yield func(string) bool) bool {
 	switch {
 	case depth > MaxDepth:
 		return true
@@ -101,34 +101,34 @@ func (s *Steering) pools(template func(string) *Steering, depth int, yield func(
 		return false
 	case s.Template != "":
 		t := template(s.Template)
-		return t == nil || t.Under(s).pools(template, depth+1, yield)
+		return t == nil || t.Under(s).walkPools(template, depth+1, yield)
 	}
 	_, children := s.Kind()
 	for i := range children {
-		if !children[i].pools(template, depth+1, yield) {
+		if !children[i].walkPools(template, depth+1, yield) {
 			return false
 		}
 	}
 	if s.LastResort != nil && s.LastResort.Mode == "" {
-		return s.LastResort.Steering.pools(template, depth+1, yield)
+		return s.LastResort.Steering.walkPools(template, depth+1, yield)
 	}
 	return true
 }
 
 // Fences reports whether any branch of a tree or of its templates sets Fence.
-func (s *State) Fences(t *Steering) bool { return t.fences(s.Template, 1) }
+func (s *State) Fences(t *Steering) bool { return t.hasFence(s.Template, 1) }
 
-func (s *Steering) fences(template func(string) *Steering, depth int) bool {
+func (s *Steering) hasFence(template func(string) *Steering, depth int) bool {
 	if s.Fence || depth > MaxDepth {
 		return true
 	}
 	if s.Template != "" {
 		t := template(s.Template)
-		return t != nil && t.fences(template, depth+1)
+		return t != nil && t.hasFence(template, depth+1)
 	}
 	_, children := s.Kind()
 	for i := range children {
-		if children[i].fences(template, depth+1) {
+		if children[i].hasFence(template, depth+1) {
 			return true
 		}
 	}
@@ -136,7 +136,7 @@ func (s *Steering) fences(template func(string) *Steering, depth int) bool {
 }
 
 // usesSteeringLevel reports whether the document has a setting that needs FeatureSteering.
-func (c *Config) steers() bool {
+func (c *Config) usesSteeringLevel() bool {
 	for i := range c.Regions {
 		if c.Regions[i].Capacity != nil {
 			return true
@@ -149,22 +149,22 @@ func (c *Config) steers() bool {
 	}
 	for i := range c.Services {
 		s := &c.Services[i]
-		if !s.TTLRange().Fixed() || s.Sticky != nil || s.Answers != 0 || s.LastResort.steers() || s.Steer.steers() {
+		if !s.TTLRange().Fixed() || s.Sticky != nil || s.Answers != 0 || s.LastResort.usesSteeringLevel() || s.Steer.usesSteeringLevel() {
 			return true
 		}
 	}
 	return false
 }
 
-func (r *LastResort) steers() bool { return r != nil && r.Mode != ResortAll }
+func (r *LastResort) usesSteeringLevel() bool { return r != nil && r.Mode != ResortAll }
 
-func (s *Steering) steers() bool {
+func (s *Steering) usesSteeringLevel() bool {
 	if s.Template != "" || s.Latency != nil || s.Geo != nil || s.LastResort != nil {
 		return true
 	}
 	_, children := s.Kind()
 	for i := range children {
-		if children[i].steers() {
+		if children[i].usesSteeringLevel() {
 			return true
 		}
 	}

@@ -78,7 +78,7 @@ func (c *SignalCheck) withDefaults() *SignalCheck {
 	return &d
 }
 
-func (c *SignalCheck) text() string { return c.Name }
+func (c *SignalCheck) summary() string { return c.Name }
 
 func (c *SignalCheck) validate(at, _ string, p *Problems) {
 	if err := CheckLabel(c.Name); err != nil {

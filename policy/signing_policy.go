@@ -128,8 +128,8 @@ func (s *SigningPolicy) validate(at string, p *Problems) {
 	}
 	parent := s.ParentOrDefault()
 	within("/parent/checkEvery", parent.CheckEvery, 100*time.Millisecond, day)
-	signingAddresses(p, at+"/otherSigners", s.OtherSigners)
-	signingAddresses(p, at+"/parent/servers", parent.Servers)
+	validateSigningAddresses(p, at+"/otherSigners", s.OtherSigners)
+	validateSigningAddresses(p, at+"/parent/servers", parent.Servers)
 	if _, err := SigningAddress(parent.Resolver); err != nil && parent.Resolver != "" {
 		p.Add(at+"/parent/resolver", "%v", err)
 	}
@@ -138,7 +138,7 @@ func (s *SigningPolicy) validate(at string, p *Problems) {
 	}
 }
 
-func signingAddresses(p *Problems, at string, list []string) {
+func validateSigningAddresses(p *Problems, at string, list []string) {
 	if len(list) > MaxParentServers {
 		p.Add(at, "too many servers (%d); the limit is %d", len(list), MaxParentServers)
 	}

@@ -50,7 +50,7 @@ func LagText(lag Duration) string {
 }
 
 // requiredRole returns the monitor's role setting, or "" if it does not observe database roles.
-func (m *Monitor) wanted() string {
+func (m *Monitor) requiredRole() string {
 	for _, c := range []*DatabaseCheck{m.Postgres, m.MySQL} {
 		if c != nil {
 			return c.Role
@@ -71,10 +71,10 @@ func (m *Monitor) wanted() string {
 }
 
 // SeesRoles reports whether the monitor observes the role of a database server.
-func (m *Monitor) SeesRoles() bool { return m.wanted() != "" }
+func (m *Monitor) SeesRoles() bool { return m.requiredRole() != "" }
 
 // WantsPrimary reports whether the monitor counts only a primary as up.
-func (m *Monitor) WantsPrimary() bool { return m.wanted() == RolePrimary }
+func (m *Monitor) WantsPrimary() bool { return m.requiredRole() == RolePrimary }
 
 // The grounds on which a server is chosen as the primary.
 const (
@@ -132,19 +132,21 @@ func Foremost(claims []Standing, holder int) (chosen int, by string) {
 
 // usesRolesLevel reports whether a service, template or pool has a setting for database roles, which needs
 // FeatureRoles.
-func (c *Config) roles() bool {
-	return slices.ContainsFunc(c.Services, func(s Service) bool { return s.Steer.roles() || s.LastResort != nil && s.LastResort.roles() }) ||
-		slices.ContainsFunc(c.Templates, func(t Template) bool { return t.Steer.roles() }) ||
+func (c *Config) usesRolesLevel() bool {
+	return slices.ContainsFunc(c.Services, func(s Service) bool {
+		return s.Steer.usesRolesLevel() || s.LastResort != nil && s.LastResort.usesRolesLevel()
+	}) ||
+		slices.ContainsFunc(c.Templates, func(t Template) bool { return t.Steer.usesRolesLevel() }) ||
 		slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.OnDrain != "" || o.Switchover != nil })
 }
 
-func (s *Steering) roles() bool {
-	if s.Role != "" || s.LastResort != nil && s.LastResort.roles() {
+func (s *Steering) usesRolesLevel() bool {
+	if s.Role != "" || s.LastResort != nil && s.LastResort.usesRolesLevel() {
 		return true
 	}
 	_, children := s.Kind()
 	for i := range children {
-		if children[i].roles() {
+		if children[i].usesRolesLevel() {
 			return true
 		}
 	}

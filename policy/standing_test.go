@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestForemost(t *testing.T) {
+func TestChoosePrimary(t *testing.T) {
 	for name, c := range map[string]struct {
 		claims []Standing
 		holder int
@@ -34,7 +34,7 @@ func TestForemost(t *testing.T) {
 
 // Each scenario is a sequence of "observations = expected primary". NAME:TERM is a server that claims to be the
 // primary, in capitals if a manager confirms it. The prefix "x" marks a server that is down, and "r" a replica.
-func TestSettlePrimary(t *testing.T) {
+func TestPrimaryThroughFailovers(t *testing.T) {
 	s := NewState()
 	s.Monitors.Set("m", Object[Monitor]{Spec: Monitor{Name: "m", Postgres: &DatabaseCheck{Role: RoleObserve}}})
 	pool := Pool{Name: "db", Monitor: "m", Endpoints: []Endpoint{{Name: "a"}, {Name: "b"}, {Name: "c"}}}
@@ -101,7 +101,7 @@ func TestSettlePrimary(t *testing.T) {
 }
 
 func TestReportWithRoles(t *testing.T) {
-	r := some()
+	r := fullReport()
 	r.Roles = true
 	r.Opinions[0].Roles, r.Opinions[0].Standing, r.Opinions[0].Lag = true, Standing{Role: RoleReplica, Lagging: true, Term: 1 << 40, Cluster: 1 << 63}, Duration(1500*time.Millisecond)
 	r.Opinions[2].Roles, r.Opinions[2].Standing, r.Opinions[2].Lag = true, Standing{Role: RolePrimary, Decided: true}, LagUnknown
@@ -117,7 +117,7 @@ func TestReportWithRoles(t *testing.T) {
 		t.Errorf("cut short: %v", err)
 	}
 	bad := slices.Clone(b)
-	bad[len(b)-standingOctets] = 9 // there are three opinions
+	bad[len(b)-replicationSize] = 9 // there are three opinions
 	if err := got.UnmarshalBinary(bad); KindOf(err) != Invalid {
 		t.Errorf("the role of no opinion: %v", err)
 	}

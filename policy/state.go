@@ -147,13 +147,13 @@ func NewState() *State {
 		}),
 		IDs: NewTree(hashID), Staged: NewTree(hashStaged), Latencies: NewTree(hashLatency), Audit: NewTree(hashAudit), Arrivals: NewTree(hashArrival),
 
-		Requests: decisionTree[Outcome](), Updates: decisionTree[UpdateAnswer](), Controls: decisionTree[Control](), Drafts: decisionTree[Draft](),
-		Drills: decisionTree[Drill](), Handovers: decisionTree[Handover](), Fetched: decisionTree[Fetched](),
+		Requests: newDecisionTree[Outcome](), Updates: newDecisionTree[UpdateAnswer](), Controls: newDecisionTree[Control](), Drafts: newDecisionTree[Draft](),
+		Drills: newDecisionTree[Drill](), Handovers: newDecisionTree[Handover](), Fetched: newDecisionTree[Fetched](),
 	}
 	for _, t := range Tables {
-		t.start(s)
+		t.initTree(s)
 	}
-	s.Services.keep = func(o *Object[Service]) { o.Spec.share() }
+	s.Services.intern = func(o *Object[Service]) { o.Spec.internBranches() }
 	s.Services.mark = func(o *Object[Service]) bool { return len(o.Spec.Owners()) > 1 }
 	s.Pools.mark = func(o *Object[Pool]) bool {
 		return slices.ContainsFunc(o.Spec.Endpoints, func(e Endpoint) bool { return e.Flattens() })
@@ -184,7 +184,7 @@ func (s *State) Hash() uint64 {
 func (s *State) Config() *Config {
 	c := new(Config)
 	for _, k := range ObjectKinds {
-		k.show(s, c)
+		k.copyToConfig(s, c)
 	}
 	return c
 }
@@ -204,7 +204,7 @@ func EndpointID(pool, endpoint string) string { return "endpoint/" + pool + "/" 
 
 // Flattening iterates in order over the pools that have an endpoint with resolve: flatten. The caller must not modify
 // them.
-func (s *State) Flattening(yield func(name string, o *Object[Pool]) bool) { s.Pools.markedRefs(yield) }
+func (s *State) Flattening(yield func(name string, o *Object[Pool]) bool) { s.Pools.MarkedRefs(yield) }
 
 // SteeredBy returns the ID of the service that steers each of the names. Names that are not steered are left out.
 func (s *State) SteeredBy(names ...Name) map[Name]string {
@@ -215,7 +215,7 @@ func (s *State) SteeredBy(names ...Name) map[Name]string {
 			by[n] = id
 		}
 	}
-	for id, o := range s.Services.markedRefs { // only services with several names are marked
+	for id, o := range s.Services.MarkedRefs { // only services with several names are marked
 		for _, n := range o.Spec.Names {
 			if wanted[n] {
 				by[n] = id
@@ -256,8 +256,8 @@ func CheckKey(id string, revision uint64) uint64 {
 }
 
 // CheckID returns the ID of the check of an endpoint by the named monitor.
-func CheckID(pool *Pool, e *Endpoint, monitor string) string {
-	return pool.Name + "/" + e.Name + "@" + monitor
+func CheckID(pool *Pool, e *Endpoint, monitorName string) string {
+	return pool.Name + "/" + e.Name + "@" + monitorName
 }
 
 // Checks returns all checks, sorted by ID. Callers can cache the list until ConfigRevision changes.
@@ -332,7 +332,7 @@ func (c Check) revision() uint64 {
 		text += " inverted"
 	}
 	for _, k := range m.kinds() {
-		if k.feature > 1 { // the three original kinds keep their original hash
+		if k.level > 1 { // the three original kinds keep their original hash
 			text += " " + k.key + " " + jsonOf(k.spec)
 		}
 	}

@@ -122,7 +122,7 @@ func (s *Steering) Kind() (kind string, children []Branch) {
 }
 
 // branchKindNames lists the kinds of branch for messages: "pool, template, ... and geo".
-func kindNames() string {
+func branchKindNames() string {
 	var names []string
 	for _, k := range new(Steering).kinds() {
 		names = append(names, k.name)

@@ -39,7 +39,7 @@ func Param(params []byte, key uint16) ([]byte, bool) {
 func DataName(wire []byte) Name {
 	b := make([]byte, len(wire))
 	for i, c := range wire {
-		b[i] = lower(c)
+		b[i] = toLower(c)
 	}
 	return Name(b)
 }

@@ -63,7 +63,7 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []Monito
 		p.Add(at+"/onDrain", "unknown onDrain value %q; use %s, %s or %s", o.OnDrain, DrainWait, DrainSwitchover, DrainRefuse)
 		return
 	}
-	if o.OnDrain != "" && !o.seen(monitors, list, (*Monitor).SeesRoles) {
+	if o.OnDrain != "" && !o.allMonitoredBy(monitors, list, (*Monitor).SeesRoles) {
 		p.Add(at+"/onDrain", "onDrain applies to the primary, but no monitor of pool %q detects roles; set role: observe (postgres, mysql, redis) or roles (http, https) on its monitor", o.Name)
 	}
 	w := o.Switchover
@@ -81,7 +81,7 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []Monito
 		p.Add(at, "switchover needs exactly one of patroni or webhook")
 	case w.Webhook != nil:
 		w.Webhook.validate(at+"/webhook", p)
-	case !o.seen(monitors, list, func(m *Monitor) bool { return m.HTTP != nil || m.HTTPS != nil }):
+	case !o.allMonitoredBy(monitors, list, func(m *Monitor) bool { return m.HTTP != nil || m.HTTPS != nil }):
 		p.Add(at+"/patroni", "calls to Patroni use the settings of the pool's http or https monitor, but pool %q has none; add one with roles: {primary: /primary, replica: /replica}", o.Name)
 	case w.Patroni.Port != 0:
 		port(p, at+"/patroni/port", w.Patroni.Port)
@@ -92,13 +92,13 @@ func (o *Pool) validateOnDrain(at string, monitors map[string]int, list []Monito
 }
 
 // allMonitoredBy reports whether every endpoint has a monitor for which match returns true.
-func (o *Pool) seen(monitors map[string]int, list []Monitor, kind func(*Monitor) bool) bool {
+func (o *Pool) allMonitoredBy(monitors map[string]int, list []Monitor, match func(*Monitor) bool) bool {
 	for i := range o.Endpoints {
 		names, _ := o.SetOf(&o.Endpoints[i]).Names()
 		has := false
 		for _, name := range names {
 			if at, ok := monitors[name]; ok {
-				has = has || kind(&list[at])
+				has = has || match(&list[at])
 			}
 		}
 		if !has {

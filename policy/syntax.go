@@ -11,8 +11,8 @@ import (
 //
 // Libraries decide whether a regular expression, a URL or a cron schedule is valid, and another version may decide
 // otherwise. Their problems get the code message.Syntax, so that change.Apply can leave them to the proposing node.
-func (p *Problems) addSyntax(pointer, format string, args ...any) {
-	p.addCoded(message.Syntax, pointer, format, args...)
+func (p *Problems) AddSyntax(pointer, format string, args ...any) {
+	p.AddCoded(message.Syntax, pointer, format, args...)
 }
 
 // SyntaxProblems returns the problems in err that libraries have found.

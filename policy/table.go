@@ -14,7 +14,7 @@ type Table interface {
 	// Read decodes an entry from JSON and stores it.
 	Read(s *State, key string, value []byte) error
 
-	start(s *State)
+	initTree(s *State)
 	copy(from, to *State)
 	sum(s *State) uint64
 }
@@ -70,7 +70,7 @@ var Tables = func() (list []Table) {
 const zonesNumber = 2
 
 // originalTables is the number of tables in the first version of State.
-const firstTables = 16
+const originalTables = 16
 
 // table implements Table. The tag marks its entries in an encoded state, and the number salts its part of the state
 // hash. Neither may ever be reused for another table. A new table takes the next number.
@@ -97,9 +97,9 @@ func (t table[V]) Read(s *State, key string, value []byte) error {
 	return nil
 }
 
-func (t table[V]) start(s *State) {
+func (t table[V]) initTree(s *State) {
 	if *t.tree(s) == nil { // NewState has already created the trees with custom hash functions
-		*t.tree(s) = jsonTree[V]()
+		*t.tree(s) = newJSONTree[V]()
 	}
 }
 
@@ -113,7 +113,7 @@ func tableSum(number uint64, tree interface {
 	Len() int
 	Sum() uint64
 }) uint64 {
-	if number > firstTables && tree.Len() == 0 {
+	if number > originalTables && tree.Len() == 0 {
 		return 0
 	}
 	return mix(tree.Sum() + number*0x9e3779b97f4a7c15)
@@ -126,7 +126,7 @@ func (t *Tree[V]) Touched(earlier *Tree[V]) []string {
 	}
 	keys, ok := t.Since(earlier)
 	if !ok {
-		return t.differing(earlier)
+		return t.diffKeys(earlier)
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)

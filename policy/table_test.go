@@ -6,7 +6,7 @@ import (
 )
 
 // If two tables had the same number, swapping their contents would not change the state hash.
-func TestTablesHaveNumbersOfTheirOwn(t *testing.T) {
+func TestTableNumbersAreUnique(t *testing.T) {
 	seen := map[uint64]bool{zonesNumber: true}
 	for _, table := range Tables {
 		n := reflect.ValueOf(table).FieldByName("number").Uint()

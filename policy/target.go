@@ -78,7 +78,7 @@ func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] {
 	return func(yield func(*Pool, *Endpoint) bool) {
 		if t.Kind == "pool" || t.Kind == "endpoint" {
 			if o, ok := s.Pools.Get(t.Name); ok {
-				s.covered(t, &o.Spec, nil, yield)
+				s.yieldCovered(t, &o.Spec, nil, yield)
 			}
 			return
 		}
@@ -106,7 +106,7 @@ func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] {
 			regions[name] = &o.Spec
 		}
 		for _, o := range s.Pools.Refs {
-			if !s.covered(t, &o.Spec, regions, yield) {
+			if !s.yieldCovered(t, &o.Spec, regions, yield) {
 				return
 			}
 		}
@@ -115,7 +115,7 @@ func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] {
 
 // yieldCovered calls yield for the pool's endpoints in a target, until yield returns false. regions, if not nil, caches
 // the state's regions by name.
-func (s *State) covered(t Target, pool *Pool, regions map[string]*Region, yield func(*Pool, *Endpoint) bool) bool {
+func (s *State) yieldCovered(t Target, pool *Pool, regions map[string]*Region, yield func(*Pool, *Endpoint) bool) bool {
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
 		region := regions[e.RegionOr(pool)]

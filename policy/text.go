@@ -11,14 +11,14 @@ import (
 )
 
 // sniffSize is how many bytes are inspected to detect the encoding and line endings.
-const textPeek = 4096
+const sniffSize = 4096
 
 // ReadText returns a reader that converts r to UTF-8 without a byte-order mark. It detects UTF-16 by its byte-order
 // mark, or by zero bytes, which Meridian's inputs do not otherwise contain. If the text has carriage returns but no
 // line feeds, it converts them to line feeds.
 func ReadText(r io.Reader) io.Reader {
-	b := bufio.NewReaderSize(r, textPeek)
-	head, _ := b.Peek(textPeek) // a later Read returns the same error
+	b := bufio.NewReaderSize(r, sniffSize)
+	head, _ := b.Peek(sniffSize) // a later Read returns the same error
 	var wide encoding.Encoding
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe")), len(head) > 1 && head[0] != 0 && head[1] == 0:
@@ -27,13 +27,13 @@ func ReadText(r io.Reader) io.Reader {
 		wide = unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
 	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
 		_, _ = b.Discard(3) // cannot fail: the bytes were just peeked
-		return lineFeeds(b, head)
+		return fixLineEndings(b, head)
 	default:
-		return lineFeeds(b, head)
+		return fixLineEndings(b, head)
 	}
-	b = bufio.NewReaderSize(transform.NewReader(b, wide.NewDecoder()), textPeek)
-	head, _ = b.Peek(textPeek)
-	return lineFeeds(b, head)
+	b = bufio.NewReaderSize(transform.NewReader(b, wide.NewDecoder()), sniffSize)
+	head, _ = b.Peek(sniffSize)
+	return fixLineEndings(b, head)
 }
 
 // PlainText is like ReadText, for text that is already in memory.
@@ -46,17 +46,17 @@ func PlainText(data []byte) []byte {
 }
 
 // fixLineEndings wraps r in a crToLFReader if head has carriage returns but no line feeds.
-func lineFeeds(r *bufio.Reader, head []byte) io.Reader {
+func fixLineEndings(r *bufio.Reader, head []byte) io.Reader {
 	if bytes.IndexByte(head, '\r') < 0 || bytes.IndexByte(head, '\n') >= 0 {
 		return r
 	}
-	return &returns{r}
+	return &crToLFReader{r}
 }
 
 // crToLFReader replaces carriage returns with line feeds.
-type returns struct{ r io.Reader }
+type crToLFReader struct{ r io.Reader }
 
-func (r *returns) Read(p []byte) (int, error) {
+func (r *crToLFReader) Read(p []byte) (int, error) {
 	n, err := r.r.Read(p)
 	for i, c := range p[:n] {
 		if c == '\r' {

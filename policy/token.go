@@ -20,10 +20,10 @@ var Roles = []string{RoleNode, RoleViewer, RoleOperator, RoleEditor, RoleAdmin}
 
 // Limits on tokens.
 const (
-	MaxTokens     = 1000
-	MinTokenLife  = Duration(time.Minute)
-	MaxTokenLife  = Duration(10 * 365 * 24 * time.Hour)
-	forgetExpired = Duration(30 * 24 * time.Hour) // how long an expired token stays listed
+	MaxTokens             = 1000
+	MinTokenLife          = Duration(time.Minute)
+	MaxTokenLife          = Duration(10 * 365 * 24 * time.Hour)
+	expiredTokenRetention = Duration(30 * 24 * time.Hour) // how long an expired token stays listed
 )
 
 // Token is an API credential. Only a hash of its 256 random bits is kept.
@@ -43,7 +43,7 @@ func (t Token) Expired(clock int64) bool { return t.ExpiresAt != 0 && clock >= t
 
 // Forgotten reports whether the token expired so long ago that it is no longer listed.
 func (t Token) Forgotten(clock int64) bool {
-	return t.ExpiresAt != 0 && clock-t.ExpiresAt >= int64(forgetExpired)
+	return t.ExpiresAt != 0 && clock-t.ExpiresAt >= int64(expiredTokenRetention)
 }
 
 // Joins reports whether nodes and agents may join the cluster with the token.

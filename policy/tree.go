@@ -15,27 +15,27 @@ import (
 // A published Tree is frozen: any goroutine may read or copy it, and none may call Set or Delete on it. Copying writes
 // a mark into the source that only Set and Delete read, so a mutex serializes copies.
 type Tree[V any] struct {
-	copying *sync.Mutex
-	m       btree.Map[string, entry]
-	sum     uint64
-	hash    func(key string, v V) uint64
-	keep    func(v *V)      // optional; see InternWith
-	mark    func(v *V) bool // optional; see MarkWith
-	marked  btree.Map[string, entry]
-	last    *touch
-	older   *touch // the newest entry of the previous segment of the change log
+	copyMu *sync.Mutex
+	m      btree.Map[string, entry]
+	sum    uint64
+	hash   func(key string, v V) uint64
+	intern func(v *V)      // optional; see InternWith
+	mark   func(v *V) bool // optional; see MarkWith
+	marked btree.Map[string, entry]
+	last   *logEntry
+	older  *logEntry // the newest entry of the previous segment of the change log
 }
 
 // logEntry records a key that was set or deleted, in a linked list from newest to oldest. The list is cut every
 // maxLogLength entries, so that it does not retain every key forever. The tree also keeps the segment before the last
 // cut, so that the latest maxLogLength changes are always available.
-type touch struct {
-	key    string
-	before *touch
-	depth  int
+type logEntry struct {
+	key   string
+	prev  *logEntry
+	depth int
 }
 
-const maxTouches = 4096
+const maxLogLength = 4096
 
 // entry wraps a pointer to a value, to hide the value's methods from the B-tree. The B-tree calls a value's Copy
 // method, which a zone has, whenever it copies the node that holds it. Unchanged values would then lose their identity.
@@ -46,14 +46,14 @@ type entry struct{ v any }
 
 // NewTree returns an empty tree that hashes its entries with hash.
 func NewTree[V any](hash func(key string, v V) uint64) *Tree[V] {
-	return &Tree[V]{copying: new(sync.Mutex), hash: hash, last: new(touch)}
+	return &Tree[V]{copyMu: new(sync.Mutex), hash: hash, last: new(logEntry)}
 }
 
 // Copy returns a tree with the same content that may be modified. It takes constant time.
 func (t *Tree[V]) Copy() *Tree[V] {
-	t.copying.Lock()
-	defer t.copying.Unlock()
-	return &Tree[V]{copying: new(sync.Mutex), m: *t.m.IsoCopy(), sum: t.sum, hash: t.hash, keep: t.keep, mark: t.mark, marked: *t.marked.IsoCopy(), last: t.last, older: t.older}
+	t.copyMu.Lock()
+	defer t.copyMu.Unlock()
+	return &Tree[V]{copyMu: new(sync.Mutex), m: *t.m.IsoCopy(), sum: t.sum, hash: t.hash, intern: t.intern, mark: t.mark, marked: *t.marked.IsoCopy(), last: t.last, older: t.older}
 }
 
 // Get returns the value for a key, and whether there is one.
@@ -77,22 +77,22 @@ func (t *Tree[V]) Has(key string) bool { _, ok := t.m.Get(key); return ok }
 
 // Set adds or replaces an entry.
 func (t *Tree[V]) Set(key string, v V) {
-	kept := t.kept(v)
-	t.set(key, kept, t.hash(key, *kept))
+	kept := t.Prepare(v)
+	t.SetPrepared(key, kept, t.hash(key, *kept))
 }
 
 // Prepare returns v in the form that the tree stores, for SetPrepared. Hash the result and not v: equal values may be
 // encoded differently, as 0 and -0 are.
-func (t *Tree[V]) kept(v V) *V {
-	if t.keep != nil {
-		t.keep(&v)
+func (t *Tree[V]) Prepare(v V) *V {
+	if t.intern != nil {
+		t.intern(&v)
 	}
 	return &v
 }
 
 // SetPrepared is like Set, for a caller that has already hashed the value. v must come from Prepare, and hash must
 // equal the result of the tree's hash function.
-func (t *Tree[V]) set(key string, v *V, hash uint64) {
+func (t *Tree[V]) SetPrepared(key string, v *V, hash uint64) {
 	if old, ok := t.m.Set(key, entry{v}); ok {
 		t.sum -= t.hash(key, *old.v.(*V))
 		t.marked.Delete(key)
@@ -101,14 +101,14 @@ func (t *Tree[V]) set(key string, v *V, hash uint64) {
 		t.marked.Set(key, entry{v})
 	}
 	t.sum += hash
-	t.touch(key)
+	t.logChange(key)
 }
 
 // logChange records that a key was set or deleted.
-func (t *Tree[V]) touch(key string) {
-	next := &touch{key: key, before: t.last, depth: t.last.depth + 1}
-	if next.depth == maxTouches {
-		t.older, next.before, next.depth = t.last, nil, 0
+func (t *Tree[V]) logChange(key string) {
+	next := &logEntry{key: key, prev: t.last, depth: t.last.depth + 1}
+	if next.depth == maxLogLength {
+		t.older, next.prev, next.depth = t.last, nil, 0
 	}
 	t.last = next
 }
@@ -116,8 +116,8 @@ func (t *Tree[V]) touch(key string) {
 // Since returns the keys that were set or deleted since an earlier copy, possibly with duplicates. ok is false if the
 // trees are unrelated, or if the change log does not reach back that far.
 func (t *Tree[V]) Since(earlier *Tree[V]) (keys []string, ok bool) {
-	for _, at := range []*touch{t.last, t.older} {
-		for ; at != nil; at = at.before {
+	for _, at := range []*logEntry{t.last, t.older} {
+		for ; at != nil; at = at.prev {
 			if at == earlier.last {
 				return keys, true
 			}
@@ -133,7 +133,7 @@ func (t *Tree[V]) Delete(key string) bool {
 	if ok {
 		t.sum -= t.hash(key, *old.v.(*V))
 		t.marked.Delete(key)
-		t.touch(key)
+		t.logChange(key)
 	}
 	return ok
 }
@@ -161,12 +161,12 @@ func (t *Tree[V]) Refs(yield func(key string, v *V) bool) {
 
 // MarkedRefs is like Refs, but visits only the entries that the function given to MarkWith selects. It does not scan
 // the others.
-func (t *Tree[V]) markedRefs(yield func(key string, v *V) bool) {
+func (t *Tree[V]) MarkedRefs(yield func(key string, v *V) bool) {
 	t.marked.Scan(func(key string, e entry) bool { return yield(key, e.v.(*V)) })
 }
 
 // diffKeys returns the sorted keys whose values the two trees do not share.
-func (t *Tree[V]) differing(other *Tree[V]) (keys []string) {
+func (t *Tree[V]) diffKeys(other *Tree[V]) (keys []string) {
 	a, b := t.m.Iter(), other.m.Iter()
 	for inA, inB := a.First(), b.First(); inA || inB; {
 		switch {
@@ -188,10 +188,10 @@ func (t *Tree[V]) differing(other *Tree[V]) (keys []string) {
 
 // Compact halves the memory of a tree that was filled in order. Each split leaves a node with an array that is
 // half unused. Writing to a copy of the tree moves each node to an array of its own size.
-func (t *Tree[V]) Compact() { t.compactFrom("") }
+func (t *Tree[V]) Compact() { t.CompactFrom("") }
 
 // CompactFrom is like Compact, but only for the entries from key on.
-func (t *Tree[V]) compactFrom(key string) {
+func (t *Tree[V]) CompactFrom(key string) {
 	t.m = *t.m.IsoCopy()
 	t.m.AscendMut(key, func(string, entry) bool { return true })
 }
@@ -248,4 +248,4 @@ func hashID(key string, id uint32) uint64 {
 }
 
 // newJSONTree returns an empty tree that hashes its values as JSON.
-func jsonTree[V any]() *Tree[V] { return NewTree(hashJSON[V]) }
+func newJSONTree[V any]() *Tree[V] { return NewTree(hashJSON[V]) }

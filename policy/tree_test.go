@@ -22,7 +22,7 @@ func TestTreeAgainstMap(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		key := rapid.Custom(func(t *rapid.T) string { return fmt.Sprintf("k%03d", rapid.IntRange(0, 300).Draw(t, "key")) })
-		versions := []version{{jsonTree[int](), map[string]int{}}}
+		versions := []version{{newJSONTree[int](), map[string]int{}}}
 		now := func() *version { return &versions[len(versions)-1] }
 		t.Repeat(map[string]func(*rapid.T){
 			"set": func(t *rapid.T) {
@@ -50,7 +50,7 @@ func TestTreeAgainstMap(t *testing.T) {
 					if got := contents(v.tree); !maps.Equal(got, v.want) || v.tree.Len() != len(v.want) {
 						t.Fatalf("version %d of %d holds %v, want %v", i, len(versions), got, v.want)
 					}
-					fresh := jsonTree[int]()
+					fresh := newJSONTree[int]()
 					for _, k := range slices.Backward(slices.Sorted(maps.Keys(v.want))) {
 						fresh.Set(k, v.want[k])
 					}
@@ -72,10 +72,10 @@ func TestTreeAgainstMap(t *testing.T) {
 }
 
 // The sum depends on the keys, the values and their pairing. Comparing states (I-15) relies on that.
-func TestTreeSumTellsApart(t *testing.T) {
+func TestTreeSumDistinguishesContents(t *testing.T) {
 	sums := map[uint64]string{}
 	for _, pairs := range [][]string{{}, {"a=1"}, {"a=2"}, {"b=1"}, {"a=1", "b=2"}, {"a=2", "b=1"}, {"a=1", "b=1"}, {"ab=1"}, {"a=1", "c=1"}} {
-		tree := jsonTree[string]()
+		tree := newJSONTree[string]()
 		for _, p := range pairs {
 			tree.Set(p[:len(p)-2], p[len(p)-1:])
 		}
@@ -88,7 +88,7 @@ func TestTreeSumTellsApart(t *testing.T) {
 
 // Readers use a frozen tree while copies of it are made and modified. Run it with -race.
 func TestTreeCopyConcurrent(t *testing.T) {
-	frozen := jsonTree[int]()
+	frozen := newJSONTree[int]()
 	for i := range 2000 {
 		frozen.Set(fmt.Sprintf("k%05d", i), i)
 	}
@@ -162,11 +162,11 @@ func TestTreeSince(t *testing.T) {
 	for i := range 20 {
 		before := tree.Copy()
 		after := before.Copy()
-		for k := range maxTouches {
+		for k := range maxLogLength {
 			after.Set(strconv.Itoa(k), k)
 		}
 		keys, ok := after.Since(before)
-		if !ok || len(keys) != maxTouches || keys[0] != strconv.Itoa(maxTouches-1) || keys[maxTouches-1] != "0" {
+		if !ok || len(keys) != maxLogLength || keys[0] != strconv.Itoa(maxLogLength-1) || keys[maxLogLength-1] != "0" {
 			t.Fatalf("%d: %d keys, %v", i, len(keys), ok)
 		}
 		tree = after

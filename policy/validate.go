@@ -56,19 +56,19 @@ func (c *Config) validate(level int, p *Problems) {
 		c.Providers[i].validate(fmt.Sprintf("/providers/%d", i), c.Regions, p)
 	}
 	for i := range c.Monitors {
-		c.Monitors[i].validate(fmt.Sprintf("/monitors/%d", i), p)
+		c.Monitors[i].Validate(fmt.Sprintf("/monitors/%d", i), p)
 	}
 	for i := range c.Pools {
 		c.Pools[i].validate(fmt.Sprintf("/pools/%d", i), regions, monitors, c.Regions, c.Monitors, p)
 	}
-	c.targetRates(monitors, p)
+	c.validateProbeRates(monitors, p)
 	owners := map[Name]string{}
-	trees := newTrees(c, pools, monitors, p)
+	trees := newTreeValidator(c, pools, monitors, p)
 	for i := range c.Services {
 		at := fmt.Sprintf("/services/%d", i)
 		s := &c.Services[i]
-		trees.service(at, s)
-		trees.aliasAlone(at, s)
+		trees.validateService(at, s)
+		trees.validateCNAMEs(at, s)
 		for _, n := range s.Owners() {
 			if other, ok := owners[n]; ok {
 				p.Add(at, "%s is steered twice: by %s and by service %s", n, other, s.ID())
@@ -171,7 +171,7 @@ func between(p *Problems, at, what string, v, low, high Duration) {
 }
 
 // Validate adds the monitor's problems to p, under the JSON pointer at.
-func (m *Monitor) validate(at string, p *Problems) {
+func (m *Monitor) Validate(at string, p *Problems) {
 	m.validateKind(at, p)
 	between(p, at+"/holdDown", "a hold-down", m.HoldDown, 0, Duration(24*time.Hour))
 	between(p, at+"/ramp", "a ramp", m.Ramp, 0, Duration(24*time.Hour))

@@ -10,21 +10,21 @@ import (
 )
 
 func (c *DatabaseCheck) validate(at, _ string, p *Problems) {
-	portOr(p, at, c.Port)
+	validateOptionalPort(p, at, c.Port)
 	if c.User == "" {
 		p.Add(at+"/user", "a user name is required")
 	}
 	line(p, at+"/user", "the user", c.User, maxName)
 	line(p, at+"/database", "the database", c.Database, maxName)
-	session(p, at, c.TLS, c.SNI, c.TLSTrust)
-	role(p, at, c.Role, c.MaxLag)
+	validateDatabaseTLS(p, at, c.TLS, c.SNI, c.TLSTrust)
+	validateRole(p, at, c.Role, c.MaxLag)
 }
 
 func (c *RedisCheck) validate(at, _ string, p *Problems) {
-	portOr(p, at, c.Port)
-	login(p, at, c.User, c.Password)
-	session(p, at, c.TLS, c.SNI, c.TLSTrust)
-	role(p, at, c.Role, c.MaxLag)
+	validateOptionalPort(p, at, c.Port)
+	validateLogin(p, at, c.User, c.Password)
+	validateDatabaseTLS(p, at, c.TLS, c.SNI, c.TLSTrust)
+	validateRole(p, at, c.Role, c.MaxLag)
 	if c.Sentinels != nil {
 		c.Sentinels.validate(at+"/sentinels", c, p)
 	}
@@ -43,7 +43,7 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *Problems) {
 	}
 	seen := map[string]bool{}
 	for i, a := range s.Addresses {
-		host, port, err := sentinelPlace(a)
+		host, port, err := parseSentinelAddress(a)
 		place := fmt.Sprintf("%s:%d", host, port)
 		if strings.Contains(host, ":") {
 			place = fmt.Sprintf("[%s]:%d", host, port)
@@ -55,13 +55,13 @@ func (s *Sentinels) validate(at string, c *RedisCheck, p *Problems) {
 		}
 		seen[place] = true
 	}
-	login(p, at, s.User, s.Password)
+	validateLogin(p, at, s.User, s.Password)
 	d := c.withDefaults().Sentinels
-	session(p, at, d.TLS, "", s.TLSTrust)
+	validateDatabaseTLS(p, at, d.TLS, "", s.TLSTrust)
 }
 
 // validateLogin checks an optional user name and its password.
-func login(p *Problems, at, user string, password *SecretRef) {
+func validateLogin(p *Problems, at, user string, password *SecretRef) {
 	line(p, at+"/user", "the user", user, maxName)
 	if user != "" && password == nil {
 		p.Add(at+"/user", "a user needs a password; set password: {secret: NAME}")
@@ -69,21 +69,21 @@ func login(p *Problems, at, user string, password *SecretRef) {
 }
 
 // validateDatabaseTLS checks the TLS settings that all database monitors have.
-func session(p *Problems, at, tls, sni string, trust TLSTrust) {
+func validateDatabaseTLS(p *Problems, at, tls, sni string, trust TLSTrust) {
 	if tls != "" {
 		oneOf(p, at+"/tls", "tls", tls, TLSVerify, TLSRequire, TLSDisable)
 	}
-	serverName(p, at+"/sni", sni)
+	validateServerName(p, at+"/sni", sni)
 	if sni != "" && tls == TLSDisable {
 		p.Add(at+"/sni", "a server name cannot be used with tls: disable")
 	}
 	if tls == TLSDisable {
-		trust.withoutTLS(at, "leave it out, or leave out tls: disable", p)
+		trust.rejectWithoutTLS(at, "leave it out, or leave out tls: disable", p)
 	}
 }
 
 // validateRole checks the role and maxLag of a database monitor.
-func role(p *Problems, at, role string, lag Duration) {
+func validateRole(p *Problems, at, role string, lag Duration) {
 	if role != "" {
 		oneOf(p, at+"/role", "role", role, RolePrimary, RoleReplica, RoleObserve)
 	}
@@ -98,12 +98,12 @@ func role(p *Problems, at, role string, lag Duration) {
 var cqlSelect = regexp.MustCompile(`(?i)^\s*SELECT\s`)
 
 func (c *CassandraCheck) validate(at, _ string, p *Problems) {
-	portOr(p, at, c.Port)
-	login(p, at, c.User, c.Password)
+	validateOptionalPort(p, at, c.Port)
+	validateLogin(p, at, c.User, c.Password)
 	if c.Password != nil && c.User == "" {
 		p.Add(at+"/user", "a user name is required")
 	}
-	session(p, at, c.TLS, c.SNI, c.TLSTrust)
+	validateDatabaseTLS(p, at, c.TLS, c.SNI, c.TLSTrust)
 	if c.Query != "" && !cqlSelect.MatchString(c.Query) {
 		p.Add(at+"/query", "the query must be a SELECT, because probes must not change data")
 	}
@@ -119,9 +119,9 @@ func (c *CassandraCheck) validate(at, _ string, p *Problems) {
 }
 
 func (c *MongoDBCheck) validate(at, _ string, p *Problems) {
-	portOr(p, at, c.Port)
-	session(p, at, c.TLS, c.SNI, c.TLSTrust)
-	role(p, at, c.withDefaults().Role, c.MaxLag)
+	validateOptionalPort(p, at, c.Port)
+	validateDatabaseTLS(p, at, c.TLS, c.SNI, c.TLSTrust)
+	validateRole(p, at, c.withDefaults().Role, c.MaxLag)
 	if idle := Duration(15 * time.Second); c.MaxLag != 0 && c.MaxLag < idle {
 		p.Add(at+"/maxLag", "maxLag must be at least %v, not %v: an idle primary writes every 10 s, so its replicas appear to lag in between", idle, c.MaxLag)
 	}

@@ -49,33 +49,33 @@ func (c *Config) validateDrills(p *Problems) {
 		p.Add("/drillPlans", "there are %d drill plans; the limit is %d", n, MaxDrillPlans)
 	}
 	for i := range c.DrillPlans {
-		v := planChecker{c: c, p: p, at: fmt.Sprintf("/drillPlans/%d", i)}
-		v.plan(&c.DrillPlans[i])
+		v := planValidator{c: c, p: p, at: fmt.Sprintf("/drillPlans/%d", i)}
+		v.validatePlan(&c.DrillPlans[i])
 	}
 }
 
 // planValidator collects the problems of one drill plan.
-type planChecker struct {
+type planValidator struct {
 	c     *Config
 	p     *Problems
 	at    string
 	names map[string]bool // the step names seen so far
 }
 
-func (v *planChecker) plan(d *DrillPlan) {
+func (v *planValidator) validatePlan(d *DrillPlan) {
 	p, at := v.p, v.at
 	n := 0
-	for _, there := range []bool{len(d.Evacuate) > 0, d.Simulate != nil, len(d.Steps) > 0} {
-		if there {
+	for _, exists := range []bool{len(d.Evacuate) > 0, d.Simulate != nil, len(d.Steps) > 0} {
+		if exists {
 			n++
 		}
 	}
 	if n != 1 {
 		p.Add(at, "a drill plan needs exactly one of evacuate, simulate or steps; found %d", n)
 	}
-	v.targets(at+"/evacuate", d.Evacuate)
+	v.validateTargets(at+"/evacuate", d.Evacuate)
 	if m := d.Simulate; m != nil {
-		v.simulation(at+"/simulate", m)
+		v.validateSimulation(at+"/simulate", m)
 	}
 	if d.LowerTTL != nil && len(d.Evacuate) == 0 {
 		p.Add(at+"/lowerTTL", "lowerTTL applies only to evacuate; a simulated failure comes without warning, and steps use a lowerTTL step")
@@ -83,14 +83,14 @@ func (v *planChecker) plan(d *DrillPlan) {
 	if (d.Ramp != nil || d.BackOver != 0) && len(d.Evacuate) == 0 {
 		p.Add(at, "ramp and returnOver apply only to evacuate; a simulated failure is immediate, and steps use ramp (on drain) and over (on restore)")
 	}
-	v.ramp(at+"/ramp", d.Ramp)
-	v.over(at+"/returnOver", d.BackOver)
+	v.validateRamp(at+"/ramp", d.Ramp)
+	v.validateReturnTime(at+"/returnOver", d.BackOver)
 	if len(d.Steps) > 0 && d.Hold != 0 {
 		p.Add(at+"/hold", "hold applies only to evacuate and simulate; with steps, add a wait step")
 	}
-	within(p, at+"/hold", "hold", d.Hold, 0, MaxDrill)
-	within(p, at+"/expires", "expires", d.Expires, Duration(time.Minute), MaxDrill)
-	within(p, at+"/rto", "rto", d.RTO, Duration(time.Second), MaxDrill)
+	validateOptionalDuration(p, at+"/hold", "hold", d.Hold, 0, MaxDrill)
+	validateOptionalDuration(p, at+"/expires", "expires", d.Expires, Duration(time.Minute), MaxDrill)
+	validateOptionalDuration(p, at+"/rto", "rto", d.RTO, Duration(time.Second), MaxDrill)
 	if len(d.Title) > MaxComment || strings.ContainsAny(d.Title, "\r\n") {
 		p.Add(at+"/title", "the title must be one line of at most %d bytes", MaxComment)
 	}
@@ -108,16 +108,16 @@ func (v *planChecker) plan(d *DrillPlan) {
 	ValidateWindows(p, at+"/allowed", d.Allowed)
 	ValidateWindows(p, at+"/blocked", d.Blocked)
 	if s := d.Schedule; s != nil {
-		within(p, at+"/schedule/jitter", "jitter", s.Jitter, 0, MaxDrill)
+		validateOptionalDuration(p, at+"/schedule/jitter", "jitter", s.Jitter, 0, MaxDrill)
 		if sched, err := s.parse(); err != nil {
-			p.addSyntax(at+"/schedule/cron", "%v", err)
+			p.AddSyntax(at+"/schedule/cron", "%v", err)
 		} else if sched.Next(time.Unix(0, 0).UTC()).IsZero() {
-			p.addSyntax(at+"/schedule/cron", "schedule %q never matches a date", s.Cron)
+			p.AddSyntax(at+"/schedule/cron", "schedule %q never matches a date", s.Cron)
 		}
 	}
-	v.steps(d)
+	v.validateSteps(d)
 	if n == 1 && len(*p) == 0 {
-		if need := plainLength(d); d.Expires > 0 && need >= d.Expires {
+		if need := minPlanDuration(d); d.Expires > 0 && need >= d.Expires {
 			p.Add(at+"/expires", "the run would expire after %v, but its waits alone take %v; allow more time", d.Expires, need)
 		} else if need >= MaxDrill {
 			p.Add(at, "the waits alone take %v, but a run can last at most %v", need, MaxDrill)
@@ -126,7 +126,7 @@ func (v *planChecker) plan(d *DrillPlan) {
 }
 
 // validateRamp checks the ramp of a gradual drain.
-func (v *planChecker) ramp(at string, r *RampPlan) {
+func (v *planValidator) validateRamp(at string, r *RampPlan) {
 	if r == nil {
 		return
 	}
@@ -144,14 +144,14 @@ func (v *planChecker) ramp(at string, r *RampPlan) {
 }
 
 // validateReturnTime checks the duration of a gradual restore.
-func (v *planChecker) over(at string, d Duration) {
+func (v *planValidator) validateReturnTime(at string, d Duration) {
 	if least := MinRampEvery * (EvenSteps - 1); d != 0 && (d < least || d > MaxRampOver) {
 		v.p.Add(at, "%v must be between %v and %v; omit it to restore traffic immediately", d, least, MaxRampOver)
 	}
 }
 
 // minPlanDuration returns the total time that a plan's waits and ramps take.
-func plainLength(d *DrillPlan) (all Duration) {
+func minPlanDuration(d *DrillPlan) (all Duration) {
 	longest := map[int]Duration{}
 	for _, st := range d.Compile() {
 		longest[st.Group] = max(longest[st.Group], st.Takes())
@@ -163,28 +163,28 @@ func plainLength(d *DrillPlan) (all Duration) {
 }
 
 // validateOptionalDuration adds a problem unless v is 0 or between least and most.
-func within(p *Problems, at, what string, v, least, most Duration) {
+func validateOptionalDuration(p *Problems, at, what string, v, least, most Duration) {
 	if v != 0 && v < least || v > most || v < 0 {
 		p.Add(at, "%s must be between %v and %v, not %v", what, least, most, v)
 	}
 }
 
-func (v *planChecker) simulation(at string, m *DrillSimulation) {
+func (v *planValidator) validateSimulation(at string, m *DrillSimulation) {
 	n := 0
-	for _, there := range []bool{len(m.Down) > 0, m.Vantage != "", m.Nameserver != ""} {
-		if there {
+	for _, exists := range []bool{len(m.Down) > 0, m.Vantage != "", m.Nameserver != ""} {
+		if exists {
 			n++
 		}
 	}
 	if n != 1 {
 		v.p.Add(at, "simulate needs exactly one of down, vantage or nameserver; found %d", n)
 	}
-	v.targets(at+"/down", m.Down)
-	v.node(at+"/vantage", m.Vantage)
-	v.node(at+"/nameserver", m.Nameserver)
+	v.validateTargets(at+"/down", m.Down)
+	v.validateNodeLabel(at+"/vantage", m.Vantage)
+	v.validateNodeLabel(at+"/nameserver", m.Nameserver)
 }
 
-func (v *planChecker) node(at, label string) {
+func (v *planValidator) validateNodeLabel(at, label string) {
 	if label == "" {
 		return
 	}
@@ -193,7 +193,7 @@ func (v *planChecker) node(at, label string) {
 	}
 }
 
-func (v *planChecker) targets(at string, list []string) {
+func (v *planValidator) validateTargets(at string, list []string) {
 	if len(list) > MaxDrillTargets {
 		v.p.Add(at, "there are %d targets; the limit is %d", len(list), MaxDrillTargets)
 	}
@@ -208,7 +208,7 @@ func (v *planChecker) targets(at string, list []string) {
 			v.p.Add(where, "%s is listed more than once", id)
 		case t.Kind == "service":
 			v.p.Add(where, "a drill cannot take out a whole service (%s), because its clients would have nowhere to go; target a part of it, such as pool/NAME", id)
-		case !v.c.covered(t):
+		case !v.c.hasEndpointIn(t):
 			v.p.Add(where, "there is no endpoint in %s", id)
 		}
 		seen[id] = true
@@ -216,7 +216,7 @@ func (v *planChecker) targets(at string, list []string) {
 }
 
 // hasEndpointIn reports whether any endpoint of the document is in the target.
-func (c *Config) covered(t Target) bool {
+func (c *Config) hasEndpointIn(t Target) bool {
 	regions := map[string]*Region{}
 	for i := range c.Regions {
 		regions[c.Regions[i].Name] = &c.Regions[i]
@@ -232,7 +232,7 @@ func (c *Config) covered(t Target) bool {
 	return false
 }
 
-func (v *planChecker) steps(d *DrillPlan) {
+func (v *planValidator) validateSteps(d *DrillPlan) {
 	v.names = map[string]bool{RestoreAll: true}
 	n := 0
 	for i := range d.Steps {
@@ -240,7 +240,7 @@ func (v *planChecker) steps(d *DrillPlan) {
 		st := &d.Steps[i]
 		if len(st.Parallel) == 0 {
 			n++
-			v.step(at, st)
+			v.validateStep(at, st)
 			continue
 		}
 		if st.kind() != "" || st.Timeout != 0 || st.OnFailure != "" {
@@ -253,7 +253,7 @@ func (v *planChecker) steps(d *DrillPlan) {
 				v.p.Add(in+"/parallel", "parallel steps cannot be nested")
 				continue
 			}
-			v.step(in, &st.Parallel[j])
+			v.validateStep(in, &st.Parallel[j])
 		}
 	}
 	if n > MaxDrillSteps {
@@ -261,7 +261,7 @@ func (v *planChecker) steps(d *DrillPlan) {
 	}
 }
 
-func (v *planChecker) step(at string, st *DrillStep) {
+func (v *planValidator) validateStep(at string, st *DrillStep) {
 	p := v.p
 	if err := CheckLabel(st.Name); err != nil {
 		p.Add(at+"/name", "%v", err)
@@ -271,19 +271,19 @@ func (v *planChecker) step(at string, st *DrillStep) {
 	if st.kind() == "" {
 		p.Add(at, "a step needs exactly one of lowerTTL, drain, forceDown, ignoreVantage, silenceNode, window, restore, webhook, approvals, waitFor, wait or parallel")
 	}
-	v.targets(at+"/lowerTTL", st.LowerTTL)
-	v.targets(at+"/drain", st.Drain)
-	v.targets(at+"/forceDown", st.ForceDown)
+	v.validateTargets(at+"/lowerTTL", st.LowerTTL)
+	v.validateTargets(at+"/drain", st.Drain)
+	v.validateTargets(at+"/forceDown", st.ForceDown)
 	if st.Ramp != nil && len(st.Drain) == 0 {
 		p.Add(at+"/ramp", "ramp applies only to drain")
 	}
 	if st.Over != 0 && st.Restore == "" {
 		p.Add(at+"/over", "over applies only to restore; use ramp for a gradual drain")
 	}
-	v.ramp(at+"/ramp", st.Ramp)
-	v.over(at+"/over", st.Over)
-	v.node(at+"/ignoreVantage", st.IgnoreVantage)
-	v.node(at+"/silenceNode", st.SilenceNode)
+	v.validateRamp(at+"/ramp", st.Ramp)
+	v.validateReturnTime(at+"/over", st.Over)
+	v.validateNodeLabel(at+"/ignoreVantage", st.IgnoreVantage)
+	v.validateNodeLabel(at+"/silenceNode", st.SilenceNode)
 	if st.Restore != "" && !v.names[st.Restore] {
 		p.Add(at+"/restore", "no earlier step is named %q; use the name of an earlier step, or all", st.Restore)
 	}
@@ -296,8 +296,8 @@ func (v *planChecker) step(at string, st *DrillStep) {
 			p.Add(at+"/waitFor", "%v", err)
 		}
 	}
-	within(p, at+"/wait", "wait", st.Wait, Duration(time.Second), MaxDrill)
-	within(p, at+"/timeout", "timeout", st.Timeout, Duration(time.Second), MaxDrill)
+	validateOptionalDuration(p, at+"/wait", "wait", st.Wait, Duration(time.Second), MaxDrill)
+	validateOptionalDuration(p, at+"/timeout", "timeout", st.Timeout, Duration(time.Second), MaxDrill)
 	oneOf(p, at+"/onFailure", "onFailure", st.OnFailure, "", "abort", "continue")
 	if st.Webhook != nil {
 		st.Webhook.validate(at+"/webhook", p)
@@ -306,7 +306,7 @@ func (v *planChecker) step(at string, st *DrillStep) {
 
 func (w *DrillWebhook) validate(at string, p *Problems) {
 	if err := CheckReceiverURL(w.URL); err != nil {
-		p.addSyntax(at+"/url", "%v", err)
+		p.AddSyntax(at+"/url", "%v", err)
 	}
 	if w.Secret != nil {
 		if err := CheckLabel(w.Secret.Secret); err != nil {

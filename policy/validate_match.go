@@ -43,14 +43,14 @@ func (m *Match) validate(at string, taken map[string]string, p *Problems) {
 	}
 	for i, s := range m.Subdivisions {
 		at := fmt.Sprintf("%s/subdivisions/%d", at, i)
-		if country, rest, ok := strings.Cut(s, "-"); !ok || !upper(country, 2, 2) || !upper(rest, 1, 3) {
+		if country, rest, ok := strings.Cut(s, "-"); !ok || !isISOCode(country, 2, 2) || !isISOCode(rest, 1, 3) {
 			p.Add(at, "%q is not a subdivision; use an ISO 3166-2 code, such as US-CA", s)
 		}
 		take(at, s)
 	}
 	for i, c := range m.Countries {
 		at := fmt.Sprintf("%s/countries/%d", at, i)
-		if !upper(c, 2, 2) {
+		if !isISOCode(c, 2, 2) {
 			p.Add(at, "%q is not a country; use a two-letter ISO 3166-1 code in capitals, such as DE", c)
 		}
 		take(at, "country "+c)
@@ -66,7 +66,7 @@ func (m *Match) validate(at string, taken map[string]string, p *Problems) {
 
 // isISOCode reports whether s has from least to most capital letters. Digits are allowed too, except in two-letter
 // codes.
-func upper(s string, least, most int) bool {
+func isISOCode(s string, least, most int) bool {
 	if len(s) < least || len(s) > most {
 		return false
 	}
@@ -106,13 +106,13 @@ func (o *PlaceOverride) validate(at string, p *Problems) {
 		p.Add(at, "a place needs a location: set place: {lat: 50.11, lon: 8.68}, or country: DE")
 	}
 	o.Place.validate(at+"/place", p)
-	if o.Country != "" && !upper(o.Country, 2, 2) {
+	if o.Country != "" && !isISOCode(o.Country, 2, 2) {
 		p.Add(at+"/country", "%q is not a country; use a two-letter ISO 3166-1 code in capitals, such as DE", o.Country)
 	}
 	if o.Continent != "" && !slices.Contains(continents, o.Continent) {
 		p.Add(at+"/continent", "%q is not a continent; use one of %s", o.Continent, strings.Join(continents, ", "))
 	}
-	if o.Subdivision != "" && (o.Country == "" || !upper(o.Subdivision, 1, 3)) {
+	if o.Subdivision != "" && (o.Country == "" || !isISOCode(o.Subdivision, 1, 3)) {
 		p.Add(at+"/subdivision", "%q is not a subdivision; use the part of the ISO 3166-2 code after the dash (CA, with country: US)", o.Subdivision)
 	}
 }

@@ -35,7 +35,7 @@ func (m *Monitor) validateKind(at string, p *Problems) {
 			p.Add(at+"/"+k.key+"/maxLatency", "maxLatency (%v) cannot be longer than the probe's timeout (%v)", c.MaxLatency, d.Timeout)
 		}
 	}
-	if m.Exclusive && m.observes() {
+	if m.Exclusive && m.acceptsAnyRole() {
 		p.Add(at+"/exclusive", "exclusive allows only one endpoint to be up, but this monitor accepts every role; use a branch with role: primary for writes")
 	}
 	for pointer, ref := range m.Secrets() {
@@ -46,7 +46,7 @@ func (m *Monitor) validateKind(at string, p *Problems) {
 }
 
 // validateOptionalPort checks a port for which 0 selects the default.
-func portOr(p *Problems, at string, n int) {
+func validateOptionalPort(p *Problems, at string, n int) {
 	if n != 0 {
 		port(p, at+"/port", n)
 	}
@@ -63,7 +63,7 @@ func line(p *Problems, at, what, s string, most int) {
 }
 
 // validateServerName checks a TLS server name or a host name.
-func serverName(p *Problems, at, s string) {
+func validateServerName(p *Problems, at, s string) {
 	line(p, at, "the server name", s, maxName)
 	if strings.ContainsAny(s, " /") {
 		p.Add(at, "server name %q has a space or a slash in it", s)
@@ -79,18 +79,18 @@ func oneOf(p *Problems, at, what, v string, of ...string) {
 }
 
 // validatePattern checks a regular expression.
-func pattern(p *Problems, at, s string) {
+func validatePattern(p *Problems, at, s string) {
 	if len(s) > maxPattern {
 		p.Add(at, "the regular expression has %d bytes; the limit is %d", len(s), maxPattern)
 	} else if _, err := regexp.Compile(s); err != nil {
-		p.addSyntax(at, "%v", err)
+		p.AddSyntax(at, "%v", err)
 	}
 }
 
 func (c *HTTPCheck) validate(at, key string, p *Problems) {
-	portOr(p, at, c.Port)
+	validateOptionalPort(p, at, c.Port)
 	if c.Path != "" {
-		urlPath(p, at+"/path", c.Path)
+		validateURLPath(p, at+"/path", c.Path)
 	}
 	if strings.ContainsAny(c.Host, " /\r\n\t") {
 		p.Add(at+"/host", "host %q has white space or a slash in it", c.Host)
@@ -110,16 +110,16 @@ func (c *HTTPCheck) validate(at, key string, p *Problems) {
 		p.Add(at, "sni and insecure apply only to https")
 	}
 	if key == "http" {
-		c.withoutTLS(at, "make it https", p)
+		c.rejectWithoutTLS(at, "make it https", p)
 	}
-	serverName(p, at+"/sni", c.SNI)
+	validateServerName(p, at+"/sni", c.SNI)
 	c.validateRequest(at, p)
 	for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
-		at := at + "/headers/" + token(name)
+		at := at + "/headers/" + escapePointer(name)
 		if !headerName.MatchString(name) {
 			p.Add(at, "%q is not a valid header name", name)
 		}
-		pattern(p, at, c.Headers[name])
+		validatePattern(p, at, c.Headers[name])
 	}
 	if len(c.Headers) > MaxRequestHeaders {
 		p.Add(at+"/headers", "there are %d headers; the limit is %d", len(c.Headers), MaxRequestHeaders)
@@ -139,7 +139,7 @@ func (c *HTTPCheck) validate(at, key string, p *Problems) {
 	}
 }
 
-func urlPath(p *Problems, at, path string) {
+func validateURLPath(p *Problems, at, path string) {
 	if !strings.HasPrefix(path, "/") || strings.ContainsAny(path, " \r\n\t") {
 		p.Add(at, "path %q must start with / and contain no whitespace", path)
 	}
@@ -156,7 +156,7 @@ func (c *HTTPCheck) validateRoles(at string, p *Problems) {
 			p.Add(at+"/roles/"+k[0], "the path that identifies a %s is missing; for Patroni, use %s: /%s", k[0], k[0], k[0])
 			continue
 		}
-		urlPath(p, at+"/roles/"+k[0], k[1])
+		validateURLPath(p, at+"/roles/"+k[0], k[1])
 	}
 	for _, k := range []struct {
 		key string
@@ -174,7 +174,7 @@ var headerName = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$")
 
 // forbiddenHeaders lists the request headers that a monitor may not set, each with the reason. The names are in lower
 // case; one that ends in a dash is a prefix.
-var notSent = []struct{ name, why string }{
+var forbiddenHeaders = []struct{ name, why string }{
 	{"host", "use host"},
 	{"authorization", "use authorization, which keeps the value secret"},
 	{"proxy-", "probes use no proxy"},
@@ -212,7 +212,7 @@ func (c *HTTPCheck) validateRequest(at string, p *Problems) {
 	}
 	seen := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.RequestHeaders)) {
-		at, lower := at+"/requestHeaders/"+token(name), strings.ToLower(name)
+		at, lower := at+"/requestHeaders/"+escapePointer(name), strings.ToLower(name)
 		if !headerName.MatchString(name) {
 			p.Add(at, "%q is not a valid header name", name)
 		}
@@ -220,7 +220,7 @@ func (c *HTTPCheck) validateRequest(at string, p *Problems) {
 			p.Add(at, "%s and %s are the same header", name, other)
 		}
 		seen[lower] = name
-		for _, h := range notSent {
+		for _, h := range forbiddenHeaders {
 			if lower == h.name || strings.HasSuffix(h.name, "-") && strings.HasPrefix(lower, h.name) {
 				p.Add(at, "%s cannot be set: %s", name, message.Constant(h.why))
 				break
@@ -237,7 +237,7 @@ func (c *BodyCheck) validate(at string, p *Problems) {
 	if len(c.Contains) > maxText {
 		p.Add(at+"/contains", "the text has %d bytes; the limit is %d", len(c.Contains), maxText)
 	}
-	pattern(p, at+"/matches", c.Matches)
+	validatePattern(p, at+"/matches", c.Matches)
 	if c.JSON == nil {
 		return
 	}
@@ -252,15 +252,15 @@ func (c *BodyCheck) validate(at string, p *Problems) {
 }
 
 // escapePointer escapes a key for use in a JSON pointer (RFC 6901 section 3).
-func token(key string) string {
+func escapePointer(key string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
 }
 
 func (c *TCPCheck) validate(at, _ string, p *Problems) { port(p, at+"/port", c.Port) }
 
 func (c *TLSCheck) validate(at, _ string, p *Problems) {
-	portOr(p, at, c.Port)
-	serverName(p, at+"/sni", c.SNI)
+	validateOptionalPort(p, at, c.Port)
+	validateServerName(p, at+"/sni", c.SNI)
 	if c.MinDaysLeft < 0 || c.MinDaysLeft > 3650 {
 		p.Add(at+"/minDaysLeft", "the number of days must be between 0 and 3650, not %d", c.MinDaysLeft)
 	}
@@ -277,7 +277,7 @@ func (c *TLSCheck) validate(at, _ string, p *Problems) {
 func (c *ICMPCheck) validate(string, string, *Problems) {}
 
 func (c *DNSCheck) validate(at, _ string, p *Problems) {
-	portOr(p, at, c.Port)
+	validateOptionalPort(p, at, c.Port)
 	if c.Protocol != "" {
 		oneOf(p, at+"/protocol", "protocol", c.Protocol, "udp", "tcp")
 	}
@@ -306,12 +306,12 @@ func (c *DNSCheck) validate(at, _ string, p *Problems) {
 func (c *GRPCCheck) validate(at, _ string, p *Problems) {
 	port(p, at+"/port", c.Port)
 	line(p, at+"/service", "the service", c.Service, maxName)
-	serverName(p, at+"/sni", c.SNI)
+	validateServerName(p, at+"/sni", c.SNI)
 	if !c.TLS && (c.SNI != "" || c.Insecure) {
 		p.Add(at, "sni and insecure require tls: true")
 	}
 	if !c.TLS {
-		c.withoutTLS(at, "set tls: true", p)
+		c.rejectWithoutTLS(at, "set tls: true", p)
 	}
 }
 
@@ -329,17 +329,17 @@ func (c *UDPCheck) validate(at, _ string, p *Problems) {
 	if wants != 1 {
 		p.Add(at, "set exactly one of expect, expectHex or matches; found %d", wants)
 	}
-	datagram(p, at+"/send", c.Send, false)
-	datagram(p, at+"/sendHex", c.SendHex, true)
-	datagram(p, at+"/expect", c.Expect, false)
-	datagram(p, at+"/expectHex", c.ExpectHex, true)
-	pattern(p, at+"/matches", c.Matches)
+	validatePayload(p, at+"/send", c.Send, false)
+	validatePayload(p, at+"/sendHex", c.SendHex, true)
+	validatePayload(p, at+"/expect", c.Expect, false)
+	validatePayload(p, at+"/expectHex", c.ExpectHex, true)
+	validatePattern(p, at+"/matches", c.Matches)
 }
 
 // validatePayload checks the text that a UDPCheck sends or expects, which is hexadecimal if isHex is set.
-func datagram(p *Problems, at, s string, digits bool) {
+func validatePayload(p *Problems, at, s string, isHex bool) {
 	n := len(s)
-	if digits {
+	if isHex {
 		if _, err := hex.DecodeString(s); err != nil {
 			p.Add(at, "expected an even number of hexadecimal digits")
 			return

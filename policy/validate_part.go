@@ -15,23 +15,23 @@ func (s *State) ValidSince(before *State) (part *Config, ok bool) {
 			return nil, false
 		}
 		if k.Name == "region" || k.Name == "monitor" || k.Name == "template" {
-			k.show(s, c)
+			k.copyToConfig(s, c)
 		}
 	}
-	t := &trees{c: c, p: new(Problems), pools: map[string]int{}, measured: map[string]extent{}, sound: map[soundList]bool{}}
+	t := &treeValidator{c: c, p: new(Problems), pools: map[string]int{}, sizes: map[string]treeSize{}, validLists: map[branchListKey]bool{}}
 	t.monitors = index(t.p, "", c.Monitors, func(m Monitor) string { return m.Name }, CheckLabel)
 	t.templates = index(t.p, "", c.Templates, func(o Template) string { return o.Name }, CheckLabel)
 	part = new(Config)
-	if part.Pools, ok = t.poolsSince(before, s); ok {
-		part.Services, ok = t.servicesSince(before, s)
+	if part.Pools, ok = t.validateChangedPools(before, s); ok {
+		part.Services, ok = t.validateChangedServices(before, s)
 	}
 	return part, ok && len(*t.p) == 0
 }
 
 // validateChangedPools validates and returns the pools that differ between two states. ok is false if a change needs
 // the full validation.
-func (t *trees) poolsSince(before, s *State) (pools []Pool, ok bool) {
-	regions := index(t.p, "", t.c.Regions, func(r Region) string { return r.Name }, CheckLabel)
+func (v *treeValidator) validateChangedPools(before, s *State) (pools []Pool, ok bool) {
+	regions := index(v.p, "", v.c.Regions, func(r Region) string { return r.Name }, CheckLabel)
 	names := s.Pools.Touched(before.Pools)
 	pools = make([]Pool, 0, len(names))
 	hosts := map[string]bool{} // hosts whose probes have changed
@@ -40,15 +40,15 @@ func (t *trees) poolsSince(before, s *State) (pools []Pool, ok bool) {
 		if is == nil || CheckLabel(name) != nil {
 			return nil, false
 		}
-		is.Spec.validate("", regions, t.monitors, t.c.Regions, t.c.Monitors, t.p)
+		is.Spec.validate("", regions, v.monitors, v.c.Regions, v.c.Monitors, v.p)
 		var had []hostProbe
 		if was := before.Pools.Ref(name); was != nil {
-			if t.traits(&is.Spec)&^t.traits(&was.Spec) != 0 || !is.Spec.covers(&was.Spec) && s.namesTargets() {
+			if v.poolTraits(&is.Spec)&^v.poolTraits(&was.Spec) != 0 || !is.Spec.keepsTargetsOf(&was.Spec) && s.refersToTargets() {
 				return nil, false
 			}
-			had = t.c.probesOf(&was.Spec, t.monitors)
+			had = v.c.probesOf(&was.Spec, v.monitors)
 		}
-		if has := t.c.probesOf(&is.Spec, t.monitors); !slices.Equal(had, has) {
+		if has := v.c.probesOf(&is.Spec, v.monitors); !slices.Equal(had, has) {
 			for _, p := range slices.Concat(had, has) {
 				hosts[p.host] = true
 			}
@@ -56,18 +56,18 @@ func (t *trees) poolsSince(before, s *State) (pools []Pool, ok bool) {
 		pools = append(pools, is.Spec)
 	}
 	if len(hosts) > 0 {
-		probing := Config{Monitors: t.c.Monitors, Pools: s.mayProbe(hosts)}
-		probing.targetRates(t.monitors, t.p)
+		probing := Config{Monitors: v.c.Monitors, Pools: s.poolsProbing(hosts)}
+		probing.validateProbeRates(v.monitors, v.p)
 	}
 	return pools, true
 }
 
 // poolTraits returns a bit for each property of a pool that can invalidate a service or template that uses it, or make
 // the service clash with its zone. A change that sets no new bit cannot break them.
-func (t *trees) traits(pool *Pool) (bits uint64) {
+func (v *treeValidator) poolTraits(pool *Pool) (bits uint64) {
 	for i := range pool.Endpoints {
 		e := &pool.Endpoints[i]
-		has := []bool{e.Alias(), e.Flattens(), !t.sees(RolePrimary, pool, e), !t.sees(RoleReplica, pool, e)}
+		has := []bool{e.Alias(), e.Flattens(), !v.detectsRole(RolePrimary, pool, e), !v.detectsRole(RoleReplica, pool, e)}
 		for k := range AnswerKinds {
 			has = append(has, e.Has(k))
 		}
@@ -82,7 +82,7 @@ func (t *trees) traits(pool *Pool) (bits uint64) {
 
 // keepsTargetsOf reports whether every endpoint of an earlier version of the pool is still in all the targets that it
 // was in.
-func (o *Pool) covers(was *Pool) bool {
+func (o *Pool) keepsTargetsOf(was *Pool) bool {
 	for _, old := range was.Endpoints {
 		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool {
 			return e.Name == old.Name && e.RegionOr(o) == old.RegionOr(was) && e.AZ == old.AZ && maps.Equal(e.Labels, old.Labels)
@@ -94,7 +94,7 @@ func (o *Pool) covers(was *Pool) bool {
 }
 
 // refersToTargets reports whether the configuration may refer to a target, which must then contain an endpoint.
-func (s *State) namesTargets() bool {
+func (s *State) refersToTargets() bool {
 	for _, o := range s.SafetyRules.Refs {
 		if len(o.Spec.Targets)+len(o.Spec.NeverTogether) > 0 {
 			return true
@@ -105,7 +105,7 @@ func (s *State) namesTargets() bool {
 
 // validateChangedServices validates and returns the services that differ between two states. ok is false if a change
 // needs the full validation.
-func (t *trees) servicesSince(before, s *State) (services []Service, ok bool) {
+func (v *treeValidator) validateChangedServices(before, s *State) (services []Service, ok bool) {
 	ids := s.Services.Touched(before.Services)
 	services = make([]Service, 0, len(ids))
 	var added []Name
@@ -113,7 +113,7 @@ func (t *trees) servicesSince(before, s *State) (services []Service, ok bool) {
 	for _, id := range ids {
 		was, is := before.Services.Ref(id), s.Services.Ref(id)
 		switch {
-		case is == nil && was != nil && !slices.ContainsFunc(was.Spec.Owners(), s.namesService):
+		case is == nil && was != nil && !slices.ContainsFunc(was.Spec.Owners(), s.refersToService):
 			continue
 		case is == nil || was != nil && !slices.Equal(was.Spec.Owners(), is.Spec.Owners()):
 			return nil, false
@@ -122,10 +122,10 @@ func (t *trees) servicesSince(before, s *State) (services []Service, ok bool) {
 		}
 		if steering := is.Spec.SteeringID(); steering != last {
 			last = steering
-			t.takePools(s, &is.Spec)
+			v.loadPoolsOf(s, &is.Spec)
 		}
-		t.service("", &is.Spec)
-		t.aliasAlone("", &is.Spec)
+		v.validateService("", &is.Spec)
+		v.validateCNAMEs("", &is.Spec)
 		services = append(services, is.Spec)
 	}
 	slices.Sort(added)
@@ -133,23 +133,23 @@ func (t *trees) servicesSince(before, s *State) (services []Service, ok bool) {
 }
 
 // loadPoolsOf replaces the validator's pools with those that a service uses.
-func (t *trees) takePools(s *State, svc *Service) {
-	clear(t.pools)
-	t.c.Pools = t.c.Pools[:0]
+func (v *treeValidator) loadPoolsOf(s *State, svc *Service) {
+	clear(v.pools)
+	v.c.Pools = v.c.Pools[:0]
 	for name := range s.PoolsOf(svc) {
-		if _, there := t.pools[name]; there {
+		if _, exists := v.pools[name]; exists {
 			continue
 		}
 		if o := s.Pools.Ref(name); o != nil {
-			t.pools[name] = len(t.c.Pools)
-			t.c.Pools = append(t.c.Pools, o.Spec)
+			v.pools[name] = len(v.c.Pools)
+			v.c.Pools = append(v.c.Pools, o.Spec)
 		}
 	}
-	t.aliases = anyAlias(t.c.Pools)
+	v.aliases = anyAlias(v.c.Pools)
 }
 
 // refersToService reports whether a safety rule or a receiver refers to a steered name.
-func (s *State) namesService(name Name) bool {
+func (s *State) refersToService(name Name) bool {
 	for _, o := range s.SafetyRules.Refs {
 		if o.Spec.Service == name {
 			return true

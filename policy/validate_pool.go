@@ -17,7 +17,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if o.Monitor != "" && o.Monitors != nil {
 		p.Add(at+"/monitors", "pool %q has both monitor (%s) and monitors; use only one", o.Name, o.Monitor)
 	}
-	o.Monitors.validate(at+"/monitors", monitors, p)
+	o.Monitors.Validate(at+"/monitors", monitors, p)
 	for i := range o.Endpoints {
 		e, at := &o.Endpoints[i], fmt.Sprintf("%s/endpoints/%d", at, i)
 		if _, ok := monitors[e.Monitor]; e.Monitor != "" && !ok {
@@ -26,7 +26,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 		if e.Monitor != "" && e.Monitors != nil {
 			p.Add(at+"/monitors", "endpoint %q has both monitor (%s) and monitors; use only one", e.Name, e.Monitor)
 		}
-		e.Monitors.validate(at+"/monitors", monitors, p)
+		e.Monitors.Validate(at+"/monitors", monitors, p)
 	}
 	if o.Region != "" {
 		if _, ok := regions[o.Region]; !ok {
@@ -39,9 +39,9 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	if len(o.Endpoints) > MaxEndpoints {
 		p.Add(at+"/endpoints", "pool %q has %d endpoints; the limit is %d", o.Name, len(o.Endpoints), MaxEndpoints)
 	}
-	o.MinAvailable.validate(at+"/minAvailable", "minAvailable", len(o.Endpoints), p)
+	o.MinAvailable.Validate(at+"/minAvailable", "minAvailable", len(o.Endpoints), p)
 	if o.PanicThreshold != 0 {
-		o.PanicThreshold.validate(at+"/panicThreshold", "panicThreshold", p)
+		o.PanicThreshold.Validate(at+"/panicThreshold", "panicThreshold", p)
 		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool { return o.SetOf(&e) != nil }) {
 			p.Add(at+"/panicThreshold", "panicThreshold has no effect because pool %q has no monitor; add a monitor, or remove panicThreshold", o.Name)
 		}
@@ -50,7 +50,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 	o.validateOnDrain(at, monitors, all, p)
 	if o.Unconfirmed != "" {
 		oneOf(p, at+"/unconfirmed", "unconfirmed", o.Unconfirmed, UnconfirmedKeep, UnconfirmedRefuse)
-		if !o.seen(monitors, all, (*Monitor).SeesRoles) {
+		if !o.allMonitoredBy(monitors, all, (*Monitor).SeesRoles) {
 			p.Add(at+"/unconfirmed", "unconfirmed applies to a database primary, but not every endpoint of pool %q has a monitor that observes roles; add role: observe to the monitor (roles for http and https), or remove unconfirmed", o.Name)
 		}
 	}

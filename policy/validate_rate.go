@@ -13,14 +13,14 @@ import (
 const MaxTargetRate = 100
 
 // probeKey is equal for checks that share their probes.
-type probe struct {
+type probeKey struct {
 	revision uint64
 	sharing  Sharing
 }
 
 // hostProbe is a probe and one of the hosts that it connects to.
 type hostProbe struct {
-	probe
+	probeKey
 	host string
 }
 
@@ -32,8 +32,8 @@ func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe
 			if at, ok := monitors[name]; ok {
 				m := c.Monitors[at].WithDefaults()
 				check := newCheck(pool, &pool.Endpoints[i], m, "")
-				for _, host := range check.hosts() {
-					list = append(list, hostProbe{probe{check.Revision, m.Sharing()}, host})
+				for _, host := range check.publicHosts() {
+					list = append(list, hostProbe{probeKey{check.Revision, m.Sharing()}, host})
 				}
 			}
 		}
@@ -42,7 +42,7 @@ func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe
 }
 
 // poolsProbing returns, in order, the pools whose checks connect to one of the hosts. It may return other pools too.
-func (s *State) mayProbe(hosts map[string]bool) (pools []Pool) {
+func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
 	addrs := map[netip.Addr]bool{}
 	for host := range hosts {
 		if a, err := netip.ParseAddr(host); err == nil {
@@ -52,7 +52,7 @@ func (s *State) mayProbe(hosts map[string]bool) (pools []Pool) {
 	all := false // a monitor itself names one of the hosts
 	for _, m := range s.Monitors.Refs {
 		check := newCheck(new(Pool), new(Endpoint), m.Spec.WithDefaults(), "")
-		all = all || slices.ContainsFunc(check.hosts(), func(host string) bool { return hosts[host] })
+		all = all || slices.ContainsFunc(check.publicHosts(), func(host string) bool { return hosts[host] })
 	}
 	for _, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -68,9 +68,9 @@ func (s *State) mayProbe(hosts map[string]bool) (pools []Pool) {
 }
 
 // validateProbeRates rejects a document that would probe any host faster than MaxTargetRate.
-func (c *Config) targetRates(monitors map[string]int, p *Problems) {
-	seen := map[probe]bool{} // identical checks of one target share their probes
-	rates, told := map[string]float64{}, map[string]bool{}
+func (c *Config) validateProbeRates(monitors map[string]int, p *Problems) {
+	seen := map[probeKey]bool{} // identical checks of one target share their probes
+	rates, reported := map[string]float64{}, map[string]bool{}
 	for i := range c.Pools {
 		pool := &c.Pools[i]
 		for j := range pool.Endpoints {
@@ -83,15 +83,15 @@ func (c *Config) targetRates(monitors map[string]int, p *Problems) {
 				}
 				m := c.Monitors[at].WithDefaults()
 				check := newCheck(pool, e, m, "")
-				key := probe{check.Revision, m.Sharing()}
+				key := probeKey{check.Revision, m.Sharing()}
 				if m.Signal != nil || m.Exec != nil || m.Interval <= 0 || seen[key] {
 					continue
 				}
 				seen[key] = true
-				for _, host := range check.hosts() {
+				for _, host := range check.publicHosts() {
 					rates[host] += 1 / time.Duration(m.Interval).Seconds()
-					if rates[host] > MaxTargetRate && !told[host] {
-						told[host] = true
+					if rates[host] > MaxTargetRate && !reported[host] {
+						reported[host] = true
 						p.Add(fmt.Sprintf("/pools/%d/endpoints/%d", i, j), "with this endpoint, each vantage would probe %s more than %d times a second; use a longer interval or fewer monitors", host, MaxTargetRate)
 					}
 				}
@@ -101,18 +101,18 @@ func (c *Config) targetRates(monitors map[string]int, p *Problems) {
 }
 
 // publicHosts returns the hosts that a probe of the check connects to, except those on private networks.
-func (c *Check) hosts() []string {
+func (c *Check) publicHosts() []string {
 	list := []string{c.Host}
 	if r := c.Monitor.Redis; r != nil && r.Sentinels != nil {
 		for host := range r.Sentinels.Places() {
 			list = append(list, host)
 		}
 	}
-	return slices.DeleteFunc(list, ownNetwork)
+	return slices.DeleteFunc(list, isPrivateHost)
 }
 
 // isPrivateHost reports whether host is an address that may be probed only if the node's configuration allows it.
-func ownNetwork(host string) bool {
+func isPrivateHost(host string) bool {
 	a, err := netip.ParseAddr(host)
 	return err == nil && (a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast())
 }

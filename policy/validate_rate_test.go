@@ -9,7 +9,7 @@ import (
 )
 
 // No valid document makes a vantage send more than MaxTargetRate probes per second to one public host.
-func TestTargetRate(t *testing.T) {
+func TestProbeRateLimit(t *testing.T) {
 	monitors := func(n int, path string) (list []Monitor) {
 		for i := range n {
 			list = append(list, Monitor{Name: fmt.Sprintf("m%d", i), HTTP: &HTTPCheck{Port: 80, Path: strings.Replace(path, "N", fmt.Sprint(i), 1)}, Interval: Duration(200 * time.Millisecond)})

@@ -28,8 +28,8 @@ func (r *SafetyRule) validate(at string, c *Config, owners map[Name]string, p *P
 	if n := len(r.NeverTogether); n == 1 {
 		p.Add(at+"/neverTogether", "neverTogether needs at least two targets")
 	}
-	c.targets(at+"/neverTogether", r.NeverTogether, p)
-	c.targets(at+"/targets", r.Targets, p)
+	c.validateTargets(at+"/neverTogether", r.NeverTogether, p)
+	c.validateTargets(at+"/targets", r.Targets, p)
 	if len(r.Targets) > 0 && r.Gate == "" && r.MinBetween == 0 && len(r.Freeze) == 0 {
 		p.Add(at+"/targets", "targets applies only to gate, minBetween and freeze, and this rule has none of them")
 	}
@@ -64,7 +64,7 @@ func (r *SafetyRule) validateAtLeast(at string, p *Problems) {
 		p.Add(at+"/atLeast/providers", "providers must be at least 1, not %d", a.Providers)
 	}
 	if a.Capacity != 0 {
-		a.Capacity.validate(at+"/atLeast/capacity", "a share of the capacity", p)
+		a.Capacity.Validate(at+"/atLeast/capacity", "a share of the capacity", p)
 	}
 	if *a == (AtLeast{Healthy: true}) {
 		p.Add(at+"/atLeast", "healthy needs a minimum to count, as in atLeast: {regions: 1, healthy: true}")
@@ -94,8 +94,8 @@ func (r *SafetyRule) validateAppliesTo(at string, p *Problems) {
 }
 
 func (f Freeze) validate(at string, p *Problems) {
-	from, daily := timeOfDay(f.From)
-	to, daily2 := timeOfDay(f.To)
+	from, daily := parseFreezeTime(f.From)
+	to, daily2 := parseFreezeTime(f.To)
 	begin, errFrom := time.Parse(time.RFC3339, f.From)
 	end, errTo := time.Parse(time.RFC3339, f.To)
 	forms := message.Sprintf("use a timestamp (2026-11-27T00:00:00Z) or a time of day in UTC (22:00)")
@@ -115,7 +115,7 @@ func (f Freeze) validate(at string, p *Problems) {
 		p.Add(at+"/days", "days apply only to times of day, but %s is a timestamp", f.From)
 	}
 	for i, d := range f.Days {
-		if !slices.Contains(weekdays, d) {
+		if !slices.Contains(freezeDays, d) {
 			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is not a day; use mon, tue, wed, thu, fri, sat or sun", d)
 		} else if slices.Contains(f.Days[:i], d) {
 			p.Add(fmt.Sprintf("%s/days/%d", at, i), "%q is listed twice", d)
@@ -124,7 +124,7 @@ func (f Freeze) validate(at string, p *Problems) {
 }
 
 // validateTargets rejects targets that are malformed, repeated, or contain no endpoint of the document.
-func (c *Config) targets(at string, list []string, p *Problems) {
+func (c *Config) validateTargets(at string, list []string, p *Problems) {
 	seen := map[string]bool{}
 	for i, id := range list {
 		pointer := fmt.Sprintf("%s/%d", at, i)
@@ -134,7 +134,7 @@ func (c *Config) targets(at string, list []string, p *Problems) {
 			p.Add(pointer, "%v", err)
 		case seen[id]:
 			p.Add(pointer, "%s is listed more than once", id)
-		case !c.has(t):
+		case !c.coversEndpoint(t):
 			p.Add(pointer, "there is no endpoint in %s", strings.TrimSpace(id))
 		}
 		seen[id] = true
@@ -142,7 +142,7 @@ func (c *Config) targets(at string, list []string, p *Problems) {
 }
 
 // coversEndpoint reports whether any endpoint of the document is in the target.
-func (c *Config) has(t Target) bool {
+func (c *Config) coversEndpoint(t Target) bool {
 	regions := make(map[string]*Region, len(c.Regions))
 	for i := range c.Regions {
 		regions[c.Regions[i].Name] = &c.Regions[i]

@@ -85,7 +85,7 @@ func TestFreezeUntil(t *testing.T) {
 			t.Errorf("%v at %s: %v %v, want %q", c.f, c.at, end, in, c.ends)
 		}
 	}
-	if !slices.Contains(weekdays, "sun") || weekdays[time.Sunday] != "sun" || weekdays[time.Saturday] != "sat" {
+	if !slices.Contains(freezeDays, "sun") || freezeDays[time.Sunday] != "sun" || freezeDays[time.Saturday] != "sat" {
 		t.Error("the days are not those of time.Weekday")
 	}
 }

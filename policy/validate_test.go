@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-func of[T any](v T) *T { return &v }
+func ptrTo[T any](v T) *T { return &v }
 
 // goodConfig returns a valid configuration with regions, monitors, pools, a service and a safety rule.
 func goodConfig() *Config {
 	return &Config{
 		Regions: []Region{
 			{Name: "us-east", Place: &Place{IATA: "IAD"}, Provider: "aws", AZs: []string{"a", "b"}},
-			{Name: "eu", Place: &Place{Lat: of(50.11), Lon: of(8.68)}},
+			{Name: "eu", Place: &Place{Lat: ptrTo(50.11), Lon: ptrTo(8.68)}},
 		},
 		Monitors: []Monitor{
 			{Name: "web", HTTP: &HTTPCheck{Port: 8080, Path: "/healthz", Status: Statuses(200, 204)}, Interval: Duration(time.Second), Timeout: Duration(500 * time.Millisecond)},
@@ -26,7 +26,7 @@ func goodConfig() *Config {
 		},
 		Pools: []Pool{
 			{Name: "us", Region: "us-east", Monitor: "web", MinAvailable: Amount{Count: 1}, Endpoints: []Endpoint{
-				{Name: "a", Address: netip.MustParseAddr("192.0.2.1"), AZ: "a", Weight: of(0)},
+				{Name: "a", Address: netip.MustParseAddr("192.0.2.1"), AZ: "a", Weight: ptrTo(0)},
 				{Name: "b", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("2001:db8::2")}, Probe: &ProbeTarget{Port: 99}},
 			}},
 			{Name: "eu", Region: "eu", Endpoints: []Endpoint{{Name: "a", Hostname: MustName("x.example.net")}}},
@@ -34,7 +34,7 @@ func goodConfig() *Config {
 		Services: []Service{{
 			Name: MustName("www.example.com"), TTL: &TTL{Min: 30, Max: 30}, LastResort: &LastResort{Mode: ResortAll}, Families: "independent",
 			Steer: Steering{Nearest: []Branch{
-				{Steering: Steering{Pool: "us"}, Bias: 10, Weight: of(5)},
+				{Steering: Steering{Pool: "us"}, Bias: 10, Weight: ptrTo(5)},
 				{Steering: Steering{Failover: []Branch{{Steering: Steering{Pool: "eu"}}, {Steering: Steering{Weighted: []Branch{{Steering: Steering{Pool: "us"}}}}}}}, Place: &Place{Cloud: "aws/us-east-1"}},
 			}, MinAvailable: 2},
 		}},
@@ -88,12 +88,12 @@ func TestValidate(t *testing.T) {
 
 		{func(c *Config) { c.Regions[0].Place = &Place{IATA: "QQQ"} }, reg + "/place/iata", `airport code "QQQ"; use`},
 		{func(c *Config) { c.Regions[0].Place = &Place{Cloud: "aws/moon-1"} }, reg + "/place/cloud", `cloud region "aws/moon-1"; use the form`},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: of(1.0)} }, reg + "/place", "set both lat and lon"},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: of(90.5), Lon: of(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not 90.5"},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: of(math.NaN()), Lon: of(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not NaN"},
-		{func(c *Config) { c.Regions[0].Place = &Place{Lat: of(0.0), Lon: of(-180.5)} }, reg + "/place/lon", "longitude must be between -180 and 180, not -180.5"},
+		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(1.0)} }, reg + "/place", "set both lat and lon"},
+		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(90.5), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not 90.5"},
+		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(math.NaN()), Lon: ptrTo(0.0)} }, reg + "/place/lat", "latitude must be between -90 and 90, not NaN"},
+		{func(c *Config) { c.Regions[0].Place = &Place{Lat: ptrTo(0.0), Lon: ptrTo(-180.5)} }, reg + "/place/lon", "longitude must be between -180 and 180, not -180.5"},
 		{func(c *Config) { c.Regions[0].Place = &Place{} }, reg + "/place", "a place needs exactly one of iata, cloud, or lat and lon"},
-		{func(c *Config) { c.Regions[0].Place = &Place{IATA: "IAD", Lat: of(1.0), Lon: of(1.0)} }, reg + "/place", "a place needs exactly one of"},
+		{func(c *Config) { c.Regions[0].Place = &Place{IATA: "IAD", Lat: ptrTo(1.0), Lon: ptrTo(1.0)} }, reg + "/place", "a place needs exactly one of"},
 
 		{func(c *Config) { c.Monitors[0].HTTP = nil }, mon, "exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found 0"},
 		{func(c *Config) { c.Monitors[0].TCP = &TCPCheck{Port: 1} }, mon, "exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal; found 2"},
@@ -164,8 +164,8 @@ func TestValidate(t *testing.T) {
 		{func(c *Config) { c.Pools[0].Endpoints[0].Address = addr("::ffff:192.0.2.9") }, ep, "is IPv4 written as IPv6; write 192.0.2.9"},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Address = addr("0.0.0.0") }, ep, "0.0.0.0 is not a host address"},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Address = addr("ff02::1") }, ep, "ff02::1 is not a host address"},
-		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = of(-1) }, ep + "/weight", "weight must be between 0 and 1000000, not -1"},
-		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = of(1_000_001) }, ep + "/weight", "weight must be between 0 and 1000000, not 1000001"},
+		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = ptrTo(-1) }, ep + "/weight", "weight must be between 0 and 1000000, not -1"},
+		{func(c *Config) { c.Pools[0].Endpoints[0].Weight = ptrTo(1_000_001) }, ep + "/weight", "weight must be between 0 and 1000000, not 1000001"},
 		{func(c *Config) { c.Pools[0].Endpoints[0].Region = "no" }, ep + "/region", `there is no region "no"`},
 		{func(c *Config) { c.Pools[0].Endpoints[0].AZ = "z" }, ep + "/az", `region "us-east" has no availability zone "z"; it has a, b`},
 		{func(c *Config) { c.Pools[1].Region, c.Pools[1].Endpoints[0].AZ = "", "a" }, "/pools/1/endpoints/0/az", `endpoint "a" has an availability zone but no region`},
@@ -189,8 +189,8 @@ func TestValidate(t *testing.T) {
 		}, svc + "/steer/weighted", "weighted has 65 branches; the allowed range is 1 to 64"},
 		{func(c *Config) { c.Services[0].Steer.MinAvailable = 3 }, svc + "/steer/minAvailable", "minAvailable must be between 0 and the number of branches (2), not 3"},
 		{func(c *Config) { c.Services[0].Steer = deep(17) }, svc + "/steer" + strings.Repeat("/failover/0", 16), "more than 16 branches deep"},
-		{func(c *Config) { c.Services[0].Steer.Nearest[0].Weight = of(-5) }, svc + "/steer/nearest/0/weight", "weight must be between 0 and 1000000, not -5"},
-		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Weight = of(1) }, svc + "/steer/nearest/1/failover/0/weight", "branches of failover are chosen by order and cannot have a weight"},
+		{func(c *Config) { c.Services[0].Steer.Nearest[0].Weight = ptrTo(-5) }, svc + "/steer/nearest/0/weight", "weight must be between 0 and 1000000, not -5"},
+		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Weight = ptrTo(1) }, svc + "/steer/nearest/1/failover/0/weight", "branches of failover are chosen by order and cannot have a weight"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[0].Bias = -100 }, svc + "/steer/nearest/0/bias", "bias must be between -99 and 99, not -100"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Failover[0].Bias = 1 }, svc + "/steer/nearest/1/failover/0", "bias and place apply only under nearest and latency, not under failover"},
 		{func(c *Config) { c.Services[0].Steer.Nearest[1].Place = &Place{IATA: "QQQ"} }, svc + "/steer/nearest/1/place/iata", `unknown airport code "QQQ"; use lat and lon instead`},

@@ -8,7 +8,7 @@ import (
 )
 
 // Each mistake in a steering tree is reported at its own pointer, and all are reported at once.
-func TestBadTrees(t *testing.T) {
+func TestInvalidSteeringTrees(t *testing.T) {
 	in := func(pool string) Branch { return Branch{Steering: Steering{Pool: pool}} }
 	cidr := netip.MustParsePrefix
 	minus := -1
@@ -76,7 +76,7 @@ func TestBadTrees(t *testing.T) {
 }
 
 // Templates that multiply each other cannot expand into a huge tree.
-func TestTreesAreBounded(t *testing.T) {
+func TestSteeringTreeSizeIsLimited(t *testing.T) {
 	c := Config{Pools: []Pool{{Name: "p", Endpoints: []Endpoint{{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}}}}}
 	before := Steering{Pool: "p"}
 	for _, name := range []string{"a", "b", "c", "d"} {

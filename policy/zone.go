@@ -108,7 +108,7 @@ func (z *Zone) SOA() *RRset {
 }
 
 // validateRRset rejects a name outside the zone, and a TTL or RDATA beyond the protocol's limits.
-func (z *Zone) check(name Name, set RRset) error {
+func (z *Zone) validateRRset(name Name, set RRset) error {
 	if !name.Under(z.Name) {
 		return fmt.Errorf("%s is not in the zone %s", name, z.Name)
 	}
@@ -126,7 +126,7 @@ func (z *Zone) check(name Name, set RRset) error {
 // Set adds or replaces the RRset of one type at a name. An RRset without data is deleted. Set creates and removes empty
 // non-terminals as needed.
 func (z *Zone) Set(name Name, set RRset) error {
-	if err := z.check(name, set); err != nil {
+	if err := z.validateRRset(name, set); err != nil {
 		return err
 	}
 	set.Data = slices.Clone(set.Data)

@@ -92,7 +92,7 @@ func (o zoneOracle) check(t *rapid.T, z *Zone) {
 }
 
 // rebuild returns a new zone with the same records, added in random order.
-func (o zoneOracle) rebuilt(t *rapid.T, seed uint64) *Zone {
+func (o zoneOracle) rebuild(t *rapid.T, seed uint64) *Zone {
 	z := NewZone(o.apex)
 	type one struct {
 		n Name
@@ -175,7 +175,7 @@ func TestZoneAgainstMap(t *testing.T) {
 				for _, f := range old {
 					f.o.check(t, f.z)
 				}
-				if o.rebuilt(t, 7).Owners.Sum() != z.Owners.Sum() {
+				if o.rebuild(t, 7).Owners.Sum() != z.Owners.Sum() {
 					t.Fatal("the sum depends on how the zone came about")
 				}
 			},

@@ -93,32 +93,32 @@ var errDamaged = policy.Errorf(policy.Invalid, "the backup is damaged or truncat
 
 // checksumReader reads a file without its trailing checksum. At the end, it returns errDamaged if the checksum does not
 // match.
-type summed struct {
+type checksumReader struct {
 	in  *bufio.Reader
 	sum hash.Hash
 }
 
-func (s *summed) Read(p []byte) (int, error) {
-	ahead, err := s.in.Peek(s.in.Size())
+func (r *checksumReader) Read(p []byte) (int, error) {
+	ahead, err := r.in.Peek(r.in.Size())
 	n := min(len(p), len(ahead)-sha256.Size)
 	switch {
 	case n > 0:
 		copy(p, ahead[:n])
-		s.sum.Write(p[:n])
-		_, err = s.in.Discard(n)
+		r.sum.Write(p[:n])
+		_, err = r.in.Discard(n)
 		return n, err
 	case !errors.Is(err, io.EOF):
 		return 0, err
-	case !bytes.Equal(ahead, s.sum.Sum(nil)):
+	case !bytes.Equal(ahead, r.sum.Sum(nil)):
 		return 0, errDamaged
 	}
 	return 0, io.EOF
 }
 
 // readHeader parses the format line and the header, and returns a reader for the compressed content.
-func open(in io.Reader) (*bufio.Reader, Header, error) {
+func readHeader(in io.Reader) (*bufio.Reader, Header, error) {
 	var h Header
-	r := bufio.NewReaderSize(&summed{bufio.NewReaderSize(in, 128<<10), sha256.New()}, maxHeader)
+	r := bufio.NewReaderSize(&checksumReader{bufio.NewReaderSize(in, 128<<10), sha256.New()}, maxHeader)
 	first, err := r.Peek(len(magic))
 	if string(first) != magic {
 		switch {
@@ -149,14 +149,14 @@ func open(in io.Reader) (*bufio.Reader, Header, error) {
 // Reader decompresses the content of a backup.
 type Reader struct {
 	Header
-	zip  *zstd.Decoder
-	left int64
+	decoder   *zstd.Decoder
+	remaining int64
 }
 
 // NewReader reads the header of a backup, and returns a Reader for the content. The caller must read until io.EOF,
 // which is returned only if the checksum matches.
 func NewReader(in io.Reader) (*Reader, error) {
-	r, h, err := open(in)
+	r, h, err := readHeader(in)
 	if err != nil {
 		return nil, err
 	}
@@ -166,8 +166,8 @@ func NewReader(in io.Reader) (*Reader, error) {
 
 // Read reads decompressed content.
 func (r *Reader) Read(p []byte) (int, error) {
-	n, err := r.zip.Read(p)
-	if r.left -= int64(n); r.left < 0 {
+	n, err := r.decoder.Read(p)
+	if r.remaining -= int64(n); r.remaining < 0 {
 		return 0, policy.Errorf(policy.Invalid, "the backup exceeds the limit of %d GiB", maxContent>>30)
 	}
 	if err != nil && !errors.Is(err, io.EOF) && policy.KindOf(err) == "" {
@@ -177,17 +177,17 @@ func (r *Reader) Read(p []byte) (int, error) {
 }
 
 // Close releases the decompressor's memory.
-func (r *Reader) Close() { r.zip.Close() }
+func (r *Reader) Close() { r.decoder.Close() }
 
 // ReadHeader returns the header of a backup, without verifying the rest of the file.
 func ReadHeader(in io.Reader) (Header, error) {
-	_, h, err := open(in)
+	_, h, err := readHeader(in)
 	return h, err
 }
 
 // Check reads a backup to its end, verifies its checksum and returns its header.
 func Check(in io.Reader) (Header, error) {
-	r, h, err := open(in)
+	r, h, err := readHeader(in)
 	if err == nil {
 		_, err = io.Copy(io.Discard, r)
 	}

@@ -11,12 +11,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-var header = Header{Cluster: "c1", Node: "ns1", Version: "v1", TakenAt: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Revision: 17, Feature: 8}
+var testHeader = Header{Cluster: "c1", Node: "ns1", Version: "v1", TakenAt: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Revision: 17, Feature: 8}
 
-func written(t *testing.T, content string) []byte {
+func writeBackup(t *testing.T, content string) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	w, err := NewWriter(&b, header)
+	w, err := NewWriter(&b, testHeader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func written(t *testing.T, content string) []byte {
 }
 
 // readBackup returns the content of a backup, reading it as a restore does.
-func content(in io.Reader) (string, error) {
+func readBackup(in io.Reader) (string, error) {
 	r, err := NewReader(in)
 	if err != nil {
 		return "", err
@@ -40,30 +40,30 @@ func content(in io.Reader) (string, error) {
 	return string(b), err
 }
 
-func TestFile(t *testing.T) {
+func TestBackupRoundTrip(t *testing.T) {
 	for _, want := range []string{"", "a state", strings.Repeat("much of a state ", 100_000)} {
-		file := written(t, want)
+		file := writeBackup(t, want)
 		for _, in := range []io.Reader{bytes.NewReader(file), iotest.OneByteReader(bytes.NewReader(file)), iotest.DataErrReader(bytes.NewReader(file))} {
-			if got, err := content(in); err != nil || got != want {
+			if got, err := readBackup(in); err != nil || got != want {
 				t.Errorf("%d octets came back as %d: %v", len(want), len(got), err)
 			}
 		}
-		if h, err := Check(bytes.NewReader(file)); err != nil || h != header {
+		if h, err := Check(bytes.NewReader(file)); err != nil || h != testHeader {
 			t.Errorf("%+v, %v", h, err)
 		}
 	}
-	if _, err := content(iotest.TimeoutReader(bytes.NewReader(written(t, strings.Repeat("x", 1<<20))))); err != nil {
+	if _, err := readBackup(iotest.TimeoutReader(bytes.NewReader(writeBackup(t, strings.Repeat("x", 1<<20))))); err != nil {
 		t.Log(err) // should be the reader's error, and not errDamaged
 	}
 }
 
 // Truncated, corrupt and foreign files are rejected, each with the right message.
 func TestDamagedFile(t *testing.T) {
-	file := written(t, "a state, which has to come back as it was")
+	file := writeBackup(t, "a state, which has to come back as it was")
 	refused := func(what string, in []byte, want string) {
 		t.Helper()
 		_, err := Check(bytes.NewReader(in))
-		got, err2 := content(bytes.NewReader(in))
+		got, err2 := readBackup(bytes.NewReader(in))
 		for _, err := range []error{err, err2} {
 			if policy.KindOf(err) != policy.Invalid || !strings.Contains(err.Error(), want) {
 				t.Fatalf("%s gives %q, %v; want %q", what, got, err, want)

@@ -25,7 +25,7 @@ func FuzzReader(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sum := sha256.Sum256(data)
-		if _, err := content(bytes.NewReader(append(data[:len(data):len(data)], sum[:]...))); err != nil && policy.KindOf(err) != policy.Invalid {
+		if _, err := readBackup(bytes.NewReader(append(data[:len(data):len(data)], sum[:]...))); err != nil && policy.KindOf(err) != policy.Invalid {
 			t.Errorf("not a refusal: %v", err)
 		}
 	})

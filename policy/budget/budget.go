@@ -63,7 +63,7 @@ func liveHeap(collect bool) int64 {
 
 // jobLimit returns the most memory that one job may take. Even a full node accepts moderate jobs, so that it can be
 // repaired.
-func (p *Pool) spare(collect bool) int64 { return max((p.memory-p.heap(collect))/2, p.memory/64) }
+func (p *Pool) jobLimit(collect bool) int64 { return max((p.memory-p.heap(collect))/2, p.memory/64) }
 
 // Lease is one job's part of a pool. It is not safe for concurrent use.
 type Lease struct {
@@ -83,10 +83,10 @@ func (l *Lease) Grow(n int64) error {
 	p, size := l.pool, l.size+n
 	if size > Small && size > l.limit {
 		if l.limit == 0 {
-			l.limit = p.spare(false)
+			l.limit = p.jobLimit(false)
 		}
 		if size > l.limit && n <= p.memory/2 && !l.collected { // the last collection may have seen a job that has ended
-			l.limit, l.collected = max(l.limit, p.spare(true)), true
+			l.limit, l.collected = max(l.limit, p.jobLimit(true)), true
 		}
 		if size > l.limit {
 			return &LimitError{l.limit, p.memory}

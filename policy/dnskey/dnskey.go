@@ -54,7 +54,7 @@ type Pair struct {
 
 // NewPair derives the DNSKEY record of a private key.
 func NewPair(pkcs8 []byte, flags uint16) (Pair, error) {
-	_, record, err := parse(pkcs8, flags)
+	_, record, err := parsePrivateKey(pkcs8, flags)
 	return Pair{DNSKEY: record, PKCS8: pkcs8}, err
 }
 
@@ -78,7 +78,7 @@ func (p Pair) Signer() (crypto.Signer, error) {
 	if len(p.DNSKEY) < headerSize {
 		return nil, errors.New("the DNSKEY record is too short")
 	}
-	key, record, err := parse(p.PKCS8, p.Flags())
+	key, record, err := parsePrivateKey(p.PKCS8, p.Flags())
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (p Pair) Signer() (crypto.Signer, error) {
 }
 
 // parsePrivateKey parses a PKCS #8 key, and builds its DNSKEY record with the given flags.
-func parse(pkcs8 []byte, flags uint16) (key crypto.Signer, record []byte, err error) {
+func parsePrivateKey(pkcs8 []byte, flags uint16) (key crypto.Signer, record []byte, err error) {
 	parsed, err := x509.ParsePKCS8PrivateKey(pkcs8)
 	if err != nil {
 		return nil, nil, fmt.Errorf("invalid private key: %w", err)

@@ -41,12 +41,12 @@ func CheckPublic(record []byte) (err error) {
 	return nil
 }
 
-var errNoPoint = errors.New("it is not a point on the curve")
+var errNotOnCurve = errors.New("it is not a point on the curve")
 
 func checkECDSA(curve elliptic.Curve, key []byte) error {
 	const uncompressed = 4
 	if _, err := ecdsa.ParseUncompressedPublicKey(curve, append([]byte{uncompressed}, key...)); err != nil {
-		return errNoPoint
+		return errNotOnCurve
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func checkECDSA(curve elliptic.Curve, key []byte) error {
 // checkEd25519 tests whether the key's y has an x: (y²-1)/(dy²+1) must be a square (RFC 8032 section 5.1.3).
 func checkEd25519(key []byte) error {
 	if len(key) != ed25519.PublicKeySize {
-		return errNoPoint
+		return errNotOnCurve
 	}
 	key = slices.Clone(key)
 	slices.Reverse(key)
@@ -66,7 +66,7 @@ func checkEd25519(key []byte) error {
 	y.Mul(y, y)
 	u, v := new(big.Int).Sub(y, one), d.Add(d.Mul(d, y), one)
 	if big.Jacobi(u.Mod(u.Mul(u, v), p), p) < 0 {
-		return errNoPoint
+		return errNotOnCurve
 	}
 	return nil
 }

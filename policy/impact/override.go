@@ -36,11 +36,11 @@ func (o Override) String() string {
 
 // bypassTypes lists the record types that direct clients to a server. A zone can have them at a steered name if the
 // service has no answers of that type.
-var bypassing = []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeSVCB, policy.TypeHTTPS}
+var bypassTypes = []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeSVCB, policy.TypeHTTPS}
 
 // Hiding returns the delegation or DNAME that hides a steered name, if there is one.
 func Hiding(s *policy.State, service string, name policy.Name) (Override, bool) {
-	at, set := cut(s, name)
+	at, set := findCut(s, name)
 	return Override{Service: service, Name: name, At: at, Type: set.Type}, at != ""
 }
 
@@ -64,7 +64,7 @@ func HiddenByPrimaries(s *policy.State) map[policy.Name][]Override {
 
 // findCut returns the owner and the RRset of the delegation or DNAME that hides a name. The owner is "" if there is
 // none.
-func cut(s *policy.State, name policy.Name) (policy.Name, policy.RRset) {
+func findCut(s *policy.State, name policy.Name) (policy.Name, policy.RRset) {
 	z := s.ZoneFor(name)
 	if z == nil {
 		return "", policy.RRset{}
@@ -86,7 +86,7 @@ func Overrides(before, after *policy.State) (list []Override) {
 	if before.Services.Len() == 0 {
 		return nil
 	}
-	names := affected(before, after)
+	names := affectedNames(before, after)
 	if len(names) == 0 {
 		return nil
 	}
@@ -95,16 +95,16 @@ func Overrides(before, after *policy.State) (list []Override) {
 		if was[name] == "" || is[name] == "" {
 			continue
 		}
-		oldAt, old := cut(before, name)
-		at, set := cut(after, name)
+		oldAt, old := findCut(before, name)
+		at, set := findCut(after, name)
 		switch {
 		case at == "" && oldAt != "":
 			list = append(list, Override{is[name], name, oldAt, old.Type, true})
 		case at != oldAt || !sameData(&old, &set):
 			list = append(list, Override{is[name], name, at, set.Type, false})
 		case at == "":
-			a, b := beside(before, was[name], name), beside(after, is[name], name)
-			for _, typ := range bypassing {
+			a, b := recordsBesideService(before, was[name], name), recordsBesideService(after, is[name], name)
+			for _, typ := range bypassTypes {
 				if !sameData(a.Find(typ), b.Find(typ)) {
 					list = append(list, Override{is[name], name, name, typ, b.Find(typ) == nil})
 				}
@@ -115,7 +115,7 @@ func Overrides(before, after *policy.State) (list []Override) {
 }
 
 // recordsBesideService returns the zone's records that are served at a steered name, besides the service's answers.
-func beside(s *policy.State, service string, name policy.Name) *policy.Owner {
+func recordsBesideService(s *policy.State, service string, name policy.Name) *policy.Owner {
 	z := s.ZoneFor(name)
 	if z == nil || z.Owner(name) == nil {
 		return &policy.Owner{}
@@ -124,7 +124,7 @@ func beside(s *policy.State, service string, name policy.Name) *policy.Owner {
 }
 
 // affectedNames returns the sorted names whose overrides may differ between two states.
-func affected(before, after *policy.State) []policy.Name {
+func affectedNames(before, after *policy.State) []policy.Name {
 	names, subtrees := map[policy.Name]bool{}, map[policy.Name]bool{}
 	for _, key := range after.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
@@ -136,10 +136,10 @@ func affected(before, after *policy.State) []policy.Name {
 		for _, key := range is.Owners.Touched(was.Owners) {
 			a, _ := was.Owners.Get(key)
 			b, _ := is.Owners.Get(key)
-			differs := func(typ uint16) bool { return !sameData(find(a, typ), find(b, typ)) }
+			differs := func(typ uint16) bool { return !sameData(findRRset(a, typ), findRRset(b, typ)) }
 			if differs(policy.TypeNS) || differs(policy.TypeDNAME) {
 				subtrees[policy.NameOfKey(key)] = true
-			} else if slices.ContainsFunc(bypassing, differs) {
+			} else if slices.ContainsFunc(bypassTypes, differs) {
 				names[policy.NameOfKey(key)] = true
 			}
 		}
@@ -159,7 +159,7 @@ func affected(before, after *policy.State) []policy.Name {
 }
 
 // findRRset is like Owner.Find, but accepts a nil owner.
-func find(o *policy.Owner, typ uint16) *policy.RRset {
+func findRRset(o *policy.Owner, typ uint16) *policy.RRset {
 	if o == nil {
 		return nil
 	}

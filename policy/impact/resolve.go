@@ -17,8 +17,8 @@ func resolve(s *policy.State, host string) (found []string) {
 	for range maxChain {
 		start := len(found)
 		for _, host := range pending {
-			for _, next := range targets(s, host) {
-				if next = plainHost(next); !seen[next] {
+			for _, next := range resolveStep(s, host) {
+				if next = canonicalHost(next); !seen[next] {
 					seen[next] = true
 					found = append(found, next)
 				}
@@ -30,7 +30,7 @@ func resolve(s *policy.State, host string) (found []string) {
 }
 
 // resolveStep returns the addresses and names that host leads to directly.
-func targets(s *policy.State, host string) (list []string) {
+func resolveStep(s *policy.State, host string) (list []string) {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil
 	}
@@ -39,18 +39,18 @@ func targets(s *policy.State, host string) (list []string) {
 		return nil
 	}
 	z := s.ZoneFor(name)
-	list = primaries(s, name, z)
+	list = primaryAddresses(s, name, z)
 	if z == nil {
 		return list
 	}
 	owner, at, hidden := policy.Lookup(z.Owners, z.Name, name)
 	switch {
 	case !hidden:
-		return append(append(list, records(owner)...), endpoints(s, z, name)...)
+		return append(append(list, recordTargets(owner)...), endpointHosts(s, z, name)...)
 	case at != z.Name && owner.Find(policy.TypeNS) != nil:
 		for _, data := range owner.Find(policy.TypeNS).Data {
 			server := policy.DataName(data)
-			list = append(append(list, server.String()), records(z.Owner(server))...) // with its glue
+			list = append(append(list, server.String()), recordTargets(z.Owner(server))...) // with its glue
 		}
 	default:
 		for _, data := range owner.Find(policy.TypeDNAME).Data {
@@ -64,7 +64,7 @@ func targets(s *policy.State, host string) (list []string) {
 
 // primaryAddresses returns the servers that supply, or are about to supply, the records of a name. z is the zone that
 // holds the name now, or nil.
-func primaries(s *policy.State, name policy.Name, z *policy.Zone) (list []string) {
+func primaryAddresses(s *policy.State, name policy.Name, z *policy.Zone) (list []string) {
 	for ; name != "" && (z == nil || name.Under(z.Name)); name = name.Parent() {
 		f := s.Fetched.Ref(name.Key())
 		if f == nil || s.SourceOf(f) == nil || s.IsCatalog(name) {
@@ -78,7 +78,7 @@ func primaries(s *policy.State, name policy.Name, z *policy.Zone) (list []string
 }
 
 // recordTargets returns the addresses and CNAME targets at an owner, which may be nil.
-func records(o *policy.Owner) (list []string) {
+func recordTargets(o *policy.Owner) (list []string) {
 	if o == nil {
 		return nil
 	}
@@ -97,7 +97,7 @@ func records(o *policy.Owner) (list []string) {
 }
 
 // endpointHosts returns the endpoints' hosts of the service that steers a name, or a wildcard that may match it.
-func endpoints(s *policy.State, z *policy.Zone, name policy.Name) (list []string) {
+func endpointHosts(s *policy.State, z *policy.Zone, name policy.Name) (list []string) {
 	names := []policy.Name{name}
 	for ; name != z.Name && z.Owner(name) == nil; name = name.Parent() {
 		names = append(names, "\x01*"+name.Parent())

@@ -63,7 +63,7 @@ func (u Use) String() string {
 
 // Uses lists all uses of secrets in a state, in a fixed order and without duplicates.
 func Uses(s *policy.State) []Use {
-	c := collector{state: s, seen: map[Use]bool{}, targets: map[string][]string{}}
+	c := useCollector{state: s, seen: map[Use]bool{}, targets: map[string][]string{}}
 	monitors := map[string]*policy.Monitor{} // those with secrets
 	for name, o := range s.Monitors.Refs {
 		for pointer, ref := range o.Spec.Secrets() {
@@ -73,7 +73,7 @@ func Uses(s *policy.State) []Use {
 	}
 	for _, o := range s.Pools.Refs {
 		if len(monitors) > 0 || o.Spec.Switchover != nil {
-			c.pool(&o.Spec, monitors)
+			c.addPool(&o.Spec, monitors)
 		}
 	}
 	for name, o := range s.Receivers.Refs {
@@ -83,11 +83,11 @@ func Uses(s *policy.State) []Use {
 		}
 	}
 	for name, o := range s.DrillPlans.Refs {
-		c.drill("drill-plan/"+name, &o.Spec)
+		c.addDrill("drill-plan/"+name, &o.Spec)
 	}
 	for id, run := range s.Drills.Refs {
 		if !run.Over() { // it has its own copy of the plan
-			c.drill("drill/"+id, &run.Plan)
+			c.addDrill("drill/"+id, &run.Plan)
 		}
 	}
 	for name, o := range s.SecondaryZones.Refs {
@@ -123,14 +123,14 @@ func purposeOf(pointer string) string {
 }
 
 // useCollector gathers the uses of secrets in a state, without duplicates.
-type collector struct {
+type useCollector struct {
 	state   *policy.State
 	list    []Use
 	seen    map[Use]bool
 	targets map[string][]string // results of resolve
 }
 
-func (c *collector) add(u Use) {
+func (c *useCollector) add(u Use) {
 	if !c.seen[u] {
 		c.seen[u] = true
 		c.list = append(c.list, u)
@@ -138,12 +138,12 @@ func (c *collector) add(u Use) {
 }
 
 // addHost adds a use at a host, and another for each place to which Meridian's zones send that host's name.
-func (c *collector) addHost(u Use, host string, port int) {
+func (c *useCollector) addHost(u Use, host string, port int) {
 	if u.Purpose == CA {
 		c.add(u)
 		return
 	}
-	u.Host, u.Port = plainHost(host), port
+	u.Host, u.Port = canonicalHost(host), port
 	c.add(u)
 	targets, ok := c.targets[u.Host]
 	if !ok {
@@ -156,7 +156,7 @@ func (c *collector) addHost(u Use, host string, port int) {
 	}
 }
 
-func (c *collector) addURL(u Use, address string) {
+func (c *useCollector) addURL(u Use, address string) {
 	u.URL = address
 	parsed, err := url.Parse(address)
 	if err != nil || address == "" { // a Slack receiver's secret is its own destination
@@ -170,43 +170,43 @@ func (c *collector) addURL(u Use, address string) {
 	c.addHost(u, parsed.Hostname(), port)
 }
 
-func (c *collector) hook(object, purpose string, w *policy.DrillWebhook) {
+func (c *useCollector) addWebhook(object, purpose string, w *policy.DrillWebhook) {
 	if w != nil && w.Secret != nil {
 		c.addURL(Use{Secret: w.Secret.Secret, Object: object, Purpose: purpose, body: w.Body}, w.URL)
 	}
 }
 
-func (c *collector) drill(object string, plan *policy.DrillPlan) {
+func (c *useCollector) addDrill(object string, plan *policy.DrillPlan) {
 	for _, step := range plan.Steps {
-		c.hook(object, Drill, step.Webhook)
+		c.addWebhook(object, Drill, step.Webhook)
 		for _, parallel := range step.Parallel {
-			c.hook(object, Drill, parallel.Webhook)
+			c.addWebhook(object, Drill, parallel.Webhook)
 		}
 	}
 }
 
-func (c *collector) pool(p *policy.Pool, monitors map[string]*policy.Monitor) {
+func (c *useCollector) addPool(p *policy.Pool, monitors map[string]*policy.Monitor) {
 	object := "pool/" + p.Name
 	if p.Switchover != nil {
-		c.hook(object, Switchover, p.Switchover.Webhook)
+		c.addWebhook(object, Switchover, p.Switchover.Webhook)
 	}
 	for i := range p.Endpoints {
 		e := &p.Endpoints[i]
 		names, _ := p.SetOf(e).Names()
 		for _, name := range names {
 			if m := monitors[name]; m != nil {
-				c.probe(object, e, m)
+				c.addProbe(object, e, m)
 			}
 			if o := c.state.Monitors.Ref(name); o != nil && p.Switchover != nil && p.Switchover.Patroni != nil {
-				c.patroni(object, e, new(o.Spec.WithDefaults()), p.Switchover.Patroni)
+				c.addPatroni(object, e, new(o.Spec.WithDefaults()), p.Switchover.Patroni)
 			}
 		}
 	}
 }
 
 // addProbe adds the secrets that monitor m sends when it probes an endpoint.
-func (c *collector) probe(object string, e *policy.Endpoint, m *policy.Monitor) {
-	hosts, port := probed(e, m)
+func (c *useCollector) addProbe(object string, e *policy.Endpoint, m *policy.Monitor) {
+	hosts, port := probeTargets(e, m)
 	for pointer, ref := range m.Secrets() {
 		u := Use{Secret: ref.Secret, Object: object, Purpose: purposeOf(pointer)}
 		if strings.HasPrefix(pointer, "/redis/sentinels/") {
@@ -222,12 +222,12 @@ func (c *collector) probe(object string, e *policy.Endpoint, m *policy.Monitor) 
 }
 
 // addPatroni adds the calls to Patroni, which take every setting that the pool leaves unset from an HTTP monitor.
-func (c *collector) patroni(object string, e *policy.Endpoint, m *policy.Monitor, p *policy.PatroniSwitchover) {
+func (c *useCollector) addPatroni(object string, e *policy.Endpoint, m *policy.Monitor, p *policy.PatroniSwitchover) {
 	check := cmp.Or(m.HTTP, m.HTTPS)
 	if check == nil {
 		return
 	}
-	hosts, port := probed(e, m)
+	hosts, port := probeTargets(e, m)
 	for _, host := range hosts {
 		if ref := cmp.Or(p.Authorization, check.Authorization); ref != nil {
 			c.addHost(Use{Secret: ref.Secret, Object: object, Purpose: Switchover}, host, cmp.Or(p.Port, port))
@@ -240,7 +240,7 @@ func (c *collector) patroni(object string, e *policy.Endpoint, m *policy.Monitor
 
 // probeTargets returns the hosts and the port to which a monitor may connect to check an endpoint. The monitor must
 // have its defaults.
-func probed(e *policy.Endpoint, m *policy.Monitor) (hosts []string, port int) {
+func probeTargets(e *policy.Endpoint, m *policy.Monitor) (hosts []string, port int) {
 	hosts, port = hostsOf(e), portOf(m)
 	for _, t := range []*policy.ProbeTarget{e.Probe, m.Target} {
 		if t == nil {
@@ -287,7 +287,7 @@ func portOf(m *policy.Monitor) int {
 }
 
 // canonicalHost returns the canonical spelling of an address or a name.
-func plainHost(host string) string {
+func canonicalHost(host string) string {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return a.Unmap().String()
 	}

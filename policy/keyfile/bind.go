@@ -83,10 +83,10 @@ func readRecord(zone policy.Name, text []byte) ([]byte, error) {
 }
 
 // privateFields holds the "Name: value" lines of a .private file.
-type fields map[string]string
+type privateFields map[string]string
 
-func readFields(text []byte) fields {
-	f := fields{}
+func readFields(text []byte) privateFields {
+	f := privateFields{}
 	for line := range strings.Lines(string(policy.PlainText(text))) {
 		name, value, _ := strings.Cut(line, ":")
 		f[strings.TrimSpace(name)] = strings.TrimSpace(value)
@@ -95,17 +95,17 @@ func readFields(text []byte) fields {
 }
 
 // number decodes the named field as a base64 integer of at most maxBits bits.
-func (f fields) number(name string, maxBits int) (*big.Int, error) {
-	octets, err := base64.StdEncoding.DecodeString(f[name])
-	n := new(big.Int).SetBytes(octets)
-	if err != nil || len(octets) == 0 || n.BitLen() > maxBits {
+func (f privateFields) number(name string, maxBits int) (*big.Int, error) {
+	raw, err := base64.StdEncoding.DecodeString(f[name])
+	n := new(big.Int).SetBytes(raw)
+	if err != nil || len(raw) == 0 || n.BitLen() > maxBits {
 		return nil, fmt.Errorf("the .private file has no valid %s line (base64, up to %d bits)", name, maxBits)
 	}
 	return n, nil
 }
 
 // key builds the private key of the given algorithm from the fields.
-func (f fields) key(algorithm uint8) (crypto.PrivateKey, error) {
+func (f privateFields) key(algorithm uint8) (crypto.PrivateKey, error) {
 	switch {
 	case !strings.HasPrefix(f["Private-key-format"], "v1."):
 		return nil, errors.New(`the .private file has no "Private-key-format: v1.x" line`)
@@ -125,7 +125,7 @@ func (f fields) key(algorithm uint8) (crypto.PrivateKey, error) {
 	return ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar)
 }
 
-func (f fields) rsaKey() (_ *rsa.PrivateKey, err error) {
+func (f privateFields) rsaKey() (_ *rsa.PrivateKey, err error) {
 	var n [5]*big.Int
 	for i, maxBits := range [...]int{4096, 31, 4096, 4096, 4096} {
 		if n[i], err = f.number(rsaFields[i], maxBits); err != nil {

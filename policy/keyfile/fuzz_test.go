@@ -24,7 +24,7 @@ func seedPairs() []dnskey.Pair {
 }
 
 // checkRoundTrip checks that a key survives being written and read again.
-func exportable(t *testing.T, pair dnskey.Pair) {
+func checkRoundTrip(t *testing.T, pair dnskey.Pair) {
 	_, key, private, err := WriteBIND(zone, pair, time.Time{})
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func FuzzReadBIND(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key, private []byte) {
 		OutOfUse(private, time.Unix(1e9, 0))
 		if pair, err := ReadBIND(zone, key, private); err == nil {
-			exportable(t, pair)
+			checkRoundTrip(t, pair)
 		}
 	})
 }
@@ -67,7 +67,7 @@ func FuzzReadPEM(f *testing.F) {
 		}
 		for _, file := range files {
 			if pair, err := ReadPEM(file, dnskey.FlagsKSK); err == nil {
-				exportable(t, pair)
+				checkRoundTrip(t, pair)
 			}
 		}
 	})

@@ -39,7 +39,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func TestFilesAsPeopleSaveThem(t *testing.T) {
+func TestFileEncodings(t *testing.T) {
 	for name, save := range map[string]func(string) string{
 		"clean":  func(s string) string { return s },
 		"BOM":    func(s string) string { return "\ufeff" + s },
@@ -87,7 +87,7 @@ func TestBadFiles(t *testing.T) {
 }
 
 // A key goes from BIND through Meridian to Knot DNS, and back through Meridian, unchanged.
-func TestRoundTripThroughPeers(t *testing.T) {
+func TestRoundTripThroughBINDAndKnot(t *testing.T) {
 	for _, algorithm := range algorithmNames {
 		t.Run(algorithm, func(t *testing.T) {
 			dir := t.TempDir()

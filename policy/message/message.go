@@ -65,7 +65,7 @@ func Constant(s string) Text { return Text{plain: s, legacy: legacyFormats[s]} }
 
 // Sprintf is like fmt.Sprintf, but also formats the legacy wording, of its own format and of any Text or error in args.
 func Sprintf(format string, args ...any) Text {
-	return Text{plain: fmt.Sprintf(format, args...), legacy: legacy(format, args)}
+	return Text{plain: fmt.Sprintf(format, args...), legacy: formatLegacy(format, args)}
 }
 
 // maxArg is how many characters of an argument a Reason keeps.
@@ -76,7 +76,7 @@ const maxArg = 256
 func Coded(code, format string, args ...any) Text {
 	r := &Reason{Code: code}
 	for _, arg := range args {
-		if t, ok := nested(arg); ok {
+		if t, ok := asText(arg); ok {
 			r.Cause = cmp.Or(t.reason, r.Cause)
 		} else {
 			r.Args = append(r.Args, fmt.Sprintf("%.*s", maxArg, strings.ToValidUTF8(fmt.Sprint(arg), "")))
@@ -87,17 +87,17 @@ func Coded(code, format string, args ...any) Text {
 
 // Errorf is like fmt.Errorf, but the error keeps its legacy wording.
 func Errorf(format string, args ...any) error {
-	return &formatted{fmt.Errorf(format, args...), legacy(format, args)}
+	return &textError{fmt.Errorf(format, args...), formatLegacy(format, args)}
 }
 
 // textError is an error with its legacy wording.
-type formatted struct {
+type textError struct {
 	error
 	legacy string
 }
 
-func (e *formatted) Unwrap() error { return e.error }
-func (e *formatted) Text() Text    { return Text{plain: e.Error(), legacy: e.legacy} }
+func (e *textError) Unwrap() error { return e.error }
+func (e *textError) Text() Text    { return Text{plain: e.Error(), legacy: e.legacy} }
 
 // Of returns an error's message. It finds the legacy wording even inside fmt.Errorf's %w.
 func Of(err error) Text {
@@ -124,7 +124,7 @@ func Join(list []Text, sep string) Text {
 }
 
 // asText returns the Text of a format argument that is an error or a Text.
-func nested(arg any) (t Text, ok bool) {
+func asText(arg any) (t Text, ok bool) {
 	if err, ok := arg.(error); ok {
 		return Of(err), true
 	}
@@ -133,10 +133,10 @@ func nested(arg any) (t Text, ok bool) {
 }
 
 // formatLegacy returns the legacy wording of a message, or "" if it has only one wording.
-func legacy(format string, args []any) string {
+func formatLegacy(format string, args []any) string {
 	old, differs := legacyFormats[format]
 	for i, arg := range args {
-		if t, ok := nested(arg); ok && t.legacy != "" {
+		if t, ok := asText(arg); ok && t.legacy != "" {
 			args, differs = slices.Clone(args), true
 			args[i] = errors.New(t.legacy) // suits %w as well as %s and %v
 		}
