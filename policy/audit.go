@@ -7,6 +7,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 )
 
 // Limits on the audit log in State. Older entries are evicted, and survive only in exports.
@@ -38,7 +42,7 @@ type AuditRecord struct {
 	Seq   uint64          `json:"seq"`
 	Hash  string          `json:"hash"` // ChainHash of the previous record's hash and Entry
 	Entry json.RawMessage `json:"entry"`
-	Note  string          `json:"note,omitempty"` // explains a refusal, from FeatureCodes; no hash covers it
+	Note  string          `json:"note,omitempty"` // explains a refusal, from feature.Codes; no hash covers it
 }
 
 // ChainHash returns the hash of an audit entry, given the previous entry's hash. It is the hexadecimal SHA-256 of the
@@ -64,8 +68,8 @@ type AuditEntry struct {
 	Reason   string      `json:"reason,omitempty"`   // given by the caller
 	Override []string    `json:"override,omitempty"` // names of the safety rules that the change was allowed to break
 	Revision uint64      `json:"revision,omitempty"` // the revision created; 0 if none
-	Refused  string      `json:"refused,omitempty"`  // why nothing changed; from FeatureCodes, only the kind and the broken rules
-	Code     string      `json:"code,omitempty"`     // the kind of refusal, from FeatureCodes
+	Refused  string      `json:"refused,omitempty"`  // why nothing changed; from feature.Codes, only the kind and the broken rules
+	Code     string      `json:"code,omitempty"`     // the kind of refusal, from feature.Codes
 	Note     string      `json:"-"`                  // AuditRecord.Note
 	Edits    []AuditEdit `json:"edits,omitempty"`
 	Omitted  int         `json:"omitted,omitempty"` // number of edits that were too large to keep
@@ -76,7 +80,7 @@ type AuditEntry struct {
 // in State or in the next entry that changed the object.
 type AuditEdit struct {
 	Object string          `json:"object"`           // "service/www.example.com", "zone/example.com", "rrset/www.example.com/1" (the type's number)
-	Zone   string          `json:"zone,omitempty"`   // only for an RRset
+	Zone   string          `json:"zone,omitempty"`   // only for an dnszone.RRset
 	Before json.RawMessage `json:"before,omitempty"` // absent if the object was created
 	After  string          `json:"after,omitempty"`  // AuditSum of the new value; absent if the object was deleted
 }
@@ -176,7 +180,7 @@ func (s *State) Record(e AuditEntry) {
 }
 
 func hashAudit(key string, r AuditRecord) uint64 {
-	return hashBytes(key, []byte(AuditKey(r.Seq)), []byte(r.Hash), r.Entry)
+	return statehash.Bytes(key, []byte(AuditKey(r.Seq)), []byte(r.Hash), r.Entry)
 }
 
 // Check verifies that the record follows the one whose hash is before ("" for the first record), and returns its entry.
@@ -184,9 +188,9 @@ func (r AuditRecord) Check(before string) (AuditEntry, error) {
 	e, err := r.Decode()
 	switch {
 	case ChainHash(before, r.Entry) != r.Hash:
-		return e, Errorf(Conflict, "entry %d was altered: its hash does not match", r.Seq)
+		return e, apierr.Errorf(apierr.Conflict, "entry %d was altered: its hash does not match", r.Seq)
 	case err != nil || e.Seq != r.Seq:
-		return e, Errorf(Conflict, "entry %d was altered: it claims to be entry %d", r.Seq, e.Seq)
+		return e, apierr.Errorf(apierr.Conflict, "entry %d was altered: it claims to be entry %d", r.Seq, e.Seq)
 	}
 	return e, nil
 }
@@ -197,3 +201,21 @@ type AuditLine struct {
 	Prev  string                     `json:"prev"`            // the previous record's hash
 	After map[string]json.RawMessage `json:"after,omitempty"` // the objects' new values by AuditEdit.ID, where known
 }
+
+// Act is an entry in a node's local, unreplicated audit log: a refused call, a break-glass action or a backup.
+type Act struct {
+	At     time.Time `json:"at"`
+	Kind   string    `json:"kind"`            // ActRefused, ActBreakGlass or ActBackup
+	Actor  string    `json:"actor,omitempty"` // "" if the caller was not identified
+	Call   string    `json:"call"`            // method and path
+	Peer   string    `json:"peer,omitempty"`  // the caller's address
+	Text   string    `json:"text,omitempty"`
+	Missed int       `json:"missed,omitempty"` // number of preceding refusals that were over the limit and not recorded
+}
+
+// The kinds of local audit entry.
+const (
+	ActRefused    = "refused"
+	ActBreakGlass = "break-glass"
+	ActBackup     = "backup"
+)

@@ -1,11 +1,23 @@
 package policy
 
-import "reflect"
+import (
+	"iter"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
 
 // Action is the kind of override that a control applies.
 type Action string
 
-// The actions. All but Drain need FeatureDrill.
+// The actions. All but Drain need feature.Drill.
 const (
 	Drain     Action = "drain"      // removes the target from answers, unless nothing else is left
 	ForceUp   Action = "force-up"   // treats the target as up, whatever its verdicts
@@ -50,7 +62,7 @@ type Control struct {
 	ExpiresAt int64   `json:"expiresAt,omitempty"` // state clock; 0 for never
 	Phase     Phase   `json:"phase,omitempty"`
 	Problem   string  `json:"problem,omitempty"` // why it is refused, paused or returning
-	Why       *Reason `json:"why,omitempty"`     // from FeatureCodes
+	Why       *Reason `json:"why,omitempty"`     // from feature.Codes
 	Source    Source  `json:"source,omitempty"`
 	Drill     string  `json:"drill,omitempty"` // ID of the drill that created it
 	// Override names the safety rules that the control was allowed to break.
@@ -60,10 +72,10 @@ type Control struct {
 	// Moved is the log index of the change that last advanced the control: a scheduled start, or a step of its ramp. It
 	// is 0 if the control has not advanced since it was created.
 	Moved uint64 `json:"moved,omitempty"`
-	// GiveWay lets a drain's working endpoints serve clients for whom nothing else works. It needs FeatureFailover.
+	// GiveWay lets a drain's working endpoints serve clients for whom nothing else works. It needs feature.Failover.
 	GiveWay bool `json:"giveWay,omitempty"`
 	// LoweredAt is the state clock since which the target has been served with minimum TTLs ahead of the control. It is
-	// 0 if the TTLs were not lowered, and below FeatureFailover.
+	// 0 if the TTLs were not lowered, and below feature.Failover.
 	LoweredAt int64 `json:"loweredAt,omitempty"`
 }
 
@@ -110,7 +122,7 @@ func (c *Control) Since() int64 {
 
 // Next returns the phase that the control should have at state clock now, and whether it has expired. ahead is how long
 // before its start a scheduled control enters the phase [Near].
-func (c Control) Next(now int64, ahead Duration) (next Phase, over bool) {
+func (c Control) Next(now int64, ahead units.Duration) (next Phase, over bool) {
 	switch {
 	case c.ExpiresAt != 0 && c.ExpiresAt <= now:
 		return c.Phase, true
@@ -126,12 +138,186 @@ func (c Control) Next(now int64, ahead Duration) (next Phase, over bool) {
 
 // Ahead returns how long before a scheduled control TTLs must be lowered, so that no longer-lived answer is cached when
 // it starts. That is the largest TTL of any service with a TTL range.
-func (s *State) Ahead() Duration {
-	var most Seconds
+func (s *State) Ahead() units.Duration {
+	var most units.Seconds
 	for _, o := range s.Services.Refs {
 		if t := o.Spec.TTLRange(); !t.Fixed() {
 			most = max(most, t.Max)
 		}
 	}
-	return Duration(most) * Duration(1e9)
+	return units.Duration(most) * units.Duration(1e9)
+}
+
+// Target is the parsed target of a control, which selects a set of endpoints.
+type Target struct {
+	Kind string // "region", "provider", "az", "pool", "endpoint", "service" or "label"
+	Name string // the region, provider, pool, service or label's key; for az and endpoint the part before the last slash
+	Sub  string // the az or endpoint, or the label's value
+}
+
+// TargetForms lists the syntax of targets, for messages.
+const TargetForms = "region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, service/NAME or label/KEY=VALUE"
+
+// ParseTarget parses a target such as "region/us-east", "endpoint/web/a", "service/www.example.com" or
+// "label/tier=gold".
+func ParseTarget(id string) (Target, error) {
+	kind, rest, _ := strings.Cut(id, "/")
+	t := Target{Kind: kind, Name: rest}
+	whole := t.Name != "" && strings.Count(rest, "/") == 0
+	switch kind {
+	case "region", "provider", "pool", "service":
+	case "az", "endpoint":
+		t.Name, t.Sub, _ = strings.Cut(rest, "/")
+		whole = t.Name != "" && t.Sub != "" && strings.Count(rest, "/") == 1
+	case "label":
+		t.Name, t.Sub, whole = strings.Cut(rest, "=")
+		whole = whole && t.Name != ""
+	default:
+		return t, apierr.Errorf(apierr.Invalid, "%q is not a target; write %s", id, TargetForms)
+	}
+	if !whole {
+		return t, apierr.Errorf(apierr.Invalid, "target %q is incomplete; use %s", id, TargetForms)
+	}
+	return t, nil
+}
+
+// PlainTarget returns a target in the form that State uses. It normalizes a service name that has capitals, a final dot
+// or non-ASCII characters.
+func PlainTarget(id string) string {
+	if name, ok := strings.CutPrefix(id, "service/"); ok {
+		if n, err := dnszone.ParseName(name); err == nil {
+			return "service/" + n.String()
+		}
+	}
+	return id
+}
+
+// Covers reports whether the target includes an endpoint. region is the endpoint's region, or nil. It is always false
+// for a service target; use [State.Covered] for those.
+func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
+	switch t.Kind {
+	case "region":
+		return region != nil && region.Name == t.Name
+	case "provider":
+		return region != nil && region.Provider == t.Name
+	case "az":
+		return region != nil && region.Name == t.Name && e.AZ == t.Sub
+	case "pool":
+		return pool.Name == t.Name
+	case "endpoint":
+		return pool.Name == t.Name && e.Name == t.Sub
+	case "label":
+		v, ok := e.Labels[t.Name]
+		return ok && v == t.Sub
+	}
+	return false
+}
+
+// Covered iterates over the endpoints in a target. A service target includes the endpoints of all pools that the
+// service uses.
+func (s *State) Covered(t Target) iter.Seq2[*Pool, *Endpoint] {
+	return func(yield func(*Pool, *Endpoint) bool) {
+		if t.Kind == "pool" || t.Kind == "endpoint" {
+			if o, ok := s.Pools.Get(t.Name); ok {
+				s.yieldCovered(t, &o.Spec, nil, yield)
+			}
+			return
+		}
+		used := map[string]bool{}
+		if t.Kind == "service" {
+			o, ok := s.Services.Get(t.Name)
+			if !ok {
+				return
+			}
+			for name := range s.PoolsOf(&o.Spec) {
+				used[name] = true
+			}
+			for _, name := range slices.Sorted(maps.Keys(used)) {
+				o, ok := s.Pools.Get(name)
+				for i := range o.Spec.Endpoints {
+					if ok && !yield(&o.Spec, &o.Spec.Endpoints[i]) {
+						return
+					}
+				}
+			}
+			return
+		}
+		regions := make(map[string]*Region, s.Regions.Len())
+		for name, o := range s.Regions.All {
+			regions[name] = &o.Spec
+		}
+		for _, o := range s.Pools.Refs {
+			if !s.yieldCovered(t, &o.Spec, regions, yield) {
+				return
+			}
+		}
+	}
+}
+
+// yieldCovered calls yield for the pool's endpoints in a target, until yield returns false. regions, if not nil, caches
+// the state's regions by name.
+func (s *State) yieldCovered(t Target, pool *Pool, regions map[string]*Region, yield func(*Pool, *Endpoint) bool) bool {
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		region := regions[e.RegionOr(pool)]
+		if regions == nil {
+			region = s.Region(e.RegionOr(pool))
+		}
+		if t.Covers(region, pool, e) && !yield(pool, e) {
+			return false
+		}
+	}
+	return true
+}
+
+// Touched returns the objects that a caller's scopes must allow for a control on the target. For a label, those are the
+// endpoints that have it. Otherwise, or if there are none, it is the target itself.
+func (s *State) Touched(target string) (list []string) {
+	if t, err := ParseTarget(target); err == nil && t.Kind == "label" {
+		for pool, e := range s.Covered(t) {
+			list = append(list, EndpointID(pool.Name, e.Name))
+		}
+	}
+	if list == nil {
+		list = []string{target}
+	}
+	return list
+}
+
+// TargetFeature returns the feature level that a target needs.
+func TargetFeature(id string) int {
+	if kind, _, _ := strings.Cut(id, "/"); kind == "service" || kind == "label" {
+		return feature.Drill
+	}
+	return 1
+}
+
+// Settings of break-glass access, by which an operator drains on a single node in an emergency.
+const (
+	LocalDrainLife    = units.Duration(time.Hour) // default lifetime of a local drain
+	MaxLocalDrainLife = units.Duration(24 * time.Hour)
+	localPrefix       = "local-"
+
+	// SocketName is the file name of the API's Unix socket in the data directory. Only callers on the machine can open
+	// it.
+	SocketName = "api.sock"
+)
+
+// LocalID returns the ID for a break-glass control, given a random string.
+func LocalID(random string) string { return localPrefix + strings.ToLower(random) }
+
+// Local reports whether c is a break-glass control, which applies on one node and is not replicated.
+func (c Control) Local() bool { return strings.HasPrefix(c.ID, localPrefix) }
+
+// WithControls returns a shallow copy of the state with additional controls.
+func (s *State) WithControls(more []Control) *State {
+	if len(more) == 0 {
+		return s
+	}
+	c := *s
+	c.Controls = s.Controls.Copy()
+	for _, v := range more {
+		c.Controls.Set(v.ID, v)
+	}
+	return &c
 }

@@ -5,6 +5,10 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // Limits on drafts, canaries and reviews.
@@ -15,8 +19,8 @@ const (
 	MaxDraftsSize  = 64 << 20 // bytes of all drafts
 	MaxReviews     = 50       // per draft
 	MaxComment     = 1000     // bytes
-	MaxCanary      = Duration(7 * 24 * time.Hour)
-	MinCanary      = Duration(10 * time.Second)
+	MaxCanary      = units.Duration(7 * 24 * time.Hour)
+	MinCanary      = units.Duration(10 * time.Second)
 	MaxAbortWhen   = 50
 	MaxApprovals   = 10
 	MaxReviewRules = 100
@@ -62,9 +66,9 @@ type Canary struct {
 	AbortWhen []string `json:"abortWhen,omitempty"` // conditions, such as "down:pool/web-eu" or "signal:slo"
 	State     string   `json:"state"`
 	Problem   string   `json:"problem,omitempty"` // why it was aborted
-	Why       *Reason  `json:"why,omitempty"`     // from FeatureCodes
+	Why       *Reason  `json:"why,omitempty"`     // from feature.Codes
 	// TTLs holds the largest TTL of the records that the draft changes, by zone name, for DNSSEC to wait for. From
-	// FeatureGuards.
+	// feature.Guards.
 	TTLs map[string]uint32 `json:"ttls,omitempty"`
 }
 
@@ -94,49 +98,6 @@ func (s *State) Approvers(d Draft) (approve, reject []string) {
 	return approve, reject
 }
 
-// MayEdit reports whether an actor (a token, a user or an OIDC identity) may still change the configuration.
-func (s *State) MayEdit(actor string) bool {
-	if strings.HasPrefix(actor, "oidc/") { // the role is known only at login
-		return s.Cluster.OIDC != nil
-	}
-	return s.hasRole(actor, RoleEditor)
-}
-
-// hasRole reports whether an actor has at least the given role at the state clock. An OIDC identity needs a valid
-// session.
-func (s *State) hasRole(actor, role string) bool {
-	if name, ok := strings.CutPrefix(actor, "user/"); ok {
-		u, ok := s.Users.Get(name)
-		return ok && !u.Disabled && Permits(u.Role, role)
-	}
-	if strings.HasPrefix(actor, "oidc/") {
-		for _, x := range s.Sessions.All {
-			if x.Actor() == actor && s.CheckSession(x) == nil && x.Ends(0) > s.Clock && Permits(x.Role, role) {
-				return true
-			}
-		}
-		return false
-	}
-	t, ok := s.Tokens.Get(actor)
-	return ok && !t.Expired(s.Clock) && Permits(t.Role, role)
-}
-
-// Editors counts the users and tokens that may change the configuration. known is false if OIDC is configured, because
-// those editors cannot be counted.
-func (s *State) Editors() (n int, known bool) {
-	for name := range s.Users.All {
-		if s.MayEdit("user/" + name) {
-			n++
-		}
-	}
-	for id := range s.Tokens.All {
-		if s.MayEdit(id) {
-			n++
-		}
-	}
-	return n, s.Cluster.OIDC == nil
-}
-
 // ReviewRule requires approval by others before objects of some kinds can change.
 type ReviewRule struct {
 	Name string `json:"name"`
@@ -149,7 +110,7 @@ type ReviewRule struct {
 // list cannot grow. "zone" covers the settings of zones.
 var ReviewKinds = func() (list []string) {
 	for _, k := range ObjectKinds {
-		if k.Feature < FeatureZones && !slices.Contains([]string{"review-rule", "drill-plan", "notification"}, k.ID) {
+		if k.Feature < feature.Zones && !slices.Contains([]string{"review-rule", "drill-plan", "notification"}, k.ID) {
 			list = append(list, k.ID)
 		}
 	}
@@ -159,7 +120,7 @@ var ReviewKinds = func() (list []string) {
 // KeyRollover is the review kind that covers DNSSEC rollovers, unsigning, and the signing policies that can start them.
 const KeyRollover = "key-rollover"
 
-// LaterReviewKinds are the remaining kinds, which review rules can name from FeatureGrants.
+// LaterReviewKinds are the remaining kinds, which review rules can name from feature.Grants.
 var LaterReviewKinds = func() (list []string) {
 	for _, k := range ObjectKinds {
 		if !slices.Contains(ReviewKinds, k.ID) {
@@ -172,9 +133,9 @@ var LaterReviewKinds = func() (list []string) {
 // Needed returns the number of approvals that the rule requires.
 func (r ReviewRule) Needed() int { return max(1, r.Approvals) }
 
-func (r ReviewRule) validate(level int, p *Problems, at string) {
+func (r ReviewRule) validate(level int, p *apierr.Problems, at string) {
 	kinds := ReviewKinds
-	if level >= FeatureGrants {
+	if level >= feature.Grants {
 		kinds = slices.Concat(kinds, LaterReviewKinds)
 	}
 	if len(r.Kinds) == 0 {

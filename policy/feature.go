@@ -1,50 +1,23 @@
 package policy
 
-import "slices"
+import (
+	"slices"
 
-// The feature levels. Each node announces the highest level that it can apply. A change that needs a level is held back
-// until every member supports it and the leader has raised the level in force (R-14).
-const (
-	FeatureCookies  = 2  // State may hold cookie keys
-	FeatureSteering = 3  // State may hold measured latencies and loads, and every kind of branch
-	FeatureHealth   = 4  // every kind of monitor, composed health, failure domains, planned drains
-	FeatureAccess   = 5  // tokens with roles
-	FeatureReview   = 6  // audit and revisions, users and scopes, drafts, notifications
-	FeatureDrill    = 7  // every kind of control, ramps, every kind of safety rule, switches, drills and reports
-	FeatureRestore  = 8  // absent agents, and restoring backups
-	FeatureRoles    = 9  // database roles, and resolving external host names
-	FeatureZones    = 10 // DNSSEC, zone transfers, dynamic updates and shared certificates
-	FeatureGuards   = 11 // DNSSEC heeds canaries and delegations; rollovers can be drafted or interrupted
-
-	// Level 12 has a name for each of its subjects.
-	FeatureCodes    = 12 // the state hash covers decisions and reason codes, not their wording
-	FeatureGrants   = 12 // using a secret or hiding a service needs permission
-	FeatureFailover = 12 // new settings for monitors, pools and drains
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
-
-// FeatureLevel is the highest level that this version can apply. A new cluster starts at level 1.
-const FeatureLevel = FeatureCodes
 
 // Able returns the highest feature level that this version and every member can apply, and the sorted labels of the
 // members that support less than this version.
 func (s *State) Able() (level int, behind []string) {
-	level = FeatureLevel
+	level = feature.Latest
 	for _, m := range s.Members.All {
-		if m.Feature < FeatureLevel {
+		if m.Feature < feature.Latest {
 			level = min(level, m.Feature)
 			behind = append(behind, m.Node)
 		}
 	}
 	slices.Sort(behind)
 	return level, behind
-}
-
-// FeatureStatus is the API's view of the feature level in force and of its next raise.
-type FeatureStatus struct {
-	Level    int       `json:"level"`
-	Able     int       `json:"able"`               // the highest level that every member can apply
-	Behind   []string  `json:"behind,omitempty"`   // members that support less than the responding node
-	RaisedIn *Duration `json:"raisedIn,omitempty"` // time until the leader raises Level to Able; nil if it will not, or if unknown
 }
 
 // Feature returns the feature level that the document needs, so that no older node silently drops settings that it does
@@ -58,33 +31,33 @@ func (c *Config) Feature() int {
 		}
 	}
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.usesDrillLevel() }) {
-		level = max(level, FeatureDrill)
+		level = max(level, feature.Drill)
 	}
 	if slices.ContainsFunc(c.SafetyRules, func(r SafetyRule) bool { return r.CountsHealth() }) {
-		level = max(level, FeatureFailover)
+		level = max(level, feature.Failover)
 	}
 	for i := range c.Monitors {
 		level = max(level, c.Monitors[i].Feature())
 	}
 	if slices.ContainsFunc(c.Notifications, Receiver.routesDNSSEC) {
-		level = max(level, FeatureZones)
+		level = max(level, feature.Zones)
 	}
 	if slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.Unconfirmed != "" }) {
-		level = max(level, FeatureFailover)
+		level = max(level, feature.Failover)
 	}
 	if c.usesRolesLevel() {
-		level = max(level, FeatureRoles)
+		level = max(level, feature.Roles)
 	}
-	if level < FeatureHealth && c.usesHealthLevel() {
-		level = FeatureHealth
+	if level < feature.Health && c.usesHealthLevel() {
+		level = feature.Health
 	}
-	if level < FeatureSteering && c.usesSteeringLevel() {
-		level = FeatureSteering
+	if level < feature.Steering && c.usesSteeringLevel() {
+		level = feature.Steering
 	}
 	return level
 }
 
-// usesHealthLevel reports whether a region or pool has a setting that needs FeatureHealth.
+// usesHealthLevel reports whether a region or pool has a setting that needs feature.Health.
 func (c *Config) usesHealthLevel() bool {
 	for i := range c.Regions {
 		if c.Regions[i].DownWhen != nil {
@@ -102,4 +75,69 @@ func (c *Config) usesHealthLevel() bool {
 		}
 	}
 	return false
+}
+
+// usesSteeringLevel reports whether the document has a setting that needs feature.Steering.
+func (c *Config) usesSteeringLevel() bool {
+	for i := range c.Regions {
+		if c.Regions[i].Capacity != nil {
+			return true
+		}
+	}
+	for i := range c.Pools {
+		if c.Pools[i].Capacity != nil {
+			return true
+		}
+	}
+	for i := range c.Services {
+		s := &c.Services[i]
+		if !s.TTLRange().Fixed() || s.Sticky != nil || s.Answers != 0 || s.LastResort.usesSteeringLevel() || s.Steer.usesSteeringLevel() {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *LastResort) usesSteeringLevel() bool { return r != nil && r.Mode != ResortAll }
+
+func (s *Steering) usesSteeringLevel() bool {
+	if s.Template != "" || s.Latency != nil || s.Geo != nil || s.LastResort != nil {
+		return true
+	}
+	_, children := s.Kind()
+	for i := range children {
+		if children[i].usesSteeringLevel() {
+			return true
+		}
+	}
+	return false
+}
+
+// usesRolesLevel reports whether a service, template or pool has a setting for database roles, which needs
+// feature.Roles.
+func (c *Config) usesRolesLevel() bool {
+	return slices.ContainsFunc(c.Services, func(s Service) bool {
+		return s.Steer.usesRolesLevel() || s.LastResort != nil && s.LastResort.usesRolesLevel()
+	}) ||
+		slices.ContainsFunc(c.Templates, func(t Template) bool { return t.Steer.usesRolesLevel() }) ||
+		slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.OnDrain != "" || o.Switchover != nil })
+}
+
+func (s *Steering) usesRolesLevel() bool {
+	if s.Role != "" || s.LastResort != nil && s.LastResort.usesRolesLevel() {
+		return true
+	}
+	_, children := s.Kind()
+	for i := range children {
+		if children[i].usesRolesLevel() {
+			return true
+		}
+	}
+	return false
+}
+
+// usesDrillLevel reports whether the rule has a setting that needs feature.Drill.
+func (r *SafetyRule) usesDrillLevel() bool {
+	return r.Overall || r.AtMost != nil || len(r.NeverTogether) > 0 || r.Gate != "" || r.TwoPeople || r.MinBetween != 0 || len(r.Freeze) > 0 ||
+		len(r.Targets) > 0 || slices.Contains(r.AppliesTo, ForAutomation) || r.AtLeast != nil && (r.AtLeast.Providers != 0 || r.AtLeast.Capacity != 0)
 }

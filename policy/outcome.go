@@ -4,8 +4,27 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
+
+// Outcome is the result of applying a change. It is stored by request ID, so that a retry gets the same result and is
+// not applied again.
+type Outcome struct {
+	Request  string        `json:"request,omitempty"`
+	Index    uint64        `json:"index"`
+	Revision uint64        `json:"revision,omitempty"` // the revision created
+	Made     string        `json:"made,omitempty"`     // ID of the object created
+	Warnings []string      `json:"warnings,omitempty"`
+	Refused  *apierr.Error `json:"refused,omitempty"` // if set, nothing changed
+	Replayed bool          `json:"replayed,omitempty"`
+
+	Codes    []WarningCode `json:"codes,omitempty"`    // of the warnings that have one
+	Unhashed bool          `json:"unhashed,omitempty"` // only Decision is hashed; from feature.Codes
+
+	formatted []message.Text // warnings with their legacy wording
+}
 
 // Warn adds a warning. If it has a code, clients get that too.
 func (o *Outcome) Warn(t message.Text) {
@@ -33,7 +52,7 @@ type WarningCode struct {
 func (o Outcome) Stored(level int) Outcome {
 	formatted := o.formatted
 	o.formatted = nil
-	if level >= FeatureCodes {
+	if level >= feature.Codes {
 		o.Unhashed = true
 		return o
 	}
@@ -45,12 +64,8 @@ func (o Outcome) Stored(level int) Outcome {
 	for i, w := range o.Warnings {
 		o.Warnings[i] = cmp.Or(legacy[w], w)
 	}
-	if e := o.Refused; e != nil {
-		o.Refused = &Error{Kind: e.Kind, Message: e.Summary().Legacy(), Problems: slices.Clone(e.Problems)}
-		for i, p := range e.Problems {
-			p.Message, p.Code, p.text = p.Text().Legacy(), "", message.Text{}
-			o.Refused.Problems[i] = p
-		}
+	if o.Refused != nil {
+		o.Refused = o.Refused.WithLegacyText()
 	}
 	return o
 }
@@ -61,7 +76,7 @@ func (o Outcome) Decision() Outcome {
 		return o
 	}
 	if o.Warnings, o.Codes = nil, nil; o.Refused != nil {
-		o.Refused = &Error{Kind: o.Refused.Kind}
+		o.Refused = &apierr.Error{Kind: o.Refused.Kind}
 	}
 	return o
 }

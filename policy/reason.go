@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
-// From FeatureCodes, the state hash covers decisions and leaves out their explanations, so that builds with different
+// From feature.Codes, the state hash covers decisions and leaves out their explanations, so that builds with different
 // wording or libraries agree. An object keeps a Reason in its Why field and the explanation beside it. Text without a
 // Reason is from an earlier level or from the log entry itself, and is hashed. No decision may depend on an explanation,
 // except on whether there is one.
@@ -17,7 +20,7 @@ type Reason = message.Reason
 
 // Explain returns the explanation and the reason that an object stores for a message.
 func (s *State) Explain(t message.Text) (string, *Reason) {
-	if s.Feature < FeatureCodes || t.Empty() {
+	if s.Feature < feature.Codes || t.Empty() {
 		return t.Legacy(), nil
 	}
 	return t.String(), cmp.Or(t.Reason(), &Reason{Code: "other"})
@@ -32,8 +35,8 @@ func hashedText(text string, why *Reason) string {
 }
 
 // newDecisionTree is like newJSONTree, but hashes values without their explanations.
-func newDecisionTree[V interface{ Decision() V }]() *Tree[V] {
-	return NewTree(func(key string, v V) uint64 { return hashJSON(key, v.Decision()) })
+func newDecisionTree[V interface{ Decision() V }]() *cowtree.Tree[V] {
+	return cowtree.New(func(key string, v V) uint64 { return statehash.JSON(key, v.Decision()) })
 }
 
 // Decision returns c without its explanation.

@@ -1,12 +1,15 @@
 package policy
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 
-	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // Header holds the scalar fields of State.
@@ -19,30 +22,13 @@ type Header struct {
 	Revision       uint64 `json:"revision"`       // counts the changes by operators; verdicts do not increase it
 	ConfigRevision uint64 `json:"configRevision"` // the revision that last changed the configuration document
 
-	AuditHead *AuditHead `json:"audit,omitempty"` // nil below FeatureReview; never modified, only replaced
+	AuditHead *AuditHead `json:"audit,omitempty"` // nil below feature.Review; never modified, only replaced
 }
 
 // Object is a configuration object with the revision that last changed it.
 type Object[T any] struct {
 	Rev  uint64 `json:"rev"`
 	Spec T      `json:"spec"`
-}
-
-// Outcome is the result of applying a change. It is stored by request ID, so that a retry gets the same result and is
-// not applied again.
-type Outcome struct {
-	Request  string   `json:"request,omitempty"`
-	Index    uint64   `json:"index"`
-	Revision uint64   `json:"revision,omitempty"` // the revision created
-	Made     string   `json:"made,omitempty"`     // ID of the object created
-	Warnings []string `json:"warnings,omitempty"`
-	Refused  *Error   `json:"refused,omitempty"` // if set, nothing changed
-	Replayed bool     `json:"replayed,omitempty"`
-
-	Codes    []WarningCode `json:"codes,omitempty"`    // of the warnings that have one
-	Unhashed bool          `json:"unhashed,omitempty"` // only Decision is hashed; from FeatureCodes
-
-	formatted []message.Text // warnings with their legacy wording
 }
 
 // Staged is a large change that is being written to the log in chunks.
@@ -59,12 +45,12 @@ func (s Staged) Append(chunk []byte, clock int64) Staged {
 	s.Chunks = append(slices.Clip(s.Chunks), chunk)
 	s.Size += len(chunk)
 	s.Clock = clock
-	s.Sum = mix(s.Sum + hashBytes(s.ID, chunk))
+	s.Sum = statehash.Mix(s.Sum + statehash.Bytes(s.ID, chunk))
 	return s
 }
 
 func hashStaged(key string, s Staged) uint64 {
-	return hashBytes(key, fmt.Appendf(nil, "%d %d %d", s.Size, s.Clock, s.Sum))
+	return statehash.Bytes(key, fmt.Appendf(nil, "%d %d %d", s.Size, s.Clock, s.Sum))
 }
 
 // State is all replicated data at one log index. A published State must not be modified; see [State.Clone].
@@ -72,67 +58,67 @@ type State struct {
 	Header
 	Cluster Cluster
 
-	IDs         *Tree[uint32] // stable numeric IDs by object ID ("region/us-east")
-	Zones       *Tree[*Zone]  // by Name.Key
-	Regions     *Tree[Object[Region]]
-	Monitors    *Tree[Object[Monitor]]
-	Pools       *Tree[Object[Pool]]
-	Templates   *Tree[Object[Template]]
-	Services    *Tree[Object[Service]] // by Service.ID
-	SafetyRules *Tree[Object[SafetyRule]]
-	Places      *Tree[Object[PlaceOverride]] // by PlaceOverride.ID
-	Controls    *Tree[Control]
-	Verdicts    *Tree[Verdict] // by check
-	Members     *Tree[Member]  // by Raft server ID
-	Removed     *Tree[int64]   // former members, which may never rejoin, by ID: the state clock of the removal, or LeftBehind
-	Tokens      *Tree[Token]
-	Secrets     *Tree[Secret]
-	Staged      *Tree[Staged]
-	Requests    *Tree[Outcome]            // by request ID
-	RequestLog  *Tree[string]             // request IDs by log index, oldest first
-	Latencies   *Tree[Latency]            // by Subject as text; empty below FeatureSteering
-	Loads       *Tree[Load]               // by target; empty below FeatureSteering
-	Providers   *Tree[Object[Provider]]   // empty below FeatureHealth
-	Signals     *Tree[Signal]             // by name; empty below FeatureHealth
-	Users       *Tree[User]               // by name; empty below FeatureReview
-	Sessions    *Tree[Session]            // by ID; empty below FeatureReview
-	Audit       *Tree[AuditRecord]        // by AuditKey; empty below FeatureReview
-	Receivers   *Tree[Object[Receiver]]   // empty below FeatureReview
-	Notified    *Tree[uint64]             // by receiver: the log index up to which it was notified; empty below FeatureReview
-	Incidents   *Tree[[]string]           // by receiver: the objects with an open incident of their own; empty below FeatureRestore
-	ReviewRules *Tree[Object[ReviewRule]] // empty below FeatureReview
-	Drafts      *Tree[Draft]              // by ID; empty below FeatureReview
-	Switches    *Tree[Switch]             // by name; empty below FeatureDrill
-	Paces       *Tree[int64]              // by safety rule: state clock of the last change of a control that it covers; empty below FeatureDrill
-	DrillPlans  *Tree[Object[DrillPlan]]  // empty below FeatureDrill
-	Drills      *Tree[Drill]              // by ID; empty below FeatureDrill
-	Schedules   *Tree[int64]              // by drill plan: the time up to which its schedule has been processed; empty below FeatureDrill
-	Reports     *Tree[EvacuationReport]   // by ID; empty below FeatureDrill
-	Primaries   *Tree[Primary]            // by pool; empty below FeatureRoles
-	Resolutions *Tree[Resolution]         // by Name.Key; empty below FeatureRoles
-	Handovers   *Tree[Handover]           // by pool with a drained primary; empty below FeatureRoles
+	IDs         *cowtree.Tree[uint32]        // stable numeric IDs by object ID ("region/us-east")
+	Zones       *cowtree.Tree[*dnszone.Zone] // by Name.Key
+	Regions     *cowtree.Tree[Object[Region]]
+	Monitors    *cowtree.Tree[Object[monitor.Monitor]]
+	Pools       *cowtree.Tree[Object[Pool]]
+	Templates   *cowtree.Tree[Object[Template]]
+	Services    *cowtree.Tree[Object[Service]] // by Service.ID
+	SafetyRules *cowtree.Tree[Object[SafetyRule]]
+	Places      *cowtree.Tree[Object[PlaceOverride]] // by PlaceOverride.ID
+	Controls    *cowtree.Tree[Control]
+	Verdicts    *cowtree.Tree[Verdict] // by check
+	Members     *cowtree.Tree[Member]  // by Raft server ID
+	Removed     *cowtree.Tree[int64]   // former members, which may never rejoin, by ID: the state clock of the removal, or LeftBehind
+	Tokens      *cowtree.Tree[Token]
+	Secrets     *cowtree.Tree[secrets.Secret]
+	Staged      *cowtree.Tree[Staged]
+	Requests    *cowtree.Tree[Outcome]            // by request ID
+	RequestLog  *cowtree.Tree[string]             // request IDs by log index, oldest first
+	Latencies   *cowtree.Tree[Latency]            // by Subject as text; empty below feature.Steering
+	Loads       *cowtree.Tree[Load]               // by target; empty below feature.Steering
+	Providers   *cowtree.Tree[Object[Provider]]   // empty below feature.Health
+	Signals     *cowtree.Tree[Signal]             // by name; empty below feature.Health
+	Users       *cowtree.Tree[User]               // by name; empty below feature.Review
+	Sessions    *cowtree.Tree[Session]            // by ID; empty below feature.Review
+	Audit       *cowtree.Tree[AuditRecord]        // by AuditKey; empty below feature.Review
+	Receivers   *cowtree.Tree[Object[Receiver]]   // empty below feature.Review
+	Notified    *cowtree.Tree[uint64]             // by receiver: the log index up to which it was notified; empty below feature.Review
+	Incidents   *cowtree.Tree[[]string]           // by receiver: the objects with an open incident of their own; empty below feature.Restore
+	ReviewRules *cowtree.Tree[Object[ReviewRule]] // empty below feature.Review
+	Drafts      *cowtree.Tree[Draft]              // by ID; empty below feature.Review
+	Switches    *cowtree.Tree[Switch]             // by name; empty below feature.Drill
+	Paces       *cowtree.Tree[int64]              // by safety rule: state clock of the last change of a control that it covers; empty below feature.Drill
+	DrillPlans  *cowtree.Tree[Object[DrillPlan]]  // empty below feature.Drill
+	Drills      *cowtree.Tree[Drill]              // by ID; empty below feature.Drill
+	Schedules   *cowtree.Tree[int64]              // by drill plan: the time up to which its schedule has been processed; empty below feature.Drill
+	Reports     *cowtree.Tree[EvacuationReport]   // by ID; empty below feature.Drill
+	Primaries   *cowtree.Tree[Primary]            // by pool; empty below feature.Roles
+	Resolutions *cowtree.Tree[Resolution]         // by Name.Key; empty below feature.Roles
+	Handovers   *cowtree.Tree[Handover]           // by pool with a drained primary; empty below feature.Roles
 
-	// These are empty below FeatureZones.
-	SecondaryZones *Tree[Object[SecondaryZone]] // by SecondaryZone.ID
-	Arrivals       *Tree[Arrival]               // by Name.Key
-	Released       *Tree[Name]                  // by Name.Key: the deleted catalog of a zone, which may take it back until it is edited
+	// These are empty below feature.Zones.
+	SecondaryZones *cowtree.Tree[Object[SecondaryZone]] // by SecondaryZone.ID
+	Arrivals       *cowtree.Tree[Arrival]               // by Name.Key
+	Released       *cowtree.Tree[dnszone.Name]          // by Name.Key: the deleted catalog of a zone, which may take it back until it is edited
 
-	Certificates *Tree[Certificate]  // by ID; empty below FeatureZones
-	Updates      *Tree[UpdateAnswer] // in order of expiry; empty below FeatureZones
+	Certificates *cowtree.Tree[Certificate]  // by ID; empty below feature.Zones
+	Updates      *cowtree.Tree[UpdateAnswer] // in order of expiry; empty below feature.Zones
 
-	ZoneTransfers *Tree[Object[ZoneTransfer]] // empty below FeatureZones
-	Flats         *Tree[Flat]                 // by Name.Key of the steered name; empty below FeatureZones
+	ZoneTransfers *cowtree.Tree[Object[ZoneTransfer]] // empty below feature.Zones
+	Flats         *cowtree.Tree[Flat]                 // by Name.Key of the steered name; empty below feature.Zones
 
-	// DNSSEC, from FeatureZones.
-	SigningPolicies *Tree[Object[SigningPolicy]] // by zone name
-	Takeovers       *Tree[Signing]               // by Name.Key: signed secondary zones whose keys resolvers do not trust yet
-	Lingering       *Tree[int64]                 // by Name.Key: until when records that were removed, or had a higher TTL, may be cached
+	// DNSSEC, from feature.Zones.
+	SigningPolicies *cowtree.Tree[Object[SigningPolicy]] // by zone name
+	Takeovers       *cowtree.Tree[Signing]               // by Name.Key: signed secondary zones whose keys resolvers do not trust yet
+	Lingering       *cowtree.Tree[int64]                 // by Name.Key: until when records that were removed, or had a higher TTL, may be cached
 
-	// These are empty below FeatureZones, and keyed by Name.Key unless they say otherwise.
-	Signings *Tree[Signing]
-	TSIGKeys *Tree[TSIGKey]
-	Editions *Tree[Edition]
-	Fetched  *Tree[Fetched]
+	// These are empty below feature.Zones, and keyed by Name.Key unless they say otherwise.
+	Signings *cowtree.Tree[Signing]
+	TSIGKeys *cowtree.Tree[TSIGKey]
+	Editions *cowtree.Tree[ZoneVersion]
+	Fetched  *cowtree.Tree[Fetched]
 }
 
 // LeftBehind is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new
@@ -142,10 +128,10 @@ const LeftBehind = 0
 // NewState returns the empty state that precedes the first change.
 func NewState() *State {
 	s := &State{
-		Zones: NewTree(func(key string, z *Zone) uint64 {
-			return mix(hashBytes(key) + z.Rev + mix(z.Owners.Sum()+uint64(z.ID)))
+		Zones: cowtree.New(func(key string, z *dnszone.Zone) uint64 {
+			return statehash.Mix(statehash.Bytes(key) + z.Rev + statehash.Mix(z.Owners.Sum()+uint64(z.ID)))
 		}),
-		IDs: NewTree(hashID), Staged: NewTree(hashStaged), Latencies: NewTree(hashLatency), Audit: NewTree(hashAudit), Arrivals: NewTree(hashArrival),
+		IDs: cowtree.New(hashID), Staged: cowtree.New(hashStaged), Latencies: cowtree.New(hashLatency), Audit: cowtree.New(hashAudit), Arrivals: cowtree.New(hashArrival),
 
 		Requests: newDecisionTree[Outcome](), Updates: newDecisionTree[UpdateAnswer](), Controls: newDecisionTree[Control](), Drafts: newDecisionTree[Draft](),
 		Drills: newDecisionTree[Drill](), Handovers: newDecisionTree[Handover](), Fetched: newDecisionTree[Fetched](),
@@ -153,11 +139,11 @@ func NewState() *State {
 	for _, t := range Tables {
 		t.initTree(s)
 	}
-	s.Services.intern = func(o *Object[Service]) { o.Spec.internBranches() }
-	s.Services.mark = func(o *Object[Service]) bool { return len(o.Spec.Owners()) > 1 }
-	s.Pools.mark = func(o *Object[Pool]) bool {
+	s.Services.InternWith(func(o *Object[Service]) { o.Spec.internBranches() })
+	s.Services.MarkWith(func(o *Object[Service]) bool { return len(o.Spec.Owners()) > 1 })
+	s.Pools.MarkWith(func(o *Object[Pool]) bool {
 		return slices.ContainsFunc(o.Spec.Endpoints, func(e Endpoint) bool { return e.Flattens() })
-	}
+	})
 	return s
 }
 
@@ -173,7 +159,7 @@ func (s *State) Clone() *State {
 
 // Hash returns the state hash, which is equal on every node at the same log index (I-15).
 func (s *State) Hash() uint64 {
-	h := hashJSON("header", s.Header) + hashJSON("cluster", s.Cluster) + tableSum(zonesNumber, s.Zones)
+	h := statehash.JSON("header", s.Header) + statehash.JSON("cluster", s.Cluster) + tableSum(zonesNumber, s.Zones)
 	for _, t := range Tables {
 		h += t.sum(s)
 	}
@@ -190,7 +176,7 @@ func (s *State) Config() *Config {
 }
 
 // ZoneFor returns the most specific zone that contains n, or nil.
-func (s *State) ZoneFor(n Name) *Zone {
+func (s *State) ZoneFor(n dnszone.Name) *dnszone.Zone {
 	for ; n != ""; n = n.Parent() {
 		if z, ok := s.Zones.Get(n.Key()); ok {
 			return z
@@ -199,16 +185,13 @@ func (s *State) ZoneFor(n Name) *Zone {
 	return nil
 }
 
-// EndpointID returns the object ID of an endpoint: "endpoint/POOL/NAME".
-func EndpointID(pool, endpoint string) string { return "endpoint/" + pool + "/" + endpoint }
-
 // Flattening iterates in order over the pools that have an endpoint with resolve: flatten. The caller must not modify
 // them.
 func (s *State) Flattening(yield func(name string, o *Object[Pool]) bool) { s.Pools.MarkedRefs(yield) }
 
 // SteeredBy returns the ID of the service that steers each of the names. Names that are not steered are left out.
-func (s *State) SteeredBy(names ...Name) map[Name]string {
-	by, wanted := map[Name]string{}, make(map[Name]bool, len(names))
+func (s *State) SteeredBy(names ...dnszone.Name) map[dnszone.Name]string {
+	by, wanted := map[dnszone.Name]string{}, make(map[dnszone.Name]bool, len(names))
 	for _, n := range names {
 		wanted[n] = true
 		if id := n.String(); s.Services.Has(id) {
@@ -233,111 +216,33 @@ func (s *State) Region(name string) *Region {
 	return nil
 }
 
-// Check is a monitor applied to one endpoint. Vantages probe checks, and each check has a verdict.
-type Check struct {
-	ID       string // "POOL/ENDPOINT@MONITOR"
-	Endpoint string // EndpointID
-	Region   string // the endpoint's region
-	Host     string // address or host name to connect to
-	Port     int    // 0 for the monitor's own
-	Service  string // replaces "{service}" in the monitor: the first service that uses the pool
-	Monitor  Monitor
-	Revision uint64 // changes whenever the probe's target or settings change
-	Key      uint64 // CheckKey of ID and Revision; identifies the check in reports
-
-	// These are set for one vantage, by health.Workload.
-	Phase   Duration `json:",omitempty"` // if not 0, probe whenever Unix time is this far past a multiple of the interval
-	StandIn bool     `json:",omitempty"` // the vantage replaces missing ones, so its first probe is urgent
+// Position orders the states and views that a node publishes. A node never replaces a later one with an earlier one.
+type Position struct {
+	Epoch      uint64 `json:"epoch"`
+	Index      uint64 `json:"index"`
+	Generation uint64 `json:"generation"`
 }
 
-// CheckKey returns the hash of a check's ID and revision.
-func CheckKey(id string, revision uint64) uint64 {
-	return hashBytes(id, binary.LittleEndian.AppendUint64(nil, revision))
+// Before reports whether p is older than q.
+func (p Position) Before(q Position) bool {
+	if p.Epoch != q.Epoch {
+		return p.Epoch < q.Epoch
+	}
+	if p.Index != q.Index {
+		return p.Index < q.Index
+	}
+	return p.Generation < q.Generation
 }
 
-// CheckID returns the ID of the check of an endpoint by the named monitor.
-func CheckID(pool *Pool, e *Endpoint, monitorName string) string {
-	return pool.Name + "/" + e.Name + "@" + monitorName
+// Position returns the state's place in the order of changes.
+func (s *State) Position() Position { return Position{Epoch: s.Epoch, Index: s.Index} }
+
+// hashID returns the same result as statehash.JSON, but faster.
+func hashID(key string, id uint32) uint64 {
+	return statehash.Bytes(key, strconv.AppendUint(make([]byte, 0, 10), uint64(id), 10))
 }
 
-// Checks returns all checks, sorted by ID. Callers can cache the list until ConfigRevision changes.
-func (s *State) Checks() []Check {
-	var pools []*Pool
-	service := map[string]string{} // by monitored pool: the first service that uses it
-	for name, o := range s.Pools.Refs {
-		if o.Spec.Monitored() {
-			pools, service[name] = append(pools, &o.Spec), ""
-		}
-	}
-	unused := len(pools)
-	for id, o := range s.Services.Refs {
-		if unused == 0 {
-			break
-		}
-		for pool := range s.PoolsOf(&o.Spec) {
-			if first, ok := service[pool]; ok && first == "" {
-				service[pool] = id
-				unused--
-			}
-		}
-	}
-	var list []Check
-	for _, pool := range pools {
-		for i := range pool.Endpoints {
-			e := &pool.Endpoints[i]
-			names, _ := pool.SetOf(e).Names()
-			for _, name := range names {
-				if m, ok := s.Monitors.Get(name); ok {
-					list = append(list, newCheck(pool, e, m.Spec.WithDefaults(), service[pool.Name]))
-				}
-			}
-		}
-	}
-	slices.SortFunc(list, func(a, b Check) int { return strings.Compare(a.ID, b.ID) })
-	return list
-}
-
-// newCheck applies a monitor to an endpoint. The monitor's target takes precedence over the endpoint's probe target,
-// and that over the endpoint's address.
-func newCheck(pool *Pool, e *Endpoint, m Monitor, service string) Check {
-	c := Check{
-		ID: CheckID(pool, e, m.Name), Endpoint: EndpointID(pool.Name, e.Name), Region: e.RegionOr(pool), Service: service,
-		Host: strings.TrimSuffix(e.Hostname.String(), "."), Monitor: m,
-	}
-	if a := e.Addrs(); len(a) > 0 {
-		c.Host = a[0].String()
-	}
-	for _, t := range []*ProbeTarget{e.Probe, m.Target} {
-		if t == nil {
-			continue
-		}
-		if t.Address.IsValid() {
-			c.Host = t.Address.String()
-		}
-		if t.Port != 0 {
-			c.Port = t.Port
-		}
-	}
-	c.Revision = c.revision()
-	c.Key = CheckKey(c.ID, c.Revision)
-	return c
-}
-
-// revision hashes the settings that decide whether a probe succeeds. It leaves out the rules for judging samples, such
-// as interval, rise and fall.
-func (c Check) revision() uint64 {
-	m := c.Monitor
-	text := fmt.Sprintf("%s %d %s %s %s %s", c.Host, c.Port, c.Service, jsonOf(m.HTTP), jsonOf(m.HTTPS), jsonOf(m.TCP))
-	if m.Invert {
-		text += " inverted"
-	}
-	for _, k := range m.kinds() {
-		if k.level > 1 { // the three original kinds keep their original hash
-			text += " " + k.key + " " + jsonOf(k.spec)
-		}
-	}
-	if m.Exec != nil { // the program gets the endpoint as input
-		text += " " + c.Endpoint
-	}
-	return hashJSON("check", text)
+// newJSONTree returns an empty tree that hashes its values as JSON.
+func newJSONTree[V any]() *cowtree.Tree[V] {
+	return cowtree.New(statehash.JSON[V])
 }

@@ -16,7 +16,7 @@ import (
 // A format that is reworded without its key would silently lose its legacy wording.
 func TestLegacyFormatsAreInTheSource(t *testing.T) {
 	literals := map[string]bool{}
-	for _, dir := range []string{".", "change", "drill", "safety", "zonefile"} {
+	for _, dir := range []string{".", "apierr", "dnszone", "internal/validate", "monitor", "units", "change", "drill", "safety", "zonefile"} {
 		names, _ := filepath.Glob(filepath.Join("..", dir, "*.go"))
 		for _, name := range names {
 			if strings.HasSuffix(name, "_test.go") {

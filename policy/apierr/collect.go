@@ -1,0 +1,66 @@
+package apierr
+
+import (
+	"strings"
+	"sync"
+)
+
+// Limits of Collect.
+const (
+	MaxProblems     = 1000
+	maxProblemText  = 4 << 10 // bytes of one message or pointer
+	maxProblemsText = 1 << 20 // bytes of all messages, before they are shortened
+)
+
+// collecting holds the lists that Collect is filling, each with the total size of its messages.
+var collecting sync.Map // *Problems -> *int
+
+// truncationNotice is the last problem of a list that Collect cut short.
+var truncationNotice = Problem{Message: "there are more errors; fix these to see the rest"}
+
+// stopCollecting is the panic value with which Append unwinds to Collect.
+type stopCollecting struct{}
+
+// Collect returns the problems that check adds. It stops check once there are too many to list, and then ends the list
+// with a problem that says so. An invalid input therefore takes little time and memory, however large it is.
+func Collect(check func(p *Problems)) (found Problems) {
+	collecting.Store(&found, new(int))
+	defer func() {
+		collecting.Delete(&found)
+		switch r := recover(); r {
+		case nil:
+		case stopCollecting{}:
+			found = append(found, truncationNotice)
+		default:
+			panic(r)
+		}
+	}()
+	check(&found)
+	return found
+}
+
+// shorten removes the middle of a text that is longer than maxProblemText.
+func shorten(text string) string {
+	if len(text) <= maxProblemText {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxProblemText/2]+" … "+text[len(text)-maxProblemText/2:], "")
+}
+
+// Append adds a problem. Within Collect, it does not return if the list is full.
+func (p *Problems) Append(problem Problem) {
+	if v, ok := collecting.Load(p); ok {
+		text := v.(*int)
+		if len(*p) >= MaxProblems || *text > maxProblemsText {
+			panic(stopCollecting{})
+		}
+		*text += len(problem.Message)
+		problem.Pointer, problem.Message = shorten(problem.Pointer), shorten(problem.Message)
+	}
+	*p = append(*p, problem)
+}
+
+// Incomplete reports whether Collect stopped before it had found every problem.
+func (p Problems) Incomplete() bool {
+	return len(p) > 0 && p[len(p)-1].Message == truncationNotice.Message
+}

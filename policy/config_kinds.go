@@ -1,0 +1,305 @@
+package policy
+
+import (
+	"cmp"
+	"encoding/json"
+	"iter"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
+
+// ObjectKind describes one kind of object in the configuration document. Its methods let documents, changes, the API
+// and the client handle objects without knowing their type. They pass objects as pointers, such as *Region or *Pool.
+type ObjectKind struct {
+	Name    string // "safetyRule": used in changes and refusals
+	List    string // "safetyRules": the key of its list in the document
+	ID      string // "safety-rule": the part of an object ID before the slash
+	Path    string // "safety-rules": used in API routes and by the client
+	Text    string // "safety rule": for people
+	Feature int    // the feature level that introduced it
+	objectOps
+}
+
+// ObjectKinds lists every kind of object, in the order in which a document is applied and audited. A new kind needs a
+// row here, fields in Config and State, a check in Config.Validate, and a schema in web/openapi.yaml. The type table
+// explains the tag and the number.
+var ObjectKinds = []ObjectKind{
+	typedOps[Region]{
+		stateTable: table[Object[Region]]{'r', 3, func(s *State) **cowtree.Tree[Object[Region]] { return &s.Regions }},
+		list:       func(c *Config) *[]Region { return &c.Regions },
+		name:       func(o *Region) string { return o.Name },
+	}.kind("region", "regions", 1),
+	typedOps[Provider]{
+		stateTable: table[Object[Provider]]{'V', 21, func(s *State) **cowtree.Tree[Object[Provider]] { return &s.Providers }},
+		list:       func(c *Config) *[]Provider { return &c.Providers },
+		name:       func(o *Provider) string { return o.Name },
+	}.kind("provider", "providers", feature.Health),
+	typedOps[monitor.Monitor]{
+		stateTable: table[Object[monitor.Monitor]]{'m', 4, func(s *State) **cowtree.Tree[Object[monitor.Monitor]] { return &s.Monitors }},
+		list:       func(c *Config) *[]monitor.Monitor { return &c.Monitors },
+		name:       func(o *monitor.Monitor) string { return o.Name },
+	}.kind("monitor", "monitors", 1),
+	typedOps[Pool]{
+		stateTable: table[Object[Pool]]{'p', 5, func(s *State) **cowtree.Tree[Object[Pool]] { return &s.Pools }},
+		list:       func(c *Config) *[]Pool { return &c.Pools },
+		name:       func(o *Pool) string { return o.Name },
+	}.kind("pool", "pools", 1),
+	typedOps[Template]{
+		stateTable: table[Object[Template]]{'T', 19, func(s *State) **cowtree.Tree[Object[Template]] { return &s.Templates }},
+		list:       func(c *Config) *[]Template { return &c.Templates },
+		name:       func(o *Template) string { return o.Name },
+	}.kind("template", "templates", feature.Steering),
+	typedOps[Service]{
+		stateTable: table[Object[Service]]{'s', 6, func(s *State) **cowtree.Tree[Object[Service]] { return &s.Services }},
+		list:       func(c *Config) *[]Service { return &c.Services },
+		name:       (*Service).ID,
+		canonical:  canonicalDNSName,
+	}.kind("service", "services", 1),
+	typedOps[SafetyRule]{
+		stateTable: table[Object[SafetyRule]]{'f', 7, func(s *State) **cowtree.Tree[Object[SafetyRule]] { return &s.SafetyRules }},
+		list:       func(c *Config) *[]SafetyRule { return &c.SafetyRules },
+		name:       func(o *SafetyRule) string { return o.Name },
+	}.kind("safety rule", "safety rules", 1),
+	typedOps[PlaceOverride]{
+		stateTable: table[Object[PlaceOverride]]{'P', 20, func(s *State) **cowtree.Tree[Object[PlaceOverride]] { return &s.Places }},
+		list:       func(c *Config) *[]PlaceOverride { return &c.Places },
+		name:       (*PlaceOverride).ID,
+		canonical:  canonicalPlaceID,
+	}.kind("place", "places", feature.Steering),
+	typedOps[SecondaryZone]{
+		stateTable: table[Object[SecondaryZone]]{'M', 46, func(s *State) **cowtree.Tree[Object[SecondaryZone]] { return &s.SecondaryZones }},
+		list:       func(c *Config) *[]SecondaryZone { return &c.SecondaryZones },
+		name:       (*SecondaryZone).ID,
+		canonical:  canonicalDNSName,
+	}.kind("secondary zone", "secondary zones", feature.Zones),
+	typedOps[SigningPolicy]{
+		stateTable: table[Object[SigningPolicy]]{'B', 44, func(s *State) **cowtree.Tree[Object[SigningPolicy]] { return &s.SigningPolicies }},
+		list:       func(c *Config) *[]SigningPolicy { return &c.SigningPolicies },
+		name:       func(o *SigningPolicy) string { return o.Name.String() },
+		canonical:  canonicalDNSName,
+	}.kind("signing policy", "signing policies", feature.Zones),
+	typedOps[ReviewRule]{
+		stateTable: table[Object[ReviewRule]]{'a', 28, func(s *State) **cowtree.Tree[Object[ReviewRule]] { return &s.ReviewRules }},
+		list:       func(c *Config) *[]ReviewRule { return &c.ReviewRules },
+		name:       func(o *ReviewRule) string { return o.Name },
+	}.kind("review rule", "review rules", feature.Review),
+	typedOps[DrillPlan]{
+		stateTable: table[Object[DrillPlan]]{'D', 32, func(s *State) **cowtree.Tree[Object[DrillPlan]] { return &s.DrillPlans }},
+		list:       func(c *Config) *[]DrillPlan { return &c.DrillPlans },
+		name:       func(o *DrillPlan) string { return o.Name },
+	}.kind("drill plan", "drill plans", feature.Drill),
+	typedOps[ZoneTransfer]{
+		stateTable: table[Object[ZoneTransfer]]{'Q', 49, func(s *State) **cowtree.Tree[Object[ZoneTransfer]] { return &s.ZoneTransfers }},
+		list:       func(c *Config) *[]ZoneTransfer { return &c.ZoneTransfers },
+		name:       func(o *ZoneTransfer) string { return o.Name },
+	}.kind("zone transfer", "zone transfers", feature.Zones),
+	typedOps[Receiver]{
+		stateTable: table[Object[Receiver]]{'w', 26, func(s *State) **cowtree.Tree[Object[Receiver]] { return &s.Receivers }},
+		list:       func(c *Config) *[]Receiver { return &c.Notifications },
+		name:       func(o *Receiver) string { return o.Name },
+	}.kind("notification", "notifications", feature.Review),
+}
+
+// KindOfObject returns the kind with the given Name or ID.
+func KindOfObject(name string) (ObjectKind, bool) {
+	i := slices.IndexFunc(ObjectKinds, func(k ObjectKind) bool { return name == k.Name || name == k.ID })
+	if i < 0 {
+		return ObjectKind{}, false
+	}
+	return ObjectKinds[i], true
+}
+
+// canonicalDNSName returns a DNS name in lower case and without the final dot. It returns an invalid name unchanged.
+func canonicalDNSName(name string) string {
+	if n, err := dnszone.ParseName(name); err == nil {
+		return n.String()
+	}
+	return name
+}
+
+// canonicalPlaceID returns the canonical spelling of a network or an AS number.
+func canonicalPlaceID(name string) string {
+	if p, err := netip.ParsePrefix(name); err == nil {
+		return p.String()
+	}
+	return strings.ToUpper(name)
+}
+
+// objectOps is the set of operations on the objects of one kind. Objects from a State are copies; objects from a Config
+// point into it.
+type objectOps interface {
+	// New returns an empty object to decode into.
+	New() any
+	// NameOf returns the object's name.
+	NameOf(object any) string
+	// Plain converts a name as typed by a user to its canonical form in State.
+	Plain(name string) string
+
+	// In iterates over the names and objects in a configuration.
+	In(c *Config) iter.Seq2[string, any]
+	Names(c *Config) []string
+	Add(c *Config, object any)
+	// Remove removes all objects with the name, and reports whether there were any.
+	Remove(c *Config, name string) bool
+	// Sort sorts the objects by name.
+	Sort(c *Config)
+
+	Get(s *State, name string) (object any, revision uint64, ok bool)
+	Set(s *State, name string, object any, revision uint64)
+	// Create is like Set, for a new object. It does nothing and returns false if the name is taken or the object cannot
+	// be encoded.
+	Create(s *State, name string, object any, revision uint64) bool
+	// JSON returns an object's encoding, or nil if there is no such object.
+	JSON(s *State, name string) json.RawMessage
+	Delete(s *State, name string)
+	// Keys iterates over the names of the objects in a state, in order.
+	Keys(s *State) iter.Seq[string]
+	Len(s *State) int
+	// Touched returns the sorted names of the objects that may differ between two states.
+	Touched(before, after *State) []string
+	// Take replaces the objects in to with those in from.
+	Take(to, from *State)
+
+	table() Table
+	copyToConfig(s *State, c *Config)
+}
+
+// typedOps implements objectOps for objects of type T.
+type typedOps[T any] struct {
+	stateTable table[Object[T]]
+	list       func(*Config) *[]T
+	name       func(*T) string
+	canonical  func(string) string // nil if names need no normalization
+}
+
+// kind returns the ObjectKind, given its singular and plural names in words and the feature level that introduced it.
+func (o typedOps[T]) kind(one, many string, level int) ObjectKind {
+	return ObjectKind{
+		Name: camelCase(one), List: camelCase(many), ID: strings.ReplaceAll(one, " ", "-"), Path: strings.ReplaceAll(many, " ", "-"), Text: one,
+		Feature: level, objectOps: o,
+	}
+}
+
+// camelCase converts "safety rule" to "safetyRule".
+func camelCase(words string) string {
+	list := strings.Fields(words)
+	for i := range list[1:] {
+		list[i+1] = strings.ToUpper(list[i+1][:1]) + list[i+1][1:]
+	}
+	return strings.Join(list, "")
+}
+
+func (o typedOps[T]) New() any { return new(T) }
+
+func (o typedOps[T]) NameOf(object any) string { return o.name(object.(*T)) }
+
+func (o typedOps[T]) Plain(name string) string {
+	if o.canonical == nil {
+		return name
+	}
+	return o.canonical(name)
+}
+
+func (o typedOps[T]) In(c *Config) iter.Seq2[string, any] {
+	return func(yield func(string, any) bool) {
+		list := *o.list(c)
+		for i := range list {
+			if !yield(o.name(&list[i]), &list[i]) {
+				return
+			}
+		}
+	}
+}
+
+func (o typedOps[T]) Names(c *Config) []string {
+	list := *o.list(c)
+	names := make([]string, len(list))
+	for i := range list {
+		names[i] = o.name(&list[i])
+	}
+	return names
+}
+
+func (o typedOps[T]) Add(c *Config, object any) { *o.list(c) = append(*o.list(c), *object.(*T)) }
+
+func (o typedOps[T]) Remove(c *Config, name string) bool {
+	before := len(*o.list(c))
+	*o.list(c) = slices.DeleteFunc(*o.list(c), func(v T) bool { return o.name(&v) == name })
+	return len(*o.list(c)) < before
+}
+
+func (o typedOps[T]) Sort(c *Config) {
+	slices.SortStableFunc(*o.list(c), func(a, b T) int { return cmp.Compare(o.name(&a), o.name(&b)) })
+}
+
+func (o typedOps[T]) tree(s *State) *cowtree.Tree[Object[T]] { return *o.stateTable.tree(s) }
+
+func (o typedOps[T]) Get(s *State, name string) (any, uint64, bool) {
+	v, ok := o.tree(s).Get(name)
+	if !ok {
+		return nil, 0, false
+	}
+	return &v.Spec, v.Rev, true
+}
+
+func (o typedOps[T]) Set(s *State, name string, object any, revision uint64) {
+	o.tree(s).Set(name, Object[T]{Rev: revision, Spec: *object.(*T)})
+}
+
+func (o typedOps[T]) Create(s *State, name string, object any, revision uint64) bool {
+	if o.tree(s).Has(name) {
+		return false
+	}
+	v := o.tree(s).Prepare(Object[T]{Rev: revision, Spec: *object.(*T)})
+	text, err := json.Marshal(v)
+	if err == nil {
+		o.tree(s).SetPrepared(name, v, statehash.Bytes(name, text))
+	}
+	return err == nil
+}
+
+func (o typedOps[T]) JSON(s *State, name string) json.RawMessage {
+	v := o.tree(s).Ref(name)
+	if v == nil {
+		return nil
+	}
+	text, _ := json.Marshal(&v.Spec) // cannot fail: it was already encoded for its hash
+	return text
+}
+
+func (o typedOps[T]) Delete(s *State, name string) { o.tree(s).Delete(name) }
+
+func (o typedOps[T]) Keys(s *State) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		o.tree(s).All(func(key string, _ Object[T]) bool { return yield(key) })
+	}
+}
+
+func (o typedOps[T]) Len(s *State) int { return o.tree(s).Len() }
+
+func (o typedOps[T]) Touched(before, after *State) []string {
+	return o.tree(after).Touched(o.tree(before))
+}
+
+func (o typedOps[T]) Take(to, from *State) { *o.stateTable.tree(to) = o.tree(from) }
+
+func (o typedOps[T]) table() Table { return o.stateTable }
+
+// copyToConfig sets the configuration's list to the state's objects, sorted by name.
+func (o typedOps[T]) copyToConfig(s *State, c *Config) {
+	if o.tree(s).Len() == 0 {
+		return
+	}
+	list := make([]T, 0, o.tree(s).Len())
+	for _, v := range o.tree(s).All {
+		list = append(list, v.Spec)
+	}
+	*o.list(c) = list
+}

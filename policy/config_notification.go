@@ -1,0 +1,243 @@
+package policy
+
+import (
+	"fmt"
+	"iter"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+)
+
+// Receiver is a destination for notifications. Exactly one of Webhook, Slack, PagerDuty and Alertmanager is set.
+type Receiver struct {
+	Name         string                `json:"name"`
+	Webhook      *WebhookReceiver      `json:"webhook,omitempty"`
+	Slack        *SlackReceiver        `json:"slack,omitempty"`
+	PagerDuty    *PagerDutyReceiver    `json:"pagerduty,omitempty"`
+	Alertmanager *AlertmanagerReceiver `json:"alertmanager,omitempty"`
+	Route        *Route                `json:"route,omitempty"` // default everything
+}
+
+// WebhookReceiver receives notifications as JSON, signed if Secret is set.
+type WebhookReceiver struct {
+	URL    string       `json:"url"`
+	Secret *secrets.Ref `json:"secret,omitempty"`
+}
+
+// SlackReceiver is a Slack incoming webhook. Its URL is a credential.
+type SlackReceiver struct {
+	URL secrets.Ref `json:"url"`
+}
+
+// PagerDutyReceiver receives notifications through version 2 of PagerDuty's Events API.
+type PagerDutyReceiver struct {
+	RoutingKey secrets.Ref `json:"routingKey"`
+	URL        string      `json:"url,omitempty"` // default PagerDutyURL
+}
+
+// PagerDutyURL is the default URL of a PagerDutyReceiver.
+const PagerDutyURL = "https://events.pagerduty.com/v2/enqueue"
+
+// AlertmanagerReceiver is a Prometheus Alertmanager.
+type AlertmanagerReceiver struct {
+	URL           string       `json:"url"` // without /api/v2/alerts
+	Authorization *secrets.Ref `json:"authorization,omitempty"`
+}
+
+// Route filters the notices that a receiver gets. A notice must match some entry of each list; an empty list matches
+// everything.
+type Route struct {
+	Regions    []string       `json:"regions,omitempty"`
+	Services   []dnszone.Name `json:"services,omitempty"`
+	Severities []string       `json:"severities,omitempty"`
+	Events     []string       `json:"events,omitempty"`
+}
+
+// Severities and NoticeEvents list the values that a Route accepts.
+var (
+	Severities   = []string{Info, Warning, Critical}
+	NoticeEvents = []string{"endpoint", "pool", "region", "service", "control", "safety", "member", "leader", "config", "drill", EventDNSSEC}
+)
+
+// EventDNSSEC is the event of a signed zone that needs an operator. Routes may name it from feature.Zones.
+const EventDNSSEC = "dnssec"
+
+func (r Receiver) routesDNSSEC() bool {
+	return r.Route != nil && slices.Contains(r.Route.Events, EventDNSSEC)
+}
+
+// MaxReceivers is the maximum number of receivers in a configuration.
+const MaxReceivers = 32
+
+// MaxIncidents is the maximum number of open incidents for individual objects at one receiver.
+const MaxIncidents = 200
+
+// Wants reports whether the notice matches the receiver's route.
+func (r *Receiver) Wants(n *Notice) bool {
+	o := r.Route
+	if o == nil {
+		return true
+	}
+	some := func(list []string, has ...string) bool {
+		return len(list) == 0 || slices.ContainsFunc(has, func(h string) bool { return slices.Contains(list, h) })
+	}
+	services := make([]string, len(o.Services))
+	for i, s := range o.Services {
+		services[i] = s.String()
+	}
+	return some(o.Events, n.Event) && some(o.Severities, n.Severity) && some(o.Regions, n.Regions...) && some(services, n.Services...)
+}
+
+// Secrets iterates over the secrets that the receiver refers to, each with its JSON pointer.
+func (r *Receiver) Secrets() iter.Seq2[string, *secrets.Ref] {
+	return func(yield func(string, *secrets.Ref) bool) {
+		if r.Webhook != nil && r.Webhook.Secret != nil && !yield("/webhook/secret/secret", r.Webhook.Secret) ||
+			r.Slack != nil && !yield("/slack/url/secret", &r.Slack.URL) ||
+			r.PagerDuty != nil && !yield("/pagerduty/routingKey/secret", &r.PagerDuty.RoutingKey) {
+			return
+		}
+		if r.Alertmanager != nil && r.Alertmanager.Authorization != nil {
+			yield("/alertmanager/authorization/secret", r.Alertmanager.Authorization)
+		}
+	}
+}
+
+// Kind returns "webhook", "slack", "pagerduty" or "alertmanager".
+func (r *Receiver) Kind() string {
+	switch {
+	case r.Webhook != nil:
+		return "webhook"
+	case r.Slack != nil:
+		return "slack"
+	case r.PagerDuty != nil:
+		return "pagerduty"
+	}
+	return "alertmanager"
+}
+
+// URL returns the receiver's URL and its JSON pointer. Both are empty if the URL is a secret.
+func (r *Receiver) URL() (at, url string) {
+	switch {
+	case r.Webhook != nil:
+		return "/webhook/url", r.Webhook.URL
+	case r.PagerDuty != nil && r.PagerDuty.URL == "":
+		return "/pagerduty/url", PagerDutyURL
+	case r.PagerDuty != nil:
+		return "/pagerduty/url", r.PagerDuty.URL
+	case r.Alertmanager != nil:
+		return "/alertmanager/url", r.Alertmanager.URL
+	}
+	return "", ""
+}
+
+func (r *Receiver) validate(at string, regions map[string]int, owners map[dnszone.Name]string, p *apierr.Problems) {
+	n := 0
+	for _, exists := range []bool{r.Webhook != nil, r.Slack != nil, r.PagerDuty != nil, r.Alertmanager != nil} {
+		if exists {
+			n++
+		}
+	}
+	if n != 1 {
+		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty or alertmanager; found %d", n)
+	}
+	if r.Name == "deliveries" { // the API uses that path
+		p.Add(at+"/name", "a receiver cannot be called deliveries")
+	}
+	if where, text := r.URL(); where != "" {
+		if err := CheckReceiverURL(text); err != nil {
+			p.AddSyntax(at+where, "%v", err)
+		}
+	}
+	for pointer, ref := range r.Secrets() {
+		if err := apierr.CheckLabel(ref.Secret); err != nil {
+			p.Add(at+pointer, "%v", err)
+		}
+	}
+	if r.Route == nil {
+		return
+	}
+	for i, name := range r.Route.Regions {
+		if _, ok := regions[name]; !ok {
+			p.Add(fmt.Sprintf("%s/route/regions/%d", at, i), "there is no region %q", name)
+		}
+	}
+	for i, name := range r.Route.Services {
+		if _, ok := owners[name]; !ok {
+			p.Add(fmt.Sprintf("%s/route/services/%d", at, i), "there is no service %s", name)
+		}
+	}
+	validateEachOneOf(p, at+"/route/severities", "severity", r.Route.Severities, Severities)
+	known := NoticeEvents
+	if !r.routesDNSSEC() { // stored refusals list the earlier events
+		known = known[:slices.Index(known, EventDNSSEC)]
+	}
+	validateEachOneOf(p, at+"/route/events", "event", r.Route.Events, known)
+}
+
+// validateEachOneOf adds a problem for each element of list that is not in known.
+func validateEachOneOf(p *apierr.Problems, at, what string, list, known []string) {
+	for i, v := range list {
+		validate.OneOf(p, fmt.Sprintf("%s/%d", at, i), what, v, known...)
+	}
+}
+
+// CheckReceiverURL returns an error unless text is a valid URL for a receiver or webhook. The error never quotes the
+// URL, which may be a credential.
+func CheckReceiverURL(text string) error {
+	u, err := url.Parse(text)
+	switch {
+	case err != nil || u.Host == "" || len(text) > 2048:
+		return message.Errorf("expected a URL of at most 2048 bytes, such as https://alerts.example.com/meridian")
+	case u.Scheme != "https" && u.Scheme != "http":
+		return fmt.Errorf("the URL has to begin with https:// (or http://, to hosts that the node's notifications.allow lists)")
+	case u.User != nil:
+		return fmt.Errorf("the URL has credentials in it; put them into a secret")
+	case u.Fragment != "":
+		return fmt.Errorf("the URL has a fragment (#...), which is never sent")
+	}
+	return nil
+}
+
+// credentialParams lists the words that suggest that a URL parameter holds a credential.
+var credentialParams = []string{"token", "key", "apikey", "secret", "sig", "signature", "password", "auth", "code", "credential"}
+
+// Warnings returns a warning for each parameter of the receiver's URL that looks like a credential. Such a URL is
+// allowed, because some receivers accept credentials nowhere else.
+func (r *Receiver) Warnings() (list []string) {
+	_, text := r.URL()
+	u, err := url.Parse(text)
+	if err != nil {
+		return nil
+	}
+	place := ""
+	switch {
+	case r.Webhook != nil:
+		place = "verify the signature with webhook.secret instead"
+	case r.PagerDuty != nil:
+		place = "put the key in pagerduty.routingKey"
+	case r.Alertmanager != nil:
+		place = "put it in alertmanager.authorization"
+	}
+	for _, pair := range strings.FieldsFunc(u.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
+		name, value, _ := strings.Cut(pair, "=")
+		words := strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })
+		if value != "" && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(credentialParams, w) }) {
+			list = append(list, fmt.Sprintf("receiver %s: %q in its URL looks like a credential, and anyone who can read the configuration can see it; store it as a secret (meridian secret set) and refer to it by name: %s", r.Name, name, place))
+		}
+	}
+	return list
+}
+
+// WebhookCall is one request to a webhook. Its key lets the recipient detect duplicates.
+type WebhookCall struct {
+	URL    string
+	Secret *secrets.Ref
+	Key    string // "d17/promote"
+	Body   []byte
+}

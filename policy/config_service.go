@@ -1,0 +1,315 @@
+package policy
+
+import (
+	"encoding/json"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// Service is a steered DNS name, or several names that share their steering.
+type Service struct {
+	Name       dnszone.Name   `json:"name,omitempty"`
+	Names      []dnszone.Name `json:"names,omitempty"`
+	TTL        *TTL           `json:"ttl,omitempty"` // default 60
+	Steer      Steering       `json:"steer"`
+	LastResort *LastResort    `json:"lastResort,omitempty"` // of the whole tree; default all
+	Families   string         `json:"families,omitempty"`   // "together" (default) or "independent"
+	Sticky     *Sticky        `json:"sticky,omitempty"`     // keeps a client on one endpoint; by default each query draws at random
+	Answers    int            `json:"answers,omitempty"`    // endpoints in one answer; 1 to MaxAnswers, default 1
+}
+
+// DefaultTTL is the TTL of a service that sets none, in seconds (A-12).
+const DefaultTTL = 60
+
+// Owners returns the names that the service steers.
+func (s *Service) Owners() []dnszone.Name {
+	if s.Name != "" {
+		return append([]dnszone.Name{s.Name}, s.Names...)
+	}
+	return s.Names
+}
+
+// ID returns the service's first name, which identifies it in merges and in the API.
+func (s *Service) ID() string {
+	if o := s.Owners(); len(o) > 0 {
+		return o[0].String()
+	}
+	return ""
+}
+
+// TTLRange returns the service's maximum and minimum TTL, or the default.
+func (s *Service) TTLRange() TTL {
+	if s.TTL == nil {
+		return TTL{DefaultTTL, DefaultTTL}
+	}
+	return *s.TTL
+}
+
+// PoolsOf iterates depth first over the pools in a service's tree, including those in templates and last resorts. A
+// pool may appear more than once.
+func (s *State) PoolsOf(svc *Service) iter.Seq[string] {
+	return poolsOf(svc, s.Template)
+}
+
+// PoolsOf is like [State.PoolsOf], but uses the document's templates.
+func (c *Config) PoolsOf(svc *Service) iter.Seq[string] {
+	return poolsOf(svc, func(name string) *Steering {
+		for i := range c.Templates {
+			if c.Templates[i].Name == name {
+				return &c.Templates[i].Steer
+			}
+		}
+		return nil
+	})
+}
+
+// Template returns the tree of the named template, or nil.
+func (s *State) Template(name string) *Steering {
+	if o, ok := s.Templates.Get(name); ok {
+		return &o.Spec.Steer
+	}
+	return nil
+}
+
+func poolsOf(svc *Service, template func(string) *Steering) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if !svc.Steer.walkPools(template, 1, yield) {
+			return
+		}
+		if r := svc.LastResort; r != nil && r.Mode == "" {
+			r.Steering.walkPools(template, 1, yield)
+		}
+	}
+}
+
+// Under returns the template tree s as it is used by the branch named, which refers to it. That branch's last resort,
+// if any, replaces the template's.
+func (s *Steering) Under(named *Steering) *Steering {
+	if named.LastResort == nil {
+		return s
+	}
+	t := *s
+	t.LastResort = named.LastResort
+	return &t
+}
+
+// walkPools calls yield for each pool in the tree until yield returns false. It stops at MaxDepth, because a template
+// that has not been validated may refer to itself.
+func (s *Steering) walkPools(template func(string) *Steering, depth int, yield func(string) bool) bool {
+	switch {
+	case depth > MaxDepth:
+		return true
+	case s.Pool != "" && !yield(s.Pool):
+		return false
+	case s.Template != "":
+		t := template(s.Template)
+		return t == nil || t.Under(s).walkPools(template, depth+1, yield)
+	}
+	_, children := s.Kind()
+	for i := range children {
+		if !children[i].walkPools(template, depth+1, yield) {
+			return false
+		}
+	}
+	if s.LastResort != nil && s.LastResort.Mode == "" {
+		return s.LastResort.Steering.walkPools(template, depth+1, yield)
+	}
+	return true
+}
+
+// Fences reports whether any branch of a tree or of its templates sets Fence.
+func (s *State) Fences(t *Steering) bool { return t.hasFence(s.Template, 1) }
+
+func (s *Steering) hasFence(template func(string) *Steering, depth int) bool {
+	if s.Fence || depth > MaxDepth {
+		return true
+	}
+	if s.Template != "" {
+		t := template(s.Template)
+		return t != nil && t.hasFence(template, depth+1)
+	}
+	_, children := s.Kind()
+	for i := range children {
+		if children[i].hasFence(template, depth+1) {
+			return true
+		}
+	}
+	return false
+}
+
+// TTL is a service's TTL setting. It is either fixed, or a range within which the TTL shrinks as a monitor nears a
+// change of verdict. A document writes it as a number or as a mapping.
+type TTL struct {
+	Max units.Seconds `json:"max"`
+	Min units.Seconds `json:"min"`
+}
+
+// Fixed reports whether the TTL is a single value and not a range.
+func (t TTL) Fixed() bool { return t.Max == t.Min }
+
+// UnmarshalText parses the short form, such as "30" or "30s".
+func (t *TTL) UnmarshalText(text []byte) error {
+	err := t.Max.UnmarshalText(text)
+	t.Min = t.Max
+	return err
+}
+
+// UnmarshalJSON parses the short form or the mapping.
+func (t *TTL) UnmarshalJSON(b []byte) error {
+	type long TTL
+	return jsonform.ShortOrLong(b, t.UnmarshalText, (*long)(t))
+}
+
+// MarshalJSON writes the short form if possible.
+func (t TTL) MarshalJSON() ([]byte, error) {
+	type long TTL
+	if t.Fixed() {
+		return json.Marshal(t.Max)
+	}
+	return json.Marshal(long(t))
+}
+
+// The modes of LastResort.
+const (
+	ResortAll      = "all"      // serve every endpoint as if it were healthy
+	ResortLastGood = "lastGood" // serve the endpoints that were available most recently
+	ResortNoData   = "nodata"   // serve no records
+)
+
+// LastResort selects what a branch serves when nothing in the whole tree is available. It is either a mode or another
+// branch.
+type LastResort struct {
+	Mode string `json:"-"` // "" when it is a branch
+	Steering
+}
+
+// UnmarshalText parses a mode.
+func (l *LastResort) UnmarshalText(text []byte) error {
+	switch m := string(text); m {
+	case ResortAll, ResortLastGood, ResortNoData:
+		l.Mode = m
+		return nil
+	}
+	return message.Errorf("unknown lastResort %q; use %s, %s, %s or a branch such as {pool: NAME}", text, ResortAll, ResortLastGood, ResortNoData)
+}
+
+// UnmarshalJSON parses a mode or a branch.
+func (l *LastResort) UnmarshalJSON(b []byte) error {
+	return jsonform.ShortOrLong(b, l.UnmarshalText, &l.Steering)
+}
+
+// MarshalJSON writes the mode as a string, or the branch as an object.
+func (l LastResort) MarshalJSON() ([]byte, error) {
+	if l.Mode != "" {
+		return json.Marshal(l.Mode)
+	}
+	return json.Marshal(l.Steering)
+}
+
+// Sticky keeps a client on the same endpoint while that is available, by choosing on the client's network. The fields
+// are the prefix lengths that count as one client.
+type Sticky struct {
+	IPv4 int `json:"ipv4,omitempty"` // 1 to 32, default 24
+	IPv6 int `json:"ipv6,omitempty"` // 1 to 128, default 56
+}
+
+// StickyClient is the short form of Sticky, with the default lengths.
+const StickyClient = "client"
+
+// WithDefaults returns s with the default for each unset length.
+func (s Sticky) WithDefaults() Sticky {
+	if s.IPv4 == 0 {
+		s.IPv4 = 24
+	}
+	if s.IPv6 == 0 {
+		s.IPv6 = 56
+	}
+	return s
+}
+
+// UnmarshalText parses the short form, "client".
+func (s *Sticky) UnmarshalText(text []byte) error {
+	if string(text) != StickyClient {
+		return message.Errorf("unknown sticky value %q; use %s, or the prefix lengths that count as one client, such as {ipv4: 24, ipv6: 56}", text, StickyClient)
+	}
+	*s = Sticky{}
+	return nil
+}
+
+// UnmarshalJSON parses the short form or the mapping.
+func (s *Sticky) UnmarshalJSON(b []byte) error {
+	type long Sticky
+	return jsonform.ShortOrLong(b, s.UnmarshalText, (*long)(s))
+}
+
+// MarshalJSON writes the short form if possible.
+func (s Sticky) MarshalJSON() ([]byte, error) {
+	type long Sticky
+	if s == (Sticky{}) {
+		return json.Marshal(StickyClient)
+	}
+	return json.Marshal(long(s))
+}
+
+// SteeredNames indexes the names that the cluster steers and their servers, for probes that follow redirects. A nil
+// SteeredNames has no names.
+type SteeredNames struct {
+	Pools map[string][]string `json:"pools"` // by service name, including wildcards
+	Hosts map[string][]string `json:"hosts"` // the addresses and hostnames in each of those pools
+}
+
+// SteeredNames builds the index of all services.
+func (s *State) SteeredNames() *SteeredNames {
+	x := &SteeredNames{Pools: map[string][]string{}, Hosts: map[string][]string{}}
+	for _, o := range s.Services.Refs {
+		pools := slices.Compact(slices.Sorted(s.PoolsOf(&o.Spec)))
+		for _, name := range o.Spec.Owners() {
+			x.Pools[name.String()] = pools
+		}
+		for _, name := range pools {
+			if pool := s.Pools.Ref(name); pool != nil && x.Hosts[name] == nil {
+				x.Hosts[name] = pool.Spec.hosts()
+			}
+		}
+	}
+	return x
+}
+
+// hosts returns the host names and addresses of the pool's endpoints.
+func (p *Pool) hosts() []string {
+	var hosts []string
+	for i := range p.Endpoints {
+		e := &p.Endpoints[i]
+		if e.Hostname != "" {
+			hosts = append(hosts, e.Hostname.String())
+		}
+		for _, a := range e.Addrs() {
+			hosts = append(hosts, a.String())
+		}
+	}
+	return hosts
+}
+
+// Lookup reports whether a service steers host, and if so, whether it can return the server that check probes.
+func (x *SteeredNames) Lookup(host string, check *Check) (steered, serves bool) {
+	name, err := dnszone.ParseName(host)
+	if x == nil || err != nil {
+		return false, false
+	}
+	pools, steered := x.Pools[name.String()]
+	for !steered && name.Labels() > 1 {
+		name = name.Parent()
+		pools, steered = x.Pools["*."+name.String()]
+	}
+	own, _, _ := strings.Cut(check.ID, "/")
+	if t := check.Monitor.Target; t != nil && t.Address.IsValid() {
+		own = "" // the check probes another server than its endpoint
+	}
+	return steered, slices.ContainsFunc(pools, func(pool string) bool { return pool == own || slices.Contains(x.Hosts[pool], check.Host) })
+}

@@ -1,0 +1,367 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/internal/validate"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
+
+// treeValidator collects the problems of services and of the templates that they share.
+type treeValidator struct {
+	c          *Config
+	p          *apierr.Problems
+	pools      map[string]int
+	monitors   map[string]int
+	templates  map[string]int
+	sizes      map[string]treeSize // by template name
+	path       []string            // the templates being measured, outermost first
+	onPath     map[string]int      // the index of each in path
+	aliases    bool                // some pool has an endpoint that is answered as a CNAME
+	validLists map[branchListKey]bool
+}
+
+// branchListKey identifies a long list of branches whose validation is cached. Thousands of services may share one
+// list.
+type branchListKey struct {
+	first         *Branch
+	length, depth int
+	kind          string
+}
+
+// minCachedList is the length from which the validation of a list of branches is cached.
+const minCachedList = 8
+
+// anyAlias reports whether any endpoint of the pools is answered as a CNAME.
+func anyAlias(pools []Pool) bool {
+	return slices.ContainsFunc(pools, func(p Pool) bool {
+		return slices.ContainsFunc(p.Endpoints, func(e Endpoint) bool { return e.Alias() })
+	})
+}
+
+// treeSize is the size of a steering tree with its templates expanded.
+type treeSize struct{ depth, branches int }
+
+// newTreeValidator returns a validator for the document's services, after validating its templates.
+func newTreeValidator(c *Config, pools, monitors map[string]int, p *apierr.Problems) *treeValidator {
+	t := &treeValidator{c: c, p: p, pools: pools, monitors: monitors, sizes: map[string]treeSize{}, onPath: map[string]int{}, aliases: anyAlias(c.Pools), validLists: map[branchListKey]bool{}}
+	t.templates = validate.UniqueNames(p, "/templates", c.Templates, func(o Template) string { return o.Name }, apierr.CheckLabel)
+	for i := range c.Templates {
+		at := fmt.Sprintf("/templates/%d", i)
+		t.validateBranch(at+"/steer", &c.Templates[i].Steer, 1)
+		t.measureTemplate(at, c.Templates[i].Name)
+	}
+	return t
+}
+
+// measureTemplate returns the size of a template, and adds a problem if the template refers back to itself.
+func (v *treeValidator) measureTemplate(at, name string) treeSize {
+	if e, ok := v.sizes[name]; ok {
+		return e
+	}
+	if i, ok := v.onPath[name]; ok {
+		v.p.Add(at, "templates form a cycle: %s", strings.Join(append(v.path[i:len(v.path):len(v.path)], name), " -> "))
+		v.sizes[name] = treeSize{1, 1}
+		return treeSize{1, 1}
+	}
+	i, ok := v.templates[name]
+	if !ok {
+		return treeSize{1, 1} // reported at the branch that refers to it
+	}
+	v.onPath[name] = len(v.path)
+	v.path = append(v.path, name)
+	e := v.measure(at, &v.c.Templates[i].Steer)
+	v.path = v.path[:len(v.path)-1]
+	delete(v.onPath, name)
+	v.sizes[name] = e
+	return e
+}
+
+// measure returns the size of a tree with its templates expanded.
+func (v *treeValidator) measure(at string, s *Steering) treeSize {
+	if s.Template != "" {
+		return v.measureTemplate(at, s.Template)
+	}
+	e := treeSize{1, 1}
+	add := func(s *Steering) {
+		in := v.measure(at, s)
+		e.depth = max(e.depth, in.depth+1)
+		e.branches = min(e.branches+in.branches, 2*MaxBranches)
+	}
+	_, children := s.Kind()
+	for i := range children {
+		add(&children[i].Steering)
+	}
+	if s.LastResort != nil && s.LastResort.Mode == "" {
+		add(&s.LastResort.Steering)
+	}
+	return e
+}
+
+func (v *treeValidator) validateService(at string, s *Service) {
+	p := v.p
+	if len(s.Owners()) == 0 {
+		p.Add(at, "a service needs a name, or names")
+	}
+	seen := map[dnszone.Name]bool{}
+	for _, n := range s.Owners() {
+		if seen[n] {
+			p.Add(at, "%s is listed twice", n)
+		}
+		seen[n] = true
+	}
+	switch ttl := s.TTLRange(); {
+	case ttl.Max > 86400:
+		p.Add(at+"/ttl", "a TTL of %d s would keep clients on a failed region for over a day; the limit is 86400", ttl.Max)
+	case !ttl.Fixed() && ttl.Min == 0:
+		p.Add(at+"/ttl", "ttl needs both max and min; max is %d s, but min is missing or 0", ttl.Max)
+	case ttl.Min > ttl.Max:
+		p.Add(at+"/ttl", "the minimum TTL (%d s) is above the maximum (%d s)", ttl.Min, ttl.Max)
+	}
+	if s.Families != "" && s.Families != "together" && s.Families != "independent" {
+		p.Add(at+"/families", "unknown families value %q; use together or independent", s.Families)
+	}
+	if k := s.Sticky; k != nil {
+		if d := k.WithDefaults(); d.IPv4 < 1 || d.IPv4 > 32 || d.IPv6 < 1 || d.IPv6 > 128 {
+			p.Add(at+"/sticky", "sticky prefixes must be 1 to 32 for IPv4 and 1 to 128 for IPv6, not /%d and /%d", d.IPv4, d.IPv6)
+		}
+		if s.Answers > 1 {
+			p.Add(at, "sticky keeps a client on one endpoint, but answers: %d returns several; remove one of the two settings", s.Answers)
+		}
+	}
+	if s.Answers < 0 || s.Answers > MaxAnswers {
+		p.Add(at+"/answers", "answers must be between 1 and %d, not %d", MaxAnswers, s.Answers)
+	}
+	v.validateBranch(at+"/steer", &s.Steer, 1)
+	v.validateLastResort(at+"/lastResort", s.LastResort, 1)
+	if s.LastResort != nil && s.Steer.LastResort != nil {
+		p.Add(at+"/lastResort", "lastResort is set on both the service and its top branch; remove one")
+	}
+	e := v.measure(at+"/steer", &s.Steer)
+	if e.depth > MaxDepth {
+		p.Add(at+"/steer", "the steering tree is more than %d branches deep", MaxDepth)
+	}
+	if e.branches > MaxBranches {
+		p.Add(at+"/steer", "the steering tree has more than %d branches with its templates expanded", MaxBranches)
+	}
+}
+
+func (v *treeValidator) validateLastResort(at string, r *LastResort, depth int) {
+	if r != nil && r.Mode == "" {
+		v.validateBranch(at, &r.Steering, depth+1)
+	}
+}
+
+// validateBranch checks a branch and its descendants.
+func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
+	p := v.p
+	if depth > MaxDepth {
+		p.Add(at, "the steering tree is more than %d branches deep", MaxDepth)
+		return
+	}
+	set := 0
+	for _, k := range s.kinds() {
+		if k.set {
+			set++
+		}
+	}
+	if set != 1 {
+		p.Add(at, "a branch needs exactly one of %s; found %d", branchKindNames(), set)
+		return
+	}
+	kind, children := s.Kind()
+	if kind != "geo" && (s.Default != nil || s.Fence) {
+		p.Add(at, "default and fence apply only to geo, not to %s", kind)
+	}
+	v.validateLastResort(at+"/lastResort", s.LastResort, depth)
+	if kind != "pool" && s.Role != "" {
+		p.Add(at+"/role", "role applies only to a pool branch, not to %s", kind)
+	}
+	switch kind {
+	case "pool":
+		if i, ok := v.pools[s.Pool]; !ok {
+			p.Add(at+"/pool", "there is no pool %q", s.Pool)
+		} else if s.Role != "" {
+			v.validateRole(at+"/role", s.Role, &v.c.Pools[i])
+		}
+		if s.MinAvailable != 0 {
+			p.Add(at+"/minAvailable", "set minAvailable on the pool, not on its branch")
+		}
+		return
+	case "template":
+		if _, ok := v.templates[s.Template]; !ok {
+			p.Add(at+"/template", "there is no template %q", s.Template)
+		}
+		if s.MinAvailable != 0 {
+			p.Add(at+"/minAvailable", "set minAvailable on the branches inside the template")
+		}
+		return
+	}
+	if len(children) == 0 || len(children) > MaxChildren {
+		p.Add(at+"/"+kind, "%s has %d branches; the allowed range is 1 to %d", kind, len(children), MaxChildren)
+	}
+	if s.MinAvailable < 0 || s.MinAvailable > len(children) {
+		p.Add(at+"/minAvailable", "minAvailable must be between 0 and the number of branches (%d), not %d", len(children), s.MinAvailable)
+	}
+	if len(children) >= minCachedList && s.Default == nil {
+		list, found := branchListKey{&children[0], len(children), depth, kind}, len(*p)
+		if v.validLists[list] {
+			return
+		}
+		defer func() { v.validLists[list] = len(*p) == found }()
+	}
+	taken := map[string]string{}
+	for i := range children {
+		c, at := &children[i], fmt.Sprintf("%s/%s/%d", at, kind, i)
+		if i >= len(s.Geo) && kind == "geo" {
+			at = strings.TrimSuffix(at, fmt.Sprintf("/geo/%d", i)) + "/default"
+		} else if kind == "geo" {
+			c.Match.validate(at+"/match", taken, p)
+		}
+		v.validateOptions(at, kind, c)
+		if c.To != nil {
+			p.Add(at+"/to", `"to" is allowed only in documents; here, put its keys directly on the branch`)
+			continue
+		}
+		v.validateBranch(at, &c.Steering, depth+1)
+	}
+}
+
+// validateRole checks that role is valid, and that monitors can detect it on every endpoint of the pool.
+func (v *treeValidator) validateRole(at, role string, pool *Pool) {
+	if role != monitor.RolePrimary && role != monitor.RoleReplica {
+		v.p.Add(at, "unknown role %q; use %s (for writes) or %s (for reads)", role, monitor.RolePrimary, monitor.RoleReplica)
+		return
+	}
+	for i := range pool.Endpoints {
+		if e := &pool.Endpoints[i]; !v.detectsRole(role, pool, e) {
+			v.p.Add(at, "role %s needs a monitor that detects roles, but endpoint %q of pool %q has none; set role: observe (postgres, mysql, redis) or roles (http, https) on its monitor", role, e.Name, pool.Name)
+			return
+		}
+	}
+}
+
+// detectsRole reports whether a monitor of the endpoint can detect that it has the role.
+func (v *treeValidator) detectsRole(role string, pool *Pool, e *Endpoint) bool {
+	names, _ := pool.SetOf(e).Names()
+	return slices.ContainsFunc(names, func(name string) bool {
+		at, ok := v.monitors[name]
+		return ok && v.c.Monitors[at].SeesRoles() && (role == monitor.RolePrimary || !v.c.Monitors[at].WantsPrimary())
+	})
+}
+
+// validateOptions checks a child's weight, bias, place and match against the kind of its parent.
+func (v *treeValidator) validateOptions(at, parent string, c *Branch) {
+	p := v.p
+	if w := c.WeightOr1(); w < 0 || w > MaxWeight {
+		p.Add(at+"/weight", "weight must be between 0 and %d, not %d", MaxWeight, w)
+	}
+	if c.Weight != nil && (parent == "failover" || parent == "geo") {
+		p.Add(at+"/weight", "branches of %s are chosen by order and cannot have a weight", parent)
+	}
+	if c.Bias < -99 || c.Bias > 99 {
+		p.Add(at+"/bias", "bias must be between -99 and 99, not %d", c.Bias)
+	}
+	if parent != "nearest" && parent != "latency" && (c.Bias != 0 || c.Place != nil) {
+		p.Add(at, "bias and place apply only under nearest and latency, not under %s", parent)
+	}
+	if parent != "geo" && c.Match != nil {
+		p.Add(at+"/match", "match applies only under geo, not under %s", parent)
+	}
+	c.Place.validate(at+"/place", p)
+}
+
+// validateCNAMEs rejects a service that would return a CNAME to one client and records of other types to another,
+// because resolvers use a cached CNAME for every type. A CNAME must also be the only record in its answer.
+func (v *treeValidator) validateCNAMEs(at string, s *Service) {
+	if !v.aliases {
+		return
+	}
+	alias, records := "", ""
+	for name := range poolsOf(s, v.findTemplate) {
+		i, ok := v.pools[name]
+		if !ok {
+			continue
+		}
+		for j := range v.c.Pools[i].Endpoints {
+			switch e := &v.c.Pools[i].Endpoints[j]; {
+			case e.Alias() && alias == "":
+				alias = EndpointID(name, e.Name)
+			case len(e.Records) > 0 && records == "":
+				records = EndpointID(name, e.Name)
+			}
+		}
+	}
+	if alias != "" && records != "" {
+		v.p.Add(at, "service %s mixes %s (a hostname, returned as a CNAME) with %s (which has records); a CNAME cannot coexist with other records (RFC 2181 section 10.1): set resolve: flatten on the hostname, or remove the records", s.ID(), alias, records)
+	}
+	if alias != "" && s.Answers > 1 {
+		v.p.Add(at+"/answers", "service %s returns %d endpoints per answer, but %s is returned as a CNAME, which must be the only record; set resolve: flatten on it, or answers: 1", s.ID(), s.Answers, alias)
+	}
+}
+
+// findTemplate returns the tree of the named template, or nil.
+func (v *treeValidator) findTemplate(name string) *Steering {
+	if i, ok := v.templates[name]; ok {
+		return &v.c.Templates[i].Steer
+	}
+	return nil
+}
+
+// validate checks a match. taken maps the entries of the earlier branches to their JSON pointers, because an entry in
+// two branches of one geo would be ambiguous.
+func (m *Match) validate(at string, taken map[string]string, p *apierr.Problems) {
+	if m == nil {
+		p.Add(at, "a geo branch needs a match, such as match: {countries: [DE]}; for all other clients, add default next to geo")
+		return
+	}
+	n := len(m.CIDRs) + len(m.ASNs) + len(m.Subdivisions) + len(m.Countries) + len(m.Continents)
+	if n == 0 || n > MaxMatches {
+		p.Add(at, "the match has %d entries; the allowed range is 1 to %d", n, MaxMatches)
+	}
+	take := func(at, what string) {
+		if other, ok := taken[what]; ok {
+			p.Add(at, "%s is already matched at %s", what, other)
+			return
+		}
+		taken[what] = at
+	}
+	for i, c := range m.CIDRs {
+		at := fmt.Sprintf("%s/cidrs/%d", at, i)
+		if checkCIDR(at, c, p) {
+			take(at, c.String())
+		}
+	}
+	for i, asn := range m.ASNs {
+		at := fmt.Sprintf("%s/asns/%d", at, i)
+		if asn == 0 {
+			p.Add(at, "AS number 0 is reserved (RFC 7607); use 1 to 4294967295")
+		}
+		take(at, fmt.Sprintf("AS%d", asn))
+	}
+	for i, s := range m.Subdivisions {
+		at := fmt.Sprintf("%s/subdivisions/%d", at, i)
+		if country, rest, ok := strings.Cut(s, "-"); !ok || !isISOCode(country, 2, 2) || !isISOCode(rest, 1, 3) {
+			p.Add(at, "%q is not a subdivision; use an ISO 3166-2 code, such as US-CA", s)
+		}
+		take(at, s)
+	}
+	for i, c := range m.Countries {
+		at := fmt.Sprintf("%s/countries/%d", at, i)
+		if !isISOCode(c, 2, 2) {
+			p.Add(at, "%q is not a country; use a two-letter ISO 3166-1 code in capitals, such as DE", c)
+		}
+		take(at, "country "+c)
+	}
+	for i, c := range m.Continents {
+		at := fmt.Sprintf("%s/continents/%d", at, i)
+		if !slices.Contains(continents, c) {
+			p.Add(at, "%q is not a continent; use one of %s", c, strings.Join(continents, ", "))
+		}
+		take(at, "continent "+c)
+	}
+}

@@ -1,0 +1,352 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// Standing is a database server's role and replication state, as observed by a probe. It is zero if the probe failed,
+// or if the monitor does not observe roles.
+type Standing struct {
+	Role string `json:"role,omitempty"` // monitor.RolePrimary (it takes writes), monitor.RoleReplica (it replicates, even if writable) or ""
+	// Decided is true if the cluster manager (Patroni, or a majority of Sentinels) confirms the role, and not only the
+	// server.
+	Decided bool `json:"decided,omitempty"`
+	// Lagging is true if a replica's lag exceeds its monitor's maxLag, or is unknown.
+	Lagging bool   `json:"lagging,omitempty"`
+	Term    uint64 `json:"term,omitempty"`    // increases with each promotion, like a timeline or epoch; 0 if unknown
+	Cluster uint64 `json:"cluster,omitempty"` // hash that identifies the database cluster, within which terms are comparable; 0 if unknown
+
+	// The fields below are stored from feature.Failover on.
+
+	Hidden bool `json:"hidden,omitempty"` // a replica that its manager keeps readers from (Patroni's noloadbalance)
+	Router bool `json:"router,omitempty"` // a server without a role that forwards to the right one (mongos)
+}
+
+// HasRouters reports whether a pool consists of routers, and so needs no primary.
+func (s *State) HasRouters(pool *Pool) bool {
+	found := false
+	for i := range pool.Endpoints {
+		if st := s.Standing(pool, &pool.Endpoints[i]); st != nil {
+			if st.Role != "" {
+				return false
+			}
+			found = found || st.Router
+		}
+	}
+	return found
+}
+
+// LagUnknown is the value of a replication lag that could not be measured.
+const LagUnknown = units.Duration(-1)
+
+// LagText describes a replication lag, such as "0.2 s behind".
+func LagText(lag units.Duration) string {
+	if lag < 0 {
+		return "lag not known"
+	}
+	return fmt.Sprintf("%.1f s behind", time.Duration(lag).Seconds())
+}
+
+// The grounds on which a server is chosen as the primary.
+const (
+	ByClaim   = "claim"   // no other server claims the role
+	ByManager = "manager" // the cluster manager names it
+	ByTerm    = "term"    // it was promoted last
+	ByHolding = "holding" // nothing else decides, so the current primary stays
+)
+
+// Foremost returns the index of the winning claim to be the primary and the ground for it, or -1 if there is no winner.
+// It prefers the server named by the cluster manager, then the highest term if all claims are from one cluster, then
+// the current primary. holder is the index of the current primary, or -1.
+func Foremost(claims []Standing, holder int) (chosen int, by string) {
+	var left []int
+	for i, c := range claims {
+		if c.Decided {
+			left = append(left, i)
+		}
+	}
+	if len(left) == 1 {
+		return left[0], ByManager
+	}
+	if len(left) == 0 {
+		for i := range claims {
+			left = append(left, i)
+		}
+	}
+	if len(left) == 1 {
+		return 0, ByClaim
+	}
+	chosen, tied := -1, false
+	for _, i := range left {
+		c := &claims[i]
+		if c.Term == 0 || c.Cluster == 0 || c.Cluster != claims[left[0]].Cluster {
+			tied = true // terms of different clusters are not comparable
+			break
+		}
+		switch {
+		case chosen < 0 || c.Term > claims[chosen].Term:
+			chosen, tied = i, false
+		case c.Term == claims[chosen].Term:
+			tied = true
+		}
+	}
+	if chosen >= 0 && !tied {
+		return chosen, ByTerm
+	}
+	for _, i := range left {
+		if i == holder {
+			return i, ByHolding
+		}
+	}
+	return -1, ""
+}
+
+// Primary records which endpoint of a database pool receives the writers. Only another primary replaces it, because
+// writes sent anywhere else are rejected or lost.
+type Primary struct {
+	Endpoint string `json:"endpoint,omitempty"` // name in the pool; "" if no primary has been seen yet
+	Since    int64  `json:"since,omitempty"`    // state clock at which it became the primary
+	Before   string `json:"before,omitempty"`   // the previous primary
+	Lost     int64  `json:"lost,omitempty"`     // state clock since which it has not been seen as primary, without a successor; otherwise 0
+	// Rivals are the other endpoints that claim to be the primary, sorted. Contested is the state clock since which
+	// there have been any.
+	Rivals    []string       `json:"rivals,omitempty"`
+	Contested int64          `json:"contested,omitempty"`
+	Alarmed   bool           `json:"alarmed,omitempty"` // the alarm for conflicting primaries has been raised
+	Settled   string         `json:"settled,omitempty"` // how the conflict was decided: ByManager, ByTerm or ByHolding; "" if undecided
+	Gap       units.Duration `json:"gap,omitempty"`     // how long the pool had no primary before this one
+	// Its replication status when it was last seen as the primary.
+	Decided bool   `json:"decided,omitempty"`
+	Term    uint64 `json:"term,omitempty"`
+	Cluster uint64 `json:"cluster,omitempty"`
+}
+
+// Claims returns all endpoints that currently claim to be the primary.
+func (p *Primary) Claims() []string {
+	if p.Endpoint == "" || p.Lost != 0 {
+		return p.Rivals
+	}
+	return append([]string{p.Endpoint}, p.Rivals...)
+}
+
+// Contest describes a conflict between primaries, and where writes go meanwhile.
+func (p *Primary) Contest() string {
+	claims := p.Claims()
+	text := strings.Join(claims, " and ") + " claim to be the primary; "
+	if len(claims) == 1 {
+		text = claims[0] + " claims to be the primary; "
+	}
+	if p.Endpoint == "" {
+		return text + "writes go to one of them"
+	}
+	return text + "writes go to " + p.Endpoint
+}
+
+// Vacancy describes where writes go while the pool has no primary.
+func (p *Primary) Vacancy() string {
+	if p.Endpoint == "" {
+		return "there is no primary; the last one is no longer in the pool"
+	}
+	return "there is no primary; writes still go to " + p.Endpoint
+}
+
+func (p Primary) equal(o Primary) bool {
+	if !slices.Equal(p.Rivals, o.Rivals) {
+		return false
+	}
+	p.Rivals, o.Rivals = nil, nil
+	return reflect.DeepEqual(p, o)
+}
+
+// Standing returns the replication status of an endpoint according to the majority of vantages. It returns nil if no
+// monitor observes the role, or if there is no verdict yet.
+func (s *State) Standing(pool *Pool, e *Endpoint) *Standing {
+	names, _ := pool.SetOf(e).Names()
+	for _, m := range names {
+		if v, ok := s.Verdicts.Get(CheckID(pool, e, m)); ok && v.Standing != nil {
+			return v.Standing
+		}
+	}
+	return nil
+}
+
+// SeesRoles reports whether a monitor observes the role of any endpoint in the pool.
+func (s *State) SeesRoles(pool *Pool) bool {
+	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool { return s.observesRoleOf(pool, &e) })
+}
+
+// observesRoleOf reports whether a monitor observes the role of the endpoint.
+func (s *State) observesRoleOf(pool *Pool, e *Endpoint) bool {
+	names, _ := pool.SetOf(e).Names()
+	return slices.ContainsFunc(names, func(name string) bool { o, ok := s.Monitors.Get(name); return ok && o.Spec.SeesRoles() })
+}
+
+// claimant is an endpoint that claims to be the primary.
+type claimant struct {
+	name string
+	Standing
+}
+
+// SettlePrimary computes a pool's primary at state clock now, from the verdicts on its endpoints and the previous
+// primary. ok is false if nothing has changed, or if no role has been observed in the pool.
+func (s *State) SettlePrimary(pool *Pool, now int64) (next Primary, ok bool) {
+	was, known := s.Primaries.Get(pool.Name)
+	next = was
+	var claims []claimant
+	seen, exists := false, false
+	var gone, follows bool // the previous primary: gone if it is down or a replica, follows if it is a replica
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		st := s.Standing(pool, e)
+		if e.Name == was.Endpoint {
+			exists = true
+			if st == nil && s.observesRoleOf(pool, e) { // a new monitor has no verdict yet; keep the primary until it has
+				next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
+				return next, !next.equal(was)
+			}
+			follows = st != nil && st.Role == monitor.RoleReplica
+			gone = follows || s.Health(pool, e, nil).Status == Down
+		}
+		if seen = seen || st != nil; st != nil && st.Role == monitor.RolePrimary {
+			claims = append(claims, claimant{e.Name, *st})
+		}
+	}
+	if !seen && !known {
+		return next, false
+	}
+	if !exists && was.Endpoint != "" { // it was removed from the pool
+		next = Primary{Before: was.Endpoint, Lost: now}
+	}
+	at := next.choose(claims, gone, follows)
+	switch {
+	case at < 0 && next.Lost == 0:
+		next.Lost = now
+	case at >= 0:
+		c := claims[at]
+		if c.name != next.Endpoint {
+			next.Before, next.Endpoint, next.Since, next.Gap = cmp.Or(next.Endpoint, next.Before), c.name, now, 0
+			if next.Lost != 0 && next.Before != "" {
+				next.Gap = units.Duration(max(0, now-next.Lost))
+			}
+		}
+		next.Lost, next.Decided, next.Term, next.Cluster = 0, c.Decided, c.Term, c.Cluster
+	}
+	next.Rivals, next.Settled = nil, ""
+	for i, c := range claims {
+		if i != at {
+			next.Rivals = append(next.Rivals, c.name)
+		}
+	}
+	slices.Sort(next.Rivals)
+	if len(next.Rivals) == 0 {
+		next.Contested, next.Alarmed = 0, false
+	} else if next.Settled = decidedBy(claims, at); next.Contested == 0 {
+		next.Contested = now
+	}
+	next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
+	return next, !known || !next.equal(was)
+}
+
+// choose returns the index of the claim that becomes or stays the primary, or -1. gone and follows describe the current
+// primary, as in [Primary.outranks].
+func (p *Primary) choose(claims []claimant, gone, follows bool) int {
+	var eligible []int
+	var statuses []Standing
+	holder := -1
+	for i, c := range claims {
+		if c.name == p.Endpoint {
+			holder = len(eligible)
+		} else if p.outranks(c, gone, follows) {
+			continue
+		}
+		eligible, statuses = append(eligible, i), append(statuses, c.Standing)
+	}
+	at, _ := Foremost(statuses, holder)
+	if at < 0 {
+		return -1
+	}
+	return eligible[at]
+}
+
+// decidedBy returns the ground on which claims[at] beats all other claims: ByManager, ByTerm or ByHolding. It returns
+// "" if at is negative.
+func decidedBy(claims []claimant, at int) string {
+	if at < 0 {
+		return ""
+	}
+	p, by := &claims[at], ByManager
+	for i := range claims {
+		switch c := &claims[i]; {
+		case i == at || p.Decided && !c.Decided:
+		case p.Term > c.Term && c.Term != 0 && p.Cluster == c.Cluster && p.Cluster != 0:
+			by = ByTerm
+		default:
+			return ByHolding
+		}
+	}
+	return by
+}
+
+// outranks reports whether p stays the primary against claimant c, even while p itself is briefly not seen. That is so
+// if c was promoted earlier, if a manager named p but does not name c, or if c has already lost against p.
+//
+// A promotion can fail, though. Then p becomes a replica (follows), or is down or a replica (gone) while the manager
+// names c again.
+func (p *Primary) outranks(c claimant, gone, follows bool) bool {
+	if p.Endpoint == "" {
+		return false
+	}
+	if p.Term != 0 && c.Term != 0 && p.Cluster != 0 && p.Cluster == c.Cluster && p.Term != c.Term {
+		return c.Term < p.Term && !follows && !(c.Decided && gone)
+	}
+	return !c.Decided && (p.Decided || !gone && slices.Contains(p.Rivals, c.name))
+}
+
+// conflictAlarmDue is like [Primary.Alarming], but gives a promotion time to finish. A promoted server takes writes
+// before its manager names it, and Sentinels name neither server for a moment.
+func (s *State) conflictAlarmDue(pool *Pool, p *Primary, now int64) bool {
+	if !p.Alarming(now) {
+		return false
+	}
+	return s.Feature < feature.Failover || now-p.Contested >= int64(conflictAlarmDelay) || len(p.Claims()) > 1 && !s.hasSentinels(pool)
+}
+
+// hasSentinels reports whether any monitor of the pool asks Redis Sentinels.
+func (s *State) hasSentinels(pool *Pool) bool {
+	return slices.ContainsFunc(pool.Endpoints, func(e Endpoint) bool {
+		names, _ := pool.SetOf(&e).Names()
+		return slices.ContainsFunc(names, func(name string) bool {
+			o, ok := s.Monitors.Get(name)
+			return ok && o.Spec.Redis != nil && o.Spec.Redis.Sentinels != nil
+		})
+	})
+}
+
+// Advice tells an operator how to resolve a conflict between primaries. It names a server to stop only if that one is
+// known to be wrong.
+func (p *Primary) Advice() string {
+	rivals := strings.Join(p.Rivals, " and ")
+	switch {
+	case len(p.Rivals) == 0:
+		return ""
+	case len(p.Claims()) == 1:
+		return fmt.Sprintf("Keep %s running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove %s from the pool", rivals, p.Endpoint)
+	case p.Lost == 0 && (p.Settled == ByManager || p.Settled == ByTerm):
+		return fmt.Sprintf("Stop %s: DNS cannot fence a server, and clients may still be connected", rivals)
+	}
+	return "Nothing shows which is right. Find the server with the latest writes and stop the rest: DNS cannot fence them"
+}
+
+// Alarming reports whether the alarm for conflicting primaries is due and has not been raised yet.
+func (p *Primary) Alarming(now int64) bool {
+	return p.Contested != 0 && !p.Alarmed && (p.Settled == "" || p.Settled == ByHolding || now-p.Contested >= int64(conflictAlarmDelay))
+}

@@ -1,0 +1,26 @@
+// Package feature defines the feature levels, which let nodes of different versions share a cluster during an upgrade.
+// It holds only the numbers: each package decides which level its own settings need. [Latest] is the highest.
+package feature
+
+// The feature levels. Each node announces the highest level that it can apply. A change that needs a level is held back
+// until every member supports it and the leader has raised the level in force.
+const (
+	Cookies  = 2  // State may hold cookie keys
+	Steering = 3  // State may hold measured latencies and loads, and every kind of branch
+	Health   = 4  // every kind of monitor, composed health, failure domains, planned drains
+	Access   = 5  // tokens with roles
+	Review   = 6  // audit and revisions, users and scopes, drafts, notifications
+	Drill    = 7  // every kind of control, ramps, every kind of safety rule, switches, drills and reports
+	Restore  = 8  // absent agents, and restoring backups
+	Roles    = 9  // database roles, and resolving external host names
+	Zones    = 10 // DNSSEC, zone transfers, dynamic updates and shared certificates
+	Guards   = 11 // DNSSEC heeds canaries and delegations; rollovers can be drafted or interrupted
+
+	// Level 12 has a name for each of its subjects.
+	Codes    = 12 // the state hash covers decisions and reason codes, not their wording
+	Grants   = 12 // using a secret or hiding a service needs permission
+	Failover = 12 // new settings for monitors, pools and drains
+)
+
+// Latest is the highest level that this version can apply. A new cluster starts at level 1.
+const Latest = Codes

@@ -1,0 +1,224 @@
+package policy
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// Check is a monitor applied to one endpoint. Vantages probe checks, and each check has a verdict.
+type Check struct {
+	ID       string // "POOL/ENDPOINT@MONITOR"
+	Endpoint string // EndpointID
+	Region   string // the endpoint's region
+	Host     string // address or host name to connect to
+	Port     int    // 0 for the monitor's own
+	Service  string // replaces "{service}" in the monitor: the first service that uses the pool
+	Monitor  monitor.Monitor
+	Revision uint64 // changes whenever the probe's target or settings change
+	Key      uint64 // CheckKey of ID and Revision; identifies the check in reports
+
+	// These are set for one vantage, by health.Workload.
+	Phase   units.Duration `json:",omitempty"` // if not 0, probe whenever Unix time is this far past a multiple of the interval
+	StandIn bool           `json:",omitempty"` // the vantage replaces missing ones, so its first probe is urgent
+}
+
+// revision hashes the settings that decide whether a probe succeeds. It leaves out the rules for judging samples, such
+// as interval, rise and fall.
+func (c Check) revision() uint64 {
+	text := fmt.Sprintf("%s %d %s %s", c.Host, c.Port, c.Service, c.Monitor.Fingerprint())
+	if c.Monitor.Exec != nil { // the program gets the endpoint as input
+		text += " " + c.Endpoint
+	}
+	return statehash.JSON("check", text)
+}
+
+// publicHosts returns the hosts that a probe of the check connects to, except those on private networks.
+func (c *Check) publicHosts() []string {
+	list := []string{c.Host}
+	if r := c.Monitor.Redis; r != nil && r.Sentinels != nil {
+		for host := range r.Sentinels.Places() {
+			list = append(list, host)
+		}
+	}
+	return slices.DeleteFunc(list, isPrivateHost)
+}
+
+// CheckKey returns the hash of a check's ID and revision.
+func CheckKey(id string, revision uint64) uint64 {
+	return statehash.Bytes(id, binary.LittleEndian.AppendUint64(nil, revision))
+}
+
+// CheckID returns the ID of the check of an endpoint by the named monitor.
+func CheckID(pool *Pool, e *Endpoint, monitorName string) string {
+	return pool.Name + "/" + e.Name + "@" + monitorName
+}
+
+// Checks returns all checks, sorted by ID. Callers can cache the list until ConfigRevision changes.
+func (s *State) Checks() []Check {
+	var pools []*Pool
+	service := map[string]string{} // by monitored pool: the first service that uses it
+	for name, o := range s.Pools.Refs {
+		if o.Spec.Monitored() {
+			pools, service[name] = append(pools, &o.Spec), ""
+		}
+	}
+	unused := len(pools)
+	for id, o := range s.Services.Refs {
+		if unused == 0 {
+			break
+		}
+		for pool := range s.PoolsOf(&o.Spec) {
+			if first, ok := service[pool]; ok && first == "" {
+				service[pool] = id
+				unused--
+			}
+		}
+	}
+	var list []Check
+	for _, pool := range pools {
+		for i := range pool.Endpoints {
+			e := &pool.Endpoints[i]
+			names, _ := pool.SetOf(e).Names()
+			for _, name := range names {
+				if m, ok := s.Monitors.Get(name); ok {
+					list = append(list, newCheck(pool, e, m.Spec.WithDefaults(), service[pool.Name]))
+				}
+			}
+		}
+	}
+	slices.SortFunc(list, func(a, b Check) int { return strings.Compare(a.ID, b.ID) })
+	return list
+}
+
+// newCheck applies a monitor to an endpoint. The monitor's target takes precedence over the endpoint's probe target,
+// and that over the endpoint's address.
+func newCheck(pool *Pool, e *Endpoint, m monitor.Monitor, service string) Check {
+	c := Check{
+		ID: CheckID(pool, e, m.Name), Endpoint: EndpointID(pool.Name, e.Name), Region: e.RegionOr(pool), Service: service,
+		Host: strings.TrimSuffix(e.Hostname.String(), "."), Monitor: m,
+	}
+	if a := e.Addrs(); len(a) > 0 {
+		c.Host = a[0].String()
+	}
+	for _, t := range []*monitor.ProbeTarget{e.Probe, m.Target} {
+		if t == nil {
+			continue
+		}
+		if t.Address.IsValid() {
+			c.Host = t.Address.String()
+		}
+		if t.Port != 0 {
+			c.Port = t.Port
+		}
+	}
+	c.Revision = c.revision()
+	c.Key = CheckKey(c.ID, c.Revision)
+	return c
+}
+
+// MaxTargetRate is the maximum number of probes per second that a configuration may make each vantage send to one
+// public address or host name (S-17). Addresses that a node's own configuration must allow explicitly are exempt.
+const MaxTargetRate = 100
+
+// probeKey is equal for checks that share their probes.
+type probeKey struct {
+	revision uint64
+	sharing  monitor.Sharing
+}
+
+// hostProbe is a probe and one of the hosts that it connects to.
+type hostProbe struct {
+	probeKey
+	host string
+}
+
+// probesOf returns the probes that a pool contributes to validateProbeRates.
+func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe) {
+	for i := range pool.Endpoints {
+		names, _ := pool.SetOf(&pool.Endpoints[i]).Names()
+		for _, name := range names {
+			if at, ok := monitors[name]; ok {
+				m := c.Monitors[at].WithDefaults()
+				check := newCheck(pool, &pool.Endpoints[i], m, "")
+				for _, host := range check.publicHosts() {
+					list = append(list, hostProbe{probeKey{check.Revision, m.Sharing()}, host})
+				}
+			}
+		}
+	}
+	return list
+}
+
+// poolsProbing returns, in order, the pools whose checks connect to one of the hosts. It may return other pools too.
+func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
+	addrs := map[netip.Addr]bool{}
+	for host := range hosts {
+		if a, err := netip.ParseAddr(host); err == nil {
+			addrs[a] = true
+		}
+	}
+	all := false // a monitor itself names one of the hosts
+	for _, m := range s.Monitors.Refs {
+		check := newCheck(new(Pool), new(Endpoint), m.Spec.WithDefaults(), "")
+		all = all || slices.ContainsFunc(check.publicHosts(), func(host string) bool { return hosts[host] })
+	}
+	for _, o := range s.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			if all || addrs[e.Address] || len(e.Addresses) > 0 && addrs[e.Addresses[0]] || e.Probe != nil && addrs[e.Probe.Address] ||
+				e.Hostname != "" && hosts[strings.TrimSuffix(e.Hostname.String(), ".")] {
+				pools = append(pools, o.Spec)
+				break
+			}
+		}
+	}
+	return pools
+}
+
+// validateProbeRates rejects a document that would probe any host faster than MaxTargetRate.
+func (c *Config) validateProbeRates(monitors map[string]int, p *apierr.Problems) {
+	seen := map[probeKey]bool{} // identical checks of one target share their probes
+	rates, reported := map[string]float64{}, map[string]bool{}
+	for i := range c.Pools {
+		pool := &c.Pools[i]
+		for j := range pool.Endpoints {
+			e := &pool.Endpoints[j]
+			names, _ := pool.SetOf(e).Names()
+			for _, name := range names {
+				at, ok := monitors[name]
+				if !ok {
+					continue
+				}
+				m := c.Monitors[at].WithDefaults()
+				check := newCheck(pool, e, m, "")
+				key := probeKey{check.Revision, m.Sharing()}
+				if m.Signal != nil || m.Exec != nil || m.Interval <= 0 || seen[key] {
+					continue
+				}
+				seen[key] = true
+				for _, host := range check.publicHosts() {
+					rates[host] += 1 / time.Duration(m.Interval).Seconds()
+					if rates[host] > MaxTargetRate && !reported[host] {
+						reported[host] = true
+						p.Add(fmt.Sprintf("/pools/%d/endpoints/%d", i, j), "with this endpoint, each vantage would probe %s more than %d times a second; use a longer interval or fewer monitors", host, MaxTargetRate)
+					}
+				}
+			}
+		}
+	}
+}
+
+// isPrivateHost reports whether host is an address that may be probed only if the node's configuration allows it.
+func isPrivateHost(host string) bool {
+	a, err := netip.ParseAddr(host)
+	return err == nil && (a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast())
+}

@@ -1,0 +1,223 @@
+package policy
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// Opinion is one vantage's conclusion about a check, after applying the rise and fall counts. It holds no text, so its
+// size is constant. The zero Opinion means no opinion.
+type Opinion struct {
+	Key     uint64 // Check.Key, which identifies the check and its revision
+	Status  Status
+	Against uint8         // consecutive samples that contradict Status, at most 255
+	Cause   monitor.Cause // of the last failure, until the check is healthy again
+	Detail  uint16        // of the cause
+	Latency uint32        // of the last success, in microseconds; capped at math.MaxUint32
+
+	Roles    bool           // the monitor observes database roles
+	Standing Standing       // with Roles: from the last sample
+	Lag      units.Duration // replication lag of a replica, or LagUnknown
+}
+
+// Took returns Latency as a duration.
+func (o *Opinion) Took() units.Duration { return units.Duration(o.Latency) * 1000 }
+
+// Micros converts a duration to microseconds for Opinion.Latency, clamped to the range of a uint32.
+func Micros(d units.Duration) uint32 { return uint32(min(max(0, d/1000), math.MaxUint32)) }
+
+// Report holds all opinions of one vantage. It has an entry for every check, healthy or not, so that its size does not
+// grow with the number of failures.
+type Report struct {
+	Vantage    string // member ID
+	Boot       uint64 // random ID of the sending process
+	Seq        uint64 // increases with each report of that process
+	Abstaining bool
+	Opinions   []Opinion // sorted by check ID, but receivers must not rely on that
+	// Roles is true if the report includes replication statuses, which nodes below feature.Roles cannot decode.
+	Roles bool
+}
+
+// MaxOpinions is the maximum number of opinions in a report. That many fit in one call between nodes (16 MiB).
+const MaxOpinions = 900_000
+
+// MaxStandings is the maximum number of replication statuses in a report. Further opinions are sent without one.
+const MaxStandings = 50_000
+
+// The format version, which is the first byte of an encoded report. A node rejects a version that it does not know, and
+// counts the sender as silent.
+const (
+	reportVersion = 1
+	reportRoles   = 2 // adds the replication statuses at the end
+)
+
+// Sizes and flags of an encoded report. Numbers are little-endian, and sizes are in bytes.
+//
+// The header is: version 1, flags 1, length of the vantage 1, vantage, boot 8, seq 8, number of opinions 4. Each
+// opinion follows as: key 8, status 1, against 1, cause 1, detail 2, latency 4. In version 2, each opinion whose
+// monitor observes roles then has, whatever its status: its index 4, role 1, flags 1, lag in milliseconds 4, term 8,
+// cluster 8.
+const (
+	reportHeaderSize = 3 + 8 + 8 + 4
+	opinionSize      = 17
+	replicationSize  = 26
+	flagAbstains     = 1
+
+	flagDecided = 1
+	flagLagging = 2
+	flagHidden  = 4
+	flagRouter  = 8
+)
+
+// roleNumbers lists the roles, indexed by their number in an encoded report.
+var roleNumbers = []string{"", monitor.RolePrimary, monitor.RoleReplica}
+
+// AppendBinary appends the encoded report to b. It fails if the report exceeds a limit.
+func (r *Report) AppendBinary(b []byte) ([]byte, error) {
+	if len(r.Vantage) > math.MaxUint8 {
+		return nil, apierr.Errorf(apierr.Invalid, "a vantage's id of %d octets; %d are allowed", len(r.Vantage), math.MaxUint8)
+	}
+	if len(r.Opinions) > MaxOpinions {
+		return nil, apierr.Errorf(apierr.Invalid, "a report of %d opinions; %d are allowed: monitor fewer endpoints", len(r.Opinions), MaxOpinions)
+	}
+	flags := byte(0)
+	if r.Abstaining {
+		flags |= flagAbstains
+	}
+	version := byte(reportVersion)
+	if r.Roles {
+		version = reportRoles
+	}
+	b = append(b, version, flags, byte(len(r.Vantage)))
+	b = append(b, r.Vantage...)
+	order := binary.LittleEndian
+	b = order.AppendUint64(b, r.Boot)
+	b = order.AppendUint64(b, r.Seq)
+	b = order.AppendUint32(b, uint32(len(r.Opinions)))
+	for i := range r.Opinions {
+		o := &r.Opinions[i]
+		b = order.AppendUint64(b, o.Key)
+		b = append(b, byte(o.Status), o.Against, byte(o.Cause))
+		b = order.AppendUint16(b, o.Detail)
+		b = order.AppendUint32(b, o.Latency)
+	}
+	if !r.Roles {
+		return b, nil
+	}
+	reported := 0
+	for i := range r.Opinions {
+		if o := &r.Opinions[i]; o.Roles && reported < MaxStandings {
+			b = appendReplication(order.AppendUint32(b, uint32(i)), o)
+			reported++
+		}
+	}
+	return b, nil
+}
+
+// appendReplication appends the opinion's encoded replication status and lag to b.
+func appendReplication(b []byte, o *Opinion) []byte {
+	flags := byte(0)
+	if o.Standing.Decided {
+		flags |= flagDecided
+	}
+	if o.Standing.Lagging {
+		flags |= flagLagging
+	}
+	if o.Standing.Hidden {
+		flags |= flagHidden
+	}
+	if o.Standing.Router {
+		flags |= flagRouter
+	}
+	lag := uint32(math.MaxUint32)
+	if o.Lag >= 0 {
+		lag = uint32(min(o.Lag/1e6, math.MaxUint32-1))
+	}
+	b = append(b, byte(max(0, slices.Index(roleNumbers, o.Standing.Role))), flags)
+	b = binary.LittleEndian.AppendUint32(b, lag)
+	b = binary.LittleEndian.AppendUint64(b, o.Standing.Term)
+	return binary.LittleEndian.AppendUint64(b, o.Standing.Cluster)
+}
+
+// readReplication decodes the output of appendReplication into o.
+func readReplication(b []byte, o *Opinion) error {
+	order := binary.LittleEndian
+	if int(b[0]) >= len(roleNumbers) {
+		return apierr.Errorf(apierr.Invalid, "a report has the unknown role %d", b[0])
+	}
+	o.Roles, o.Lag = true, LagUnknown
+	o.Standing = Standing{
+		Role: roleNumbers[b[0]], Decided: b[1]&flagDecided != 0, Lagging: b[1]&flagLagging != 0, Term: order.Uint64(b[6:]), Cluster: order.Uint64(b[14:]),
+		Hidden: b[1]&flagHidden != 0, Router: b[1]&flagRouter != 0,
+	}
+	if lag := order.Uint32(b[2:]); lag != math.MaxUint32 {
+		o.Lag = units.Duration(lag) * 1e6
+	}
+	return nil
+}
+
+// MarshalBinary encodes the report.
+func (r *Report) MarshalBinary() ([]byte, error) {
+	n := reportHeaderSize + len(r.Vantage) + opinionSize*len(r.Opinions)
+	if r.Roles {
+		n += replicationSize * min(len(r.Opinions), MaxStandings)
+	}
+	return r.AppendBinary(make([]byte, 0, n))
+}
+
+// UnmarshalBinary decodes a report, whose length must match its header exactly. It keeps causes that this version does
+// not know.
+func (r *Report) UnmarshalBinary(b []byte) error {
+	if len(b) == 0 {
+		return apierr.Errorf(apierr.Invalid, "an empty report")
+	}
+	if b[0] != reportVersion && b[0] != reportRoles {
+		return apierr.Errorf(apierr.Invalid, "a report in version %d of its form; this node knows none beyond version %d: bring both nodes to the same release", b[0], reportRoles)
+	}
+	if len(b) < 3 || len(b) < reportHeaderSize+int(b[2]) {
+		return apierr.Errorf(apierr.Invalid, "a report of %d octets is cut short", len(b))
+	}
+	if b[1]&^flagAbstains != 0 {
+		return apierr.Errorf(apierr.Invalid, "a report with unknown flags %#x", b[1])
+	}
+	whole, order := len(b), binary.LittleEndian
+	body := b[3+int(b[2]):]
+	got := Report{Vantage: string(b[3 : whole-len(body)]), Abstaining: b[1]&flagAbstains != 0, Roles: b[0] == reportRoles}
+	b = body
+	got.Boot, got.Seq = order.Uint64(b), order.Uint64(b[8:])
+	n := int(order.Uint32(b[16:]))
+	b = b[20:]
+	if n > MaxOpinions {
+		return apierr.Errorf(apierr.Invalid, "a report of %d opinions; %d are allowed", n, MaxOpinions)
+	}
+	roles := len(b) - n*opinionSize
+	if roles < 0 || !got.Roles && roles != 0 || roles%replicationSize != 0 || roles/replicationSize > min(n, MaxStandings) {
+		return apierr.Errorf(apierr.Invalid, "a report of %d octets does not hold the %d opinions it speaks of", whole, n)
+	}
+	got.Opinions = make([]Opinion, n)
+	for i := range got.Opinions {
+		o := &got.Opinions[i]
+		o.Key, o.Status, o.Against, o.Cause = order.Uint64(b), Status(b[8]), b[9], monitor.Cause(b[10])
+		o.Detail, o.Latency = order.Uint16(b[11:]), order.Uint32(b[13:])
+		if o.Status > Down {
+			return apierr.Errorf(apierr.Invalid, "opinion %d of a report has the unknown status %d", i, b[8])
+		}
+		b = b[opinionSize:]
+	}
+	for ; len(b) > 0; b = b[replicationSize:] {
+		i := int(order.Uint32(b))
+		if i >= n {
+			return apierr.Errorf(apierr.Invalid, "a report has the role of opinion %d, and there are %d", i, n)
+		}
+		if err := readReplication(b[4:], &got.Opinions[i]); err != nil {
+			return err
+		}
+	}
+	*r = got
+	return nil
+}

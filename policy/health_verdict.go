@@ -1,0 +1,197 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// Status is the health of a check or endpoint: up, down or unknown.
+type Status uint8
+
+// The statuses.
+const (
+	Unknown Status = iota
+	Up
+	Down
+)
+
+var statusNames = [...]string{"unknown", "up", "down"}
+
+// String returns "unknown", "up" or "down".
+func (s Status) String() string {
+	if int(s) < len(statusNames) {
+		return statusNames[s]
+	}
+	return fmt.Sprintf("status(%d)", uint8(s))
+}
+
+// MarshalText returns the same text as String.
+func (s Status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// UnmarshalText parses the output of String.
+func (s *Status) UnmarshalText(text []byte) error {
+	for i, n := range statusNames {
+		if n == string(text) {
+			*s = Status(i)
+			return nil
+		}
+	}
+	return fmt.Errorf("%q is not a status (up, down, unknown)", text)
+}
+
+// Sample is the result of one probe.
+type Sample struct {
+	OK      bool
+	Refused bool           // the node may not or cannot send the probe, so the target's health is unknown
+	Blind   bool           // taken while the vantage abstained, so a failure may be the vantage's own
+	Cause   monitor.Cause  // why it failed
+	Detail  uint16         // for Cause: an HTTP status or an exit code
+	Error   string         // why it failed; short, without secrets
+	Started int64          // nanoseconds on the node's monotonic clock
+	Took    units.Duration // total duration
+	Phases  Phases         // duration of each part
+	// FailingSince is when the run of failures that includes this sample began, on the clock of Started. It is 0 unless
+	// a success was seen just before that run.
+	FailingSince int64
+
+	TLSExpiry int64  // expiry of the server's certificate in Unix seconds; 0 if there was none
+	Address   string // the address and port connected to
+
+	Standing Standing       // set if the monitor observes database roles
+	Lag      units.Duration // replication lag of a replica, or LagUnknown
+}
+
+// Phases breaks down the duration of a probe. A part that the probe does not have, or did not reach, is 0.
+type Phases struct {
+	DNS       units.Duration `json:"dns,omitempty"`
+	Connect   units.Duration `json:"connect,omitempty"`
+	TLS       units.Duration `json:"tls,omitempty"`
+	FirstByte units.Duration `json:"firstByte,omitempty"` // from sending the request to the first byte of the response
+}
+
+// Ballot is one vantage's vote in a verdict.
+type Ballot struct {
+	Vantage string `json:"vantage"` // label of the node
+	Status  Status `json:"status"`
+	// Absent is why the vantage did not vote: "silent", "abstains", or "pending" if it has no opinion yet of the
+	// check's current revision. It is "" if the vantage voted.
+	Absent string `json:"absent,omitempty"`
+	Error  string `json:"error,omitempty"`
+	// Standing is the vantage's view of a database server's role. It is set only while ballots are counted.
+	Standing Standing `json:"-"`
+	// The vantage's location, also set only while ballots are counted.
+	Region    string `json:"-"`
+	Provider  string `json:"-"`
+	Continent string `json:"-"`
+}
+
+// The values of Verdict.Waits: why a verdict stays down although the vantages agree that the target is up.
+const (
+	WaitsForOperator = "operator" // the monitor's resume is manual
+	WaitsForRival    = "rival"    // another endpoint of the pool is up under an exclusive monitor
+	WaitsForPenalty  = "penalty"  // only the flap penalty is left
+)
+
+// Verdict is the cluster's decision on one check.
+type Verdict struct {
+	Check    string   `json:"check"`
+	Status   Status   `json:"status"`
+	Since    int64    `json:"since"`    // state clock at the last change of status
+	Revision uint64   `json:"revision"` // the revision of the check that it applies to
+	Ballots  []Ballot `json:"ballots,omitempty"`
+	// Penalty is how long a recovery must wait; it doubles with each flap and halves with time.
+	Penalty   units.Duration `json:"penalty,omitempty"`
+	PenaltyAt int64          `json:"penaltyAt,omitempty"` // state clock when Penalty was last set
+	// Ramp is the percentage of its weight that the endpoint has regained. It is 100 once recovery is complete.
+	Ramp int `json:"ramp"`
+	// Waits is why the verdict stays down although the vantages agree that the target is up.
+	Waits string `json:"waits,omitempty"`
+	// Resumed is true if an operator has allowed it to come up again.
+	Resumed bool `json:"resumed,omitempty"`
+	// Rivals are the other endpoints of the pool that also pass an exclusive monitor.
+	Rivals []string `json:"rivals,omitempty"`
+	// Standing is the majority's view of a database server's role. It is nil if the monitor does not observe roles, and
+	// below feature.Roles. It is never modified, only replaced.
+	Standing *Standing `json:"standing,omitempty"`
+}
+
+// VerdictChange is a verdict that differs from the stored one, with the previous status.
+type VerdictChange struct {
+	Verdict
+	Was Status `json:"was"`
+}
+
+// Health is an endpoint's health, combined from the verdicts on all its checks.
+type Health struct {
+	Status Status
+	Ramp   int      // percentage of its weight that it has regained
+	Since  int64    // state clock at the latest change of any of the verdicts
+	Checks []string // check IDs; empty if the endpoint has no monitor
+	Down   []string // the checks that are down
+	Own    bool     // down only by this node's local (island) verdicts
+}
+
+// Telling returns the verdict that best explains an endpoint's health: one that is down if the endpoint is down, and
+// otherwise the first. ok is false if the endpoint has no monitor.
+func (s *State) Telling(pool *Pool, e *Endpoint, down map[string]bool) (v Verdict, ok bool) {
+	h := s.Health(pool, e, down)
+	if len(h.Checks) == 0 {
+		return v, false
+	}
+	id := h.Checks[0]
+	if len(h.Down) > 0 && h.Status == Down {
+		id = h.Down[0]
+	}
+	if v, ok = s.Verdicts.Get(id); !ok {
+		v = Verdict{Check: id, Ramp: 100}
+	}
+	return v, true
+}
+
+// Health combines the verdicts on an endpoint's checks. down holds the IDs of checks that only this node considers
+// down.
+func (s *State) Health(pool *Pool, e *Endpoint, down map[string]bool) Health {
+	names, need := pool.SetOf(e).Names()
+	h := Health{Ramp: 100}
+	if len(names) == 0 {
+		return h
+	}
+	var ramps []int
+	var up, unknown, measured int
+	for _, m := range names {
+		id := CheckID(pool, e, m)
+		h.Checks = append(h.Checks, id)
+		v, ok := s.Verdicts.Get(id)
+		if !ok {
+			v = Verdict{Ramp: 100}
+		}
+		h.Since = max(h.Since, v.Since)
+		if v.Status == Up {
+			measured++
+		}
+		switch {
+		case v.Status == Down || down[id]:
+			h.Down = append(h.Down, id)
+		case v.Status == Up:
+			up++
+			ramps = append(ramps, v.Ramp)
+		default:
+			unknown++
+		}
+	}
+	switch {
+	case up >= need:
+		h.Status = Up
+		slices.SortFunc(ramps, func(a, b int) int { return b - a })
+		h.Ramp = ramps[need-1] // the slowest ramp among the best checks that it needs
+	case up+unknown >= need:
+		h.Status = Unknown
+	default:
+		h.Status = Down
+		h.Own = measured+unknown >= need
+	}
+	return h
+}

@@ -1,0 +1,34 @@
+// Package jsonform helps to encode and decode settings that have a short form (a string or a number) and possibly a
+// long one (an object). It knows no particular setting. Start reading at [ShortOrLong].
+package jsonform
+
+import (
+	"bytes"
+	"encoding/json"
+)
+
+// TextOrNumber calls read with the content of a JSON string, or with the raw text of any other JSON value.
+func TextOrNumber(b []byte, read func([]byte) error) error {
+	if len(b) > 0 && b[0] == '"' {
+		var s string
+		if err := json.Unmarshal(b, &s); err != nil {
+			return err
+		}
+		b = []byte(s)
+	}
+	return read(b)
+}
+
+// ShortOrLong decodes a JSON object into long, and passes the text of any other JSON value to short.
+func ShortOrLong(b []byte, short func([]byte) error, long any) error {
+	if b = bytes.TrimSpace(b); len(b) > 0 && b[0] == '{' {
+		return json.Unmarshal(b, long)
+	}
+	return TextOrNumber(b, short)
+}
+
+// String returns the JSON encoding of v, which must be encodable.
+func String(v any) string {
+	b, _ := json.Marshal(v) // plain structs always encode
+	return string(b)
+}

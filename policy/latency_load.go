@@ -1,0 +1,230 @@
+package policy
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/internal/statehash"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// Limits and defaults of latency and load measurements.
+const (
+	MaxLatencies      = 100_000 // subjects in State
+	MaxLatencyRegions = 64      // per subject
+	MaxLoads          = 10_000  // targets in State
+	MaxMs             = 60_000  // milliseconds of a round trip
+	MaxLoad           = 1e15    // keeps a float64 exact for whole numbers
+
+	DefaultLatencyAge = units.Duration(24 * time.Hour)
+	DefaultLoadAge    = units.Duration(time.Minute)
+	MinMeasuredAge    = units.Duration(time.Second)
+	MaxLatencyAge     = units.Duration(30 * 24 * time.Hour)
+	MaxLoadAge        = units.Duration(24 * time.Hour)
+)
+
+// Latency holds the measured round-trip times between one group of clients and the regions.
+type Latency struct {
+	Subject string `json:"subject"` // the clients, as formatted by Subject.String
+	Regions []RTT  `json:"regions"` // sorted by region, without duplicates
+}
+
+// RTT is the round-trip time between a group of clients and one region.
+type RTT struct {
+	Region  string         `json:"region"`
+	Ms      float64        `json:"ms"`      // milliseconds, above 0 and at most MaxMs
+	At      int64          `json:"at"`      // state clock when it was recorded
+	Samples int            `json:"samples"` // number of measurements; 1 if an operator set it
+	MaxAge  units.Duration `json:"maxAge,omitempty"`
+}
+
+// Due returns the state clock at which the measurement expires.
+func (r RTT) Due() int64 {
+	if r.MaxAge == 0 {
+		return r.At + int64(DefaultLatencyAge)
+	}
+	return r.At + int64(r.MaxAge)
+}
+
+// Region returns the round-trip time to the named region, if there is one.
+func (l Latency) Region(name string) (RTT, bool) {
+	i, ok := slices.BinarySearchFunc(l.Regions, name, func(r RTT, name string) int { return strings.Compare(r.Region, name) })
+	if !ok {
+		return RTT{}, false
+	}
+	return l.Regions[i], true
+}
+
+// With returns a copy of l in which r is added, or replaces the entry for its region.
+func (l Latency) With(r RTT) Latency {
+	i, ok := slices.BinarySearchFunc(l.Regions, r.Region, func(r RTT, name string) int { return strings.Compare(r.Region, name) })
+	l.Regions = slices.Clone(l.Regions)
+	if ok {
+		l.Regions[i] = r
+	} else {
+		l.Regions = slices.Insert(l.Regions, i, r)
+	}
+	return l
+}
+
+// hashLatency hashes a binary form, because JSON is too slow: one change may touch every subject, each with many
+// regions.
+func hashLatency(key string, l Latency) uint64 {
+	b := append(make([]byte, 0, 64+48*len(l.Regions)), l.Subject...)
+	for _, r := range l.Regions {
+		b = append(b, 0)
+		b = append(b, r.Region...)
+		b = append(b, 0)
+		for _, v := range [...]uint64{math.Float64bits(r.Ms), uint64(r.At), uint64(r.Samples), uint64(r.MaxAge)} {
+			b = binary.LittleEndian.AppendUint64(b, v)
+		}
+	}
+	return statehash.Bytes(key, b)
+}
+
+// Load is the reported load of an endpoint, pool, region or service.
+type Load struct {
+	Target string         `json:"target"` // "endpoint/web/a", "pool/web", "region/us-east" or "service/www.example.com"
+	Value  float64        `json:"value"`  // 0 to MaxLoad, in the unit of the target's capacity
+	At     int64          `json:"at"`     // state clock when it was recorded
+	MaxAge units.Duration `json:"maxAge"`
+}
+
+// Due returns the state clock at which the load expires.
+func (l Load) Due() int64 { return l.At + int64(l.MaxAge) }
+
+// PoolLoad returns the pool's reported load, or else the sum of its endpoints' loads.
+func (s *State) PoolLoad(spec *Pool) (load float64, known bool) {
+	if l, ok := s.Loads.Get("pool/" + spec.Name); ok {
+		return l.Value, true
+	}
+	for i := range spec.Endpoints {
+		if l, ok := s.Loads.Get(EndpointID(spec.Name, spec.Endpoints[i].Name)); ok {
+			load, known = load+l.Value, true
+		}
+	}
+	return load, known
+}
+
+// RegionLoad returns the region's reported load, or else the sum of its pools' loads.
+func (s *State) RegionLoad(region string) (load float64, known bool) {
+	if l, ok := s.Loads.Get("region/" + region); ok {
+		return l.Value, true
+	}
+	for _, o := range s.Pools.All {
+		if o.Spec.Region == region {
+			if l, ok := s.PoolLoad(&o.Spec); ok {
+				load, known = load+l, true
+			}
+		}
+	}
+	return load, known
+}
+
+// Median returns the median round-trip time to a region in milliseconds. Each group of clients counts once.
+func (s *State) Median(region string) (ms float64, known bool) {
+	var list []float64
+	for _, l := range s.Latencies.All {
+		if r, ok := l.Region(region); ok {
+			list = append(list, r.Ms)
+		}
+	}
+	if len(list) == 0 {
+		return 0, false
+	}
+	slices.Sort(list)
+	n := len(list)
+	return (list[(n-1)/2] + list[n/2]) / 2, true
+}
+
+// Loadable returns an error unless id has the form of an object that can have a load. The object need not exist.
+func Loadable(id string) error {
+	kind, rest, _ := strings.Cut(id, "/")
+	switch kind {
+	case "endpoint", "pool", "region", "service":
+		if rest != "" {
+			return nil
+		}
+	}
+	return message.Errorf("%q cannot have a load; use endpoint/POOL/NAME, pool/NAME, region/NAME or service/NAME", id)
+}
+
+// Measurable returns an error unless ms is a valid round-trip time in milliseconds.
+func Measurable(ms float64) error {
+	if !(ms > 0 && ms <= MaxMs) {
+		return message.Errorf("a round-trip time must be above 0 and at most %d ms, not %v ms", MaxMs, ms)
+	}
+	return nil
+}
+
+// Bearable returns an error unless v is a valid load.
+func Bearable(v float64) error {
+	if !(v >= 0 && v <= MaxLoad) || math.IsInf(v, 0) {
+		return message.Errorf("a load must be between 0 and %g, not %v", float64(MaxLoad), v)
+	}
+	return nil
+}
+
+// Subject is the group of clients that a Latency describes: a network, a country or an autonomous system. Exactly one
+// field is set.
+type Subject struct {
+	Prefix  netip.Prefix
+	Country string // ISO 3166-1 alpha-2, in capitals
+	ASN     uint32
+}
+
+// String returns the subject's key in State.Latencies: "192.0.2.0/24", "country/DE" or "asn/64500".
+func (s Subject) String() string {
+	switch {
+	case s.Prefix.IsValid():
+		return s.Prefix.String()
+	case s.Country != "":
+		return "country/" + s.Country
+	}
+	return "asn/" + strconv.FormatUint(uint64(s.ASN), 10)
+}
+
+// subjectForms lists the syntax of subjects, for error messages.
+const subjectForms = "write a network (192.0.2.0/24, 2001:db8::/48), country/DE or asn/64500"
+
+// ParseSubject parses the output of [Subject.String]. It clears a network's host bits, and converts an IPv4-mapped
+// network (::ffff:192.0.2.0/120) to IPv4.
+func ParseSubject(text string) (Subject, error) {
+	switch kind, rest, _ := strings.Cut(text, "/"); kind {
+	case "":
+		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
+	case "country":
+		code := strings.ToUpper(rest)
+		if len(code) != 2 || code[0] < 'A' || code[0] > 'Z' || code[1] < 'A' || code[1] > 'Z' {
+			return Subject{}, fmt.Errorf("%q is not a country; write the two letters of ISO 3166-1, as in country/DE", text)
+		}
+		return Subject{Country: code}, nil
+	case "asn":
+		n, err := strconv.ParseUint(rest, 10, 32)
+		if err != nil || n == 0 || rest[0] == '+' {
+			return Subject{}, fmt.Errorf("%q is not an autonomous system; write its number, 1 to 4294967295, as in asn/64500", text)
+		}
+		return Subject{ASN: uint32(n)}, nil
+	}
+	p, err := netip.ParsePrefix(text)
+	if err != nil {
+		if a, err := netip.ParseAddr(text); err == nil && a.Zone() == "" {
+			return Subject{}, message.Errorf("%q has no prefix length; use a network, such as %s", text, netip.PrefixFrom(a, a.BitLen()))
+		}
+		return Subject{}, message.Errorf("%q does not identify any clients; %s", text, subjectForms)
+	}
+	if a := p.Addr(); a.Is4In6() {
+		if p.Bits() < 96 {
+			return Subject{}, message.Errorf("%q mixes IPv4-mapped and other IPv6 addresses; use the IPv4 network, such as %s", text, netip.PrefixFrom(a.Unmap(), 24).Masked())
+		}
+		p = netip.PrefixFrom(a.Unmap(), p.Bits()-96)
+	}
+	return Subject{Prefix: p.Masked()}, nil
+}

@@ -1,0 +1,159 @@
+package monitor
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/jsonform"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// HTTPCheck probes with an HTTP request. The response must have one of the statuses and satisfy the other settings.
+// Settings that were added with feature.Health default to their zero values, so that older checks keep their revision.
+type HTTPCheck struct {
+	Port          int           `json:"port,omitempty"`   // default 80, or 443 for https
+	Path          string        `json:"path,omitempty"`   // default /
+	Host          string        `json:"host,omitempty"`   // Host header; "{service}" is the service's name; default the address
+	SNI           string        `json:"sni,omitempty"`    // https: server name to request and verify; "{service}" as above; default Host
+	Status        []StatusRange `json:"status,omitempty"` // default [200]
+	Insecure      bool          `json:"insecure,omitempty"`
+	Authorization *secrets.Ref  `json:"authorization,omitempty"` // value of the Authorization header
+
+	Version         string            `json:"version,omitempty"`        // "1.1" (default) or "2": by ALPN for https, with prior knowledge for http
+	Method          string            `json:"method,omitempty"`         // GET (default), HEAD, POST or OPTIONS
+	RequestBody     string            `json:"requestBody,omitempty"`    // with POST; at most MaxRequestBody bytes
+	RequestHeaders  map[string]string `json:"requestHeaders,omitempty"` // sent to the origin of the first request only
+	Headers         map[string]string `json:"headers,omitempty"`        // regular expressions that response headers must match
+	Body            *BodyCheck        `json:"body,omitempty"`
+	MaxLatency      units.Duration    `json:"maxLatency,omitempty"`      // until the last byte that is read of the response; default the timeout
+	FollowRedirects int               `json:"followRedirects,omitempty"` // maximum number, 0 (default) to MaxRedirects
+	Roles           *HTTPRoles        `json:"roles,omitempty"`           // paths that reveal a database server's role; replaces Path
+	TLSTrust
+	TLSCompat
+}
+
+// HTTPRoles holds the paths at which a database's agent, such as Patroni, reports the server's role. Each path returns
+// one of the accepted statuses if the server has that role.
+type HTTPRoles struct {
+	Primary string `json:"primary"`
+	Replica string `json:"replica"` // fails if the replica lags too far behind
+}
+
+// Limits on an HTTPCheck.
+const (
+	MaxRequestBody    = 4 << 10
+	MaxRequestHeaders = 32
+	MaxRedirects      = 5
+)
+
+// BodyCheck sets conditions on the first 64 KiB of a response body. All conditions that are set must hold.
+type BodyCheck struct {
+	Contains string     `json:"contains,omitempty"`
+	Matches  string     `json:"matches,omitempty"` // regular expression (RE2)
+	JSON     *JSONCheck `json:"json,omitempty"`
+}
+
+// JSONCheck requires a value at a path in a JSON response body.
+type JSONCheck struct {
+	Path   string `json:"path"`   // in the syntax of ParseJSONPath
+	Equals string `json:"equals"` // the content of a string, or the literal text of a number, true, false or null
+}
+
+// StatusRange is an inclusive range of HTTP statuses. A document writes it as 200 or "200-299".
+type StatusRange struct{ low, high int }
+
+// HTTPStatuses returns a single-status range for each status in list.
+func HTTPStatuses(list ...int) []StatusRange {
+	r := make([]StatusRange, len(list))
+	for i, n := range list {
+		r[i] = StatusRange{n, n}
+	}
+	return r
+}
+
+// Has reports whether the status is in the range.
+func (r StatusRange) Has(status int) bool { return r.low <= status && status <= r.high }
+
+// String formats the range as "200" or "200-299".
+func (r StatusRange) String() string {
+	if r.low == r.high {
+		return strconv.Itoa(r.low)
+	}
+	return fmt.Sprintf("%d-%d", r.low, r.high)
+}
+
+// MarshalJSON encodes a single status as a number, and a range as a string.
+func (r StatusRange) MarshalJSON() ([]byte, error) {
+	if r.low == r.high {
+		return strconv.AppendInt(nil, int64(r.low), 10), nil
+	}
+	return json.Marshal(r.String())
+}
+
+// UnmarshalText parses a single status or a range.
+func (r *StatusRange) UnmarshalText(text []byte) error {
+	low, high, ranged := strings.Cut(string(text), "-")
+	if !ranged {
+		high = low
+	}
+	from, err := strconv.ParseUint(low, 10, 16)
+	to, err2 := strconv.ParseUint(high, 10, 16)
+	if err != nil || err2 != nil {
+		return fmt.Errorf("%q is not a status; write a number (200) or a range (200-299)", text)
+	}
+	*r = StatusRange{int(from), int(to)}
+	return nil
+}
+
+// UnmarshalJSON parses a JSON string or number.
+func (r *StatusRange) UnmarshalJSON(b []byte) error {
+	return jsonform.TextOrNumber(b, r.UnmarshalText)
+}
+
+func (c *HTTPCheck) feature() int {
+	switch {
+	case c.Roles != nil || !c.TLSTrust.IsZero():
+		return feature.Roles
+	case c.Version != "" || c.Method != "" || c.RequestBody != "" || c.RequestHeaders != nil || c.Headers != nil ||
+		c.Body != nil || c.MaxLatency != 0 || c.FollowRedirects != 0 ||
+		slices.ContainsFunc(c.Status, func(s StatusRange) bool { return s.low != s.high }):
+		return feature.Health
+	}
+	return 1
+}
+
+func (c *HTTPCheck) withDefaults(port int) *HTTPCheck {
+	if c == nil {
+		return nil
+	}
+	d := *c
+	if d.Port == 0 {
+		d.Port = port
+	}
+	if d.Path == "" {
+		d.Path = "/"
+	}
+	if len(d.Status) == 0 {
+		d.Status = HTTPStatuses(200)
+	}
+	if d.SNI == "" {
+		d.SNI = d.Host
+	}
+	return &d
+}
+
+func (c *HTTPCheck) summary() string {
+	if c.Roles != nil {
+		return portText(c.Port) + c.Roles.Primary
+	}
+	return portText(c.Port) + c.Path
+}
+
+func (c *HTTPCheck) secretFields() []secretField {
+	return append(c.TLSTrust.secretFields(), secretField{"authorization", c.Authorization})
+}

@@ -1,0 +1,111 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// ClusterStatus is one node's current view of the cluster.
+type ClusterStatus struct {
+	Node     string         `json:"node"`
+	ID       string         `json:"id"`
+	Role     string         `json:"role"`             // leader, follower, candidate, or none while Raft is not running
+	Leader   string         `json:"leader,omitempty"` // label of the leader's node
+	Term     uint64         `json:"term"`
+	Commit   uint64         `json:"commit"`
+	Applied  uint64         `json:"applied"`
+	Problem  string         `json:"problem,omitempty"` // why Raft is not running or not applying
+	Amiss                   // this node's alarms, and those about other members
+	Spare    *Spare         `json:"spare,omitempty"` // nil from older versions
+	Notes    []string       `json:"notes,omitempty"` // risks that affect nothing yet
+	StateAge units.Duration `json:"stateAge"`        // time since this node last heard from a leader
+	Members  []MemberStatus `json:"members"`
+	// Authority describes the certificate of the cluster's CA, which signs the members' certificates.
+	Authority *NodeCertificate `json:"authority,omitempty"`
+	Feature   *FeatureStatus   `json:"feature,omitempty"` // nil if this node has no state yet
+}
+
+// MemberStatus is a member as seen from the responding node.
+type MemberStatus struct {
+	Member
+	Reachable bool           `json:"reachable"`
+	Applied   uint64         `json:"applied,omitempty"`
+	Published Position       `json:"published,omitzero"`
+	Hash      string         `json:"hash,omitempty"` // state hash at Applied, for comparison (I-15)
+	LastHeard units.Duration `json:"lastHeard"`      // time since its last report
+	// Members that run older versions leave the following fields empty.
+	Amiss                        // as reported by that member
+	Version     string           `json:"version,omitempty"` // of the binary it runs
+	Clock       *ClockDifference `json:"clock,omitempty"`   // nil for the responding node
+	Certificate *NodeCertificate `json:"certificate,omitempty"`
+}
+
+// ClockDifference is how far a member's wall clock is ahead of the responding node's.
+type ClockDifference struct {
+	Difference  units.Duration `json:"difference"`  // negative if it is behind
+	Uncertainty units.Duration `json:"uncertainty"` // half the round trip: the maximum error of Difference
+	Off         bool           `json:"off"`         // the difference exceeds the allowed skew, even allowing for Uncertainty
+}
+
+// NodeCertificate describes the expiry of a certificate used on the cluster port.
+type NodeCertificate struct {
+	Expires time.Time `json:"expires"`
+	Soon    bool      `json:"soon"` // it expires sooner than normal renewal would allow
+}
+
+// FeatureStatus is the API's view of the feature level in force and of its next raise.
+type FeatureStatus struct {
+	Level    int             `json:"level"`
+	Able     int             `json:"able"`               // the highest level that every member can apply
+	Behind   []string        `json:"behind,omitempty"`   // members that support less than the responding node
+	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // time until the leader raises Level to Able; nil if it will not, or if unknown
+}
+
+// Alarms lists the problems of a node or cluster that need an operator's attention, as messages.
+type Alarms struct {
+	Warnings []string `json:"warnings,omitempty"` // all messages, the critical ones first
+	Critical []string `json:"critical,omitempty"` // those that already affect answers, verdicts or changes
+}
+
+// Warn adds a problem that is not urgent.
+func (a *Alarms) Warn(format string, args ...any) {
+	a.Warnings = append(a.Warnings, fmt.Sprintf(format, args...))
+}
+
+// Alarm adds a critical problem.
+func (a *Alarms) Alarm(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	a.Warnings = slices.Insert(a.Warnings, len(a.Critical), text)
+	a.Critical = append(a.Critical, text)
+}
+
+// Spare counts how many more members the cluster can lose before it lacks a quorum. A negative number is how many
+// members must come back.
+type Spare struct {
+	Voters   int `json:"voters"`   // Raft voters, before changes are blocked
+	Vantages int `json:"vantages"` // nodes and agents that vote on health, before some verdict freezes
+}
+
+func (s Spare) String() string { return s.Changes() + "; " + s.Verdicts() }
+
+// Changes describes how losing more voters affects changes.
+func (s Spare) Changes() string { return describeTolerance(s.Voters, "voter", "changes are blocked") }
+
+// Verdicts describes how losing more vantages affects verdicts.
+func (s Spare) Verdicts() string {
+	return describeTolerance(s.Vantages, "vantage", "verdicts are frozen")
+}
+
+// describeTolerance returns a sentence saying that n more members of a kind can be lost before the consequence follows.
+func describeTolerance(n int, kind, consequence string) string {
+	switch {
+	case n < 0:
+		return fmt.Sprintf("%s until %s can be reached", consequence, plural(-n, "more "+kind))
+	case n == 0:
+		return fmt.Sprintf("if one more %s is lost, %s", kind, consequence)
+	}
+	return fmt.Sprintf("can lose %s (beyond that, %s)", plural(n, "more "+kind), consequence)
+}
