@@ -20,7 +20,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 const (
@@ -89,7 +89,7 @@ func (w *Writer) Close() error {
 }
 
 // errDamaged is the error for a file that is corrupt or truncated.
-var errDamaged = policy.Errorf(policy.Invalid, "the backup is damaged or truncated: its checksum does not match; use another backup")
+var errDamaged = apierr.Errorf(apierr.Invalid, "the backup is damaged or truncated: its checksum does not match; use another backup")
 
 // checksumReader reads a file without its trailing checksum. At the end, it returns errDamaged if the checksum does not
 // match.
@@ -123,15 +123,15 @@ func readHeader(in io.Reader) (*bufio.Reader, Header, error) {
 	if string(first) != magic {
 		switch {
 		case errors.Is(err, errDamaged) && len(first) == 0:
-			err = policy.Errorf(policy.Invalid, "the file is empty, or too short for a backup")
+			err = apierr.Errorf(apierr.Invalid, "the file is empty, or too short for a backup")
 		case err == nil || errors.Is(err, io.EOF) || errors.Is(err, errDamaged):
-			err = policy.Errorf(policy.Invalid, "this file is not a Meridian backup; create one with meridian backup")
+			err = apierr.Errorf(apierr.Invalid, "this file is not a Meridian backup; create one with meridian backup")
 		}
 		return nil, h, err
 	}
 	name, err := r.ReadString('\n')
 	if name = strings.TrimSpace(strings.TrimPrefix(name, magic)); err == nil && name != format {
-		return nil, h, policy.Errorf(policy.Invalid, "the backup is in format %.20q, and this version reads format %s; restore it with the version that wrote it, or a later one", name, format)
+		return nil, h, apierr.Errorf(apierr.Invalid, "the backup is in format %.20q, and this version reads format %s; restore it with the version that wrote it, or a later one", name, format)
 	}
 	var line []byte
 	if err == nil {
@@ -168,9 +168,9 @@ func NewReader(in io.Reader) (*Reader, error) {
 func (r *Reader) Read(p []byte) (int, error) {
 	n, err := r.decoder.Read(p)
 	if r.remaining -= int64(n); r.remaining < 0 {
-		return 0, policy.Errorf(policy.Invalid, "the backup exceeds the limit of %d GiB", maxContent>>30)
+		return 0, apierr.Errorf(apierr.Invalid, "the backup exceeds the limit of %d GiB", maxContent>>30)
 	}
-	if err != nil && !errors.Is(err, io.EOF) && policy.KindOf(err) == "" {
+	if err != nil && !errors.Is(err, io.EOF) && apierr.KindOf(err) == "" {
 		err = errDamaged
 	}
 	return n, err

@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 var testHeader = Header{Cluster: "c1", Node: "ns1", Version: "v1", TakenAt: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Revision: 17, Feature: 8}
@@ -65,7 +65,7 @@ func TestDamagedFile(t *testing.T) {
 		_, err := Check(bytes.NewReader(in))
 		got, err2 := readBackup(bytes.NewReader(in))
 		for _, err := range []error{err, err2} {
-			if policy.KindOf(err) != policy.Invalid || !strings.Contains(err.Error(), want) {
+			if apierr.KindOf(err) != apierr.Invalid || !strings.Contains(err.Error(), want) {
 				t.Fatalf("%s gives %q, %v; want %q", what, got, err, want)
 			}
 		}

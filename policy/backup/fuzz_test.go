@@ -7,8 +7,9 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // FuzzReader gives each input a valid checksum, so that it reaches the header and the decompression.
@@ -25,14 +26,14 @@ func FuzzReader(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sum := sha256.Sum256(data)
-		if _, err := readBackup(bytes.NewReader(append(data[:len(data):len(data)], sum[:]...))); err != nil && policy.KindOf(err) != policy.Invalid {
+		if _, err := readBackup(bytes.NewReader(append(data[:len(data):len(data)], sum[:]...))); err != nil && apierr.KindOf(err) != apierr.Invalid {
 			t.Errorf("not a refusal: %v", err)
 		}
 	})
 }
 
 func FuzzZoneKeys(f *testing.F) {
-	zone, lock := policy.MustName("example.org"), Lock{Salt: make([]byte, SaltSize), Passes: 1, Memory: 32}
+	zone, lock := dnszone.MustName("example.org"), Lock{Salt: make([]byte, SaltSize), Passes: 1, Memory: 32}
 	pair, _ := dnskey.PairOf(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), dnskey.FlagsKSK)
 	key, _ := lock.Key("passphrase")
 	seed, _ := json.Marshal(ZoneKeys{zoneKeysFormat, zone, lock, []lockedKey{{pair.DNSKEY, key.Seal(zoneKeyName(zone, pair.DNSKEY), pair.PKCS8)}}})

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/crypto/argon2"
 	"golang.org/x/crypto/chacha20poly1305"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // SaltSize is the size of a Lock's salt, in bytes.
@@ -43,7 +43,7 @@ type Key struct{ aead cipher.AEAD }
 // Key derives the key from a passphrase. It fails if the parameters are out of range.
 func (l *Lock) Key(passphrase string) (*Key, error) {
 	if len(l.Salt) != SaltSize || l.Passes < 1 || l.Passes > maxPasses || l.Memory < 1 || l.Memory > maxMemory {
-		return nil, policy.Errorf(policy.Invalid, "this version does not support the backup's key derivation settings")
+		return nil, apierr.Errorf(apierr.Invalid, "this version does not support the backup's key derivation settings")
 	}
 	aead, err := chacha20poly1305.NewX(argon2.IDKey([]byte(passphrase), l.Salt, l.Passes, l.Memory, threads, chacha20poly1305.KeySize))
 	return &Key{aead}, err
@@ -68,7 +68,7 @@ func (k *Key) Open(name string, sealed []byte) ([]byte, error) {
 // CheckPassphrase returns an error if the passphrase is shorter than MinPassphrase.
 func CheckPassphrase(text string) error {
 	if n := utf8.RuneCountInString(text); n < MinPassphrase {
-		return policy.Errorf(policy.Invalid, "the passphrase has %d characters; use at least %d, because anyone with the file can make unlimited guesses", n, MinPassphrase)
+		return apierr.Errorf(apierr.Invalid, "the passphrase has %d characters; use at least %d, because anyone with the file can make unlimited guesses", n, MinPassphrase)
 	}
 	return nil
 }

@@ -4,18 +4,19 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 const zoneKeysFormat = "meridian-zone-keys-1"
 
 // ZoneKeys is a backup of one zone's DNSSEC keys. It is saved as JSON.
 type ZoneKeys struct {
-	Format string      `json:"format"`
-	Zone   policy.Name `json:"zone"`
-	Lock   Lock        `json:"lock"`
-	Keys   []lockedKey `json:"keys"`
+	Format string       `json:"format"`
+	Zone   dnszone.Name `json:"zone"`
+	Lock   Lock         `json:"lock"`
+	Keys   []lockedKey  `json:"keys"`
 }
 
 type lockedKey struct {
@@ -24,10 +25,10 @@ type lockedKey struct {
 }
 
 // zoneKeyName returns the name under which the private key of a DNSKEY record is sealed.
-func zoneKeyName(zone policy.Name, record []byte) string { return fmt.Sprintf("%s/%x", zone, record) }
+func zoneKeyName(zone dnszone.Name, record []byte) string { return fmt.Sprintf("%s/%x", zone, record) }
 
 // LockZoneKeys encrypts keys under a passphrase. salt is SaltSize random bytes.
-func LockZoneKeys(zone policy.Name, pairs []dnskey.Pair, passphrase string, salt []byte) (*ZoneKeys, error) {
+func LockZoneKeys(zone dnszone.Name, pairs []dnskey.Pair, passphrase string, salt []byte) (*ZoneKeys, error) {
 	if err := CheckPassphrase(passphrase); err != nil {
 		return nil, err
 	}
@@ -43,15 +44,15 @@ func LockZoneKeys(zone policy.Name, pairs []dnskey.Pair, passphrase string, salt
 }
 
 // UnlockZoneKeys parses and decrypts the backup of a zone's keys.
-func UnlockZoneKeys(zone policy.Name, text []byte, passphrase string) (pairs []dnskey.Pair, _ error) {
+func UnlockZoneKeys(zone dnszone.Name, text []byte, passphrase string) (pairs []dnskey.Pair, _ error) {
 	var file ZoneKeys
 	switch err := json.Unmarshal(text, &file); {
 	case err != nil || file.Format != zoneKeysFormat:
-		return nil, policy.Errorf(policy.Invalid, "this is not a complete key backup from meridian zone key export")
+		return nil, apierr.Errorf(apierr.Invalid, "this is not a complete key backup from meridian zone key export")
 	case file.Zone != zone:
-		return nil, policy.Errorf(policy.Invalid, "this is the key backup of zone %s, not %s", file.Zone, zone)
+		return nil, apierr.Errorf(apierr.Invalid, "this is the key backup of zone %s, not %s", file.Zone, zone)
 	case passphrase == "":
-		return nil, policy.Errorf(policy.Invalid, "this key backup needs its passphrase (--passphrase-file)")
+		return nil, apierr.Errorf(apierr.Invalid, "this key backup needs its passphrase (--passphrase-file)")
 	}
 	key, err := file.Lock.Key(passphrase)
 	if err != nil {
@@ -60,7 +61,7 @@ func UnlockZoneKeys(zone policy.Name, text []byte, passphrase string) (pairs []d
 	for _, k := range file.Keys {
 		pair := dnskey.Pair{DNSKEY: k.DNSKEY}
 		if pair.PKCS8, err = key.Open(zoneKeyName(zone, k.DNSKEY), k.Private); err != nil {
-			return nil, policy.Errorf(policy.Invalid, "the passphrase is wrong, or the key backup is damaged")
+			return nil, apierr.Errorf(apierr.Invalid, "the passphrase is wrong, or the key backup is damaged")
 		}
 		if _, err := pair.Signer(); err != nil {
 			return nil, err

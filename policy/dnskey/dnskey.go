@@ -19,7 +19,7 @@ import (
 	"math/big"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // The algorithms that Meridian signs with.
@@ -122,7 +122,7 @@ func Tag(record []byte) uint16 {
 }
 
 // DS returns the SHA-256 DS record for a zone's DNSKEY record (RFC 4509).
-func DS(zone policy.Name, record []byte) []byte {
+func DS(zone dnszone.Name, record []byte) []byte {
 	digest := sha256.Sum256(append([]byte(zone), record...))
 	tag := Tag(record)
 	return append([]byte{byte(tag >> 8), byte(tag), record[3], digestSHA256}, digest[:]...)

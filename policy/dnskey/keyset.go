@@ -1,8 +1,10 @@
 package dnskey
 
-import "github.com/meridian-gtm/meridian/policy"
+import (
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+)
 
 // KeySet reports whether an RRset is signed by the zone's KSK. Those are the DNSKEY, CDS and CDNSKEY sets at the apex.
-func KeySet(zone, owner policy.Name, typ uint16) bool {
-	return owner == zone && (typ == policy.TypeDNSKEY || typ == policy.TypeCDS || typ == policy.TypeCDNSKEY)
+func KeySet(zone, owner dnszone.Name, typ uint16) bool {
+	return owner == zone && (typ == dnszone.TypeDNSKEY || typ == dnszone.TypeCDS || typ == dnszone.TypeCDNSKEY)
 }

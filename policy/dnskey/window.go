@@ -4,7 +4,7 @@ import (
 	"hash/fnv"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // maxBackdate is how many seconds before its first use a signature becomes valid, for resolvers with slow clocks.
@@ -19,7 +19,7 @@ type Window struct {
 //
 // Time is divided into steps of half the validity. Each name shifts that grid by its hash, which spreads a zone's
 // renewals evenly. More than half the validity is always left.
-func WindowAt(owner policy.Name, validity time.Duration, at time.Time) Window {
+func WindowAt(owner dnszone.Name, validity time.Duration, at time.Time) Window {
 	seconds := max(int64(validity/time.Second), 2)
 	step := seconds / 2
 	hash := fnv.New64a()

@@ -9,14 +9,17 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // MaxDestinations is the maximum number of destinations in one binding.
 const MaxDestinations = 1000
 
 // CheckBinding validates a secret's binding, and returns an error that lists every mistake.
-func CheckBinding(b *policy.SecretBinding) error {
-	var p policy.Problems
+func CheckBinding(b *secrets.Binding) error {
+	var p apierr.Problems
 	if len(b.Uses)+len(b.Destinations) == 0 {
 		p.Add("", "list at least one use or destination")
 	}
@@ -37,7 +40,7 @@ func CheckBinding(b *policy.SecretBinding) error {
 }
 
 // Allows reports whether a binding permits a use. A nil binding permits all.
-func Allows(b *policy.SecretBinding, u Use) bool {
+func Allows(b *secrets.Binding, u Use) bool {
 	switch {
 	case b == nil:
 		return true
@@ -56,7 +59,7 @@ func Allows(b *policy.SecretBinding, u Use) bool {
 type pattern struct {
 	url     string
 	network netip.Prefix
-	name    policy.Name
+	name    dnszone.Name
 	port    int // 0 for any
 }
 
@@ -79,7 +82,7 @@ func parsePattern(text string) (p pattern, ok bool) {
 		p.network = network
 		return p, network == network.Masked() && !network.Addr().Is4In6()
 	}
-	name, err := policy.ParseName(text)
+	name, err := dnszone.ParseName(text)
 	p.name = name
 	rest := strings.TrimPrefix(text, "*.")
 	mistyped := strings.Trim(rest, "0123456789.") == "" // an address, probably
@@ -96,7 +99,7 @@ func (p pattern) matches(u Use) bool {
 	if a, err := netip.ParseAddr(u.Host); err == nil {
 		return p.network.Contains(a)
 	}
-	name, err := policy.ParseName(u.Host)
+	name, err := dnszone.ParseName(u.Host)
 	if err != nil || p.name == "" {
 		return false
 	}

@@ -3,7 +3,7 @@ package impact
 import (
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 func TestDestinations(t *testing.T) {
@@ -30,17 +30,17 @@ func TestDestinations(t *testing.T) {
 		{"https://hooks.example.com/", hook, false},
 		{"https://hooks.example.com/ops", Use{Host: "hooks.example.com", Port: 443}, false},
 	} {
-		b := &policy.SecretBinding{Destinations: []string{test.pattern}}
+		b := &secrets.Binding{Destinations: []string{test.pattern}}
 		if err := CheckBinding(b); err != nil || Allows(b, test.use) != test.want {
 			t.Errorf("%s allows %s: want %v (%v)", test.pattern, test.use.Destination(), test.want, err)
 		}
 	}
 	for _, bad := range []string{"", "*", ".", "10.0.0.5/24", "10.0.0.256", "10.0.0.0/33", "db:0", "db:x", ":80", "a.*.example.com", "ftp://example.com", "example.com/hook", "a,b"} {
-		if CheckBinding(&policy.SecretBinding{Destinations: []string{bad}}) == nil {
+		if CheckBinding(&secrets.Binding{Destinations: []string{bad}}) == nil {
 			t.Errorf("%q is accepted", bad)
 		}
 	}
-	if CheckBinding(&policy.SecretBinding{}) == nil || CheckBinding(&policy.SecretBinding{Uses: []string{"probes"}}) == nil {
+	if CheckBinding(&secrets.Binding{}) == nil || CheckBinding(&secrets.Binding{Uses: []string{"probes"}}) == nil {
 		t.Error("an empty binding or an unknown use is accepted")
 	}
 }

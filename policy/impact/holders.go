@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // A Holder is a token, user, OIDC role mapping or TSIG key that can change where a secret is sent.
@@ -18,8 +21,8 @@ type Holder struct {
 }
 
 // Holders returns everyone who can redirect a secret at state clock now. uses are the uses of that secret.
-func Holders(s *policy.State, secret policy.Secret, uses []Use, now int64) (list []Holder) {
-	b := cmp.Or(secret.Binding, &policy.SecretBinding{})
+func Holders(s *policy.State, secret secrets.Secret, uses []Use, now int64) (list []Holder) {
+	b := cmp.Or(secret.Binding, &secrets.Binding{})
 	sendable := len(b.Uses) == 0 || slices.ContainsFunc(b.Uses, func(use string) bool { return use != CA && use != OIDC })
 	sendable = sendable && secret.Name != OIDCSecret(s)
 	confined := len(b.Destinations) > 0
@@ -29,7 +32,7 @@ func Holders(s *policy.State, secret policy.Secret, uses []Use, now int64) (list
 			h.Why = "admin"
 		case role != policy.RoleEditor:
 			return
-		case s.Feature < policy.FeatureGrants: // nothing is enforced yet
+		case s.Feature < feature.Grants: // nothing is enforced yet
 			h.Why = "editor"
 		case !sendable || !scopes.Allow(s, Scope(secret.Name)):
 			return
@@ -66,7 +69,7 @@ func Holders(s *policy.State, secret policy.Secret, uses []Use, now int64) (list
 
 // canUpdate reports whether dynamic updates with a key can change what a host name resolves to.
 func canUpdate(s *policy.State, key *policy.TSIGKey, host string) bool {
-	name, err := policy.ParseName(host)
+	name, err := dnszone.ParseName(host)
 	if err != nil || host == "" {
 		return false
 	}
@@ -74,11 +77,11 @@ func canUpdate(s *policy.State, key *policy.TSIGKey, host string) bool {
 	if z == nil {
 		return false
 	}
-	answers := func(n policy.Name) bool {
-		return key.Allows(n, policy.TypeA) || key.Allows(n, policy.TypeAAAA) || key.Allows(n, policy.TypeCNAME)
+	answers := func(n dnszone.Name) bool {
+		return key.Allows(n, dnszone.TypeA) || key.Allows(n, dnszone.TypeAAAA) || key.Allows(n, dnszone.TypeCNAME)
 	}
 	for n := name; n != z.Name; n = n.Parent() {
-		if key.Allows(n, policy.TypeNS) || key.Allows(n.Parent(), policy.TypeDNAME) || z.Owner(n) == nil && answers("\x01*"+n.Parent()) {
+		if key.Allows(n, dnszone.TypeNS) || key.Allows(n.Parent(), dnszone.TypeDNAME) || z.Owner(n) == nil && answers("\x01*"+n.Parent()) {
 			return true
 		}
 	}

@@ -7,20 +7,21 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // An Override is a record set that decides where the clients of a steered name go, in place of the service.
 type Override struct {
 	Service string
-	Name    policy.Name // the steered name
-	At      policy.Name // the owner of the records
+	Name    dnszone.Name // the steered name
+	At      dnszone.Name // the owner of the records
 	Type    uint16
 	Removed bool
 }
 
 // Cut reports whether the records are a delegation or a DNAME, which hide the service altogether.
-func (o Override) Cut() bool { return o.Type == policy.TypeNS || o.Type == policy.TypeDNAME }
+func (o Override) Cut() bool { return o.Type == dnszone.TypeNS || o.Type == dnszone.TypeDNAME }
 
 // String describes the override's effect.
 func (o Override) String() string {
@@ -36,20 +37,20 @@ func (o Override) String() string {
 
 // bypassTypes lists the record types that direct clients to a server. A zone can have them at a steered name if the
 // service has no answers of that type.
-var bypassTypes = []uint16{policy.TypeA, policy.TypeAAAA, policy.TypeSVCB, policy.TypeHTTPS}
+var bypassTypes = []uint16{dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeSVCB, dnszone.TypeHTTPS}
 
 // Hiding returns the delegation or DNAME that hides a steered name, if there is one.
-func Hiding(s *policy.State, service string, name policy.Name) (Override, bool) {
+func Hiding(s *policy.State, service string, name dnszone.Name) (Override, bool) {
 	at, set := findCut(s, name)
 	return Override{Service: service, Name: name, At: at, Type: set.Type}, at != ""
 }
 
 // HiddenByPrimaries lists the delegations and DNAME records that hide services in secondary zones, by zone.
-func HiddenByPrimaries(s *policy.State) map[policy.Name][]Override {
+func HiddenByPrimaries(s *policy.State) map[dnszone.Name][]Override {
 	if s.Fetched.Len() == 0 {
 		return nil
 	}
-	found := map[policy.Name][]Override{}
+	found := map[dnszone.Name][]Override{}
 	for id, service := range s.Services.Refs {
 		for _, name := range service.Spec.Owners() {
 			if z := s.ZoneFor(name); z != nil && s.Fetched.Has(z.Name.Key()) {
@@ -64,19 +65,19 @@ func HiddenByPrimaries(s *policy.State) map[policy.Name][]Override {
 
 // findCut returns the owner and the RRset of the delegation or DNAME that hides a name. The owner is "" if there is
 // none.
-func findCut(s *policy.State, name policy.Name) (policy.Name, policy.RRset) {
+func findCut(s *policy.State, name dnszone.Name) (dnszone.Name, dnszone.RRset) {
 	z := s.ZoneFor(name)
 	if z == nil {
-		return "", policy.RRset{}
+		return "", dnszone.RRset{}
 	}
-	owner, at, hidden := policy.Lookup(z.Owners, z.Name, name)
+	owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, name)
 	switch {
 	case !hidden:
-		return "", policy.RRset{}
-	case at != z.Name && owner.Find(policy.TypeNS) != nil:
-		return at, *owner.Find(policy.TypeNS)
+		return "", dnszone.RRset{}
+	case at != z.Name && owner.Find(dnszone.TypeNS) != nil:
+		return at, *owner.Find(dnszone.TypeNS)
 	}
-	return at, *owner.Find(policy.TypeDNAME)
+	return at, *owner.Find(dnszone.TypeDNAME)
 }
 
 // Overrides returns the overrides that were added, changed or removed between two states, for names that both steer. It
@@ -115,32 +116,32 @@ func Overrides(before, after *policy.State) (list []Override) {
 }
 
 // recordsBesideService returns the zone's records that are served at a steered name, besides the service's answers.
-func recordsBesideService(s *policy.State, service string, name policy.Name) *policy.Owner {
+func recordsBesideService(s *policy.State, service string, name dnszone.Name) *dnszone.Owner {
 	z := s.ZoneFor(name)
 	if z == nil || z.Owner(name) == nil {
-		return &policy.Owner{}
+		return &dnszone.Owner{}
 	}
-	return &policy.Owner{RRsets: s.Unhidden(&s.Services.Ref(service).Spec, z, name, z.Owner(name).RRsets)}
+	return &dnszone.Owner{RRsets: s.Unhidden(&s.Services.Ref(service).Spec, z, name, z.Owner(name).RRsets)}
 }
 
 // affectedNames returns the sorted names whose overrides may differ between two states.
-func affectedNames(before, after *policy.State) []policy.Name {
-	names, subtrees := map[policy.Name]bool{}, map[policy.Name]bool{}
+func affectedNames(before, after *policy.State) []dnszone.Name {
+	names, subtrees := map[dnszone.Name]bool{}, map[dnszone.Name]bool{}
 	for _, key := range after.Zones.Touched(before.Zones) {
 		was, _ := before.Zones.Get(key)
 		is, _ := after.Zones.Get(key)
 		if was == nil || is == nil {
-			subtrees[policy.NameOfKey(key)] = true
+			subtrees[dnszone.NameOfKey(key)] = true
 			continue
 		}
 		for _, key := range is.Owners.Touched(was.Owners) {
 			a, _ := was.Owners.Get(key)
 			b, _ := is.Owners.Get(key)
 			differs := func(typ uint16) bool { return !sameData(findRRset(a, typ), findRRset(b, typ)) }
-			if differs(policy.TypeNS) || differs(policy.TypeDNAME) {
-				subtrees[policy.NameOfKey(key)] = true
+			if differs(dnszone.TypeNS) || differs(dnszone.TypeDNAME) {
+				subtrees[dnszone.NameOfKey(key)] = true
 			} else if slices.ContainsFunc(bypassTypes, differs) {
-				names[policy.NameOfKey(key)] = true
+				names[dnszone.NameOfKey(key)] = true
 			}
 		}
 	}
@@ -159,7 +160,7 @@ func affectedNames(before, after *policy.State) []policy.Name {
 }
 
 // findRRset is like Owner.Find, but accepts a nil owner.
-func findRRset(o *policy.Owner, typ uint16) *policy.RRset {
+func findRRset(o *dnszone.Owner, typ uint16) *dnszone.RRset {
 	if o == nil {
 		return nil
 	}
@@ -167,7 +168,7 @@ func findRRset(o *policy.Owner, typ uint16) *policy.RRset {
 }
 
 // sameData reports whether two RRsets, which may be nil, are equal apart from their TTLs.
-func sameData(a, b *policy.RRset) bool {
+func sameData(a, b *dnszone.RRset) bool {
 	if a == nil || b == nil {
 		return a == b
 	}

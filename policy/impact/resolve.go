@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
 // maxChain is how many aliases are followed. DNAME records can form endless chains, and resolvers give up sooner.
@@ -34,7 +35,7 @@ func resolveStep(s *policy.State, host string) (list []string) {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil
 	}
-	name, err := policy.ParseName(host)
+	name, err := dnszone.ParseName(host)
 	if err != nil {
 		return nil
 	}
@@ -43,18 +44,18 @@ func resolveStep(s *policy.State, host string) (list []string) {
 	if z == nil {
 		return list
 	}
-	owner, at, hidden := policy.Lookup(z.Owners, z.Name, name)
+	owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, name)
 	switch {
 	case !hidden:
 		return append(append(list, recordTargets(owner)...), endpointHosts(s, z, name)...)
-	case at != z.Name && owner.Find(policy.TypeNS) != nil:
-		for _, data := range owner.Find(policy.TypeNS).Data {
-			server := policy.DataName(data)
+	case at != z.Name && owner.Find(dnszone.TypeNS) != nil:
+		for _, data := range owner.Find(dnszone.TypeNS).Data {
+			server := dnszone.NameFromRData(data)
 			list = append(append(list, server.String()), recordTargets(z.Owner(server))...) // with its glue
 		}
 	default:
-		for _, data := range owner.Find(policy.TypeDNAME).Data {
-			if renamed := name[:len(name)-len(at)] + policy.DataName(data); renamed.Valid() {
+		for _, data := range owner.Find(dnszone.TypeDNAME).Data {
+			if renamed := name[:len(name)-len(at)] + dnszone.NameFromRData(data); renamed.Valid() {
 				list = append(list, renamed.String())
 			}
 		}
@@ -64,7 +65,7 @@ func resolveStep(s *policy.State, host string) (list []string) {
 
 // primaryAddresses returns the servers that supply, or are about to supply, the records of a name. z is the zone that
 // holds the name now, or nil.
-func primaryAddresses(s *policy.State, name policy.Name, z *policy.Zone) (list []string) {
+func primaryAddresses(s *policy.State, name dnszone.Name, z *dnszone.Zone) (list []string) {
 	for ; name != "" && (z == nil || name.Under(z.Name)); name = name.Parent() {
 		f := s.Fetched.Ref(name.Key())
 		if f == nil || s.SourceOf(f) == nil || s.IsCatalog(name) {
@@ -78,18 +79,18 @@ func primaryAddresses(s *policy.State, name policy.Name, z *policy.Zone) (list [
 }
 
 // recordTargets returns the addresses and CNAME targets at an owner, which may be nil.
-func recordTargets(o *policy.Owner) (list []string) {
+func recordTargets(o *dnszone.Owner) (list []string) {
 	if o == nil {
 		return nil
 	}
 	for _, set := range o.RRsets {
 		for _, data := range set.Data {
 			switch set.Type {
-			case policy.TypeA, policy.TypeAAAA:
+			case dnszone.TypeA, dnszone.TypeAAAA:
 				a, _ := netip.AddrFromSlice(data)
 				list = append(list, a.String())
-			case policy.TypeCNAME:
-				list = append(list, policy.DataName(data).String())
+			case dnszone.TypeCNAME:
+				list = append(list, dnszone.NameFromRData(data).String())
 			}
 		}
 	}
@@ -97,8 +98,8 @@ func recordTargets(o *policy.Owner) (list []string) {
 }
 
 // endpointHosts returns the endpoints' hosts of the service that steers a name, or a wildcard that may match it.
-func endpointHosts(s *policy.State, z *policy.Zone, name policy.Name) (list []string) {
-	names := []policy.Name{name}
+func endpointHosts(s *policy.State, z *dnszone.Zone, name dnszone.Name) (list []string) {
+	names := []dnszone.Name{name}
 	for ; name != z.Name && z.Owner(name) == nil; name = name.Parent() {
 		names = append(names, "\x01*"+name.Parent())
 	}

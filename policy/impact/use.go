@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // The purposes for which a secret can be used.
@@ -64,7 +66,7 @@ func (u Use) String() string {
 // Uses lists all uses of secrets in a state, in a fixed order and without duplicates.
 func Uses(s *policy.State) []Use {
 	c := useCollector{state: s, seen: map[Use]bool{}, targets: map[string][]string{}}
-	monitors := map[string]*policy.Monitor{} // those with secrets
+	monitors := map[string]*monitor.Monitor{} // those with secrets
 	for name, o := range s.Monitors.Refs {
 		for pointer, ref := range o.Spec.Secrets() {
 			c.add(Use{Secret: ref.Secret, Object: "monitor/" + name, Purpose: purposeOf(pointer)})
@@ -185,7 +187,7 @@ func (c *useCollector) addDrill(object string, plan *policy.DrillPlan) {
 	}
 }
 
-func (c *useCollector) addPool(p *policy.Pool, monitors map[string]*policy.Monitor) {
+func (c *useCollector) addPool(p *policy.Pool, monitors map[string]*monitor.Monitor) {
 	object := "pool/" + p.Name
 	if p.Switchover != nil {
 		c.addWebhook(object, Switchover, p.Switchover.Webhook)
@@ -205,7 +207,7 @@ func (c *useCollector) addPool(p *policy.Pool, monitors map[string]*policy.Monit
 }
 
 // addProbe adds the secrets that monitor m sends when it probes an endpoint.
-func (c *useCollector) addProbe(object string, e *policy.Endpoint, m *policy.Monitor) {
+func (c *useCollector) addProbe(object string, e *policy.Endpoint, m *monitor.Monitor) {
 	hosts, port := probeTargets(e, m)
 	for pointer, ref := range m.Secrets() {
 		u := Use{Secret: ref.Secret, Object: object, Purpose: purposeOf(pointer)}
@@ -222,7 +224,7 @@ func (c *useCollector) addProbe(object string, e *policy.Endpoint, m *policy.Mon
 }
 
 // addPatroni adds the calls to Patroni, which take every setting that the pool leaves unset from an HTTP monitor.
-func (c *useCollector) addPatroni(object string, e *policy.Endpoint, m *policy.Monitor, p *policy.PatroniSwitchover) {
+func (c *useCollector) addPatroni(object string, e *policy.Endpoint, m *monitor.Monitor, p *policy.PatroniSwitchover) {
 	check := cmp.Or(m.HTTP, m.HTTPS)
 	if check == nil {
 		return
@@ -240,9 +242,9 @@ func (c *useCollector) addPatroni(object string, e *policy.Endpoint, m *policy.M
 
 // probeTargets returns the hosts and the port to which a monitor may connect to check an endpoint. The monitor must
 // have its defaults.
-func probeTargets(e *policy.Endpoint, m *policy.Monitor) (hosts []string, port int) {
+func probeTargets(e *policy.Endpoint, m *monitor.Monitor) (hosts []string, port int) {
 	hosts, port = hostsOf(e), portOf(m)
-	for _, t := range []*policy.ProbeTarget{e.Probe, m.Target} {
+	for _, t := range []*monitor.ProbeTarget{e.Probe, m.Target} {
 		if t == nil {
 			continue
 		}
@@ -266,7 +268,7 @@ func hostsOf(e *policy.Endpoint) (hosts []string) {
 }
 
 // portOf returns the port of a monitor whose kind can have secrets.
-func portOf(m *policy.Monitor) int {
+func portOf(m *monitor.Monitor) int {
 	switch {
 	case m.HTTP != nil || m.HTTPS != nil:
 		return cmp.Or(m.HTTP, m.HTTPS).Port
@@ -291,7 +293,7 @@ func canonicalHost(host string) string {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return a.Unmap().String()
 	}
-	if n, err := policy.ParseName(host); err == nil {
+	if n, err := dnszone.ParseName(host); err == nil {
 		return n.String()
 	}
 	return host

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
 // A reference that Uses does not know would escape scopes and bindings.
@@ -20,7 +21,7 @@ func TestEverySecretReferenceIsKnown(t *testing.T) {
 	var walk func(typ reflect.Type, field string)
 	walk = func(typ reflect.Type, field string) {
 		switch kind := typ.Kind(); {
-		case typ == reflect.TypeFor[policy.SecretRef]():
+		case typ == reflect.TypeFor[secrets.Ref]():
 			found = append(found, field)
 		case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map:
 			walk(typ.Elem(), field)

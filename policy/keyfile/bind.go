@@ -14,8 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -30,7 +31,7 @@ var algorithmNames = map[uint8]string{dnskey.RSASHA256: "RSASHA256", dnskey.ECDS
 var rsaFields = []string{"Modulus", "PublicExponent", "PrivateExponent", "Prime1", "Prime2", "Exponent1", "Exponent2", "Coefficient"}
 
 // ReadBIND reads a zone's key from the contents of its .key and .private files, and checks that they belong together.
-func ReadBIND(zone policy.Name, keyText, privateText []byte) (dnskey.Pair, error) {
+func ReadBIND(zone dnszone.Name, keyText, privateText []byte) (dnskey.Pair, error) {
 	record, err := readRecord(zone, keyText)
 	if err != nil {
 		return dnskey.Pair{}, err
@@ -62,9 +63,9 @@ func OutOfUse(privateText []byte, now time.Time) bool {
 }
 
 // readRecord reads the DNSKEY record of a .key file.
-func readRecord(zone policy.Name, text []byte) ([]byte, error) {
+func readRecord(zone dnszone.Name, text []byte) ([]byte, error) {
 	var words []string
-	for line := range strings.Lines(string(policy.PlainText(text))) {
+	for line := range strings.Lines(string(textfile.Normalize(text))) {
 		line, _, _ = strings.Cut(line, ";")
 		words = append(words, strings.Fields(line)...)
 	}
@@ -72,10 +73,10 @@ func readRecord(zone policy.Name, text []byte) ([]byte, error) {
 	if at < 1 {
 		return nil, errors.New("the .key file has no DNSKEY record")
 	}
-	if owner, err := policy.ParseName(words[0]); err != nil || owner != zone {
+	if owner, err := dnszone.ParseName(words[0]); err != nil || owner != zone {
 		return nil, fmt.Errorf("the key belongs to %.255q, not to zone %s", words[0], zone)
 	}
-	record, err := zonefile.ParseRData(policy.TypeDNSKEY, strings.Join(words[at+1:], " "), zone)
+	record, err := zonefile.ParseRData(dnszone.TypeDNSKEY, strings.Join(words[at+1:], " "), zone)
 	if err != nil || len(record) < scalarSize {
 		return nil, errors.New("the .key file must hold exactly one complete DNSKEY record")
 	}
@@ -87,7 +88,7 @@ type privateFields map[string]string
 
 func readFields(text []byte) privateFields {
 	f := privateFields{}
-	for line := range strings.Lines(string(policy.PlainText(text))) {
+	for line := range strings.Lines(string(textfile.Normalize(text))) {
 		name, value, _ := strings.Cut(line, ":")
 		f[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
@@ -137,12 +138,12 @@ func (f privateFields) rsaKey() (_ *rsa.PrivateKey, err error) {
 
 // WriteBIND returns the base name and the contents of a key's .key and .private files. They mark the key as in use
 // since active, which BIND and Knot DNS need before they sign with it. The zero time leaves those dates out.
-func WriteBIND(zone policy.Name, pair dnskey.Pair, active time.Time) (base string, keyText, privateText []byte, err error) {
+func WriteBIND(zone dnszone.Name, pair dnskey.Pair, active time.Time) (base string, keyText, privateText []byte, err error) {
 	key, err := pair.Signer()
 	if err != nil {
 		return "", nil, nil, err
 	}
-	record, err := zonefile.FormatRData(policy.TypeDNSKEY, pair.DNSKEY)
+	record, err := zonefile.FormatRData(dnszone.TypeDNSKEY, pair.DNSKEY)
 	if err != nil {
 		return "", nil, nil, err
 	}

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -30,7 +30,7 @@ example.net. 3600 IN DNSKEY 257 3 13 (
 	examplePrivate = "Private-key-format: v1.2\nAlgorithm: 13 (ECDSAP256SHA256)\nPrivateKey: " + exampleSecret + "\n"
 )
 
-var zone = policy.MustName("example.net")
+var zone = dnszone.MustName("example.net")
 
 func must[T any](v T, err error) T {
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnskey"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 )
 
 const pemType = "PRIVATE KEY"
@@ -18,7 +18,7 @@ const pemType = "PRIVATE KEY"
 // ReadPEM reads a private key from Knot DNS's key store. The file does not hold the DNSKEY flags.
 func ReadPEM(text []byte, flags uint16) (dnskey.Pair, error) {
 	var keys []crypto.PrivateKey
-	for block, rest := pem.Decode(policy.PlainText(text)); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(textfile.Normalize(text)); block != nil; block, rest = pem.Decode(rest) {
 		key, err := parseBlock(block)
 		if err != nil {
 			return dnskey.Pair{}, fmt.Errorf("cannot read the private key: %w", err)

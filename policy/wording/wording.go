@@ -5,7 +5,7 @@ package wording
 import (
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
 // Plain returns text.
@@ -16,12 +16,12 @@ func Plain(text string) string { return text }
 // Problems returns a copy of list.
 //
 // Deprecated: Messages are plain where they arise.
-func Problems(list []policy.Problem) []policy.Problem { return slices.Clone(list) }
+func Problems(list []apierr.Problem) []apierr.Problem { return slices.Clone(list) }
 
 // Error returns a copy of e, or nil for nil.
 //
 // Deprecated: Messages are plain where they arise.
-func Error(e *policy.Error) *policy.Error {
+func Error(e *apierr.Error) *apierr.Error {
 	if e == nil {
 		return nil
 	}

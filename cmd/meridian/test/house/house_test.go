@@ -52,10 +52,31 @@ func listPackages(t *testing.T) []listedPackage {
 // in allowedImports and may import anything, but no other package may import them.
 const testTree = "cmd/meridian/test/"
 
+// policyLeaves are the packages below policy. A package that may import policy may import them too.
+var policyLeaves = []string{
+	"policy/apierr", "policy/cowtree", "policy/dnszone", "policy/feature", "policy/monitor", "policy/querystats", "policy/secrets",
+	"policy/textfile", "policy/units",
+}
+
+// policyModel is a regular expression for policy, its leaves and their internal helpers.
+var policyModel = "policy|policy/internal/.*|" + strings.Join(policyLeaves, "|")
+
 // allowedImports lists, for each package, the packages of this module that it may
 // import directly; nil allows all of them. Every package needs a row.
 var allowedImports = map[string][]string{
-	"policy":                    {},
+	"policy/internal/statehash": {},
+	"policy/internal/jsonform":  {},
+	"policy/internal/validate":  {"policy/apierr", "policy/units"},
+	"policy/apierr":             {},
+	"policy/feature":            {},
+	"policy/secrets":            {},
+	"policy/textfile":           {},
+	"policy/cowtree":            {},
+	"policy/dnszone":            {"policy/cowtree", "policy/internal/statehash"},
+	"policy/units":              {"policy/apierr", "policy/dnszone", "policy/internal/jsonform"},
+	"policy/querystats":         {"policy/units"},
+	"policy/monitor":            {"policy/apierr", "policy/dnszone", "policy/feature", "policy/secrets", "policy/units", "policy/internal/jsonform", "policy/internal/validate"},
+	"policy":                    append([]string{"policy/internal/statehash", "policy/internal/jsonform", "policy/internal/validate"}, policyLeaves...),
 	"policy/message":            {}, // any package may import it
 	"policy/wording":            {"policy"},
 	"policy/health":             {"policy", "policy/geo"}, // to find nearby vantages
@@ -120,7 +141,7 @@ var bannedImports = []struct {
 	imports  string // regular expression
 	why      string
 }{
-	{`^policy$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "the data model does no I/O"},
+	{`^(` + policyModel + `)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand|github.com/miekg/dns|github.com/hashicorp/.*|github.com/gin-gonic/.*)$`, "the data model does no I/O"},
 	{`^policy/(health|steer|safety|drill|edition|backup|change|snapshot)$`, `^(net|net/http|os|log/slog|math/rand.*|crypto/rand)$`, "rules are pure: every node must come to the same result"},
 	{`^policy/(health|steer|safety|geo|change|snapshot|document)$`, `^github.com/miekg/dns$`, "zonefile is the only package of policy that knows miekg/dns"},
 	{`^policy/geo$`, `^(os|net)$`, "geo takes bytes and opens no files"},
@@ -148,6 +169,9 @@ func TestHouseImports(t *testing.T) {
 		if !ok && !strings.HasPrefix(p.path(), testTree) {
 			t.Errorf("%s has no row in allowedImports", p.path())
 			continue
+		}
+		if slices.Contains(allowed, "policy") {
+			allowed = slices.Concat(allowed, policyLeaves)
 		}
 		for _, i := range p.Imports {
 			if own, ok := strings.CutPrefix(i, module); ok && allowed != nil && own != "policy/message" && !slices.Contains(allowed, own) {
@@ -184,7 +208,7 @@ func TestHouseDependencies(t *testing.T) {
 // The pure packages take the time as an argument, so that all nodes compute the same result.
 func TestHouseClocks(t *testing.T) {
 	for _, p := range listPackages(t) {
-		if !regexp.MustCompile(`^policy(/(health|steer|safety|geo|backup|change|snapshot|document|zonefile))?$`).MatchString(p.path()) {
+		if !regexp.MustCompile(`^(` + policyModel + `|policy/(health|steer|safety|geo|backup|change|snapshot|document|zonefile))$`).MatchString(p.path()) {
 			continue
 		}
 		files, err := filepath.Glob(filepath.Join(p.Dir, "*.go"))
